@@ -34,8 +34,6 @@ export default defineConfig({
     isolate: false,
     // Many wait for a moment: more files than processors.
     maxWorkers: "150%",
-    // Some wait for a real disk and real threads, and a crowded machine misses a moment; the last lines of `pnpm test` name what needed it.
-    retry: 1,
     // For what hangs, not for what is slow: the real disk of a machine that is busy with other things takes its time.
     testTimeout: 60_000,
     hookTimeout: 60_000,

@@ -8,12 +8,10 @@ process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "../node_modules
 export default defineConfig({
   test: {
     root: new URL("..", import.meta.url).pathname,
-    include: ["e2e/{processes,native}/**/*.test.ts"],
+    include: ["e2e/{processes,long,native}/**/*.test.ts"],
     maxWorkers: 4,
     // Loading the same clients anew for each file took a second of processor time; what a file keeps is its own.
     isolate: false,
-    // Real clients on a crowded machine sometimes miss their moment; what fails twice is a fault.
-    retry: 1,
     // For what hangs, not for what is slow.
     testTimeout: 120_000,
     hookTimeout: 120_000,
