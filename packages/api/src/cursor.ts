@@ -25,6 +25,8 @@ const INT32_MAX = 2_147_483_647;
 
 /** Characters of a topic's id in a cursor: 36 random bits tell a topic from the next one of its name. More are read, up to the whole id. */
 const ID_CHARS = 6;
+/** The start of the zero id, in stored cursors of topics on brokers without topic ids: it names no topic. */
+const NO_ID = "A".repeat(ID_CHARS);
 const ID = /^[A-Za-z0-9_-]{6,22}$/;
 
 const PART = /^(\d{1,9}):(\d{1,16})(?:@(\d{1,10}))?$/;
@@ -65,7 +67,7 @@ export function isOnTheWire(partition: number, { offset, epoch }: Position): boo
 
 /** Whether a position may be in the topic with this id: false only where it says that it is in another. */
 export function isInTopic({ topic }: Position, topicId: string): boolean {
-  return topic === undefined || topicId.startsWith(topic);
+  return topic === undefined || topic === NO_ID || topicId.startsWith(topic);
 }
 
 /** Writes a cursor, partitions of a topic in ascending order. `topicId`: of the topic that they are in, for positions that do not say it themselves. */

@@ -4,7 +4,8 @@
  */
 import { type NodeId, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { BrokerInfo, PartitionInfo, TopicInfo } from "@vitrine/engine";
-import type { DescribeClusterResponse, MetadataResponse } from "@vitrine/protocol/types";
+import { ApiKey, type DescribeClusterResponse, type MetadataResponse } from "@vitrine/protocol/types";
+import { TopicIdentities } from "./topic-identities.ts";
 
 type ToldTopic = MetadataResponse["topics"][number];
 type ToldPartition = ToldTopic["partitions"][number];
@@ -28,6 +29,13 @@ export class ClusterPicture {
   readonly #refused = new Set<NodeId>();
   /** How often something has changed. */
   #changes = 0;
+  readonly #identities = new TopicIdentities();
+  readonly #isHidden: (topicId: Uuid) => boolean;
+
+  /** `isHidden`: whether a topic is missing from Metadata because our user may not describe it. */
+  constructor(isHidden: (topicId: Uuid) => boolean = () => false) {
+    this.#isHidden = isHidden;
+  }
 
   get changes(): number {
     return this.#changes;
@@ -47,8 +55,12 @@ export class ClusterPicture {
 
   /** Topics that are told and whose settings are not known yet: also those that were made again under their name. */
   unknownConfigs(told: MetadataResponse): readonly string[] {
-    const isKnown = ({ name, topicId }: ToldTopic) =>
-      name === null || (this.#configs.has(name) && (this.#topics.get(name)?.topicId ?? topicId) === topicId);
+    const isKnown = ({ name, topicId }: ToldTopic) => {
+      if (name === null) return true;
+      const held = this.#topics.get(name)?.topicId;
+      const isSameTopic = held === undefined || held === this.#identities.idOf(told.clusterId, name, topicId, held);
+      return isSameTopic && this.#configs.has(name);
+    };
     return told.topics.flatMap((topic) => (isKnown(topic) ? [] : [topic.name!]));
   }
 
@@ -59,9 +71,11 @@ export class ClusterPicture {
     const topics = new Map<string, TopicInfo>();
     for (const topic of told.topics) {
       if (topic.name === null || (topic.errorCode !== 0 && topic.partitions.length === 0)) continue;
-      topics.set(topic.name, this.#topic(topic, topic.name));
+      topics.set(topic.name, this.#topic(topic, topic.name, told.clusterId));
     }
     if (topics.size !== this.#topics.size || [...topics].some(([name, topic]) => this.#topics.get(name) !== topic)) {
+      for (const { name, topicId } of this.#topics.values())
+        if (!topics.has(name) && !this.#isHidden(topicId)) this.#identities.noteDeleted(name, topicId);
       this.#topics = topics;
       this.#byId = new Map([...topics.values()].map((topic) => [topic.topicId, topic]));
       for (const name of this.#configs.keys()) if (!topics.has(name)) this.#configs.delete(name);
@@ -141,9 +155,10 @@ export class ClusterPicture {
     };
   }
 
-  #topic(told: ToldTopic, name: string): TopicInfo {
+  #topic(told: ToldTopic, name: string, clusterId: string | null): TopicInfo {
     const held = this.#topics.get(name);
-    const known = held?.topicId === told.topicId ? held : undefined;
+    const topicId = this.#identities.idOf(clusterId, name, told.topicId, held?.topicId);
+    const known = held?.topicId === topicId ? held : undefined;
     // Without an id nobody can tell it from one that was made anew, whose epochs begin anew.
     const hasId = told.topicId !== ZERO_UUID;
     const { own: config, minInsyncReplicas } = this.#configs.get(name) ?? NOTHING_TOLD;
@@ -160,8 +175,15 @@ export class ClusterPicture {
       known.partitions.length === partitions.length &&
       partitions.every((partition, index) => partition === known.partitions[index]);
     if (isSame) return known;
-    return { topicId: told.topicId, name, internal: told.isInternal, partitions, config, minInsyncReplicas };
+    return { topicId, name, internal: told.isInternal, partitions, config, minInsyncReplicas };
   }
+}
+
+/** A starting broker of a ZooKeeper cluster lists nothing, not even itself, until the controller has updated it. */
+export function isBlankMetadata(apiKey: number, body: unknown): boolean {
+  if (apiKey !== ApiKey.Metadata) return false;
+  const { brokers, topics } = body as MetadataResponse;
+  return brokers.length === 0 && topics.every(({ partitions }) => partitions.length === 0);
 }
 
 /** A broker that is behind tells of the leader of before. */

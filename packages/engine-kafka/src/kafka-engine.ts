@@ -25,7 +25,7 @@ import {
   type ResponseOf,
 } from "@vitrine/protocol/types";
 import { inAskingOrder } from "./asking-order.ts";
-import { ClusterPicture } from "./cluster-picture.ts";
+import { ClusterPicture, isBlankMetadata } from "./cluster-picture.ts";
 import { ControllerWatch } from "./controller-watch.ts";
 import { earlierForm } from "./earlier-versions.ts";
 import type { KafkaEngineOptions } from "./engine-options.ts";
@@ -79,7 +79,7 @@ class PolledEngine implements KafkaEngine {
   readonly #options: KafkaEngineOptions;
   readonly #network: TcpPeerNetwork;
   readonly #versions: ServedVersions;
-  readonly #picture = new ClusterPicture();
+  readonly #picture = new ClusterPicture((topicId) => this.#hidden.has(topicId));
   readonly #hidden = new HiddenTopics();
   readonly #listeners = new Set<() => void>();
   readonly #heardMs = new Map<NodeId, number>();
@@ -300,6 +300,7 @@ class PolledEngine implements KafkaEngine {
     for (const node of [...known, ...this.#options.bootstrap.map((_, index) => bootstrapId(index))]) {
       const startedMs = performance.now();
       const result = await this.#send<ResponseOf<K>>(node, apiKey, body, { to: { node }, timeoutMs: ASK_MS });
+      if (result.ok && isBlankMetadata(apiKey, result.body)) continue;
       if (result.ok) {
         this.#workMs += performance.now() - startedMs;
         this.#tellerId = node;

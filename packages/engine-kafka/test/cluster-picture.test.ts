@@ -1,12 +1,13 @@
-import type { Uuid } from "@vitrine/core";
+import { type Uuid, ZERO_UUID } from "@vitrine/core";
 import {
+  ApiKey,
   newMetadataResponse,
   newMetadataResponseMetadataResponseBroker as broker,
   newMetadataResponseMetadataResponsePartition as partition,
   newMetadataResponseMetadataResponseTopic as topic,
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
-import { ClusterPicture } from "../src/cluster-picture.ts";
+import { ClusterPicture, isBlankMetadata } from "../src/cluster-picture.ts";
 
 const [FIRST, SECOND] = ["AAAAAAAAAAAAAAAAAAAAAQ", "AAAAAAAAAAAAAAAAAAAAAg"] as Uuid[] as [Uuid, Uuid];
 const brokers = [1, 2].map((nodeId) => broker({ nodeId, host: "h", port: 9090 + nodeId }));
@@ -95,4 +96,48 @@ test("settings that are known before their topic come with it", () => {
   expect(picture.topics.get("orders")).toMatchObject({ config: own, minInsyncReplicas: 2 });
   expect(picture.takeConfig("orders", { own: new Map(own), minInsyncReplicas: 2 })).toBe(false);
   expect(picture.takeConfig("orders", { own: new Map(), minInsyncReplicas: 2 })).toBe(true);
+});
+
+function withoutIds(names: readonly string[], clusterId = "old") {
+  const { partitions } = told().topics[0]!;
+  const topics = names.map((name) => topic({ name, topicId: ZERO_UUID, partitions }));
+  return newMetadataResponse({ clusterId, brokers, topics });
+}
+
+/** The id of `orders` after a new picture has taken these responses. */
+function idAfter(responses: readonly ReturnType<typeof told>[], picture = new ClusterPicture()) {
+  for (const response of responses) picture.takeMetadata(response, null);
+  return picture.topics.get("orders")!.topicId;
+}
+
+test("topics without ids get distinct ids, which a restart of the gateway preserves", () => {
+  const picture = new ClusterPicture();
+  const response = withoutIds(["orders", "salaries"]);
+  picture.takeMetadata(response, null);
+  for (const info of picture.topics.values()) expect(picture.topicById(info.topicId)).toBe(info);
+  expect(picture.topicById(ZERO_UUID)).toBeUndefined();
+  expect(picture.takeMetadata(response, null)).toBe(false);
+  picture.takeConfig("orders", { own: new Map(), minInsyncReplicas: 1 });
+  expect(picture.unknownConfigs(response)).toEqual(["salaries"]);
+  expect(idAfter([withoutIds(["orders"])])).toBe(picture.topics.get("orders")?.topicId);
+  expect(idAfter([withoutIds(["orders"], "another")])).not.toBe(picture.topics.get("orders")?.topicId);
+});
+
+test("a topic without an id gets a new one each time it is recreated, but not after it was hidden", () => {
+  const [present, absent] = [withoutIds(["orders"]), withoutIds([])];
+  const lives = [[present], [present, absent, present], [present, absent, present, absent, present]];
+  expect(new Set(lives.map((responses) => idAfter(responses))).size).toBe(3);
+  expect(idAfter([present, absent, present], new ClusterPicture(() => true))).toBe(idAfter([present]));
+});
+
+test("a topic keeps its id while its brokers are upgraded to topic ids", () => {
+  const [before, after] = [withoutIds(["orders"]), { ...told(), clusterId: "old" }];
+  expect(idAfter([before, after, before, after])).toBe(idAfter([before]));
+  expect(idAfter([after, before, after])).toBe(FIRST);
+});
+
+test("the empty Metadata response of a starting broker is not taken for an empty cluster", () => {
+  expect(isBlankMetadata(ApiKey.Metadata, newMetadataResponse({}))).toBe(true);
+  expect(isBlankMetadata(ApiKey.Metadata, withoutIds([]))).toBe(false);
+  expect(isBlankMetadata(ApiKey.Metadata, told({ alive: [] }))).toBe(false);
 });
