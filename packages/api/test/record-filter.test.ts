@@ -133,3 +133,61 @@ test.each([
   ["(".repeat(60), "brackets are nested too deeply (at 60)"],
   ["x".repeat(2_001), "a filter has at most 2000 characters (at 2000)"],
 ])("FL5 %s", (text, fault) => expect(finds(text)).toBe(fault));
+
+test("FL2 &&, || and ! mean and, or and not in every combination, with or without spaces", () => {
+  const terms = [
+    ["value.paid == true", true],
+    ["value.total<>12.5", false],
+    ["key === customer-7", true],
+    ["partition!==2", false],
+    ["alice", true],
+    ['"bob"', false],
+  ] as const;
+  for (const [a, isA] of terms)
+    for (const [b, isB] of terms)
+      for (const [c, isC] of terms)
+        for (const gap of ["", " "]) {
+          const [and, or, not] = [`${gap}&&${gap}`, `${gap}||${gap}`, `!${gap}`];
+          const texts = [`${a}${or}${b}${and}${not}${c}`, `${not}(${a}${or}${b})${or}${c}`, `${a}${and}${b} or ${c}`];
+          expect(
+            texts.map((text) => finds(text)),
+            texts.join("\n"),
+          ).toEqual([isA || (isB && !isC), !(isA || isB) || isC, (isA && isB) || isC]);
+        }
+});
+
+test.each(["hello!", "a&b", "a|b", '"a&b || c"', "value contains hello!", "key = !k", '"value.total"'])(
+  "FL1 %s is text, not an operator",
+  (text) =>
+    expect(finds(text, { ...order, key: () => "!k", value: () => "hello! a&b || c a|b value.total" })).toBe(true),
+);
+
+test.each([
+  ["key = a || key = b", null],
+  ["key = a||alice", null],
+  ["!key = a", null],
+  ["key === a && !alice", "a"],
+])("FL6 %s needs the key %s", (text, key) => expect(requiredKey(text)).toBe(key));
+
+test.each([
+  ["value.a = 1 & value.b = 2", "& is not an operator"],
+  ["alice | bob", "| is not an operator"],
+  ["alice &&& bob", "& is not an operator"],
+  ["value.name =~ /li/", "=~ is not an operator"],
+  ["value.name !~li", "!~ is not an operator"],
+  ["value.total > 1 + 2", "+ is not an operator"],
+  ["value.a = 1 xor value.b = 2", "xor is not an operator"],
+  ["key like 'c%'", "like is not an operator"],
+  ["partition in (1, 2)", "in is not an operator"],
+  ["value is null", "is is not an operator"],
+  ["value.total between 1 and 20", "value.total needs a comparison"],
+  ["value.name not contains bob", "value.name needs a comparison"],
+  ['value.name.startsWith("A")', "value.name.startsWith needs a comparison"],
+  ["value.paid && alice", "value.paid needs a comparison"],
+  ["value.total:12", "value.total:12 needs a comparison"],
+  ["value.a = value.b", "two fields cannot be compared"],
+  ["value.a = 1, value.b = 2", "1, ends with a separator"],
+  ["key = && alice", "what key is compared with is missing"],
+  ["&& alice", "a field or a text is missing before &&"],
+  ["alice ||", "something is missing at the end"],
+])("FL5 %s is rejected instead of matching nothing", (text, fault) => expect(finds(text)).toContain(fault));

@@ -1,11 +1,12 @@
 /** The words of a record filter, with the place where each begins. */
 export type FilterWord =
   | { readonly kind: "open" | "close"; readonly at: number; readonly text: string }
+  | { readonly kind: "logic"; readonly at: number; readonly text: "&&" | "||" | "!" }
   | { readonly kind: "operator"; readonly at: number; readonly text: FilterOperator }
   /** `isQuoted`: it is text, whatever it looks like. */
   | { readonly kind: "word"; readonly at: number; readonly text: string; readonly isQuoted: boolean };
 
-export const FILTER_OPERATORS = ["==", "!=", "<=", ">=", "<", ">", "="] as const;
+export const FILTER_OPERATORS = ["===", "!==", "==", "!=", "<>", "<=", ">=", "<", ">", "="] as const;
 export type FilterOperator = (typeof FILTER_OPERATORS)[number];
 
 export interface FilterFault {
@@ -16,8 +17,21 @@ export interface FilterFault {
 }
 
 const SPACE = /\s/;
-/** Ends a word that is not quoted. */
-const BOUNDARY = /[\s()"=<>!]/;
+/** Ends a word that is not quoted; tested on the next two characters. */
+const BOUNDARY = /^(?:[\s()"=<>]|![=~]|&&|\|\|)/;
+const LOGIC_SYMBOLS = { "&&": "and", "||": "or", "!": "not" } as const;
+
+/** The logical operator that a word stands for, as a keyword or as a symbol. */
+export function logicOf(word: FilterWord | undefined): "and" | "or" | "not" | null {
+  if (word?.kind === "logic") return LOGIC_SYMBOLS[word.text];
+  if (word?.kind !== "word" || word.isQuoted) return null;
+  return Object.values(LOGIC_SYMBOLS).find((keyword) => keyword === word.text.toLowerCase()) ?? null;
+}
+
+/** For an operator of another query language, which would otherwise be searched for as text. */
+export function unknownOperator(text: string): string {
+  return `${text} is not an operator; use =, !=, <, >, contains, startswith, endswith, exists, and, or, not, or quote it to search for the text`;
+}
 
 export function filterWords(text: string): readonly FilterWord[] | FilterFault {
   const words: FilterWord[] = [];
@@ -28,12 +42,20 @@ export function filterWords(text: string): readonly FilterWord[] | FilterFault {
       continue;
     }
     const operator = FILTER_OPERATORS.find((known) => text.startsWith(known, at));
+    const pair = text.slice(at, at + 2);
+    if (pair === "=~" || pair === "!~") return { ok: false, at, detail: unknownOperator(pair) };
     if (letter === "(" || letter === ")") {
       words.push({ kind: letter === "(" ? "open" : "close", at, text: letter });
       at++;
     } else if (operator !== undefined) {
       words.push({ kind: "operator", at, text: operator });
       at += operator.length;
+    } else if (pair === "&&" || pair === "||") {
+      words.push({ kind: "logic", at, text: pair });
+      at += 2;
+    } else if (letter === "!" && words.at(-1)?.kind !== "operator") {
+      words.push({ kind: "logic", at, text: letter });
+      at++;
     } else if (letter === '"' || letter === "'") {
       const quoted = readQuoted(text, at);
       if (quoted === null) return { ok: false, at, detail: "a quotation mark is missing" };
@@ -42,7 +64,7 @@ export function filterWords(text: string): readonly FilterWord[] | FilterFault {
     } else {
       let end = at + 1;
       // Names of members may be quoted within a path: value["a b"].
-      while (end < text.length && (!BOUNDARY.test(text[end]!) || text[end - 1] === "[")) {
+      while (end < text.length && (!BOUNDARY.test(text.slice(end, end + 2)) || text[end - 1] === "[")) {
         const quoted = text[end] === '"' ? readQuoted(text, end) : null;
         end = quoted === null ? end + 1 : quoted.end;
       }

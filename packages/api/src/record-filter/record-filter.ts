@@ -4,7 +4,14 @@
  */
 import { compareDecimals, isDecimal, LongNumber } from "./decimal.ts";
 import { FILTER_FIELDS, type FilteredRecord, type FilterField, type FilterValue } from "./filtered-record.ts";
-import { type FilterFault, type FilterOperator, type FilterWord, filterWords } from "./filter-words.ts";
+import {
+  type FilterFault,
+  type FilterOperator,
+  type FilterWord,
+  filterWords,
+  logicOf,
+  unknownOperator,
+} from "./filter-words.ts";
 
 export type RecordFilter = (record: FilteredRecord) => boolean;
 
@@ -15,6 +22,11 @@ const DEPTH_MAX = 50;
 const TEXT_OPERATORS = ["contains", "startswith", "endswith"] as const;
 type TextOperator = (typeof TEXT_OPERATORS)[number];
 type Comparison = FilterOperator | TextOperator | "exists";
+
+/** Operators of other query languages. Searching for them as text would silently match nothing. */
+const FOREIGN_SYMBOL = /^[&|~^]+$/;
+const FOREIGN_AFTER_FIELD = /^(?:in|is|i?like|between|matches|regexp?|eq|ne|[gl][te])$/i;
+const FOREIGN_AFTER_OPERAND = /^(?:[-+*/%,;]+|xor)$/i;
 
 /** The filter, or what is wrong with it and where. An empty one lets everything pass. */
 export function parseRecordFilter(text: string): { readonly ok: true; readonly matches: RecordFilter } | FilterFault {
@@ -46,24 +58,24 @@ class FilterParser {
 
   #any(): RecordFilter {
     const terms = [this.#all()];
-    while (this.#takeWord("or")) terms.push(this.#all());
+    while (this.#takeLogic("or")) terms.push(this.#all());
     return terms.length === 1 ? terms[0]! : (record) => terms.some((term) => term(record));
   }
 
   /** `and` may be left out. */
   #all(): RecordFilter {
     const terms = [this.#one()];
-    while (this.#fault === null && (this.#takeWord("and") || this.#beginsTerm())) terms.push(this.#one());
+    while (this.#fault === null && (this.#takeLogic("and") || this.#beginsTerm())) terms.push(this.#one());
     return terms.length === 1 ? terms[0]! : (record) => terms.every((term) => term(record));
   }
 
   #beginsTerm(): boolean {
     const word = this.#words[this.#next];
-    return word !== undefined && (word.kind === "open" || (word.kind === "word" && !isWord(word, "or")));
+    return word !== undefined && word.kind !== "close" && word.kind !== "operator" && logicOf(word) !== "or";
   }
 
   #one(): RecordFilter {
-    if (this.#takeWord("not")) {
+    if (this.#takeLogic("not")) {
       const term = this.#nested(() => this.#one());
       return (record) => !term(record);
     }
@@ -76,14 +88,37 @@ class FilterParser {
       else this.#wrong("a bracket is not closed", word.at);
       return inner;
     }
-    if (word.kind !== "word" || isWord(word, "and") || isWord(word, "or"))
+    if (word.kind !== "word" || logicOf(word) !== null)
       return this.#wrong(`a field or a text is missing before ${word.text}`, word.at);
     const comparison = word.isQuoted ? null : this.#takeComparison();
     if (comparison === null) {
+      if (!word.isQuoted) this.#checkText(word);
       const text = word.text.toLowerCase();
       return (record) => record.contains(text);
     }
     return this.#comparison(word, comparison);
+  }
+
+  /** Rejects an unquoted search text that was meant as part of a condition. */
+  #checkText({ text, at }: FilterWord): void {
+    const place = parsePath(text);
+    if (FOREIGN_SYMBOL.test(text)) this.#wrong(unknownOperator(text), at);
+    else if (place?.path.length === 0) this.#rejectNext(FOREIGN_AFTER_FIELD);
+    else if (place !== null)
+      this.#wrong(`${text} needs a comparison, such as = 1, contains x or exists; quote it to search for the text`, at);
+  }
+
+  #checkOperand({ text, at }: FilterWord): void {
+    if ((parsePath(text)?.path.length ?? 0) > 0)
+      this.#wrong(`two fields cannot be compared; quote ${text} to compare with the text`, at);
+    else if (/[,;]$/.test(text))
+      this.#wrong(`${text} ends with a separator; join conditions with and, or quote the text`, at);
+  }
+
+  #rejectNext(foreign: RegExp): void {
+    const next = this.#words[this.#next];
+    if (next?.kind === "word" && !next.isQuoted && foreign.test(next.text))
+      this.#wrong(unknownOperator(next.text), next.at);
   }
 
   #nested(read: () => RecordFilter): RecordFilter {
@@ -113,12 +148,14 @@ class FilterParser {
     const operand = this.#words[this.#next];
     if (operand?.kind !== "word") return this.#wrong(`what ${word.text} is compared with is missing`, this.#end);
     this.#next++;
+    if (!operand.isQuoted) this.#checkOperand(operand);
+    this.#rejectNext(FOREIGN_AFTER_OPERAND);
     const test = testOf(comparison, operand);
     return (record) => test(record.at(field, path));
   }
 
-  #takeWord(text: string): boolean {
-    if (!isWord(this.#words[this.#next], text)) return false;
+  #takeLogic(logic: "and" | "or" | "not"): boolean {
+    if (logicOf(this.#words[this.#next]) !== logic) return false;
     this.#next++;
     return true;
   }
@@ -174,8 +211,11 @@ function testOf(comparison: FilterOperator | TextOperator, word: FilterWord & { 
       return has((found) => found.endsWith(lower));
     case "=":
     case "==":
+    case "===":
       return (value: FilterValue) => equals(value, text, isQuoted);
     case "!=":
+    case "!==":
+    case "<>":
       return (value: FilterValue) => !equals(value, text, isQuoted);
     case "<":
       return order((difference) => difference < 0);

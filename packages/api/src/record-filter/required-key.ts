@@ -1,4 +1,4 @@
-import { type FilterWord, filterWords } from "./filter-words.ts";
+import { filterWords, logicOf } from "./filter-words.ts";
 
 /**
  * The key that every record must have which passes a filter (FL6); null where it may have another, or where the filter cannot be read. Only a condition counts that
@@ -12,17 +12,14 @@ export function requiredKey(text: string): string | null {
   for (const [at, word] of words.entries()) {
     if (word.kind === "open") depth++;
     else if (word.kind === "close") depth--;
-    if (depth > 0 || word.kind !== "word" || word.isQuoted) continue;
-    if (word.text.toLowerCase() === "or") return null;
+    if (depth > 0) continue;
+    if (logicOf(word) === "or") return null;
+    if (word.kind !== "word" || word.isQuoted) continue;
     const [operator, operand] = [words[at + 1], words[at + 2]];
-    const isEqual = operator?.kind === "operator" && (operator.text === "=" || operator.text === "==");
-    if (word.text !== "key" || !isEqual || operand?.kind !== "word" || isNot(words[at - 1])) continue;
+    const isEqual = operator?.kind === "operator" && operator.text.startsWith("=");
+    if (word.text !== "key" || !isEqual || operand?.kind !== "word" || logicOf(words[at - 1]) === "not") continue;
     // A record without a key equals `null`.
     if (operand.isQuoted || operand.text !== "null") found ??= operand.text;
   }
   return found;
-}
-
-function isNot(word: FilterWord | undefined): boolean {
-  return word?.kind === "word" && !word.isQuoted && word.text.toLowerCase() === "not";
 }
