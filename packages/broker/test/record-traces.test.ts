@@ -75,3 +75,19 @@ test("W6 as many are followed as may be, a leader that is none any more says so,
   expect(marks.every(({ stage }) => stage === "lost")).toBe(true);
   expect(marks).toHaveLength(16);
 });
+
+test.each([1, 2, 3])("W4 with %i replicas, every commit is reported before the high watermark moves", (replicas) => {
+  client.createTopic("ordered", { replicas: [1, 2, 3].slice(0, replicas), configs: { "min.insync.replicas": "1" } });
+  client.produce("ordered", text("before"));
+  const stages: string[] = [];
+  cluster.broker(client.leaderOf("ordered")).observer.nextRecord("ordered", 0, ({ stage }) => stages.push(stage));
+  client.produce("ordered", text("followed"));
+  const stored = Array.from({ length: replicas }, () => "stored");
+  expect(stages.filter((stage) => stage !== "sent")).toEqual([
+    "received",
+    "appended",
+    ...stored,
+    "readable",
+    "answered",
+  ]);
+});

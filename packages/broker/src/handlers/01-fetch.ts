@@ -191,10 +191,11 @@ class FetchInProgress {
     else if (!slot.replica) slot.redirect = this.#redirectOf(partition, spec);
     else if (isArrival) {
       const follower = { replicaId: this.#replicaId, brokerEpoch: this.#request.replicaState.replicaEpoch };
-      // DeleteRecords waits for the followers' log starts, the console shows their positions; both hear of nothing but a change.
-      if (takeProgress(slot, partition, follower, runtime.nowMs)) runtime.touch(slot.key);
+      const hasChanged = takeProgress(slot, partition, follower, runtime.nowMs);
       if (slot.error === "NONE" && slot.diverging === null)
         writeStages.reported(partition, this.#replicaId, spec.durableEndOffset ?? spec.fetchOffset);
+      // Wakes DeleteRecords and the console. It comes last: a trace reports the commit before the high watermark (W4).
+      if (hasChanged) runtime.touch(slot.key);
     }
     return slot;
   }
