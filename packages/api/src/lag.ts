@@ -1,6 +1,6 @@
 /**
  * What lag is, for every reader: groups, tails, replicas. It is told by REST, frames, views, metrics, verdicts and the console, and counted in
- * offsets, as Kafka does.
+ * offsets, as Kafka does. A group whose remaining offsets hold only transaction markers has none (`CommittedTimes`).
  */
 
 /** Ends of a partition as its leader says them; null: not known. */

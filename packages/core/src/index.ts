@@ -11,6 +11,7 @@ export * from "./exact-json.ts";
 export * from "./group-partition.ts";
 export * from "./ids.ts";
 export * from "./invariant.ts";
+export * from "./lag-probe.ts";
 export * from "./offset.ts";
 export * from "./principal.ts";
 export { parseProperties } from "./properties.ts";

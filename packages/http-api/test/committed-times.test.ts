@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { CommittedTimes } from "@vitrine/kafka-client";
+import { buildBatch, buildControlBatch } from "@vitrine/protocol";
 import { serve } from "./harness.ts";
+import { MemoryEngine } from "./memory-engine.ts";
 
 test("groups that stand at different offsets of one partition each get the time of their own record", async () => {
   const { engine, ask } = await serve();
@@ -13,4 +15,28 @@ test("groups that stand at different offsets of one partition each get the time 
   const times = new CommittedTimes(engine);
   await times.read(asked);
   expect(asked.map((question) => times.known(question))).toEqual([1_000, 3_000, 2_000, 2_000]);
+});
+
+const record = () => buildBatch([{ key: null, value: Buffer.from("x"), timestampMs: 1_000 }]);
+const marker = () => buildControlBatch([{ type: "COMMIT", coordinatorEpoch: 0 }], 1_000);
+
+test("for every log of six records and markers, as it grows, lag is 0 exactly when no record follows the offset", async () => {
+  for (let pattern = 0; pattern < 64; pattern++) {
+    const engine = new MemoryEngine();
+    engine.create("orders");
+    const times = new CommittedTimes(engine);
+    const at = { topic: "orders", partition: 0 };
+    let lastRecord = -1;
+    for (let end = 1; end <= 6; end++) {
+      const isRecord = (pattern & (1 << (end - 1))) !== 0;
+      const stored = engine.store("orders", isRecord ? record() : marker());
+      if (isRecord) lastRecord = stored;
+      const offsets = Array.from({ length: end }, (_, offset) => offset);
+      await times.read(offsets.map((offset) => ({ ...at, offset })));
+      expect([pattern, offsets.map((offset) => times.lagOf(at, offset, { logStart: 0, end }))]).toEqual([
+        pattern,
+        offsets.map((offset) => (offset > lastRecord ? 0 : end - offset)),
+      ]);
+    }
+  }
 });

@@ -1,6 +1,7 @@
 /**
  * What group rows need of the log and the boards do not have: ends of partitions that others lead (on a broker), and the times of the records
- * at committed offsets. Asked of the leaders once a second at most, only while somebody looks, and only so many at once.
+ * at committed offsets. Asked of the leaders once a second at most, only so many at once,
+ * and only while somebody looks or a small lag may be transaction markers.
  */
 import { type Ends, partitionColumns, partitionKey, type LiveTables } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
@@ -31,6 +32,16 @@ export class GroupEnds {
     return this.#remote.get(topic)?.get(partition) ?? NOTHING;
   }
 
+  /** The lag of a committed offset; transaction markers alone are no lag. */
+  lagOf(at: Omit<TimeQuestion, "offset">, committed: number | null, ends: Ends): number | null {
+    return this.#times.lagOf(at, committed, ends);
+  }
+
+  /** Reads at the offsets whose time is not known yet. Never rejects. */
+  readTimes(times: readonly TimeQuestion[]): Promise<void> {
+    return this.#times.read(times.filter((question) => this.#times.known(question) === undefined).slice(0, TIMES_MAX));
+  }
+
   /** Time of a record; undefined: not read (yet). */
   timeAt(question: TimeQuestion): number | null | undefined {
     return this.#times.known(question);
@@ -41,8 +52,7 @@ export class GroupEnds {
     if (this.#isAsking) return;
     this.#isAsking = true;
     try {
-      const missing = times.filter((question) => this.#times.known(question) === undefined).slice(0, TIMES_MAX);
-      const [ends] = await Promise.all([endsOf(this.#engine, unknown), this.#times.read(missing)]);
+      const [ends] = await Promise.all([endsOf(this.#engine, unknown), this.readTimes(times)]);
       this.#remote = ends;
     } catch {
       // A topic that was deleted meanwhile: the next round has another list.

@@ -2,6 +2,7 @@
  * Rows of `groups`, `group:ID` and the groups of a topic: what coordinators told, against the ends of the partitions. The list is made once a
  * second and when a group changes; the partitions of a group only while somebody looks at it.
  */
+import { setTimeout as delay } from "node:timers/promises";
 import {
   firstWaiting,
   isRebalancing,
@@ -14,7 +15,6 @@ import {
   judgeGroup,
   LAG_SAMPLE_MS,
   LAG_SAMPLES,
-  lagOf,
   type LiveTables,
   MEMBERS_SHOWN,
   type PartitionJudgement,
@@ -64,6 +64,10 @@ export interface GroupRowsParts {
 
 /** A round over 40,000 partitions costs 0.13 CPU-seconds; the verdicts want a look this often. */
 const UNWATCHED_MS = 5_000;
+/** A lag up to this that does not go away may be transaction markers alone, so it is checked even without a viewer. */
+const MARKER_LAG_MAX = 100;
+/** A snapshot waits this long for the leaders, then shows the offsets as they are. */
+const GATHER_MS = 1_000;
 const NO_TOPICS: ReadonlySet<string> = new Set();
 
 export class GroupRows {
@@ -136,7 +140,7 @@ export class GroupRows {
         if (at.lag !== null) topic.lag = Math.max(topic.lag ?? 0, at.lag);
         topics.set(at.topic, topic);
         if (asked && at.end === null) unknown.set(at.topic, (unknown.get(at.topic) ?? new Set()).add(at.partition));
-        if (asked && at.lag !== null && at.lag > 0 && at.waitingFrom !== null)
+        if ((asked || mayBeMarkers(at)) && at.lag !== null && at.lag > 0 && at.waitingFrom !== null)
           questions.push({ key, topic: at.topic, partition: at.partition, offset: at.waitingFrom });
       }
       if (sample) this.#remember(group.id, [nowMs, fields.lag, fields.lag_s]);
@@ -148,6 +152,18 @@ export class GroupRows {
     this.#times.keepOnly(keys);
     if (unknown.size > 0 || questions.length > 0) void this.#times.ask(unknown, questions, nowMs);
     return this.#setTopics(topics);
+  }
+
+  /** Checks the small lags of one group, or of all, before a one-time snapshot: it cannot wait for the next round. */
+  async gathered(id: string | null, nowMs: () => number): Promise<void> {
+    const { board, ends } = this.#parts;
+    const groups = [...board.groups()].filter((group) => id === null || group.id === id);
+    const questions = groups
+      .flatMap((group) => this.#standings(group, nowMs()).filter(mayBeMarkers))
+      .map(({ topic, partition, waitingFrom }) => ({ topic, partition, offset: waitingFrom ?? 0 }));
+    if (questions.length === 0) return;
+    await Promise.race([ends.readTimes(questions), delay(GATHER_MS, undefined, { ref: false })]);
+    for (const group of groups) this.#contained(group.id, () => this.#showOne(group.id, nowMs()));
   }
 
   /** A group that cannot be shown hides no other. */
@@ -226,7 +242,7 @@ export class GroupRows {
     const key = groupPartitionKey(topic, partition, group.id);
     const { commit, bounds } = this.#inStep.take(key, at.commit, this.#parts.ends.endsOf(topic, partition), nowMs);
     const committed = commit?.offset ?? null;
-    const lag = lagOf(committed, bounds);
+    const lag = this.#parts.ends.lagOf(at, committed, bounds);
     const waitingFrom = firstWaiting(committed, bounds);
     const judged: PartitionJudgement =
       lag === null
@@ -316,6 +332,10 @@ export class GroupRows {
       this.#parts.tables.remove("group_partitions", key);
     }
   }
+}
+
+function mayBeMarkers({ lag, judged }: Standing): boolean {
+  return lag !== null && lag > 0 && lag <= MARKER_LAG_MAX && judged.verdict !== "caught_up";
 }
 
 function readerOf({ fields }: HeldGroup, owner: Standing["owner"]): PartitionReader {

@@ -256,6 +256,10 @@ export class LiveCluster implements LiveSource {
 
   async gathered(view: ViewSpec): Promise<void> {
     if (view.kind === "transactions") await this.#transactionRows.gathered();
+    if (view.kind !== "group" && view.kind !== "groups") return;
+    await this.#groupRows
+      .gathered(view.kind === "group" ? view.group : null, this.#nowMs)
+      .catch((error: unknown) => this.errors.take("view", "the live views: groups", error));
   }
 
   /** Events that others told of: groups, from their coordinators. */

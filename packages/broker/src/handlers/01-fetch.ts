@@ -30,7 +30,15 @@ import { preferredReadReplica } from "../replica-selector.ts";
 import type { ApiRequest, RequestContext } from "../ports.ts";
 import type { BrokerParts, Handler, Reply } from "../request.ts";
 import type { Reader } from "../write-stages/record-traces.ts";
-import { type Found, NONE_ABORTED, refuseReplica, type Slot, takeProgress, tellFetched } from "./fetch-slot.ts";
+import {
+  type Found,
+  NONE_ABORTED,
+  readerOf,
+  refuseReplica,
+  type Slot,
+  takeProgress,
+  tellFetched,
+} from "./fetch-slot.ts";
 import { nodeEndpointsOf } from "./leader-hint.ts";
 
 const READ_COMMITTED = 1;
@@ -82,7 +90,7 @@ class FetchInProgress {
   readonly #maxBytes: number;
   /** Whose quota counts; null: no quota does. */
   readonly #quotaClient: QuotaClient | null;
-  readonly #reader: Reader;
+  readonly #reader: Reader | null;
   #answered = false;
 
   constructor(
@@ -96,11 +104,11 @@ class FetchInProgress {
     },
     reply: Reply,
   ) {
-    const { apiVersion, clientId } = asked.request;
+    const { apiVersion } = asked.request;
     const isClient = asked.from.listener === "client";
     this.#parts = parts;
     this.#request = asked.request.body as FetchRequest;
-    this.#reader = { clientId, remote: asked.from.remote };
+    this.#reader = readerOf(asked.request, asked.from);
     this.#context = asked.context;
     this.#replicaId = asked.replicaId;
     this.#takesPieces = asked.from.takesPieces === true;
@@ -342,7 +350,7 @@ class FetchInProgress {
       if (slot.replica) {
         traffic.replicationBytesOut += bytes;
         if (slot.partition) this.#gaveReplica(slot.partition, slot.batches, bytes);
-      } else if (bytes > 0) tellFetched(this.#parts, slot, bytes, this.#reader);
+      } else if (bytes > 0 && this.#reader !== null) tellFetched(this.#parts, slot, bytes, this.#reader);
     }
     const nodeEndpoints = this.#tellsEndpoints ? nodeEndpointsOf(this.#parts.image(), leaders) : [];
     this.#reply(newFetchResponse({ sessionId, responses: [...topics.values()], nodeEndpoints }));

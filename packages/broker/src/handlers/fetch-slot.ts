@@ -1,7 +1,8 @@
-import { errorCode, type ErrorName, type NodeId, Offset, type Uuid } from "@vitrine/core";
+import { errorCode, type ErrorName, LAG_PROBE_RACK_ID, type NodeId, Offset, type Uuid } from "@vitrine/core";
 import type { AbortedTransaction, Batch, LogKey } from "@vitrine/log";
 import { newFetchResponse, newFetchResponsePartitionData, type FetchRequest } from "@vitrine/protocol/types";
 import type { DivergingEpoch, FetchSpec, Partition } from "@vitrine/replication";
+import { type ApiRequest, HTTP_CLIENT_ID, type RequestContext } from "../ports.ts";
 import type { BrokerParts } from "../request.ts";
 import type { Reader } from "../write-stages/record-traces.ts";
 
@@ -66,6 +67,12 @@ function followerMarks({ state }: Partition, replicaId: number): string {
   return progress ? `${progress.fetchOffset} ${progress.durableEndOffset} ${progress.logStartOffset}` : "";
 }
 
+/** Who consumes what a fetch returns; null for a fetch that only measures lag. */
+export function readerOf({ clientId, body }: ApiRequest, { remote }: RequestContext): Reader | null {
+  const isLagProbe = clientId === HTTP_CLIENT_ID && (body as FetchRequest).rackId === LAG_PROBE_RACK_ID;
+  return isLagProbe ? null : { clientId, remote };
+}
+
 /** Counts what leaves for a reader, and tells whoever follows a record of it. */
 export function tellFetched(
   { traffic, traces }: Pick<BrokerParts, "traffic" | "traces">,
@@ -74,7 +81,7 @@ export function tellFetched(
   reader: Reader,
 ): void {
   let count = 0;
-  for (const batch of batches) count += batch.facts.recordCount;
+  for (const { facts } of batches) if (!facts.isControl) count += facts.recordCount;
   traffic.fetched(key, count, bytes);
   const belowOffset = (batches.at(-1)?.facts.lastOffset ?? -1) + 1;
   if (partition) traces.delivered(partition, { fromOffset: spec.fetchOffset, belowOffset }, reader);

@@ -1,8 +1,10 @@
 /**
  * The time of the record at a committed offset: what waits longest in a partition. Read once per offset, for an offset's record never changes;
  * kept for the offsets last asked for. Where the record is gone (compacted, a marker), the next one that is there counts.
+ * The same read shows when only transaction markers follow the offset, so that no record is waiting.
  */
-import type { NodeId } from "@vitrine/core";
+import { type Ends, firstWaiting, lagOf } from "@vitrine/api";
+import { LAG_PROBE_RACK_ID, type NodeId } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { fetchFromLeader } from "../read/fetch-leader.ts";
 
@@ -24,6 +26,8 @@ export class CommittedTimes {
   readonly #engine: Engine;
   /** Topic id, partition and offset to milliseconds since 1970; null: its batch has no time. Oldest question first. */
   readonly #kept = new Map<string, number | null>();
+  /** Topic id, partition, offset and leader epoch to the end of the record-free range that starts at that offset. */
+  readonly #emptyUntil = new Map<string, number>();
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -38,6 +42,19 @@ export class CommittedTimes {
       this.#kept.set(key, time);
     }
     return time;
+  }
+
+  /** A group's lag in offsets, as Kafka counts it, but 0 if a read has shown that these offsets hold no record. */
+  lagOf(at: Omit<TimeQuestion, "offset">, committed: number | null, ends: Ends): number | null {
+    const [lag, offset] = [lagOf(committed, ends), firstWaiting(committed, ends)];
+    if (lag === null || lag === 0 || offset === null) return lag;
+    return this.#skipMarkers({ topic: at.topic, partition: at.partition, offset }) >= offset + lag ? 0 : lag;
+  }
+
+  /** The first offset from the given one on that may hold a record: skips ranges that were read and had none. */
+  #skipMarkers(question: TimeQuestion): number {
+    const key = this.#emptyUntil.size === 0 ? null : this.#rangeKey(question);
+    return (key === null ? undefined : this.#emptyUntil.get(key)) ?? question.offset;
   }
 
   /** Reads those that are not known. Rejects never: what cannot be read now stays unknown. */
@@ -68,12 +85,13 @@ export class CommittedTimes {
     const outcome = await fetchFromLeader(this.#engine, {
       topic,
       leader,
-      positions: new Map(asked.map(({ partition, offset }) => [partition, { offset, epoch: -1 }])),
+      positions: new Map(asked.map((at) => [at.partition, { offset: this.#skipMarkers(at), epoch: -1 }])),
       waitMs: 0,
       bytes: asked.length * PARTITION_BYTES,
       partitionBytes: PARTITION_BYTES,
       isolation: "uncommitted",
       recordsMax: 1,
+      rackId: LAG_PROBE_RACK_ID,
     });
     if (!outcome.ok) return [];
     const missed: TimeQuestion[] = [];
@@ -81,17 +99,19 @@ export class CommittedTimes {
       const chunk = outcome.chunks.find((row) => row.partition === question.partition);
       if (chunk === undefined || chunk.error !== "NONE") continue;
       const record = chunk.records[0];
-      if (record !== undefined) this.#keep(question, record.timestampMs < 0 ? null : record.timestampMs);
-      else if (chunk.end > question.offset && asked.length > 1) missed.push(question);
+      const emptyUntil = record?.offset ?? chunk.next.offset;
+      if (emptyUntil > question.offset) setBounded(this.#emptyUntil, this.#rangeKey(question, topic), emptyUntil);
+      if (record !== undefined)
+        setBounded(this.#kept, this.#key(question), record.timestampMs < 0 ? null : record.timestampMs);
+      else if (chunk.end > emptyUntil && asked.length > 1) missed.push(question);
     }
     return missed;
   }
 
-  #keep(question: TimeQuestion, time: number | null): void {
-    const key = this.#key(question);
-    if (key === null) return;
-    this.#kept.set(key, time);
-    if (this.#kept.size > KEPT_MAX) for (const oldest of this.#kept.keys()) if (this.#kept.delete(oldest)) break;
+  /** By leader epoch too: after an unclean election, records may take the offsets of truncated markers. */
+  #rangeKey({ topic: name, partition, offset }: TimeQuestion, topic = this.#engine.topic(name)): string | null {
+    if (topic === undefined) return null;
+    return `${topic.topicId}/${partition}/${offset}/${topic.partitions[partition]?.leaderEpoch}`;
   }
 
   /** By topic id: a topic that is deleted and made again has other records. */
@@ -99,6 +119,12 @@ export class CommittedTimes {
     const id = this.#engine.topic(topic)?.topicId;
     return id === undefined ? null : `${id}/${partition}/${offset}`;
   }
+}
+
+function setBounded<Value>(cache: Map<string, Value>, key: string | null, value: Value): void {
+  if (key === null) return;
+  cache.set(key, value);
+  if (cache.size > KEPT_MAX) for (const oldest of cache.keys()) if (cache.delete(oldest)) break;
 }
 
 /** A fetch reads each partition from one offset: groups that stand at others in it are asked for in the fetches after it. */

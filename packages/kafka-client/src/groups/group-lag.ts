@@ -1,5 +1,5 @@
 /** How far a group is behind: in records, and in seconds by the time of the record at the committed offset. */
-import { type Ends, firstWaiting, type GroupDetail, type GroupLagReply, lagOf, type PartitionLag } from "@vitrine/api";
+import { type Ends, firstWaiting, type GroupDetail, type GroupLagReply, type PartitionLag } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { EARLIEST, LATEST, listOffsets } from "../read/list-offsets.ts";
 import type { CommittedTimes } from "./committed-times.ts";
@@ -77,12 +77,12 @@ export async function groupLag(
     ends.get(row.topic)?.get(row.partition) ?? { logStart: null, end: null };
   const waiting = [...rows.values()].flatMap((row) => {
     const offset = firstWaiting(row.committed, bounds(row));
-    return (lagOf(row.committed, bounds(row)) ?? 0) > 0 && offset !== null ? [{ ...row, offset }] : [];
+    return (times.lagOf(row, row.committed, bounds(row)) ?? 0) > 0 && offset !== null ? [{ ...row, offset }] : [];
   });
   await times.read(waiting);
   const now = nowMs();
   const partitions = [...rows.entries()].map(([key, row]): PartitionLag => {
-    const lag = lagOf(row.committed, bounds(row));
+    const lag = times.lagOf(row, row.committed, bounds(row));
     const offset = firstWaiting(row.committed, bounds(row));
     const time = lag === null || lag === 0 || offset === null ? undefined : times.known({ ...row, offset });
     return {

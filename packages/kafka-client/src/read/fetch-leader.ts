@@ -29,6 +29,7 @@ interface FetchTerms {
   readonly besideWrites?: boolean;
   /** Decoding of a partition stops at the batch that reaches it. */
   readonly recordsMax?: number;
+  readonly rackId?: string;
 }
 
 /** Partitions of a topic to where reading begins. */
@@ -80,6 +81,7 @@ export async function fetchTopicsFromLeader(
     maxWaitMs: plan.waitMs,
     minBytes: plan.waitMs > 0 ? 1 : 0,
     maxBytes: plan.bytes,
+    rackId: plan.rackId ?? "",
     isolationLevel: plan.isolation === "committed" ? 1 : 0,
     topics: plan.topics.map(({ topic, positions }) => ({
       topic: topic.name,
