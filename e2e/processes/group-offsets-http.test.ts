@@ -5,6 +5,7 @@ import { LiveSocket, watchView } from "@vitrine/live-client";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { callJson, writeNumbered } from "../fixtures/json-call.ts";
+import { LiveClient } from "../fixtures/live-client.ts";
 import { createTopic } from "../fixtures/topics.ts";
 
 let cluster: RunningCluster;
@@ -278,4 +279,68 @@ test("a commit marker is no lag, and neither it nor measuring lag counts as cons
   expect(await recordsOut()).toBe(0);
   await call("GET", "/topics/marked/records?limit=2");
   expect(await recordsOut()).toBe(2);
+});
+
+describe("a member cannot commit offsets of a partition that it has lost", () => {
+  const committed = async (group: string) =>
+    (await call<{ offsets: object }>("GET", `/groups/${group}/offsets`)).body.offsets;
+  // The range assignor gives the only partition to the member whose name sorts first.
+  const joining = (name: string) => ({ topics: [name], assignor: "range", session_timeout_ms: 6_000 });
+
+  test("over HTTP, nor after it got the partition back, until it polls", async () => {
+    await topic("lost", 1);
+    await produce("lost", 1, 0, 5);
+    const poll = async (member: string) =>
+      (await call<MemberRecordsReply>("GET", `/groups/lost/members/${member}/records?wait=200ms`)).body;
+    const commit = (member: string, offset: number) =>
+      call("POST", `/groups/lost/members/${member}/commit`, { lost: { 0: offset } });
+    await call("POST", "/groups/lost/members", { ...joining("lost"), member: "b" });
+    await call("POST", "/groups/lost/members?wait=0", { ...joining("lost"), member: "a" });
+    const isMoved = async () => {
+      const [a, b] = await Promise.all([poll("a"), poll("b")]);
+      return a.state === "stable" && b.state === "stable" && a.assignment["lost"] !== undefined;
+    };
+    await waitFor(isMoved, { what: "the partition to move to a", timeoutMs: 30_000 });
+    expect((await commit("a", 5)).status).toBe(200);
+    expect(await commit("b", 2)).toMatchObject({ status: 409, body: { kafka_error: "ILLEGAL_GENERATION" } });
+
+    await call("DELETE", "/groups/lost/members/a");
+    const isBack = async () => {
+      const { body } = await call<{ members: { assigned: Record<string, number[]> }[] }>("GET", "/groups/lost");
+      return body.members[0]?.assigned["lost"] !== undefined;
+    };
+    await waitFor(isBack, { what: "the partition to return to b", timeoutMs: 30_000 });
+    expect((await commit("b", 2)).status).toBe(409);
+    expect(await committed("lost")).toEqual({ lost: { 0: 5 } });
+    await waitFor(async () => (await poll("b")).assignment["lost"] !== undefined, { what: "b to see the partition" });
+    expect((await commit("b", 4)).status).toBe(200);
+  });
+
+  test("over WebSocket, nor an old position after it got the partition back", async () => {
+    await topic("taken", 1);
+    await produce("taken", 1, 0, 2);
+    const client = await LiveClient.open(cluster.url);
+    const subscribe = (id: string) => client.send({ t: "sub", id, group: "taken", member: id, ...joining("taken") });
+    const ack = async (id: string, next: string) => {
+      client.send({ t: "ack", id, next });
+      return (await client.next("acked", id, 30_000)).committed;
+    };
+    subscribe("b");
+    const { next: old } = await client.next("records", "b", 30_000);
+    subscribe("a");
+    await client.next("revoking", "b", 30_000);
+    client.send({ t: "ack", id: "b", commit: false });
+    const isAssigned = (id: string, times: number) => client.of(id).filter(({ t }) => t === "assigned").length >= times;
+    await waitFor(() => isAssigned("a", 1) && isAssigned("b", 2), { what: "the rebalance", timeoutMs: 30_000 });
+    await produce("taken", 1, 2, 3);
+    expect(await ack("a", "0:5")).toBe("0:5");
+    expect(await ack("b", old)).toBe("");
+
+    client.send({ t: "unsub", id: "a" });
+    await waitFor(() => isAssigned("b", 3), { what: "the partition to return to b", timeoutMs: 30_000 });
+    expect(await ack("b", old)).toBe("");
+    expect(await committed("taken")).toEqual({ taken: { 0: 5 } });
+    expect(await ack("b", "0:5")).toBe("0:5");
+    client.terminate();
+  });
 });

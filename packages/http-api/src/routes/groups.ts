@@ -323,7 +323,7 @@ async function commitOffsets(
 ): Promise<OffsetsByTopic> {
   for (const [owner, rows] of Map.groupBy(offsets, (row) => sessions.ownerOf(group, row))) {
     if (owner === null) await commitFromOutside(engine, group, rows);
-    else await owner.commit(rows);
+    else await owner.commitAsOwner(rows);
   }
   return asOffsets(offsets);
 }

@@ -47,6 +47,8 @@ export class GroupMembership {
   #sent = new Map<string, MemberPosition>();
   /** Committed, or about to be. */
   #committed = new Map<string, number>();
+  /** Of each partition that it ever had: a lower position was sent before it lost the partition and got it back. */
+  readonly #ackFloors = new Map<string, number>();
   #going: readonly TopicPartition[] = [];
   #goingTimer: ReturnType<typeof setTimeout> | null = null;
   #graceTimer: ReturnType<typeof setTimeout> | null = null;
@@ -138,6 +140,7 @@ export class GroupMembership {
     this.#sent.set(id, at);
     // The log was cut back, or the topic created again: what is committed beyond it is void.
     if (at.next.offset < (this.#committed.get(id) ?? 0)) this.#committed.set(id, at.next.offset);
+    if (at.next.offset < this.#ackFloors.get(id)!) this.#ackFloors.set(id, 0);
   }
 
   positions(): readonly MemberPosition[] {
@@ -149,11 +152,17 @@ export class GroupMembership {
     next: readonly MemberPosition[] | null,
     commit: boolean,
   ): Promise<CommitResult & { readonly committed: readonly OffsetToCommit[] }> {
-    const offsets = commit ? this.#toCommit(next ?? this.#sent.values()) : [];
+    // An ack can cross a `revoked` frame, so what it says of a lost partition is skipped and is not an error.
+    const offsets = commit ? this.#toCommit(next?.filter((at) => this.#isCurrent(at)) ?? this.#sent.values()) : [];
     const result = await this.#driver.commit(offsets);
     if (result.ok) for (const row of offsets) this.#committed.set(partitionId(row), row.offset);
     if (this.#going.length > 0 && this.#isFinished(next)) this.#giveUp();
     return { ...result, committed: offsets };
+  }
+
+  #isCurrent(at: MemberPosition): boolean {
+    const id = partitionId(at);
+    return this.#sent.has(id) && at.next.offset >= this.#ackFloors.get(id)!;
   }
 
   /** Whether positions say that all that was sent of the partitions that go was dealt with. */
@@ -193,6 +202,7 @@ export class GroupMembership {
   #place(at: MemberPosition): void {
     const id = partitionId(at);
     this.#placing.delete(id);
+    this.#ackFloors.set(id, this.#ackFloors.has(id) ? at.next.offset : 0);
     this.#sent.set(id, at);
     this.#committed.set(id, at.next.offset);
   }

@@ -11,6 +11,7 @@ import {
   type MemberEffect,
   type MemberEvent,
   type MemberSettings,
+  partitionId,
   type TopicPartition,
 } from "@vitrine/group-member";
 import {
@@ -114,6 +115,10 @@ export class MemberDriver {
         topic,
         partition,
       };
+    // The coordinator of a classic group checks the generation, but not who owns the partition.
+    const owned = new Set(member.owned.map(partitionId));
+    const lost = offsets.find((at) => !owned.has(partitionId(at)));
+    if (lost) return { error: "ILLEGAL_GENERATION" as const, topic: lost.topic, partition: lost.partition };
     const body = newOffsetCommitRequest({
       groupId: settings.groupId,
       generationIdOrMemberEpoch: generation,

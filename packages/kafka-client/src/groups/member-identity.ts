@@ -18,7 +18,8 @@ export function notCommitted(
   error: ErrorName,
   { group, member }: { readonly group: string; readonly member: string },
   { topic, partition }: TopicPartition,
+  why = errorInfo(error).message,
 ) {
-  const detail = `${topic}-${partition} was not committed for member ${member} of group ${group}: ${errorInfo(error).message}`;
+  const detail = `${topic}-${partition} was not committed for member ${member} of group ${group}: ${why}`;
   return groupFailure(error, group, detail, { reason: { kind: "member-not-committed" } });
 }

@@ -46,6 +46,7 @@ const MAX_POLL_INTERVAL_MS = 300_000;
 const ALIVE_MS = 500;
 /** A poll looks so long at a time whether the offsets of its partitions are stable. */
 const UNSTABLE_MS = 1_000;
+const LOST = "the member lost this partition in a rebalance";
 
 export class MemberSession {
   readonly names: SessionNames;
@@ -69,6 +70,8 @@ export class MemberSession {
   #delivered = new Map<string, MemberPosition>();
   /** Those of its partitions that its caller was told of since it got them. */
   #told: ReadonlySet<string> = new Set();
+  /** Taken away and not reported as assigned since: an offset that the caller names for one of these is out of date. */
+  readonly #lost = new Set<string>();
   #assignmentSeen = "";
   #interrupt: AbortController | null = null;
   #ended: { readonly error: ErrorName | null; readonly reason: string } | null = null;
@@ -207,7 +210,11 @@ export class MemberSession {
     // Nobody is there to take them: they are given again.
     if (options.signal.aborted) return { ...result, records: [], rebalanced: false };
     this.#advance(result);
-    if (result.fault !== null && result.records.length === 0) fail(result.fault);
+    if (result.fault !== null && result.records.length === 0) {
+      // The caller gets past an unreadable batch by committing an offset after it.
+      for (const id of this.#positions.keys()) this.#lost.delete(id);
+      fail(result.fault);
+    }
     return { ...result, rebalanced: this.#seeAssignment() };
   }
 
@@ -226,7 +233,13 @@ export class MemberSession {
   async commit(named: readonly OffsetToCommit[] | null): Promise<OffsetsByTopic> {
     this.#refuseEnded();
     this.#driver.poll();
-    const offsets = named ?? this.#toCommit();
+    const lost = named?.find((at) => this.#lost.has(partitionId(at)));
+    if (lost && this.#driver.member.canCommit) fail(notCommitted("ILLEGAL_GENERATION", this.names, lost, LOST));
+    return this.commitAsOwner(named ?? this.#toCommit());
+  }
+
+  /** Commits offsets of partitions that it owns now, whatever its caller has seen of them. */
+  async commitAsOwner(offsets: readonly OffsetToCommit[]): Promise<OffsetsByTopic> {
     const result = await this.#driver.commit(offsets);
     this.#refuseEnded();
     if (result.ok) return asOffsets(offsets);
@@ -323,6 +336,7 @@ export class MemberSession {
     for (const id of gone) {
       this.#positions.delete(id);
       this.#delivered.delete(id);
+      if (this.#told.has(id)) this.#lost.add(id);
     }
     this.#unplaced = this.#unplaced.filter((at) => !gone.has(partitionId(at)));
     this.#told = new Set([...this.#told].filter((id) => !gone.has(id)));
@@ -348,6 +362,7 @@ export class MemberSession {
 
   #tell(): void {
     this.#told = new Set([...this.#positions.keys(), ...this.#unplaced.map(partitionId)]);
+    for (const id of this.#told) this.#lost.delete(id);
   }
 
   /** Whether the assignment is another than at the reply before. */
