@@ -48,9 +48,9 @@ import { ReplicaFetcher } from "./replica-fetcher.ts";
 import type { BrokerParts, Reply } from "./request.ts";
 import { Retention } from "./retention.ts";
 import type { Runtime } from "./runtime.ts";
-import { serveRequest } from "./serve-request.ts";
 import { servingParts } from "./serving-parts.ts";
 import { readSettings, type BrokerSettings } from "./settings.ts";
+import { StartupGate } from "./startup-gate.ts";
 import { Traffic } from "./traffic.ts";
 import { TurnLoop } from "./turn.ts";
 import { RecordTraces } from "./write-stages/record-traces.ts";
@@ -87,6 +87,7 @@ export class Broker {
   readonly #retention: Retention;
   readonly #cleaner: LogCleaner;
   readonly #parts: BrokerParts;
+  readonly #startup: StartupGate;
   /** In the order in which they hear of time and of metadata. */
   readonly #partList: readonly BrokerPart[];
   readonly #changes: News<MetadataDelta>;
@@ -174,6 +175,7 @@ export class Broker {
       effectiveBrokerValue(image(), name, node),
     );
     this.connections.update(image().clientQuotas);
+    this.#startup = new StartupGate(parts, () => this.#leaders.tell());
     this.#partList = [
       this.#quorum,
       this.#active,
@@ -183,6 +185,7 @@ export class Broker {
       this.#retention,
       this.#cleaner,
       this.#metadata,
+      this.#startup,
     ].filter((part) => part !== null);
     this.observer = new Observer(this.#parts, () => options.clock.nowMs());
   }
@@ -225,11 +228,17 @@ export class Broker {
     return this.#lifecycle?.brokerEpoch ?? -1;
   }
 
+  /** Whether it has caught up with the cluster metadata since it started, and so serves clients (B101). */
+  get hasCaughtUp(): boolean {
+    return this.#startup.isOpen;
+  }
+
   /**
    * Whether it has joined: a broker that is unfenced and whose heartbeats are answered (one that is cut off judges by stale metadata), else a node
    * that follows a leader of the quorum.
    */
   get isReady(): boolean {
+    if (!this.hasCaughtUp) return false;
     if (this.#lifecycle)
       return this.#lifecycle.state === "running" && this.#lifecycle.isHeard(this.#options.clock.nowMs());
     return this.controllerId >= 0;
@@ -269,7 +278,7 @@ export class Broker {
       this.#options.scheduler.soon(() => reply("close"));
       return;
     }
-    const serve = () => serveRequest(this.#parts, request, from, reply);
+    const serve = () => this.#startup.serve(request, from, reply);
     if (request.apiKey !== ApiKey.Produce) return this.#runtime.enqueue(serve);
     const receivedMs = this.#options.clock.nowMs();
     this.#runtime.enqueue(() => this.writeStages.handle(receivedMs, serve));
@@ -280,7 +289,7 @@ export class Broker {
     return this.#changes.listen(listener);
   }
 
-  /** Called when the leader of the metadata quorum changes or is lost. Returns the way to stop. */
+  /** Called when the leader of the metadata quorum changes or is lost, and when this node has caught up. Returns the way to stop. */
   onQuorumChange(listener: () => void): () => void {
     return this.#leaders.listen(listener);
   }

@@ -158,6 +158,11 @@ export class SmallCluster {
     this.#start(id, node.broker.config.roles, options.wiped ? undefined : node.store);
   }
 
+  /** Starts a node without roles, like the gateway. */
+  addObserver(id: NodeId): void {
+    this.#start(id, { broker: false, controller: false });
+  }
+
   #start(id: NodeId, roles: BrokerConfig["roles"], before?: MemoryLogStore): void {
     const random = seededRandom(id * 7919 + this.#seq);
     const store = new MemoryLogStore(before ? before.disk.crash() : randomUuid(random), {

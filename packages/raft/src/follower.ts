@@ -100,6 +100,7 @@ export function refresh(core: RaftCore, state: Follower, nowMs: number): void {
 
 function takeAnswer(core: RaftCore, state: Follower, response: FetchResponse, nowMs: number): void {
   refresh(core, state, nowMs);
+  state.leaderHighWatermark = response.highWatermark;
   if (core.abstainsUntil !== null) core.abstainsUntil = Math.min(core.abstainsUntil, response.highWatermark);
   if (response.snapshotId) {
     state.download = new SnapshotDownload(response.snapshotId);

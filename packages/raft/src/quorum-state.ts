@@ -97,6 +97,8 @@ export interface Follower {
   /** Not before, after a failure. */
   fetchAtMs: number;
   download: SnapshotDownload | null;
+  /** From the leader's last response; it may lie beyond this log's end. null: no response yet. */
+  leaderHighWatermark: number | null;
 }
 
 export type QuorumState = Unattached | Prospective | Candidate | Leader | Resigned | Follower;

@@ -60,6 +60,8 @@ export interface RaftView {
   readonly votedId: NodeId;
   readonly votedDirectoryId: Uuid;
   readonly highWatermark: Offset;
+  /** The current leader's, as far as this node knows it; null: unknown. */
+  readonly leaderHighWatermark: number | null;
   /** Offset of the LeaderChange record while leading, else null. */
   readonly epochStartOffset: Offset | null;
 }
@@ -145,6 +147,7 @@ export class Raft {
 
   view(): RaftView {
     const core = this.#core;
+    const followed = core.state.role === "follower" ? core.state.leaderHighWatermark : null;
     return {
       role: core.state.role,
       isVoter: core.isVoter,
@@ -153,6 +156,7 @@ export class Raft {
       votedId: core.votedId,
       votedDirectoryId: core.votedDirectoryId,
       highWatermark: core.log.highWatermark,
+      leaderHighWatermark: core.state.role === "leader" ? core.log.highWatermark : followed,
       epochStartOffset: core.state.role === "leader" ? core.state.epochStartOffset : null,
     };
   }
@@ -368,6 +372,7 @@ function initialState(config: RaftConfig, store: LogStore, nowMs: number): Quoru
       electionAtMs,
       fetchAtMs: nowMs,
       download: null,
+      leaderHighWatermark: null,
     };
   }
   const rank = [...config.voters].sort((a, b) => a - b).indexOf(config.nodeId);

@@ -17,6 +17,7 @@ export function becomeFollower(
     electionAtMs: to.electionAtMs ?? nowMs + core.config.timings.fetchTimeoutMs + core.staggerMs(to.leaderId),
     fetchAtMs: nowMs,
     download: null,
+    leaderHighWatermark: null,
   });
 }
 

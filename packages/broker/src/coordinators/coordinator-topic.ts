@@ -1,5 +1,5 @@
 /** The topic in which coordinators of one kind write: made when somebody first asks for one of them. */
-import { errorCode } from "@vitrine/core";
+import { errorCode, type PartitionIndex } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { ApiKey, newCreateTopicsRequest, type CreateTopicsResponse } from "@vitrine/protocol/types";
 import type { ControllerChannel } from "../controller-channel.ts";
@@ -44,6 +44,12 @@ export class CoordinatorTopic {
   /** How many partitions it has; null while there is no such topic. */
   get partitionCount(): number | null {
     return this.#image().topicsByName.get(this.#options.name)?.partitions.size ?? null;
+  }
+
+  /** The partitions that this broker leads according to the metadata. Their coordinators are created a little later. */
+  ledHere(): readonly PartitionIndex[] {
+    const partitions = this.#image().topicsByName.get(this.#options.name)?.partitions ?? [];
+    return [...partitions].flatMap(([index, { leader }]) => (leader === this.#runtime.config.nodeId ? [index] : []));
   }
 
   /** Asks the controller for it, once at a time; whoever needs it looks again when topics change. */

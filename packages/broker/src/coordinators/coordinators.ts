@@ -70,6 +70,11 @@ export class Coordinators<
     return found.isActive ? found : "COORDINATOR_LOAD_IN_PROGRESS";
   }
 
+  /** Whether each of these partitions has a coordinator here that has finished loading. */
+  hasLoaded(indexes: readonly PartitionIndex[]): boolean {
+    return indexes.every((index) => this.#byIndex.get(index)?.isActive === true);
+  }
+
   onRoleChanged(partition: Partition): void {
     if (partition.topicName !== this.#kind.topicName) return;
     const known = this.#byIndex.get(partition.index);

@@ -5,6 +5,7 @@
  * - Unknown names are created when the client allows it (v4+, before that always) and the broker does; the answer waits a moment for the
  *   new topic, else it says UNKNOWN_TOPIC_OR_PARTITION and the client asks again.
  * - Only unfenced brokers are listed. `controllerId` is a broker that forwards to the controller (in KRaft it need not be the controller).
+ * - While all brokers are fenced the connection is closed: given an empty list, clients drop every address they know (B103).
  * - v8+: what the client may do, when it asks: without an authorizer everything.
  * - v10+: topic ids; v12+: also asked for by id.
  */
@@ -32,6 +33,7 @@ export const TOPICS_KEY = "topics";
 export const metadata: Handler = (parts, request, from, reply) => {
   const body = request.body as MetadataRequest;
   const image = parts.image();
+  if (from.listener === "client" && aliveBrokers(image).length === 0) return reply("close");
   const wantsAll = body.topics === null || (request.apiVersion === 0 && body.topics.length === 0);
   if (wantsAll) {
     reply(

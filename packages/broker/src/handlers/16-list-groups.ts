@@ -14,13 +14,13 @@ import type { Handler } from "../request.ts";
 
 export const listGroups: Handler = (parts, request, _from, reply) => {
   const { statesFilter, typesFilter } = request.body as ListGroupsRequest;
-  const coordinators = parts.groups.host.all;
-  if (coordinators.some((coordinator) => !coordinator.isActive)) {
+  const { host, topic } = parts.groups;
+  if (!host.hasLoaded(topic.ledHere())) {
     reply(newListGroupsResponse({ errorCode: errorCode("COORDINATOR_LOAD_IN_PROGRESS") }));
     return;
   }
   const groups: ListGroupsResponseListedGroup[] = [];
-  for (const coordinator of coordinators)
+  for (const coordinator of host.active)
     parts.groups.askAt(coordinator, { type: "listGroups", statesFilter, typesFilter }, (listed) =>
       groups.push(...listed),
     );

@@ -16,8 +16,8 @@ import type { BrokerParts, Handler } from "../request.ts";
 
 export const listTransactions: Handler = (parts, request, _from, reply) => {
   const body = request.body as ListTransactionsRequest;
-  const coordinators = parts.transactions.host.all;
-  if (coordinators.some((coordinator) => !coordinator.isActive)) {
+  const { host, topic } = parts.transactions;
+  if (!host.hasLoaded(topic.ledHere())) {
     reply(newListTransactionsResponse({ errorCode: errorCode("COORDINATOR_LOAD_IN_PROGRESS") }));
     return;
   }
@@ -28,7 +28,7 @@ export const listTransactions: Handler = (parts, request, _from, reply) => {
   }
   const matchesPattern = pattern && ((transactionalId: string) => pattern.matches(transactionalId));
   const transactionStates: ListTransactionsResponseTransactionState[] = [];
-  for (const coordinator of coordinators)
+  for (const coordinator of host.active)
     parts.transactions.askAt(coordinator, { type: "listTransactions", request: body, matchesPattern }, (listed) =>
       transactionStates.push(...listed.transactionStates),
     );
