@@ -164,7 +164,8 @@ function serveBeside(
 }
 
 function follows(broker: Broker): Promise<void> {
-  const isThere = () => broker.hasQuorum() && [...broker.image.brokers.values()].some(({ fenced }) => !fenced);
+  const isThere = () =>
+    broker.hasCaughtUp && broker.hasQuorum() && [...broker.image.brokers.values()].some(({ fenced }) => !fenced);
   return new Promise((resolve) => {
     const look = () => {
       if (!isThere()) return;

@@ -110,6 +110,10 @@ class EmbeddedEngine implements Engine {
     return this.#broker.hasQuorum();
   }
 
+  hasCaughtUp(): boolean {
+    return this.#broker.hasCaughtUp;
+  }
+
   metadataPosition(): MetadataPosition {
     return this.#reader.metadataPosition();
   }

@@ -120,6 +120,8 @@ export interface Engine {
   controllerId(): NodeId;
   /** False while a majority of the controllers cannot be heard, as far as this node can know. */
   hasQuorum(): boolean;
+  /** False from the start of this process until its metadata is complete: until then a missing topic or broker means nothing. Absent where it always is. */
+  hasCaughtUp?(): boolean;
   metadataPosition(): MetadataPosition;
   /** The cluster as it was; absent where nobody keeps that. */
   readonly history?: ClusterHistory;

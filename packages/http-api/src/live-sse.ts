@@ -9,6 +9,7 @@ import Type from "typebox";
 import { refuse, toProblem } from "./problem-error.ts";
 import type { RingEntry, LiveSource } from "@vitrine/live";
 import { snapBody, type ViewHub, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/live";
+import { afterCatchingUp, needsMetadata } from "./catching-up.ts";
 import { negotiate } from "./negotiation.ts";
 import { RETRY_MS } from "./error-reply.ts";
 import type { HttpContext } from "./options.ts";
@@ -80,6 +81,7 @@ export function registerLiveRoutes(
       `${prefix}/live`,
       {
         ...asTheyAre,
+        onRequest: afterCatchingUp(context.engine, asksForMetadata),
         schema: {
           hide,
           tags: ["cluster"],
@@ -116,6 +118,11 @@ export function registerLiveRoutes(
 
 /** `view` may be given more than once, so these parameters are read here. */
 const asTheyAre = { validatorCompiler: () => (value: unknown) => ({ value }) };
+
+function asksForMetadata({ query }: FastifyRequest): boolean {
+  const { view = [], at } = query as { readonly view?: string | string[]; readonly at?: unknown };
+  return at !== undefined || [view].flat().some((name) => needsMetadata(parseView(name)));
+}
 
 interface Parts {
   readonly context: HttpContext;

@@ -1,6 +1,7 @@
 /** Numbers of the HTTP face for /metrics (OpenMetrics): requests by route and status, durations, bytes in flight. */
 import type { FastifyInstance } from "fastify";
 import { Counter, Gauge, Histogram } from "prom-client";
+import { isCatchingUp } from "./catching-up.ts";
 import { isPassedOn } from "./clusters/pass-on.ts";
 import type { HttpContext } from "./options.ts";
 
@@ -45,30 +46,33 @@ export function clusterGauges(context: HttpContext, gauges: HttpGauges): void {
         this.set(errors.run("metric", name, read) ?? Number.NaN);
       },
     });
+  // Zero would be taken for a fact.
+  const ofMetadata = (name: string, help: string, read: () => number) =>
+    gauge(name, help, () => (isCatchingUp(engine) ? Number.NaN : read()));
   const count =
     (test: (partition: { leader: number; isr: readonly number[]; replicas: readonly number[] }) => boolean) => () => {
       let total = 0;
       for (const topic of engine.topics()) for (const partition of topic.partitions) if (test(partition)) total += 1;
       return total;
     };
-  gauge(
+  ofMetadata(
     "vitrine_brokers_active",
     "Brokers that are not fenced",
     () => engine.brokers().filter((broker) => !broker.fenced).length,
   );
-  gauge("vitrine_brokers_registered", "Brokers in the metadata", () => engine.brokers().length);
-  gauge("vitrine_topics", "Topics", () => [...engine.topics()].length);
-  gauge(
+  ofMetadata("vitrine_brokers_registered", "Brokers in the metadata", () => engine.brokers().length);
+  ofMetadata("vitrine_topics", "Topics", () => [...engine.topics()].length);
+  ofMetadata(
     "vitrine_partitions",
     "Partitions",
     count(() => true),
   );
-  gauge(
+  ofMetadata(
     "vitrine_partitions_under_replicated",
     "Partitions with fewer in-sync replicas than replicas",
     count((p) => p.isr.length < p.replicas.length),
   );
-  gauge(
+  ofMetadata(
     "vitrine_partitions_leaderless",
     "Partitions without a leader",
     count((p) => p.leader === -1),

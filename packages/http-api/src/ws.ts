@@ -45,6 +45,7 @@ export function serveWebSocket(app: FastifyInstance, context: HttpContext, optio
   const groups = new GroupMemberships(context.engine, context.members);
   const host = {
     ...options,
+    engine: context.engine,
     groups,
     timing,
     overfull,

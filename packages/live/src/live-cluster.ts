@@ -211,8 +211,8 @@ export class LiveCluster implements LiveSource {
     const nowMs = this.#nowMs();
     const wasCaughtUp = this.#caughtUp;
     const { events, topics } = this.#metadata.sync(nowMs);
-    // What is read of the log at the start happened long ago: it makes rows, not news. A controller that is heard ends the loading.
-    this.#caughtUp ||= this.#engine.controllerId() >= 0;
+    // What is read of the log at the start happened long ago: it makes rows, not news.
+    this.#caughtUp ||= this.#engine.hasCaughtUp?.() ?? this.#engine.controllerId() >= 0;
     this.nodes.setController(this.#engine.controllerId(), nowMs);
     this.#updateTopics(topics);
     this.#summaryDirty = true;

@@ -2,6 +2,7 @@
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
+import { isCatchingUp } from "../catching-up.ts";
 import type { HealthCheck, HttpApiOptions, HttpContext } from "../options.ts";
 import { InTypes, replies } from "./schemas.ts";
 
@@ -72,7 +73,11 @@ function clusterChecks({ engine, closing, role }: HttpContext): HealthCheck[] {
   const { offset, epoch } = engine.metadataPosition();
   const outage = engine.outage?.() ?? null;
   return [
-    { name: "metadata", ok: offset > 0, detail: `applied to offset ${offset} of epoch ${epoch}` },
+    {
+      name: "metadata",
+      ok: offset > 0 && !isCatchingUp(engine),
+      detail: `${isCatchingUp(engine) ? "catching up; " : ""}applied to offset ${offset} of epoch ${epoch}`,
+    },
     {
       name: "registered",
       ok: registered,

@@ -11,6 +11,7 @@ import { TailGate } from "../tail-gate.ts";
 import { actionRoutes } from "./actions.ts";
 import { brokerRoutes } from "./brokers.ts";
 import { refuseUnattached } from "../attached.ts";
+import { afterCatchingUp } from "../catching-up.ts";
 import { clusterListRoutes } from "./clusters.ts";
 import { clusterLabelRoutes } from "./cluster-label.ts";
 import { configRoutes } from "./config.ts";
@@ -80,7 +81,13 @@ export function apiRoutes(
       refuseUnattached(context.engine);
       next();
     });
-    clusterRoutes(asking, context, options, services);
+    // Needs no metadata: it is how an operator brings back the quorum that this process waits for.
+    processControlRoutes(asking, context, () => topicDefaults(context.engine));
+    void asking.register((informed, _informedOptions, registered) => {
+      informed.addHook("onRequest", afterCatchingUp(context.engine));
+      clusterRoutes(informed, context, options, services);
+      registered();
+    });
     done();
   });
 }
@@ -103,7 +110,6 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Http
   historyRoutes(app, context);
   clusterLabelRoutes(app, context);
   actionRoutes(app, context);
-  processControlRoutes(app, context, () => topicDefaults(context.engine));
   labRoutes(app, context, options, () => topicDefaults(context.engine));
   resetRoutes(app, context, options);
 }

@@ -6,6 +6,7 @@ import type { Engine } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { noteAction } from "../acting.ts";
+import { afterCatchingUp } from "../catching-up.ts";
 import { closest } from "@vitrine/kafka-client";
 import type { HttpContext, ProcessControl, ProcessResult } from "../options.ts";
 import { replies } from "./schemas.ts";
@@ -43,6 +44,7 @@ export function processControlRoutes(
     app.post<{ Params: Static<typeof VerbParams>; Querystring: Static<typeof VerbQuery> }>(
       `/${kind}s/:id/:verb`,
       {
+        preHandler: afterCatchingUp(context.engine, previewsOutage),
         schema: {
           tags: ["process control"],
           operationId: `${kind}Verb`,
@@ -55,6 +57,12 @@ export function processControlRoutes(
       },
       (request, reply) => act(context, kind, request, reply, defaults),
     );
+}
+
+/** Without metadata the preflight would report that no partition is affected. Verbs that bring a process back stay available. */
+function previewsOutage(request: FastifyRequest): boolean {
+  const { query, params } = request as VerbRequest;
+  return query.dry_run === true && !["restart", "unfreeze", "rejoin"].includes(params.verb);
 }
 
 async function act(

@@ -5,9 +5,11 @@
 import { randomBytes } from "node:crypto";
 import { type ClientFrame, CLOSE, type Problem, type SubId, WS_LIMITS } from "@vitrine/api";
 import { unreachable } from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
 import type { WebSocket } from "ws";
 import { toProblem } from "../problem-error.ts";
 import { parseMessage, readFrame } from "./client-frames.ts";
+import { DEFERRED_FRAMES_MAX, DeferredFrames } from "./deferred-frames.ts";
 import {
   RECORDS_BUFFER,
   SessionSubscriptions,
@@ -17,6 +19,7 @@ import {
 } from "./session-subscriptions.ts";
 
 export interface SessionHost extends SubscriptionHost {
+  readonly engine: Engine;
   readonly timing: SessionTiming;
   closed(session: Session): void;
 }
@@ -47,6 +50,7 @@ export class Session implements SubscriptionLine {
   readonly #socket: WebSocket;
   readonly #host: SessionHost;
   readonly #subs: SessionSubscriptions;
+  readonly #deferred: DeferredFrames;
   readonly #helloTimer: ReturnType<typeof setTimeout>;
   readonly #pingTimer: ReturnType<typeof setInterval>;
   #ready = false;
@@ -63,6 +67,7 @@ export class Session implements SubscriptionLine {
     this.#socket = socket;
     this.#host = host;
     this.#subs = new SessionSubscriptions(this, host);
+    this.#deferred = new DeferredFrames(host.engine, (frame) => this.#tryFrame(frame));
     this.#helloTimer = setTimeout(() => this.close(CLOSE.helloTimeout, "no hello in time"), host.timing.helloMs);
     this.#pingTimer = setInterval(() => this.#ping(), host.timing.pingMs);
     socket.on("message", (data, isBinary) => this.#onMessage(data, isBinary));
@@ -147,10 +152,15 @@ export class Session implements SubscriptionLine {
       this.error(id, read.problem);
       return;
     }
+    if (!this.#deferred.isFull) this.#deferred.take(read.frame);
+    else this.close(CLOSE.tooMany, `more than ${DEFERRED_FRAMES_MAX} frames are waiting for this process to start`);
+  }
+
+  #tryFrame(frame: ClientFrame): void {
     try {
-      this.#carryOut(read.frame);
+      this.#carryOut(frame);
     } catch (error) {
-      this.error(id, toProblem(error));
+      this.error("id" in frame ? frame.id : undefined, toProblem(error));
     }
   }
 
@@ -244,6 +254,7 @@ export class Session implements SubscriptionLine {
     this.#ended = true;
     clearTimeout(this.#helloTimer);
     clearInterval(this.#pingTimer);
+    this.#deferred.clear();
     this.#subs.end();
     this.#host.closed(this);
   }

@@ -1,0 +1,59 @@
+/**
+ * Subscriptions that need metadata, held with their later frames until this process has caught up. An error would end them: clients
+ * resubscribe after a reconnect, but not after an error.
+ */
+import { type ClientFrame, parseView, type SubId } from "@vitrine/api";
+import type { Engine } from "@vitrine/engine";
+import { isCatchingUp, needsMetadata } from "../catching-up.ts";
+
+export const DEFERRED_FRAMES_MAX = 1_000;
+
+export class DeferredFrames {
+  readonly #engine: Engine;
+  readonly #carryOut: (frame: ClientFrame) => void;
+  readonly #frames: ClientFrame[] = [];
+  readonly #ids = new Set<SubId>();
+  #stopWatching: (() => void) | null = null;
+
+  constructor(engine: Engine, carryOut: (frame: ClientFrame) => void) {
+    this.#engine = engine;
+    this.#carryOut = carryOut;
+  }
+
+  get isFull(): boolean {
+    return this.#frames.length >= DEFERRED_FRAMES_MAX;
+  }
+
+  /** Carries the frame out now or, in order, later. */
+  take(frame: ClientFrame): void {
+    const id = "id" in frame ? frame.id : undefined;
+    if (
+      frame.t === "sub" &&
+      isCatchingUp(this.#engine) &&
+      (!("view" in frame) || needsMetadata(parseView(frame.view)))
+    ) {
+      this.#ids.add(frame.id);
+      this.#stopWatching ??= this.#engine.onMetadata(() => this.#release());
+    }
+    const isHeld = id !== undefined && this.#ids.has(id);
+    // Without an id these apply to all views, the held ones included.
+    const isForAll = id === undefined && this.#ids.size > 0 && (frame.t === "pause" || frame.t === "resume");
+    if (isHeld || isForAll) this.#frames.push(frame);
+    if (!isHeld) this.#carryOut(frame);
+  }
+
+  /** Drops what is held. */
+  clear(): void {
+    this.#stopWatching?.();
+    this.#stopWatching = null;
+    this.#ids.clear();
+    this.#frames.length = 0;
+  }
+
+  #release(): void {
+    if (isCatchingUp(this.#engine)) return;
+    // A frame may close the socket, which clears the rest.
+    for (let frame = this.#frames.shift(); frame !== undefined; frame = this.#frames.shift()) this.#carryOut(frame);
+    this.clear();
+  }
+}

@@ -1,0 +1,127 @@
+/** A process that has not caught up with the metadata waits or returns 503; health checks and process control keep working. */
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { DEFERRED_FRAMES_MAX } from "../src/subscriptions/deferred-frames.ts";
+import { Line, liveServer, type LiveServer, until } from "./live-server.ts";
+import { MemoryEngine } from "./memory-engine.ts";
+
+class StartingEngine extends MemoryEngine {
+  askedCount = 0;
+  #hasCaughtUp = false;
+
+  hasCaughtUp(): boolean {
+    this.askedCount += 1;
+    return this.#hasCaughtUp;
+  }
+
+  catchUp(): void {
+    this.create("orders");
+    this.#hasCaughtUp = true;
+    this.changed();
+  }
+}
+
+const servers: LiveServer[] = [];
+afterAll(() => Promise.all(servers.map((server) => server.close())));
+
+async function start(): Promise<{ engine: StartingEngine; server: LiveServer }> {
+  const engine = new StartingEngine();
+  servers.push(await liveServer(engine));
+  return { engine, server: servers.at(-1)! };
+}
+
+describe("a process that cannot catch up", () => {
+  let server: LiveServer;
+  beforeAll(async () => {
+    ({ server } = await start());
+  });
+  const isStarting = async (method: string, path: string): Promise<boolean> => {
+    const response = await fetch(server.url + path, { method, headers: { accept: "application/json" } });
+    const text = await response.text();
+    if (!text.includes("has not caught up")) return false;
+    expect([response.status, response.headers.get("retry-after")]).toEqual([503, "1"]);
+    expect(JSON.parse(text)).toMatchObject({ retriable: true, side_effects: "none" });
+    return true;
+  };
+
+  test("returns a retriable 503 on every route but those that need no metadata", async () => {
+    const { paths } = (await (await fetch(`${server.url}/openapi.json`)).json()) as { paths: Record<string, object> };
+    const routes = Object.entries(paths).flatMap(([path, methods]) =>
+      Object.keys(methods).map((method) => [method.toUpperCase(), path] as const),
+    );
+    const waits = await Promise.all(routes.map(([method, path]) => isStarting(method, path.replace(/{\w+}/g, "1"))));
+    expect(routes.length).toBeGreaterThan(50);
+    expect(routes.flatMap((route, at) => (waits[at] ? [] : [route.join(" ")])).toSorted()).toMatchInlineSnapshot(`
+      [
+        "DELETE /v1/session",
+        "GET /v1/cluster/events",
+        "GET /v1/cluster/metrics",
+        "GET /v1/clusters",
+        "GET /v1/groups/{group}/metrics",
+        "GET /v1/healthy",
+        "GET /v1/live",
+        "GET /v1/livez",
+        "GET /v1/metrics",
+        "GET /v1/ready",
+        "GET /v1/readyz",
+        "GET /v1/session",
+        "GET /v1/status/ready",
+        "GET /v1/topics/{topic}/metrics",
+        "POST /v1/brokers/{id}/{verb}",
+        "POST /v1/controllers/{id}/{verb}",
+        "POST /v1/tickets",
+      ]
+    `);
+  });
+
+  test("serves views of processes and the preflight of a restart, but no view or preflight about partitions", async () => {
+    const waits = await Promise.all([
+      isStarting("GET", "/v1/live?view=cluster&view=quorum"),
+      isStarting("POST", "/v1/brokers/1/restart?dry_run=1"),
+      isStarting("GET", "/v1/live?view=cluster&view=topic:orders"),
+      isStarting("GET", "/v1/live?view=cluster&at=1"),
+      isStarting("POST", "/v1/brokers/1/kill?dry_run=1"),
+    ]);
+    expect(waits).toEqual([false, false, true, true, true]);
+  });
+
+  test("is not ready, and reports no number of topics", async () => {
+    expect((await fetch(`${server.url}/readyz`)).status).toBe(503);
+    expect(await (await fetch(`${server.url}/metrics`)).text()).toMatch(/^vitrine_topics Nan$/im);
+  });
+
+  test("closes a WebSocket that sends more frames than it holds", async () => {
+    const line = await Line.ready(server.port);
+    line.send({ t: "sub", id: 1, topics: ["orders"] });
+    line.send(Array.from({ length: DEFERRED_FRAMES_MAX }, () => ({ t: "credit", id: 1, records: 1 })));
+    expect((await line.closed()).reason).toContain("waiting for this process to start");
+  });
+});
+
+test("a request that arrives during the start is served after it", async () => {
+  const { engine, server } = await start();
+  const { askedCount } = engine;
+  const response = fetch(`${server.url}/topics/orders`);
+  await until(() => engine.askedCount > askedCount);
+  engine.catchUp();
+  expect((await response).status).toBe(200);
+});
+
+test("WebSocket subscriptions made during the start begin after it, in order and without an error", async () => {
+  const { engine, server } = await start();
+  const line = await Line.ready(server.port);
+  line.send([
+    { t: "sub", id: "ended", view: "topic:orders" },
+    { t: "unsub", id: "ended" },
+    { t: "sub", id: "ended", view: "topics" },
+    { t: "sub", id: "records", topics: ["orders"] },
+    { t: "sub", id: "quorum", view: "quorum" },
+  ]);
+  await line.next("snap", ({ id }) => id === "quorum");
+  expect(line.all.filter(({ id }) => id !== undefined && id !== "quorum")).toEqual([]);
+  engine.catchUp();
+  await line.next("subbed", ({ id }) => id === "records");
+  const snaps = line.all.filter(({ t, id }) => t === "snap" && id === "ended");
+  expect(snaps.map(({ rows }) => (rows as unknown[]).length)).toEqual([1, 1]);
+  expect(line.all.filter(({ t }) => t === "error")).toEqual([]);
+  line.close();
+});
