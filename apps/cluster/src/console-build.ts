@@ -77,7 +77,7 @@ function placeholder(distDir: string): void {
   writeFileSync(join(distDir, PLACEHOLDER), "");
   writeFileSync(
     join(distDir, "index.html"),
-    `<!doctype html><html lang="en"><meta charset="utf-8"><meta http-equiv="refresh" content="2"><title>Vitrine</title>
+    `<!doctype html><html lang="en"><meta charset="utf-8"><meta http-equiv="refresh" content="2"><link rel="icon" href="data:,"><title>Vitrine</title>
 <p style="font:16px system-ui;margin:3rem">The console is being built for the first time. This page loads again by itself.</p></html>\n`,
   );
 }

@@ -25,7 +25,7 @@ export function htmlPage(title: string, body: string, nav = ""): string {
   if (body.startsWith("<!doctype")) return body;
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
-<title>${escapeHtml(title)} - Vitrine</title><style>${STYLE}</style></head>
+<link rel="icon" href="/favicon.svg" type="image/svg+xml"><title>${escapeHtml(title)} - Vitrine</title><style>${STYLE}</style></head>
 <body><nav><a href="/">Console</a><a href="/docs">Manual</a><a href="/docs/api">API</a>${nav}</nav>
 <main>${body}</main></body></html>
 `;
