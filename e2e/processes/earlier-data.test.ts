@@ -1,13 +1,39 @@
 /**
- * What an earlier version stored, this one opens whole. The directories were written by the version of 26 November 2026 (commit fb089a0), one
- * broker each, with the same content: one ended by an orderly stop, one by `kill -9`.
+ * Data directories written by earlier releases open whole. Each release has two with the same content and one broker:
+ * one after a clean shutdown, one after `kill -9`. 2026-11-26 is commit fb089a0; 2026-12-25 is commit 4804077c.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
+import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
+import { ConnectClient } from "../fixtures/connect.ts";
 import { unpackDirectory } from "../fixtures/packed-directory.ts";
+
+const ENDINGS = ["stopped", "killed"];
+
+/**
+ * Starts a cluster on a stored directory with its clock set to shortly after the directory was written. On the real
+ * date, retention, compaction and transaction timeouts would rightly remove the data.
+ */
+async function withStoredCluster(name: string, time: string, check: (cluster: RunningCluster) => Promise<void>) {
+  const dataDir = mkdtempSync(join(tmpdir(), "vitrine-earlier-"));
+  try {
+    unpackDirectory(join(import.meta.dirname, `../fixtures/earlier-data/${name}.br`), dataDir);
+    const shiftClock = `const now = Date.now; Date.now = () => now() + ${Date.parse(time) - Date.now()};`;
+    const env = {
+      NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(shiftClock)}`,
+      // These run at once, so that a dependence on the date fails every time.
+      VITRINE_SET_LOG_RETENTION_CHECK_INTERVAL_MS: "100",
+      VITRINE_SET_OFFSETS_RETENTION_CHECK_INTERVAL_MS: "100",
+      VITRINE_SET_LOG_CLEANER_BACKOFF_MS: "100",
+    };
+    await using cluster = await startCluster({ dataDir, env });
+    await check(cluster);
+  } finally {
+    rmSync(dataDir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
+  }
+}
 
 interface Records {
   readonly records: readonly { offset: number; key: string | null; value: string | null; headers: unknown }[];
@@ -28,13 +54,8 @@ const orders = (partition: number) =>
     [["round", String(Math.floor(at / 2))]],
   ]);
 
-test.concurrent.each(["stopped", "killed"])("a directory of 2026-11-26 opens whole: %s", async (end) => {
-  const dataDir = mkdtempSync(join(tmpdir(), "vitrine-earlier-"));
-  unpackDirectory(join(import.meta.dirname, `../fixtures/earlier-data/2026-11-26-${end}.br`), dataDir);
-  // The group has been empty since that day; by default its offsets would go after a week.
-  const env = { VITRINE_SET_OFFSETS_RETENTION_MINUTES: "2000000000" };
-  const cluster = await startCluster({ dataDir, env });
-  try {
+test.concurrent.each(ENDINGS)("records, configs and group offsets of 2026-11-26, %s", (ending) =>
+  withStoredCluster(`2026-11-26-${ending}`, "2026-11-27T00:00:00Z", async (cluster) => {
     expect(await read(cluster, "orders", 0, 2)).toEqual(orders(0).slice(2));
     expect(await read(cluster, "orders", 1)).toEqual(orders(1));
     expect(await read(cluster, "state", 0)).toEqual([
@@ -56,8 +77,55 @@ test.concurrent.each(["stopped", "killed"])("a directory of 2026-11-26 opens who
 
     const sent = await cluster.fetch("/topics/orders/partitions/1/values", { method: "POST", body: "next" });
     expect(await sent.json()).toMatchObject({ offsets: [{ first_offset: 6 }] });
-  } finally {
-    await cluster.stop();
-    rmSync(dataDir, { recursive: true, force: true });
-  }
-});
+  }),
+);
+
+const USER_ID = { name: "id", type: "long" };
+const userSchema = (fields: readonly unknown[]) => JSON.stringify({ type: "record", name: "User", fields });
+
+test.concurrent.each(ENDINGS)("transactions, schemas and connector offsets of 2026-12-25, %s", (ending) =>
+  withStoredCluster(`2026-12-25-${ending}`, "2026-12-25T18:29:00Z", async (cluster) => {
+    const values = async (topic: string, isolation: string) =>
+      (await cluster.json<Records>(`/topics/${topic}/records?isolation=${isolation}`)).records.map(
+        ({ value }) => value,
+      );
+    expect(await values("payments", "uncommitted")).toEqual(["committed", "aborted", "open"]);
+    expect(await values("payments", "committed")).toEqual(["committed"]);
+    expect(await cluster.json("/groups/ledger/offsets")).toMatchObject({ offsets: { payments: { 0: 1 } } });
+    expect(await cluster.json("/transactions/till")).toMatchObject({
+      state: "Ongoing",
+      positions: [{ topic: "payments", partition: 0, first_offset: 4 }],
+    });
+    await cluster.fetch("/topics/payments/values", { method: "POST", body: "next" });
+    expect((await cluster.fetch("/transactions/till/abort", { method: "POST" })).status).toBe(200);
+    await waitFor(async () => (await values("payments", "committed")).join() === "committed,next", {
+      what: "the record behind the aborted transaction",
+    });
+
+    const registry = (path: string) => cluster.json<unknown>(cluster.ready.schema_registry + path);
+    expect(await registry("/schemas")).toMatchObject([
+      {
+        subject: "events-value",
+        version: 1,
+        id: 3,
+        schema: 'syntax = "proto3";\n\nmessage Event {\n  int64 id = 1;\n}\n',
+      },
+      { subject: "notes-value", version: 1, id: 4, schema: '{"type":"object"}' },
+      { subject: "users-value", version: 1, id: 1, schema: userSchema([USER_ID]) },
+      {
+        subject: "users-value",
+        version: 2,
+        id: 2,
+        schema: userSchema([USER_ID, { name: "name", type: "string", default: "" }]),
+      },
+    ]);
+    expect(await registry("/config/users-value")).toMatchObject({ compatibilityLevel: "FULL" });
+
+    const connect = new ConnectClient(cluster.ready.connect);
+    expect(await values("app-log", "committed")).toEqual(["first", "zweite Größe", "third"]);
+    await connect.untilStates("app-log", "STOPPED ");
+    expect((await connect.ask("GET", "/connectors/app-log/offsets")).body).toMatchObject({
+      offsets: [{ offset: { filename: "/tmp/vitrine-fixture/app.log", position: 27 } }],
+    });
+  }),
+);
