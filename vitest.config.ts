@@ -27,8 +27,13 @@ export default defineConfig({
     },
   ],
   test: {
-    include: ["packages/**/*.test.ts", "apps/**/*.test.ts", "e2e/{bench,conformance,exactly-once,soak}/*.test.ts"],
+    include: [
+      "packages/**/*.test.ts",
+      "apps/**/*.test.ts",
+      "e2e/{bench,conformance,exactly-once,runner,soak}/*.test.ts",
+    ],
     exclude: ["**/node_modules/**", "**/dist/**"],
+    setupFiles: ["e2e/runner/property-seed.ts"],
     pool: "threads",
     // Loading the modules anew for each of 200 files took longer than the tests; a file that watches modules resets them itself.
     isolate: false,

@@ -56,7 +56,6 @@ describe("GC73", () => {
             else expect(owner).toBeUndefined();
           }
       }),
-      { seed: 1 },
     );
   });
 

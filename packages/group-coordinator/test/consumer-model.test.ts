@@ -41,7 +41,7 @@ test("GC89 no partition belongs to two, all belong to somebody when nothing move
       seen.both += run.sawBoth ? 1 : 0;
       seen.shared += run.settled;
     }),
-    { numRuns: 25, seed: 848 },
+    { numRuns: 25 },
   );
   // Else the model says little.
   expect(seen.both).toBeGreaterThan(8);

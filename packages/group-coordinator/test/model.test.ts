@@ -56,7 +56,7 @@ test("GC1 GC2 GC61 one generation at a time, a leader who is a member, one answe
       acknowledged += run.acknowledgedCount;
       changes += run.changes;
     }),
-    { numRuns: 300, seed: 20 },
+    { numRuns: 300 },
   );
   // Else the model says little about commits and states.
   expect(acknowledged).toBeGreaterThan(300);

@@ -135,7 +135,7 @@ describe("offsets in transactions", () => {
           expect([group.fetch(), stable(group)]).toEqual([latest, open.size > 0 ? "UNSTABLE_OFFSET_COMMIT" : latest]);
         });
       }),
-      { numRuns: 100, seed: 4 },
+      { numRuns: 100 },
     );
   });
 });

@@ -67,7 +67,7 @@ test.each([
       committed += run.countOf("committed");
       aborted += run.countOf("aborted");
     }),
-    { numRuns: 80, seed: 20 },
+    { numRuns: 80 },
   );
   // Else the model says little about transactions.
   expect(committed).toBeGreaterThan(15);
