@@ -1,10 +1,12 @@
 import { execFileSync } from "node:child_process";
 import { expect, test } from "../fixtures/browser-cluster.ts";
+import { unlessInstalled } from "../fixtures/installed.ts";
 import { describeTopic } from "../fixtures/topics.ts";
 
 test("first run: create a topic in the form, produce from the form, see the record; the URL restores the view, the curl line does the same", async ({
   ui,
 }) => {
+  test.skip(...unlessInstalled("curl"));
   const { page, cluster } = ui;
   await ui.open();
   await expect(page.getByTestId("verdict")).toHaveAttribute("data-level", "ok");

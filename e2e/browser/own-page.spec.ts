@@ -7,6 +7,7 @@ import { expect, test } from "@playwright/test";
 import { rolldown } from "rolldown";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { type FileServer, startFileServer } from "../fixtures/file-server.ts";
+import { unlessInstalled } from "../fixtures/installed.ts";
 import { produce } from "../fixtures/topics.ts";
 import { ROOT } from "../run-command.ts";
 
@@ -45,6 +46,7 @@ test("what one page does, every page shows: orders that move on, vans that drive
 });
 
 test("what visitors of a page do is in a file for whoever counts it later", async ({ page }) => {
+  test.skip(...unlessInstalled("curl"));
   const archive = join(mkdtempSync(join(tmpdir(), "vitrine-activity-")), "activity.ndjson");
   const sees = (text: string) => existsSync(archive) && readFileSync(archive, "utf8").includes(text);
   await page.goto(`http://localhost:${site.port}/activity.html`);

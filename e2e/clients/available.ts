@@ -24,7 +24,12 @@ export interface Client {
   readonly worker?: readonly string[];
 }
 
-type Found = Client | { readonly name: ClientName; readonly reason: string };
+interface MissingClient {
+  readonly name: ClientName;
+  readonly reason: string;
+}
+
+type Found = Client | MissingClient;
 
 const HERE = import.meta.dirname;
 const NODE = join(ROOT, "node_modules/.bin/node");
@@ -159,7 +164,7 @@ function java(): Found {
 function kcat(): Found {
   const asked = spawnSync("kcat", ["-V"], { encoding: "utf8" });
   const version = /librdkafka (\d+(?:\.\d+)+)/.exec(asked.stdout ?? "")?.[1];
-  if (version === undefined) return { name: "kcat", reason: "it is not installed" };
+  if (version === undefined) return { name: "kcat", reason: "kcat is not installed" };
   return {
     name: "kcat",
     label: "kcat",
@@ -170,8 +175,8 @@ function kcat(): Found {
   };
 }
 
-/** Every client that can run here; prints why the others are skipped. */
-export async function availableClients(say: (line: string) => void = console.log): Promise<readonly Client[]> {
+/** The clients that can run here, and the reason for each that cannot. */
+export async function findClients(): Promise<{ clients: readonly Client[]; missing: readonly MissingClient[] }> {
   const found: readonly Found[] = [
     npmClient("kafkajs", "kafkajs"),
     npmClient("platformatic", "@platformatic/kafka"),
@@ -180,10 +185,8 @@ export async function availableClients(say: (line: string) => void = console.log
     java(),
     kcat(),
   ];
-  const clients: Client[] = [];
-  for (const item of found) {
-    if ("reason" in item) say(`skipped: ${item.name} is not tested, because ${item.reason}`);
-    else clients.push(item);
-  }
-  return clients;
+  return {
+    clients: found.filter((item): item is Client => !("reason" in item)),
+    missing: found.filter((item) => "reason" in item),
+  };
 }

@@ -1,13 +1,22 @@
 /** A cluster and every client that can run here: what the tests of clients start with. */
+import { reportSkipped } from "../fixtures/prerequisite.ts";
 import type { ClientAgent, Operations } from "./agent.ts";
 import { untilKnown } from "./ask.ts";
-import { availableClients, type Client, type ClientName } from "./available.ts";
+import { type Client, type ClientName, findClients } from "./available.ts";
 import { checkSent } from "./sent-requests.ts";
 import { startTarget, type Target } from "./target.ts";
 
-export const CLIENTS = await availableClients();
+const { clients, missing } = await findClients();
+
+/** A test file that uses this list also calls `reportMissingClients`. */
+export const CLIENTS = clients;
 /** kcat has no words for administration, kafka-javascript none for settings and partitions. */
 export const ADMIN_CLIENTS = CLIENTS.filter(({ name }) => name !== "kcat" && name !== "kafka-javascript");
+
+/** Reports one skipped test for each client that cannot run here, out of `names` or all. */
+export function reportMissingClients(names?: readonly ClientName[]): void {
+  for (const { name, reason } of missing) if (names?.includes(name) ?? true) reportSkipped(`client ${name}`, reason);
+}
 
 export class Party {
   readonly target: Target;

@@ -1,5 +1,4 @@
 /** The cluster that clients are let loose on: Vitrine, or, with `CLIENTS_TARGET=kafka`, Apache Kafka, where every scenario has to pass as well. */
-import { ApiKey, CLIENT_ADVERTISED } from "@vitrine/protocol/types";
 import { startCluster } from "../fixtures/cluster.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { startKafka } from "../fixtures/kafka-peer.ts";
@@ -28,13 +27,12 @@ const SETTINGS: Readonly<Record<string, string>> = {
   "group.min.session.timeout.ms": "1000",
   "group.consumer.min.heartbeat.interval.ms": "500",
   "group.consumer.heartbeat.interval.ms": "500",
+  // A test whose records are too old for its topic then fails every time, not only when it is slow.
+  "log.retention.check.interval.ms": "1000",
   "transaction.abort.timed.out.transaction.cleanup.interval.ms": "500",
 };
 
 export const isKafka = process.env["CLIENTS_TARGET"] === "kafka";
-/** What is tested as soon as brokers tell clients that they have it. */
-export const hasTransactions = isKafka || CLIENT_ADVERTISED.has(ApiKey.EndTxn);
-export const hasConsumerProtocol = isKafka || CLIENT_ADVERTISED.has(ApiKey.ConsumerGroupHeartbeat);
 
 export async function startTarget(name: Target["name"] = isKafka ? "kafka" : "vitrine"): Promise<Target> {
   return name === "kafka" ? startKafkaTarget() : startVitrineTarget();

@@ -4,7 +4,7 @@
  */
 import { parseArgs } from "node:util";
 import { seededRandom } from "@vitrine/core";
-import { availableClients } from "../clients/available.ts";
+import { findClients } from "../clients/available.ts";
 import { startTarget } from "../clients/target.ts";
 import { faultsOf } from "./faults.ts";
 import { canWork, type RoundResult, runRound } from "./round.ts";
@@ -41,7 +41,9 @@ if (values.help || !isUnderstood) {
 
 const say = (line: string) => console.error(line);
 const wanted = values.clients?.split(",") ?? null;
-const clients = (await availableClients(say)).filter(canWork).filter(({ name }) => wanted?.includes(name) ?? true);
+const found = await findClients();
+for (const { name, reason } of found.missing) say(`skipped ${name}: ${reason}`);
+const clients = found.clients.filter(canWork).filter(({ name }) => wanted?.includes(name) ?? true);
 if (clients.length === 0) {
   say("none of these clients can run here");
   process.exit(2);

@@ -2,13 +2,14 @@
 import { rmSync } from "node:fs";
 import { foldFrame, groupColumns, newClusterView, type ViewFrame } from "@vitrine/api";
 import { CompressionTypes, Kafka, logLevel } from "kafkajs";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Attached, attachTo, runVitrine } from "../fixtures/attached.ts";
 import { type Served, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { readTour, runTourLine, tourDirectory } from "../fixtures/curl-tour.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { type RunningKafka, startKafka } from "../fixtures/kafka-peer.ts";
 import { LiveClient } from "../fixtures/live-client.ts";
+import { describeWith } from "../fixtures/prerequisite.ts";
 import { createTopic, describeTopic, json, produce } from "../fixtures/topics.ts";
 import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
@@ -18,15 +19,11 @@ const IMPATIENT = { "group.initial.rebalance.delay.ms": "0" };
 /** Longer than the start itself waits, which then ends what it began. */
 const START_MS = 300_000;
 
-const jars = kafkaJars();
-if (!jars.ok) console.log(`skipped: nothing is attached, because ${jars.reason}`);
-
-describe.skipIf(!jars.ok)("attached to Apache Kafka", () => {
+describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
   let kafka: RunningKafka;
   let attached: Attached;
   const dir = tourDirectory();
   beforeAll(async () => {
-    if (!jars.ok) return;
     kafka = await startKafka(jars.classPath, { heap: "300m", secure: true, settings: IMPATIENT });
     const { servers, clientProperties } = kafka.secure!;
     attached = await attachTo(servers, ["--command-config", clientProperties]);

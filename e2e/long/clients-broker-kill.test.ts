@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { type ClientAgent, recordsOf, untilShared } from "../clients/agent.ts";
 import { coordinatedBy, createAssignedTopic, untilKnown } from "../clients/ask.ts";
 import type { Client, ClientName } from "../clients/available.ts";
-import { CLIENTS, Party } from "../clients/party.ts";
+import { CLIENTS, Party, reportMissingClients } from "../clients/party.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 
 /** Records of each client before the broker dies, at least, and after. */
@@ -20,6 +20,8 @@ interface Story {
   /** How many records were sent, all of them acknowledged, or why not. */
   readonly outcome: { readonly count: number } | Error;
 }
+
+reportMissingClients();
 
 let party: Party;
 /** Leads what all write, coordinates all groups, and is killed. */

@@ -6,9 +6,11 @@ import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type ClientAgent, type Codec, CODECS, type RecordRead, type RecordToSend } from "../clients/agent.ts";
 import type { Client } from "../clients/available.ts";
-import { ADMIN_CLIENTS, CLIENTS, once, Party } from "../clients/party.ts";
+import { ADMIN_CLIENTS, CLIENTS, once, Party, reportMissingClients } from "../clients/party.ts";
 import { isKafka } from "../clients/target.ts";
 import { waitFor } from "../fixtures/cluster.ts";
+
+reportMissingClients();
 
 let party: Party;
 beforeAll(async () => {
@@ -67,8 +69,8 @@ describe("every client reads what every client wrote", () => {
     }
   });
 
-  // Apache Kafka speaks no HTTP.
-  test.skipIf(isKafka)("HTTP: the same records", async () => {
+  test("HTTP: the same records", async ({ skip }) => {
+    skip(isKafka, "Apache Kafka has no HTTP API");
     await written();
     for (const codec of CODECS) {
       const reply = await fetch(new URL(`/topics/${codec}/records?offset=earliest&limit=1000`, party.target.httpUrl!));
@@ -109,7 +111,9 @@ describe("a key has the same partition with every client", () => {
 describe("reading from a point in time", () => {
   const START_MS = Date.UTC(2026, 0, 1);
   const written = once(async () => {
-    await party.createTopic(CLIENTS[0]!, { topic: "times", partitions: 2, replication: 1 });
+    // With the default retention, the broker's next retention check would delete records this old.
+    const configs = { "retention.ms": "-1" };
+    await party.createTopic(CLIENTS[0]!, { topic: "times", partitions: 2, replication: 1, configs });
     const records = Array.from({ length: 40 }, (_, i) => ({
       partition: i % 2,
       key: null,

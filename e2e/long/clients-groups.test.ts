@@ -6,12 +6,14 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { assignedTo, type ClientAgent, recordsOf, untilShared } from "../clients/agent.ts";
 import type { Client } from "../clients/available.ts";
 import { HttpMember } from "../clients/http-member.ts";
-import { CLIENTS, Party } from "../clients/party.ts";
+import { CLIENTS, Party, reportMissingClients } from "../clients/party.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 
 const SESSION_TIMEOUT_MS = 3_000;
 /** Long enough for a member to come back within it on a busy machine. */
 const STATIC_SESSION_TIMEOUT_MS = 30_000;
+
+reportMissingClients();
 
 let party: Party;
 beforeAll(async () => {

@@ -13,6 +13,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";
 import { type OtherServer, findProgram, startMosquitto, startPostgres, startRedis } from "../fixtures/other-servers.ts";
+import { reportSkipped } from "../fixtures/prerequisite.ts";
 import { ROOT } from "../run-command.ts";
 
 const files = mkdtempSync(join(tmpdir(), "vitrine-built-"));
@@ -28,19 +29,19 @@ const web = createServer((request, response) => {
   });
 });
 
+const serverPrograms = Object.entries({
+  postgres: startPostgres,
+  "redis-server": startRedis,
+  mosquitto: startMosquitto,
+}).map(([name, start]) => ({ name, start, program: findProgram(name) }));
+for (const { name, program } of serverPrograms)
+  if (!program.ok) reportSkipped(`connectors for ${name}`, program.reason);
+
 beforeAll(async () => {
   await new Promise<void>((resolve) => web.listen(0, "127.0.0.1", resolve));
   cluster = await startCluster({ args: ["--brokers", "1"] });
   connect = new ConnectClient(cluster.ready.connect);
-  for (const [name, start] of Object.entries({
-    postgres: startPostgres,
-    "redis-server": startRedis,
-    mosquitto: startMosquitto,
-  })) {
-    const program = findProgram(name);
-    if (program.ok) servers.set(name, await start(program.path));
-    else console.log(`left out: ${program.reason}`);
-  }
+  for (const { name, start, program } of serverPrograms) if (program.ok) servers.set(name, await start(program.path));
 });
 
 afterAll(async () => {

@@ -3,8 +3,9 @@ import { execFileSync } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, rmSync, statfsSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
+import { describeWith } from "../fixtures/prerequisite.ts";
 import { expectProblem } from "../fixtures/problems.ts";
 import { createTopic, valuesOf } from "../fixtures/topics.ts";
 import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
@@ -14,21 +15,19 @@ const MEBIBYTE = 1024 * 1024;
 const DISK_MEBIBYTES = 1_200;
 
 /** A disk of our own: a tmpfs takes only root, so elsewhere there is a reason to print. */
-function mountDisk(): { readonly dir: string } | { readonly reason: string } {
+function mountDisk(): { readonly ok: true; readonly dir: string } | { readonly ok: false; readonly reason: string } {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-disk-"));
   try {
     execFileSync("mount", ["-t", "tmpfs", "-o", `size=${DISK_MEBIBYTES}m`, "tmpfs", dir], { stdio: "pipe" });
-    return { dir };
+    return { ok: true, dir };
   } catch (error) {
     rmSync(dir, { recursive: true });
     return {
-      reason: `no file system of its own can be mounted here (${error instanceof Error ? error.message.split("\n")[0] : String(error)})`,
+      ok: false,
+      reason: `mounting a tmpfs failed; it needs root (${error instanceof Error ? error.message.split("\n")[0] : String(error)})`,
     };
   }
 }
-
-const disk = mountDisk();
-if ("reason" in disk) console.log(`skipped: a full disk is not tested, because ${disk.reason}`);
 
 let cluster: RunningCluster | null = null;
 const files: number[] = [];
@@ -69,9 +68,7 @@ const isAlive = (pid: number) => {
 const write = (value: string) =>
   cluster!.fetch("/topics/full/values?partition=0&acks=all", { method: "POST", body: value });
 
-describe.skipIf("reason" in disk)("a disk of its own", () => {
-  const dir = "dir" in disk ? disk.dir : "";
-
+describeWith(mountDisk(), "a disk of its own", ({ dir }) => {
   beforeAll(async () => {
     cluster = await startCluster({ dataDir: join(dir, "data") });
     await createTopic(cluster, "full");

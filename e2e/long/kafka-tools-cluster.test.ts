@@ -1,17 +1,16 @@
 /** Apache Kafka's own command line tools, unmodified, for who looks after a cluster; `CLIENTS_TARGET=kafka` turns them on Apache Kafka itself. */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { coordinatorOf } from "../clients/ask.ts";
 import { javaProgram } from "../clients/available.ts";
 import { HandmadeProducer } from "../clients/handmade-producer.ts";
 import type { KafkaTools } from "../clients/kafka-tools.ts";
 import { endOffset, fetchAll } from "../clients/log-questions.ts";
-import { hasConsumerProtocol, hasTransactions } from "../clients/target.ts";
 import { createTopic, describeTopic, LINES, produceLines, rowsOf } from "../clients/tool-words.ts";
 import { ToolsSession } from "../clients/tools-session.ts";
 import { waitFor } from "../fixtures/cluster.ts";
+import { describeWith } from "../fixtures/prerequisite.ts";
 
 const program = javaProgram("KafkaTools.java");
-if (!program.ok) console.log(`skipped: Apache Kafka's tools for clusters are not tested, because ${program.reason}`);
 
 let session: ToolsSession;
 let tools: KafkaTools;
@@ -22,7 +21,7 @@ beforeAll(async () => {
 }, 180_000);
 afterAll(() => session?.stop());
 
-describe.skipIf(!program.ok)("configuration", () => {
+describeWith(program, "configuration", () => {
   test("kafka-configs describes and changes topics, brokers, quotas and SCRAM credentials", async () => {
     await createTopic(tools, "configured", "--partitions", "1", "--replication-factor", "3");
     const topic = ["--entity-type", "topics", "--entity-name", "configured"];
@@ -84,7 +83,7 @@ describe.skipIf(!program.ok)("configuration", () => {
   });
 });
 
-describe.skipIf(!program.ok)("the cluster", () => {
+describeWith(program, "the cluster", () => {
   test("kafka-reassign-partitions plans, moves under a throttle and verifies; kafka-leader-election puts the first replica back", async () => {
     const [one, two, three] = session.party.target.brokerIds as [number, number, number];
     await createTopic(tools, "moving", "--replica-assignment", `${one}:${two}`);
@@ -162,8 +161,8 @@ describe.skipIf(!program.ok)("the cluster", () => {
     const features = await tools.run("kafka-features", ["describe"]);
     expect(features).toMatch(/eligible\.leader\.replicas\.version\s.*FinalizedVersionLevel: 1/);
     expect(features).toMatch(/metadata\.version\s.*FinalizedVersionLevel: 4\.3-IV0/);
-    if (hasTransactions) expect(features).toMatch(/transaction\.version\s.*FinalizedVersionLevel: 2/);
-    if (hasConsumerProtocol) expect(features).toMatch(/group\.version\s.*FinalizedVersionLevel: 1/);
+    expect(features).toMatch(/transaction\.version\s.*FinalizedVersionLevel: 2/);
+    expect(features).toMatch(/group\.version\s.*FinalizedVersionLevel: 1/);
     const versions = await tools.run("kafka-broker-api-versions", []);
     for (const id of session.party.target.brokerIds) expect(versions).toContain(`(id: ${id} rack: null`);
     expect(versions).not.toContain("ERROR");
@@ -219,7 +218,7 @@ describe.skipIf(!program.ok)("the cluster", () => {
   });
 });
 
-describe.skipIf(!program.ok || !hasTransactions)("transactions", () => {
+describeWith(program, "transactions", () => {
   test("kafka-transactions lists, describes and aborts an open transaction, and finds none that hangs", async () => {
     const { target } = session.party;
     await createTopic(tools, "undecided", "--partitions", "2", "--replication-factor", "3");

@@ -1,14 +1,13 @@
 /** Apache Kafka's own command line tools, unmodified, for topics, records and groups; `CLIENTS_TARGET=kafka` turns them on Apache Kafka itself. */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { javaProgram } from "../clients/available.ts";
 import { type KafkaTools, VerifiableConsumer } from "../clients/kafka-tools.ts";
-import { hasConsumerProtocol } from "../clients/target.ts";
 import { createTopic, describeTopic, LINES, produceLines, rowsOf } from "../clients/tool-words.ts";
 import { ToolsSession } from "../clients/tools-session.ts";
 import { waitFor } from "../fixtures/cluster.ts";
+import { describeWith } from "../fixtures/prerequisite.ts";
 
 const program = javaProgram("KafkaTools.java");
-if (!program.ok) console.log(`skipped: Apache Kafka's tools are not tested, because ${program.reason}`);
 
 let session: ToolsSession;
 let tools: KafkaTools;
@@ -33,7 +32,7 @@ function javaHash(text: string): number {
 
 const sum = (numbers: Readonly<Record<number, number>>) => Object.values(numbers).reduce((a, b) => a + b, 0);
 
-describe.skipIf(!program.ok)("topics and records", () => {
+describeWith(program, "topics and records", () => {
   test("kafka-topics creates, lists, describes, grows and deletes", async () => {
     await createTopic(
       tools,
@@ -117,7 +116,7 @@ interface FormattedRecord {
   readonly value: { readonly version: number; readonly data: { readonly members: readonly unknown[] } } | null;
 }
 
-describe.skipIf(!program.ok)("groups", () => {
+describeWith(program, "groups", () => {
   test("kafka-consumer-groups lists, describes, resets and deletes", async () => {
     const group = "tools-group";
     await createTopic(tools, "grouped", "--partitions", "3", "--replication-factor", "3");
@@ -150,7 +149,7 @@ describe.skipIf(!program.ok)("groups", () => {
     expect((await tools.run("kafka-consumer-groups", ["--list"])).split("\n")).not.toContain(group);
   });
 
-  test.skipIf(!hasConsumerProtocol)("kafka-consumer-groups tells groups of both protocols apart", async () => {
+  test("kafka-consumer-groups tells groups of both protocols apart", async () => {
     if (!program.ok) return;
     await createTopic(tools, "both", "--partitions", "2", "--replication-factor", "3");
     await produceLines(tools, "both", LINES);

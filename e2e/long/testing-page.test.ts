@@ -7,7 +7,6 @@ import { JAVA_FLAGS, pythonWith } from "../clients/available.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { writeExample } from "../fixtures/testing-example.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
-import { MAY_COMPILE } from "../native/node-binding.ts";
 import { ROOT, runCommand } from "../run-command.ts";
 
 /** Fetching and compiling a client for the first time takes a slow machine a minute. */
@@ -42,8 +41,6 @@ test("pytest", { timeout: TIMEOUT_MS }, async ({ skip }) => {
 });
 
 test("go test", { timeout: TIMEOUT_MS }, async ({ skip }) => {
-  if (process.env[MAY_COMPILE] === undefined)
-    return skip("compiling Go's own library takes a slow machine a minute: `pnpm test native` does it");
   if (!(await succeeds("go", ["version"]))) return skip("Go is not installed");
   const cwd = project("orders_test.go");
   await succeeds("go", ["mod", "init", "orders"], cwd);

@@ -3,12 +3,13 @@
  * `pnpm conformance`, apps/docs/conformance.md. Skipped where there is no C compiler.
  */
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { CACHE } from "../conformance/records.ts";
 import { runSuite, type SuiteResult } from "../conformance/run-suite.ts";
 import { buildRunner, runnerObstacle, suiteOf } from "../conformance/runner.ts";
 import { planRuns } from "../conformance/suite.ts";
 import { vitrineTarget } from "../conformance/targets.ts";
+import { describeWith } from "../fixtures/prerequisite.ts";
 
 /** Quick, and each about something else: acknowledgements, order, sizes, codecs, headers, timestamps, offsets, groups, purging, administration. */
 const SMOKE = [
@@ -64,9 +65,8 @@ const SMOKE = [
 ];
 
 const obstacle = runnerObstacle();
-if (obstacle !== null) console.log(`skipped, the conformance smoke: ${obstacle}`);
 
-describe.skipIf(obstacle !== null)("librdkafka's test suite", () => {
+describeWith(obstacle === null ? { ok: true } : { ok: false, reason: obstacle }, "librdkafka's test suite", () => {
   const settled = new Map<string, PromiseWithResolvers<SuiteResult>>(
     SMOKE.map((name) => [name, Promise.withResolvers()]),
   );

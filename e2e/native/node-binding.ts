@@ -31,7 +31,7 @@ export type NodeBinding =
     }
   | { readonly ok: false; readonly reason: string };
 
-/** Set by `pnpm test native`: what is not compiled yet may be, which takes minutes of processor time on a slow machine. */
+/** Set by `pnpm test long`: what is not compiled yet may be, which takes minutes of processor time on a slow machine. */
 export const MAY_COMPILE = "VITRINE_COMPILE_CLIENTS";
 
 /** The binding, built where it is not yet and where that is allowed. */
@@ -50,7 +50,7 @@ export async function nodeBinding(): Promise<NodeBinding> {
   const env = { NODE_BINDINGS_COMPILED_DIR: relative(packageDir, compiled) };
   if (existsSync(file)) return { ok: true, version, env };
   if (process.env[MAY_COMPILE] === undefined)
-    return { ok: false, reason: "it has to be compiled first, which `pnpm test native` does" };
+    return { ok: false, reason: "it has to be compiled first, which `pnpm test long` does" };
   const librdkafka = await buildRunner((line) => console.log(line));
   if (!librdkafka.ok) return librdkafka;
   mkdirSync(place, { recursive: true });

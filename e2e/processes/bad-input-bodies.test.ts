@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startCluster, type RunningCluster } from "../fixtures/cluster.ts";
+import { unlessInstalled } from "../fixtures/installed.ts";
 import { gatewayPid, residentBytes } from "../fixtures/process-memory.ts";
 import { expectProblem, expectProblemBody, type Expected, type ProblemBody } from "../fixtures/problems.ts";
 import { createTopic, json, topicNames, valuesOf } from "../fixtures/topics.ts";
@@ -73,7 +74,8 @@ test("a value is opaque: __proto__ inside it comes back byte for byte", async ()
   expect(await (await cluster.fetch("/topics/opaque/partitions/0/records?offset=0")).text()).toContain(value);
 });
 
-test("a body over the limit is 413, said with the limit, and nothing of it is taken", async () => {
+test("a body over the limit is 413, said with the limit, and nothing of it is taken", async ({ skip }) => {
+  skip(...unlessInstalled("curl"));
   const large = `[${`{"value":"${"x".repeat(1000)}"},`.repeat(17_000)}{"value":1}]`;
   for (const collection of ["records", "values"]) {
     // curl reads the answer also when the server stops reading the body; Node's fetch may only see a broken pipe.
@@ -151,6 +153,7 @@ test("a content type that /records does not speak is 415 and names those that it
 });
 
 test("timestamps: two hours ahead are refused, 1970 is fine", async () => {
+  await createTopic(cluster, "timed", { config: { "retention.ms": "-1" } });
   const ahead = Date.now() + 2 * 3_600_000;
   const answer = await cluster.fetch("/topics/timed/records", json("POST", { timestamp: ahead, value: 1 }));
   await expectProblem(answer, { status: 422, kafka: [32, "INVALID_TIMESTAMP"] });

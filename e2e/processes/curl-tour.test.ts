@@ -1,9 +1,11 @@
 /** Runs the lines of apps/docs/curl.md as they are printed there, in order, against a real cluster. */
 import { readFileSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { readTour, runTourLine, tourDirectory } from "../fixtures/curl-tour.ts";
+import { installed } from "../fixtures/installed.ts";
+import { describeWith } from "../fixtures/prerequisite.ts";
 import { ROOT } from "../run-command.ts";
 
 let cluster: RunningCluster;
@@ -54,7 +56,7 @@ test("every curl line that people are shown works with curl 7.68, as Ubuntu 20.0
   expect(late).toEqual([]);
 });
 
-describe("the curl tour", () => {
+describeWith(installed("curl"), "the curl tour", () => {
   test.each(readTour())("$command", async ({ command, status }) => {
     const result = await runTourLine(command, { url: cluster.url, token: cluster.ready.token, dir: workDir });
     expect(result.status, result.output).toBe(status);

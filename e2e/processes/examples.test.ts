@@ -7,6 +7,7 @@ import { join } from "node:path";
 import SqliteFile from "better-sqlite3";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
+import { unlessInstalled } from "../fixtures/installed.ts";
 import { json } from "../fixtures/topics.ts";
 import { ROOT } from "../run-command.ts";
 
@@ -47,7 +48,8 @@ function run(name: string, args: readonly string[], env: Readonly<Record<string,
 
 const until = (what: string, holds: () => boolean) => waitFor(holds, { what, timeoutMs: 40_000 });
 
-test("log-aggregation.sh shows what goes wrong in any program", async () => {
+test("log-aggregation.sh shows what goes wrong in any program", async ({ skip }) => {
+  skip(...unlessInstalled("curl"));
   const logs = join(files, "logs");
   mkdirSync(logs);
   writeFileSync(join(logs, "web.log"), "[notice] init() ok\n[error] mod_jk child workerEnv in error state 6\n");
@@ -57,7 +59,8 @@ test("log-aggregation.sh shows what goes wrong in any program", async () => {
   expect(script.said()).not.toContain("Accepted");
 });
 
-test("metrics.sh keeps the latest of each place in a table", async () => {
+test("metrics.sh keeps the latest of each place in a table", async ({ skip }) => {
+  skip(...unlessInstalled("curl"));
   const file = join(files, "metrics.db");
   await run("metrics.sh", ["keep", file]).ended;
   for (const PLACE of ["here", "there"]) run("metrics.sh", ["tell"], { PLACE });
@@ -66,7 +69,8 @@ test("metrics.sh keeps the latest of each place in a table", async () => {
   await until("both places", () => places().join() === "here,there");
 });
 
-test("pub-sub.sh: every service hears all, and its programs share them", async () => {
+test("pub-sub.sh: every service hears all, and its programs share them", async ({ skip }) => {
+  skip(...unlessInstalled("curl"));
   const [billing, ...stock] = ["billing", "stock", "stock"].map((service) => run("pub-sub.sh", ["hear", service]));
   const orders = Array.from({ length: 6 }, (_, total) => `{"total":${total}}`);
   for (const order of orders) await run("pub-sub.sh", ["say", order]).ended;
@@ -81,7 +85,8 @@ test("pub-sub.sh: every service hears all, and its programs share them", async (
   );
 });
 
-test("shipments.sh gives on what is real, without what nobody else should see", async () => {
+test("shipments.sh gives on what is real, without what nobody else should see", async ({ skip }) => {
+  skip(...unlessInstalled("curl"));
   const order = (id: number, headers: Record<string, string>) => ({
     key: String(id),
     value: { id, card: "4111 1111" },

@@ -1,10 +1,6 @@
 /** What a machine or a person can ask a running cluster about itself: health, metrics, OpenAPI, AsyncAPI, the manual. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { SERVER_FRAMES } from "@vitrine/api";
-import { subscribeToClientMetrics } from "../clients/ask.ts";
-import { CLIENTS } from "../clients/party.ts";
-import { RecordingProxy } from "../clients/recording-proxy.ts";
-import { checkSent } from "../clients/sent-requests.ts";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { createTopic, produce } from "../fixtures/topics.ts";
 
@@ -74,41 +70,6 @@ describe("metrics", () => {
     expect(after).toMatch(/^vitrine_topics 1$/m);
   });
 });
-
-describe("metrics of clients", () => {
-  /** Those that push without being programmed to (KIP-714). */
-  const pushing = CLIENTS.filter(({ name }) => name === "java" || name === "librdkafka");
-  let proxy: RecordingProxy;
-  beforeAll(async () => {
-    proxy = await RecordingProxy.start(cluster.ready.brokers.map((broker) => broker.kafka));
-    await subscribeToClientMetrics(cluster.ready.brokers[0]!.kafka, 500);
-    await produce(cluster, "measured", "1");
-  });
-  afterAll(async () => {
-    await proxy.stop();
-    checkSent("observability.test.ts", proxy.answered, pushing);
-  });
-
-  test.concurrent.each(pushing)("$name pushes its own once somebody subscribes; /metrics has them", async (client) => {
-    const agent = client.start(proxy.bootstrapServers);
-    try {
-      const lines = await waitFor(
-        async () => {
-          await agent.call("produce", { topic: "measured", codec: "none", records: [{ key: null, value: "2" }] });
-          const pages = await Promise.all(cluster.ready.brokers.map(({ http }) => text(`${http}/metrics`)));
-          const found = pages.flatMap((page) => page.split("\n")).filter((line) => line.startsWith(FAMILY));
-          return found.some((line) => line.includes(`client_id="${client.name}`)) ? found : null;
-        },
-        { what: `${client.label} to push its metrics`, timeoutMs: 30_000 },
-      );
-      expect(lines.some((line) => line.includes("producer") && line.includes("connection.creation"))).toBe(true);
-    } finally {
-      await agent.kill();
-    }
-  });
-});
-
-const FAMILY = "vitrine_client_metric{";
 
 interface OpenApi {
   readonly openapi: string;

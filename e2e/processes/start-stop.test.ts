@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
+import { unlessInstalled } from "../fixtures/installed.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
 import { ROOT } from "../run-command.ts";
 
@@ -41,7 +42,10 @@ function vitrineIn(env: NodeJS.ProcessEnv, args: readonly string[]): { status: n
 /** For starts that must fail. */
 const up = (args: readonly string[]) => vitrine("up", ...args);
 
-test("a start prints the console's URL with a ticket, the token, the bootstrap addresses and three curl lines that work", async () => {
+test("a start prints the console's URL with a ticket, the token, the bootstrap addresses and three curl lines that work", async ({
+  skip,
+}) => {
+  skip(...unlessInstalled("curl"));
   await using cluster = await startCluster();
   const { ready, output } = cluster;
   expect(ready.brokers.map((broker) => broker.id)).toEqual([1, 2, 3]);

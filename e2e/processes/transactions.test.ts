@@ -6,17 +6,14 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { coordinatedBy, createAssignedTopic, untilKnown } from "../clients/ask.ts";
 import { HandmadeProducer, type TransactionVersion } from "../clients/handmade-producer.ts";
 import { committedOffset, endOffset, fetchAll, untilInSync, write } from "../clients/log-questions.ts";
-import { Party } from "../clients/party.ts";
-import { hasTransactions, type Target } from "../clients/target.ts";
+import { startTarget, type Target } from "../clients/target.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 
-let party: Party;
 let target: Target;
 beforeAll(async () => {
-  party = await Party.start("transactions.test.ts");
-  ({ target } = party);
+  target = await startTarget();
 }, 180_000);
-afterAll(() => party?.stop());
+afterAll(() => target?.stop());
 
 const PARTITIONS = [0, 1, 2];
 
@@ -44,7 +41,7 @@ const untilStable = (topic: string, partition: number) =>
 
 const VERSIONS: readonly TransactionVersion[] = [1, 2];
 
-describe.skipIf(!hasTransactions).each(VERSIONS)("by hand, transaction.version %i", (version) => {
+describe.each(VERSIONS)("by hand, transaction.version %i", (version) => {
   const producer = (name: string, timeoutMs?: number) =>
     new HandmadeProducer(target, `${name}-${version}`, version, timeoutMs);
 
@@ -178,47 +175,43 @@ describe.skipIf(!hasTransactions).each(VERSIONS)("by hand, transaction.version %
   });
 });
 
-test.skipIf(!hasTransactions)(
-  "a coordinator dies before, while and after it commits: every transaction is whole",
-  async () => {
-    const topic = "coordinator-dies";
-    await createTopic(topic);
-    const [first, victim] = target.brokerIds as [number, number];
-    const open = async (name: string, version: TransactionVersion) => {
-      const prefix = `${name}-${version}`;
-      const id = await coordinatedBy(target.addressOf(first), victim, prefix, "transaction");
-      const producer = new HandmadeProducer(target, id, version);
-      await producer.init();
-      for (const partition of PARTITIONS) expect(await producer.produce(topic, partition, [prefix])).toBe("NONE");
-      expect(await producer.sendOffset(prefix, topic, 0, 5)).toBe("NONE");
-      return { producer, prefix };
-    };
-    const openAll = (names: readonly string[]) =>
-      Promise.all(names.flatMap((name) => VERSIONS.map((version) => open(name, version))));
-    const before = await openAll(["before"]);
-    const meanwhile = await openAll(["a", "b", "c", "d", "e"]);
-    const after = await openAll(["after"]);
-    for (const { producer } of after) expect(await producer.end(true)).toBe("NONE");
-    // Each a little further when the broker dies.
-    const ending = meanwhile.map(async ({ producer }, at) => {
-      await new Promise((resolve) => setTimeout(resolve, (meanwhile.length - at) * 2));
-      return producer.end(true);
+test("a coordinator dies before, while and after it commits: every transaction is whole", async () => {
+  const topic = "coordinator-dies";
+  await createTopic(topic);
+  const [first, victim] = target.brokerIds as [number, number];
+  const open = async (name: string, version: TransactionVersion) => {
+    const prefix = `${name}-${version}`;
+    const id = await coordinatedBy(target.addressOf(first), victim, prefix, "transaction");
+    const producer = new HandmadeProducer(target, id, version);
+    await producer.init();
+    for (const partition of PARTITIONS) expect(await producer.produce(topic, partition, [prefix])).toBe("NONE");
+    expect(await producer.sendOffset(prefix, topic, 0, 5)).toBe("NONE");
+    return { producer, prefix };
+  };
+  const openAll = (names: readonly string[]) =>
+    Promise.all(names.flatMap((name) => VERSIONS.map((version) => open(name, version))));
+  const before = await openAll(["before"]);
+  const meanwhile = await openAll(["a", "b", "c", "d", "e"]);
+  const after = await openAll(["after"]);
+  for (const { producer } of after) expect(await producer.end(true)).toBe("NONE");
+  // Each a little further when the broker dies.
+  const ending = meanwhile.map(async ({ producer }, at) => {
+    await new Promise((resolve) => setTimeout(resolve, (meanwhile.length - at) * 2));
+    return producer.end(true);
+  });
+  await new Promise((resolve) => setTimeout(resolve, meanwhile.length));
+  await target.killBroker(victim);
+  expect(await Promise.all(ending)).toEqual(meanwhile.map(() => "NONE"));
+  for (const { producer } of before) expect(await producer.end(true)).toBe("NONE");
+  const all = [...before, ...meanwhile, ...after].map(({ prefix }) => prefix).toSorted();
+  for (const partition of PARTITIONS) {
+    await waitFor(() => untilStable(topic, partition).then(() => true), { what: "a leader", timeoutMs: 40_000 });
+    expect((await fetchAll(target, topic, partition, "read_committed")).values.toSorted()).toEqual(all);
+  }
+  for (const group of all)
+    await waitFor(async () => (await committedOffset(target, group, topic, 0)) === 5, {
+      what: `the offset of ${group} to be committed`,
     });
-    await new Promise((resolve) => setTimeout(resolve, meanwhile.length));
-    await target.killBroker(victim);
-    expect(await Promise.all(ending)).toEqual(meanwhile.map(() => "NONE"));
-    for (const { producer } of before) expect(await producer.end(true)).toBe("NONE");
-    const all = [...before, ...meanwhile, ...after].map(({ prefix }) => prefix).toSorted();
-    for (const partition of PARTITIONS) {
-      await waitFor(() => untilStable(topic, partition).then(() => true), { what: "a leader", timeoutMs: 40_000 });
-      expect((await fetchAll(target, topic, partition, "read_committed")).values.toSorted()).toEqual(all);
-    }
-    for (const group of all)
-      await waitFor(async () => (await committedOffset(target, group, topic, 0)) === 5, {
-        what: `the offset of ${group} to be committed`,
-      });
-    await target.restartBroker(victim);
-    await untilInSync(target);
-  },
-  180_000,
-);
+  await target.restartBroker(victim);
+  await untilInSync(target);
+}, 180_000);

@@ -67,10 +67,8 @@ test("a lock that was copied with its directory says nothing of the copy; one th
 
 const hasPs = spawnSync("ps", ["-o", "lstart=", "-p", String(process.pid)]).status === 0;
 
-test.skipIf(!hasPs)(
-  "where a process's start time has to be asked for, a pid that began after the note is another's",
-  () => {
-    expect(isSameProcess(process.pid, `alive-at-${Date.now()}`)).toBe(true);
-    expect(isSameProcess(process.pid, `alive-at-${performance.timeOrigin - 60_000}`)).toBe(false);
-  },
-);
+test("where a process's start time has to be asked for, a pid that began after the note is another's", ({ skip }) => {
+  skip(!hasPs, "ps is not installed");
+  expect(isSameProcess(process.pid, `alive-at-${Date.now()}`)).toBe(true);
+  expect(isSameProcess(process.pid, `alive-at-${performance.timeOrigin - 60_000}`)).toBe(false);
+});

@@ -221,33 +221,31 @@ describe("dead, broken and silent peers", () => {
   });
 });
 
-test.skipIf(process.platform === "win32")(
-  "a process of its own: frozen it is silent, killed it is lost and refused",
-  async () => {
-    const child = spawn(process.execPath, [fileURLToPath(new URL("./peer-process.ts", import.meta.url)), secret], {
-      stdio: ["pipe", "pipe", "inherit"],
-    });
-    try {
-      const [line] = (await once(child.stdout, "data")) as [Buffer];
-      const { network: net, events } = network(Number(line.toString()));
-      expect(await askPeer(net, 2)).toMatchObject({ ok: true, body: { clusterId: "child" } });
-      child.kill("SIGSTOP");
-      expect(await askPeer(net, 2, "control", 50)).toEqual({ ok: false, reason: "timeout" });
-      expect(events.all).toEqual(["connected 2"]);
-      child.kill("SIGCONT");
-      expect(await askPeer(net, 2)).toMatchObject({ ok: true });
-      const inFlight = askPeer(net, 2, "replication");
-      child.kill("SIGSTOP");
-      child.kill("SIGKILL");
-      expect(await inFlight).toMatchObject({ ok: false });
-      await events.until("refused 2");
-      // Refused once by the try after the loss, perhaps once more by the request itself.
-      expect([...new Set(events.all)]).toEqual(["connected 2", "lost 2", "refused 2"]);
-    } finally {
-      child.kill("SIGKILL");
-    }
-  },
-);
+test("a process of its own: frozen it is silent, killed it is lost and refused", async ({ skip }) => {
+  skip(process.platform === "win32", "Windows has no SIGSTOP");
+  const child = spawn(process.execPath, [fileURLToPath(new URL("./peer-process.ts", import.meta.url)), secret], {
+    stdio: ["pipe", "pipe", "inherit"],
+  });
+  try {
+    const [line] = (await once(child.stdout, "data")) as [Buffer];
+    const { network: net, events } = network(Number(line.toString()));
+    expect(await askPeer(net, 2)).toMatchObject({ ok: true, body: { clusterId: "child" } });
+    child.kill("SIGSTOP");
+    expect(await askPeer(net, 2, "control", 50)).toEqual({ ok: false, reason: "timeout" });
+    expect(events.all).toEqual(["connected 2"]);
+    child.kill("SIGCONT");
+    expect(await askPeer(net, 2)).toMatchObject({ ok: true });
+    const inFlight = askPeer(net, 2, "replication");
+    child.kill("SIGSTOP");
+    child.kill("SIGKILL");
+    expect(await inFlight).toMatchObject({ ok: false });
+    await events.until("refused 2");
+    // Refused once by the try after the loss, perhaps once more by the request itself.
+    expect([...new Set(events.all)]).toEqual(["connected 2", "lost 2", "refused 2"]);
+  } finally {
+    child.kill("SIGKILL");
+  }
+});
 
 describe("isolation", () => {
   test("an isolated node's requests end in silence, without an event; after rejoining they are answered", async () => {

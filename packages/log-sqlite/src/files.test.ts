@@ -314,7 +314,8 @@ describe("a full disk", () => {
   });
 
   // The device that is always full.
-  test.runIf(existsSync("/dev/full"))("at a start is told as that: nobody is told to give up the data", async () => {
+  test("at a start is told as that: nobody is told to give up the data", async ({ skip }) => {
+    skip(!existsSync("/dev/full"), "this system has no /dev/full");
     await (await open()).close();
     symlinkSync("/dev/full", join(dir, "durable-marker.new"));
     await expect(open()).rejects.toThrow(

@@ -72,7 +72,8 @@ test("an orderly stop on a full disk leaves the WALs, which hold all that was co
 });
 
 // The device that is always full.
-test.runIf(existsSync("/dev/full"))("an orderly stop that cannot be noted is no failure", async () => {
+test("an orderly stop that cannot be noted is no failure", async ({ skip }) => {
+  skip(!existsSync("/dev/full"), "this system has no /dev/full");
   const store = await open();
   await store.append(descriptor(), makeBatch({ baseOffset: 0 }));
   symlinkSync("/dev/full", join(dir, "clean-shutdown.json"));
@@ -81,7 +82,8 @@ test.runIf(existsSync("/dev/full"))("an orderly stop that cannot be noted is no 
   expect(store.journal.join()).toMatch(/could not be noted: Error: ENOSPC/);
 });
 
-test.runIf(existsSync("/proc/self/fd"))("a file that found no room to be made keeps none", () => {
+test("a file that found no room to be made keeps none", ({ skip }) => {
+  skip(!existsSync("/proc/self/fd"), "this system has no /proc/self/fd");
   const path = join(dir, "data-compact-000001.db");
   const options = { durability: "fsync", ephemeral: false, checkpointPages: 100, pagesMax: 5 } as const;
   const identity = { fileNo: 1, shard: "compact", createdMs: 0, nextPartitionId: 1 };
