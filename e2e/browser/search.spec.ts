@@ -60,7 +60,7 @@ test("from a record to the one before and after it with the same key", async ({ 
 
 test("what a search found is saved as a file, and sent to another topic", async ({ ui }) => {
   const { page, cluster } = ui;
-  await createTopic(cluster, "refused");
+  await createTopic(cluster, "refused", { config: { "retention.ms": "-1" } });
   await createTopic(cluster, "second-try");
   const records = Array.from({ length: 1_500 }, (_, n) => ({
     key: `k${n}`,
