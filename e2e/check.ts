@@ -1,6 +1,7 @@
 /** `pnpm check`: types (three programs), lint, format, dead code. Exit code 1 when one of them complains. */
 import { pathToFileURL } from "node:url";
-import { runCommand, type CommandResult } from "./run-command.ts";
+import { runCommand } from "./run-command.ts";
+import type { TestResult } from "./runner/test-result.ts";
 
 const CHECKS: readonly (readonly [name: string, program: string, args: readonly string[]])[] = [
   ["types: Node", "tsc", ["-p", "tsconfig.json"]],
@@ -11,25 +12,20 @@ const CHECKS: readonly (readonly [name: string, program: string, args: readonly 
   ["dead code", "knip", ["--no-config-hints"]],
 ];
 
-export interface CheckReport {
-  readonly name: string;
-  readonly ok: boolean;
-}
-
-/** Runs every check, one after the other, and prints what the failing ones said. */
-export async function runChecks(): Promise<readonly CheckReport[]> {
-  const reports: CheckReport[] = [];
+/** Runs every check, one after the other. `echo`: print each outcome, and the output of a failed check. */
+export async function runChecks(echo: boolean): Promise<readonly TestResult[]> {
+  const results: TestResult[] = [];
   for (const [name, program, args] of CHECKS) {
-    const result: CommandResult = await runCommand(program, args);
-    const ok = result.exitCode === 0;
-    console.log(`${ok ? "ok  " : "FAIL"} ${name} (${result.seconds.toFixed(1)} s)`);
-    if (!ok) console.log(result.output.trimEnd());
-    reports.push({ name, ok });
+    const { exitCode, output, seconds } = await runCommand(program, args);
+    const isOk = exitCode === 0;
+    if (echo) console.log(`${isOk ? "ok  " : "FAIL"} ${name} (${seconds.toFixed(1)} s)`);
+    if (echo && !isOk) console.log(output.trimEnd());
+    results.push(isOk ? { name, status: "passed" } : { name, status: "failed", detail: output.slice(-4000) });
   }
-  return reports;
+  return results;
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? "").href) {
-  const reports = await runChecks();
-  process.exitCode = reports.every((report) => report.ok) ? 0 : 1;
+  const results = await runChecks(true);
+  process.exitCode = results.every(({ status }) => status === "passed") ? 0 : 1;
 }

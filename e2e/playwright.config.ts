@@ -4,15 +4,20 @@ import { findChromium } from "./chromium.ts";
 const browser = await findChromium();
 console.log(`browser tests use ${browser.origin} Chromium`);
 
+/** Only these get one retry, which the summary reports. A test that can notice a lost or duplicated record gets none. */
+const WITHOUT_RECORD_CHECKS = /\/(?:accessibility|clients|clusters|gateway|limits|past|silence|traffic)\.spec\.ts$/;
+
 /** A real browser against real clusters: two files at a time, each with a cluster of its own, because tests wait more than they compute. */
 export default defineConfig({
   testDir: "browser",
   workers: 2,
   timeout: 90_000,
-  // As with the tests of processes; the report names what needed a second try.
-  retries: 1,
+  projects: [
+    { name: "records", testIgnore: WITHOUT_RECORD_CHECKS },
+    { name: "pages", testMatch: WITHOUT_RECORD_CHECKS, retries: 1 },
+  ],
   expect: { timeout: 10_000 },
-  reporter: [["list"], ["json"]],
+  reporter: [["list"], ["./runner/playwright-reporter.ts"]],
   outputDir: "../.cache/playwright",
   use: {
     locale: "en-US",

@@ -1,0 +1,16 @@
+/**
+ * Downloads and compiles what the long tests need, before they start: test files that run in parallel would race to
+ * fill the same cache directories, and compile within each other's timeouts. The tests report what is still missing.
+ */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { findClients, javaProgram } from "../clients/available.ts";
+import { findProgram, SERVER_PACKAGES } from "../fixtures/other-servers.ts";
+import { MAY_COMPILE } from "../native/node-binding.ts";
+import { ROOT } from "../run-command.ts";
+
+process.env[MAY_COMPILE] = "yes";
+console.log("Preparing Kafka clients, Apache Kafka and connector servers in .cache/; the first time takes minutes.");
+await findClients();
+for (const source of readdirSync(join(ROOT, "e2e/clients"))) if (source.endsWith(".java")) javaProgram(source);
+for (const server of SERVER_PACKAGES.keys()) findProgram(server);

@@ -1,0 +1,60 @@
+import { runChecks } from "../check.ts";
+import { runCommand } from "../run-command.ts";
+import { runWithResults } from "./results-file.ts";
+import { simulate } from "./simulation.ts";
+import type { TestResult } from "./test-result.ts";
+
+export interface Suite {
+  readonly description: string;
+  /** Whether plain `pnpm test` runs it. */
+  readonly isDefault: boolean;
+  /** `echo`: print the progress of the tests. */
+  run(echo: boolean): Promise<readonly TestResult[]>;
+}
+
+/** Four seeds for each of the simulator's 14 profiles, and twenty more in the long suite. */
+const LAST_QUICK_SEED = 56;
+const LAST_LONG_SEED = 336;
+
+const vitest = (args: readonly string[], echo: boolean) =>
+  runWithResults("vitest", ["run", "--reporter=default", "--reporter=./e2e/runner/vitest-reporter.ts", ...args], echo);
+
+const processTests = (directories: readonly string[], echo: boolean) =>
+  vitest(["--config", "e2e/vitest.processes.config.ts", ...directories], echo);
+
+async function preparedProcessTests(directories: readonly string[], echo: boolean): Promise<readonly TestResult[]> {
+  const prepared = await runCommand("node", ["e2e/runner/prepare-long.ts"], { echo });
+  if (prepared.exitCode !== 0) return [{ name: "preparing the long tests", status: "failed", detail: prepared.output }];
+  return processTests(directories, echo);
+}
+
+export const SUITES: ReadonlyMap<string, Suite> = new Map(
+  Object.entries<Suite>({
+    check: { description: "types, lint, format, dead code", isDefault: true, run: runChecks },
+    unit: { description: "unit and property tests", isDefault: true, run: (echo) => vitest([], echo) },
+    sim: { description: "simulated clusters under faults", isDefault: true, run: () => simulate(1, LAST_QUICK_SEED) },
+    processes: {
+      description: "real clusters with JavaScript clients",
+      isDefault: true,
+      run: (echo) => processTests(["e2e/processes/"], echo),
+    },
+    browser: {
+      description: "the console in Chromium",
+      isDefault: true,
+      run: (echo) => runWithResults("playwright", ["test", "--config", "e2e/playwright.config.ts"], echo),
+    },
+    long: {
+      description: "Apache Kafka, clients in other languages, connector servers, longer fault runs; includes native",
+      isDefault: false,
+      async run(echo) {
+        const tests = preparedProcessTests(["e2e/long/", "e2e/native/"], echo);
+        return (await Promise.all([tests, simulate(LAST_QUICK_SEED + 1, LAST_LONG_SEED)])).flat();
+      },
+    },
+    native: {
+      description: "a part of librdkafka's own test suite",
+      isDefault: false,
+      run: (echo) => preparedProcessTests(["e2e/native/"], echo),
+    },
+  }),
+);

@@ -1,0 +1,44 @@
+import { expect, test } from "vitest";
+import { applySkipPolicy, formatSummary, type TestResult, withExitStatus } from "./test-result.ts";
+
+const passed: TestResult = { name: "a", status: "passed" };
+const skipped: TestResult = { name: "b", status: "skipped", detail: "kcat is not installed" };
+const failed: TestResult = { name: "c", status: "failed", detail: "expected 1" };
+
+test("a skip with a reason is allowed locally and fails under --no-skips", () => {
+  expect(applySkipPolicy(skipped, true)).toEqual(skipped);
+  expect(applySkipPolicy(skipped, false)).toMatchObject({
+    status: "failed",
+    detail: "skipped under --no-skips: kcat is not installed",
+  });
+  expect(applySkipPolicy(passed, false)).toEqual(passed);
+});
+
+test("a skip without a reason always fails", () => {
+  expect(applySkipPolicy({ name: "b", status: "skipped" }, true).status).toBe("failed");
+});
+
+test.each([
+  ["a clean exit adds nothing", [passed], 0, ["passed"]],
+  ["a reported failure is counted once", [failed], 1, ["failed"]],
+  ["a crash after passed tests is a failure", [passed], 1, ["passed", "failed"]],
+  ["a run without tests is a failure", [], 0, ["failed"]],
+])("%s", (_title, results, exitCode, statuses) => {
+  expect(withExitStatus(results, "vitest", { exitCode, output: "" }).map(({ status }) => status)).toEqual(statuses);
+});
+
+test("the summary lists skips, retries and failures, and ends with the counts", () => {
+  const retried: TestResult = { name: "d", status: "passed", detail: "timed out" };
+  expect(formatSummary([passed, skipped, failed, retried]).split("\n").filter(Boolean)).toEqual([
+    "== skipped ==",
+    "b",
+    "  kcat is not installed",
+    "== passed on retry ==",
+    "d",
+    "  timed out",
+    "== failed ==",
+    "c",
+    "  expected 1",
+    "2 passed, 1 failed, 1 skipped",
+  ]);
+});

@@ -1,0 +1,49 @@
+/** The result of one test, in the same form for vitest, Playwright, the simulator and the static checks. */
+export interface TestResult {
+  readonly name: string;
+  readonly status: "passed" | "failed" | "skipped";
+  /** Why it failed or was skipped. For a passed test: the error of its first attempt, if it was retried. */
+  readonly detail?: string;
+}
+
+export type Counts = Record<TestResult["status"], number>;
+
+export function countResults(results: readonly TestResult[]): Counts {
+  const counts = { passed: 0, failed: 0, skipped: 0 };
+  for (const { status } of results) counts[status] += 1;
+  return counts;
+}
+
+export function formatCounts({ passed, failed, skipped }: Counts): string {
+  return `${passed} passed, ${failed} failed, ${skipped} skipped`;
+}
+
+/** A skip always fails without a reason, and fails regardless where skips are not allowed. */
+export function applySkipPolicy(result: TestResult, allowsSkips: boolean): TestResult {
+  if (result.status !== "skipped") return result;
+  if (!result.detail) return { ...result, status: "failed", detail: "skipped without a reason; use skip(reason)" };
+  return allowsSkips ? result : { ...result, status: "failed", detail: `skipped under --no-skips: ${result.detail}` };
+}
+
+/** Adds a failure when a test program exits with an error that none of its results accounts for. */
+export function withExitStatus(
+  results: readonly TestResult[],
+  program: string,
+  run: { readonly exitCode: number; readonly output: string },
+): readonly TestResult[] {
+  if (results.some(({ status }) => status === "failed")) return results;
+  if (run.exitCode === 0 && results.length > 0) return results;
+  const detail = `exit code ${run.exitCode} after ${results.length} tests\n${run.output.slice(-4000)}`;
+  return [...results, { name: program, status: "failed", detail }];
+}
+
+/** Repeats what needs attention at the end, because CI systems often keep only the end of a long log. */
+export function formatSummary(results: readonly TestResult[]): string {
+  const section = (title: string, status: TestResult["status"]) => {
+    const listed = results.filter((result) => result.status === status && result.detail !== undefined);
+    if (listed.length === 0) return "";
+    return `\n== ${title} ==\n${listed.map(({ name, detail }) => `${name}\n  ${detail}`).join("\n\n")}\n`;
+  };
+  const sections = [section("skipped", "skipped"), section("passed on retry", "passed"), section("failed", "failed")];
+  return `${sections.join("")}\n${formatCounts(countResults(results))}`;
+}
