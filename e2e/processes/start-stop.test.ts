@@ -139,13 +139,15 @@ test("a data directory in use by another cluster, and a smaller number of broker
   }
 });
 
-test("a setting with a value that is none ends the start at once, with its name", () => {
-  const dataDir = mkdtempSync(join(tmpdir(), "vitrine-e2e-"));
+test.each([[[]], [["--detach"]]])("an invalid setting ends the start and leaves no data directory: %j", (flags) => {
+  const parent = mkdtempSync(join(tmpdir(), "vitrine-e2e-"));
   const env = { ...process.env, VITRINE_SET_LOG_RETENTION_MS: "abc" };
-  const run = vitrineIn(env, ["up", "--brokers", "1", "--port", "0", "--data-dir", dataDir]);
-  rmSync(dataDir, { recursive: true, force: true });
+  const run = vitrineIn(env, ["up", "--brokers", "1", "--port", "0", "--data-dir", join(parent, "data"), ...flags]);
+  const left = readdirSync(parent, { recursive: true });
+  rmSync(parent, { recursive: true, force: true });
   expect(run.status).toBe(1);
   expect(run.output).toMatch(/^vitrine: .*VITRINE_SET_ variables: .*log\.retention\.ms/m);
+  expect(left).toEqual([]);
 });
 
 test("a setting that there is none of is named by who starts the cluster: its log goes with it", () => {

@@ -5,8 +5,14 @@ import { type Random, seededRandom } from "@vitrine/core";
 
 export const realClock: Clock = { nowMs: () => performance.now(), wallMs: () => Date.now() };
 
+export interface HaltableScheduler extends Scheduler {
+  /** Nothing runs from now on, so the broker's store can be closed while the process lives on. */
+  halt(): void;
+}
+
 /** Node's timers, with one outstanding. A later deadline leaves the timer as it is and is looked at when it fires: deadlines move all the time. */
-export function realScheduler(): Scheduler {
+export function realScheduler(): HaltableScheduler {
+  let isHalted = false;
   let timer: NodeJS.Timeout | null = null;
   let firesAtMs = Infinity;
   let wanted: { deadlineMs: number; run: () => void } | null = null;
@@ -20,14 +26,18 @@ export function realScheduler(): Scheduler {
   const fire = () => {
     timer = null;
     firesAtMs = Infinity;
-    if (!wanted) return;
+    if (!wanted || isHalted) return;
     const { deadlineMs, run } = wanted;
     if (performance.now() + 0.5 < deadlineMs) return arm(deadlineMs);
     wanted = null;
     run();
   };
+  const runUnlessHalted = (run: () => void) => {
+    if (!isHalted) run();
+  };
   return {
-    soon: (run) => void setImmediate(run),
+    halt: () => void (isHalted = true),
+    soon: (run) => void setImmediate(runUnlessHalted, run),
     wakeAt(deadlineMs, run) {
       wanted = deadlineMs === null ? null : { deadlineMs, run };
       if (deadlineMs !== null && deadlineMs < firesAtMs) arm(deadlineMs);

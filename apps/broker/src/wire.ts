@@ -72,10 +72,11 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     journal: journal.write,
     schemaRefusal: async (rules, ids) => schemaRefusal(await schemas(), rules, ids),
   });
+  const scheduler = realScheduler();
   const broker = new Broker({
     config: brokerConfig(config),
     clock: realClock,
-    scheduler: realScheduler(),
+    scheduler,
     network,
     store,
     random,
@@ -97,8 +98,9 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const faces = await openFaces(parts);
   if (!faces.ok) {
     network.close();
-    // A broker that runs would take a closed store for a broken disk; its process ends now.
-    if (!startsEarly) await store.close(-1);
+    // A running broker would take a closed store for a broken disk.
+    scheduler.halt();
+    await Promise.all([batchChecks.close(), store.close(-1)]);
     return faces;
   }
   if (!startsEarly) broker.start();

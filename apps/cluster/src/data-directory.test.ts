@@ -1,5 +1,15 @@
 import { spawn } from "node:child_process";
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
@@ -43,6 +53,28 @@ test("a start that is refused after it looked leaves all as it was: no new direc
   const grown = openDataDirectory(path, { ...wanted, brokers: 5 });
   if (grown.ok) grown.value.release();
   expect([grown.ok && grown.value.cluster.brokers.length, opened(path).cluster]).toEqual([5, first.cluster]);
+});
+
+test("discarding a failed start removes only what that start created", () => {
+  const failedStart = (path: string, keepLogs = false) => {
+    const directory = opened(path);
+    for (const node of ["broker-1", "broker-2"]) mkdirSync(join(path, node), { recursive: true });
+    writeFileSync(join(path, "logs", "broker-1.log"), "");
+    directory.discard({ keepLogs });
+    directory.release();
+    return existsSync(path) ? readdirSync(path, { recursive: true }).toSorted() : null;
+  };
+  const [parent, empty, used, existing] = [fresh(), fresh(), fresh(), fresh()];
+  expect([failedStart(join(parent, "below")), existsSync(parent)]).toEqual([null, false]);
+  expect(failedStart(fresh(), true)).toEqual(["logs", join("logs", "broker-1.log")]);
+  mkdirSync(empty);
+  expect(failedStart(empty)).toEqual([]);
+  // Data whose cluster.json was lost.
+  mkdirSync(join(used, "broker-1"), { recursive: true });
+  writeFileSync(join(used, "notes.txt"), "");
+  expect(failedStart(used)).toEqual(["broker-1", "notes.txt"]);
+  opened(existing).release();
+  expect(failedStart(existing)).toEqual(expect.arrayContaining(["broker-1", "broker-2", "cluster.json"]));
 });
 
 test("a directory whose supervisor lives is refused, with its pid", async () => {

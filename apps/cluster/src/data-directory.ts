@@ -1,6 +1,6 @@
 /** The directory of a cluster: opened by one supervisor at a time, with a sentence for everything that stands in the way. */
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, rmdirSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { randomUuid } from "@vitrine/core";
 import {
@@ -27,6 +27,8 @@ export interface DataDirectory {
   noteProcesses(pids: readonly number[], ready: ReadyReport | null): void;
   /** Writes the cluster down, where this start made it or gave it brokers. Before that a start can be refused and leave all as it was. */
   keep(): Outcome<void>;
+  /** Removes the files of a new cluster that never served. Whatever was there before this start stays. */
+  discard(options: { readonly keepLogs: boolean }): void;
   /** Gives the directory free; one that this start made and left empty goes. */
   release(): void;
 }
@@ -82,7 +84,24 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
   const { cluster, isNew, isChanged } = opened.value;
   const keep = () => (isChanged ? attempt(path, () => writeWhole(file, cluster)) : DONE);
   const { leftovers, note: noteProcesses } = lock.value;
-  return { ok: true, value: { path, cluster, isNew, leftovers, noteProcesses, keep, release } };
+  const before = attempt(path, () => new Set([...entriesOf(path), ...entriesOf(logs)]));
+  const discard: DataDirectory["discard"] = ({ keepLogs }) => {
+    if (!isNew || !before.ok) return;
+    // The reason for the failed start is what the user needs, not an error from cleaning up.
+    attempt(path, () => {
+      const own = [...entriesOf(path, CLUSTER_ENTRY), ...(keepLogs ? [] : entriesOf(logs, LOG_ENTRY))];
+      for (const entry of own) if (!before.value.has(entry)) rmSync(entry, { recursive: true, force: true });
+    });
+  };
+  return { ok: true, value: { path, cluster, isNew, leftovers, noteProcesses, keep, discard, release } };
+}
+
+/** What a cluster creates. The directory may be one in which other programs write too. */
+const CLUSTER_ENTRY = /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson)$/;
+const LOG_ENTRY = /^(?:(?:broker|controller)-\d+|gateway|schema-registry|connect)\.(?:log|out)$/;
+
+function entriesOf(directory: string, pattern = /./): string[] {
+  return readdirSync(directory).flatMap((name) => (pattern.test(name) ? [join(directory, name)] : []));
 }
 
 const DONE: Outcome<void> = { ok: true, value: undefined };

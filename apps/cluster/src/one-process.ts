@@ -5,11 +5,10 @@ import { PROCESS_VERBS, type ProcessRow } from "@vitrine/api";
 import type { RunningNode } from "@vitrine/app-broker";
 import type { ProcessControl } from "@vitrine/http-api";
 import { prepareConsole } from "./console-build.ts";
-import { endWith } from "./end-with.ts";
 import { INSTALLATION } from "./installation.ts";
 import { hostPort, type NodeSpec, planLayout, reachable } from "./layout.ts";
-import { noteReady, readyReport, removeReadyFile } from "./ready-file.ts";
-import type { Run } from "./up.ts";
+import { noteReady, readyReport } from "./ready-file.ts";
+import type { Run, StartFailure } from "./up.ts";
 import { openServices } from "./services/open-services.ts";
 import { acceptedHosts } from "./up-options.ts";
 
@@ -17,7 +16,8 @@ const STOP_WITHIN_MS = 2_000;
 const NO_VERBS =
   "this cluster is one process, which cannot act on itself; start it without --ephemeral, or with more brokers, to have processes to break";
 
-export async function runInOneProcess({ options, directory, ports, progress, startedAtMs }: Run): Promise<void> {
+export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
+  const { options, directory, ports, progress, startedAtMs, stop, onStop } = plan;
   const { cluster } = directory;
   const { host, door } = options;
   const layout = planLayout({
@@ -47,18 +47,12 @@ export async function runInOneProcess({ options, directory, ports, progress, sta
     tell: (sentence) => progress.line(sentence),
   });
   let node: RunningNode | null = null;
-  const stop = endWith(async () => {
-    removeReadyFile(options.readyFile);
+  onStop(async () => {
     console.stop();
     await services.close();
     await node?.stop({ handOver: false, withinMs: STOP_WITHIN_MS });
-    directory.release();
-    progress.line("Stopped.");
   });
-  const refuse = (sentence: string) => {
-    progress.refuse(sentence);
-    return stop(1);
-  };
+  const refuse = (sentence: string): StartFailure => ({ sentence, hasServed: false, needsLogs: false });
 
   const { parseNodeConfig, startNode } = await import("@vitrine/app-broker");
   const properties = { ...spec.properties, "vitrine.http.path.prefix": door.pathPrefix };
@@ -86,7 +80,7 @@ export async function runInOneProcess({ options, directory, ports, progress, sta
   if (!started.ok) return refuse(started.sentence);
   ({ node } = started);
   await served.promise;
-  if (stop.begun) return;
+  if (stop.begun) return null;
   const ready = readyReport({
     pid: process.pid,
     gateway,
@@ -108,6 +102,7 @@ export async function runInOneProcess({ options, directory, ports, progress, sta
   });
   const failed = await console.run();
   if (failed !== null && !stop.begun) progress.line(failed);
+  return null;
 }
 
 /** The process is shown, and each verb says why it cannot be. */

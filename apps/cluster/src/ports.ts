@@ -90,6 +90,11 @@ export function portSentence(
   }
 }
 
+/** Whether a start failed because a port was in use, by the message of the gateway (above) or of a node. */
+export function isPortTaken(sentence: string): boolean {
+  return /is taken by another process|EADDRINUSE/.test(sentence);
+}
+
 interface Held {
   readonly port: number;
   readonly error: string | null;

@@ -6,12 +6,12 @@ import { childEnv } from "./child-env.ts";
 import { type DataDirectory, openDataDirectory } from "./data-directory.ts";
 import { prepareConsole } from "./console-build.ts";
 import { tellLittleRoom } from "./disk-room.ts";
-import { endWith } from "./end-with.ts";
+import { endWith, type Stop } from "./end-with.ts";
 import { openEphemeralDirectory } from "./ephemeral-directory.ts";
 import { INSTALLATION } from "./installation.ts";
 import { hostPort, planLayout, reachable } from "./layout.ts";
 import type { ManagedProcess } from "./managed-process.ts";
-import { choosePorts, type ClusterPorts } from "./ports.ts";
+import { choosePorts, type ClusterPorts, isPortTaken } from "./ports.ts";
 import { isAlive } from "./process-identity.ts";
 import type { Outcome } from "./outcome.ts";
 import { createProgress, type Progress } from "./progress.ts";
@@ -22,6 +22,8 @@ import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.
 
 /** A supervisor that was killed a moment ago leaves children that are just ending. */
 const LEFTOVERS_WITHIN_MS = 5_000;
+/** With `--port 0`, another program can take a port between our check and the start of its listener. */
+const START_ATTEMPTS = 5;
 
 export async function up(raw: RawUpOptions): Promise<void> {
   const startedAtMs = performance.now();
@@ -50,14 +52,48 @@ export async function up(raw: RawUpOptions): Promise<void> {
   if (littleRoom !== null) progress.line(littleRoom);
   await warnOfUnknownSettings(progress);
   const start = inOneProcess ? (await import("./one-process.ts")).runInOneProcess : run;
-  await start({
-    options: options.value,
-    attached: attached.value,
-    directory: directory.value,
-    ports: ports.value,
-    progress,
-    startedAtMs,
+  const plan = { options: options.value, attached: attached.value, directory: directory.value, progress, startedAtMs };
+  await startWithRetries(start, { ...plan, ports: ports.value }, () =>
+    portsFor(options.value, directory.value, inOneProcess),
+  );
+}
+
+async function startWithRetries(
+  start: (run: Run) => Promise<StartFailure | null>,
+  plan: Omit<Run, "stop" | "onStop">,
+  otherPorts: () => Promise<Outcome<ClusterPorts>>,
+): Promise<void> {
+  const { options, directory, progress } = plan;
+  let stopAttempt = async () => {};
+  const onStop: Run["onStop"] = (stopAll) => {
+    let stopped: Promise<void> | undefined;
+    stopAttempt = () => (stopped ??= stopAll());
+  };
+  const stop = endWith(async () => {
+    removeReadyFile(options.readyFile);
+    await stopAttempt();
+    directory.release();
+    progress.line("Stopped.");
   });
+  let { ports } = plan;
+  let hasServed = false;
+  for (let attempt = 1; !stop.begun; attempt++) {
+    const failure = await start({ ...plan, ports, stop, onStop });
+    if (failure === null || stop.begun) return;
+    hasServed ||= failure.hasServed;
+    const retries = options.port === 0 && isPortTaken(failure.sentence) && attempt < START_ATTEMPTS;
+    if (retries) progress.line("Another program took one of the chosen ports; starting again on other ports.");
+    else progress.refuse(failure.sentence);
+    await stopAttempt();
+    const next = retries ? await otherPorts() : null;
+    if (next?.ok) {
+      ports = next.value;
+      continue;
+    }
+    if (next !== null) progress.refuse(next.sentence);
+    if (!hasServed) directory.discard({ keepLogs: failure.needsLogs });
+    await stop(1);
+  }
 }
 
 /** What reads them is loaded only where there are any. */
@@ -103,9 +139,21 @@ export interface Run {
   readonly ports: ClusterPorts;
   readonly progress: Progress;
   readonly startedAtMs: number;
+  readonly stop: Stop;
+  /** Registers how to stop what this attempt has started. */
+  readonly onStop: (stopAll: () => Promise<void>) => void;
 }
 
-async function run({ options, attached, directory, ports, progress, startedAtMs }: Run): Promise<void> {
+export interface StartFailure {
+  readonly sentence: string;
+  /** A broker was ready before the start failed, so it may have acknowledged records. */
+  readonly hasServed: boolean;
+  /** The cause is in the logs and not in the sentence. */
+  readonly needsLogs: boolean;
+}
+
+async function run(plan: Run): Promise<StartFailure | null> {
+  const { options, attached, directory, ports, progress, startedAtMs, stop, onStop } = plan;
   const { cluster } = directory;
   const layout = planLayout({
     cluster,
@@ -144,6 +192,7 @@ async function run({ options, attached, directory, ports, progress, startedAtMs 
     });
   let pids: readonly number[] = [];
   let serves = false;
+  let hasServed = false;
   const states = new Map<ManagedProcess, string>();
   const supervisor = new Supervisor({
     layout,
@@ -168,7 +217,10 @@ async function run({ options, attached, directory, ports, progress, startedAtMs 
       },
     },
     restartOnCrash: options.restartOnCrash,
-    onChange: () => tellChanges(supervisor, states, progress, startedAtMs),
+    onChange() {
+      hasServed ||= supervisor.processes.some(({ spec, state }) => spec.kind === "broker" && state === "running");
+      tellChanges(supervisor, states, progress, startedAtMs);
+    },
     onPids(now) {
       if (pids.join() === now.join()) return;
       pids = now;
@@ -176,27 +228,25 @@ async function run({ options, attached, directory, ports, progress, startedAtMs 
     },
     onGatewayRestart: (newTicket) => progress.gatewayBack(report(), newTicket),
   });
-  const stop = endWith(async () => {
-    removeReadyFile(options.readyFile);
+  onStop(async () => {
     console.stop();
     progress.line("Stopping everything in order ...");
     await services.close();
     await supervisor.stopAll();
-    directory.release();
-    progress.line("Stopped.");
+    process.off("uncaughtException", onDefect);
   });
-  process.on("uncaughtException", (error) => {
+  const onDefect = (error: Error) => {
     progress.refuse(`The supervisor failed: ${error.stack ?? error.message}`);
     supervisor.killAll();
     process.exit(1);
-  });
+  };
+  process.on("uncaughtException", onDefect);
 
   const sentence = await supervisor.start();
-  if (stop.begun) return;
+  if (stop.begun) return null;
   if (sentence !== null) {
-    progress.refuse(sentence);
-    await stop(1);
-    return;
+    const isExplained = isPortTaken(sentence) || supervisor.processes.some(({ failedWith }) => failedWith === sentence);
+    return { sentence, hasServed, needsLogs: !isExplained };
   }
   serves = true;
   directory.noteProcesses(pids, report());
@@ -214,9 +264,10 @@ async function run({ options, attached, directory, ports, progress, startedAtMs 
   });
   void services.goOn(async (topic) => (await fetch(`${gatewayUrl}/v1/topics/${topic}`).catch(() => null))?.ok === true);
   const failed = await console.run();
-  if (stop.begun) return;
+  if (stop.begun) return null;
   if (failed !== null) progress.line(failed);
   else if (console.state === "building") progress.line("The console is built.");
+  return null;
 }
 
 function headline(brokers: number, controllers: number, directory: DataDirectory): string {
