@@ -103,8 +103,9 @@ export class ControllerChannel {
     asker: Asker = ITSELF,
   ): void {
     if (this.isActive) {
+      // A controller that resigns may already have appended the change, so "no-controller" (not sent) would be wrong.
       const onReply = (reply: object | null) =>
-        onResult(reply === null ? { ok: false, reason: "no-controller" } : { ok: true, body: reply });
+        onResult(reply === null ? { ok: false, reason: "disconnected" } : { ok: true, body: reply });
       const { actor = null } = asker;
       if (!this.takeNote(apiKey, body, onReply, actor)) this.answer(apiKey, body, onReply, { actor });
       return;

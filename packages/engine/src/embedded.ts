@@ -210,7 +210,7 @@ class EmbeddedEngine implements Engine {
       this.#broker.submit(request, { ...LOCAL, principal }, (reply) =>
         settle(
           reply === "close"
-            ? { ok: false, reason: "not-sent" }
+            ? { ok: false, reason: "disconnected" }
             : { ok: true, body: (reply ?? undefined) as Body, servedBy: node },
         ),
       );

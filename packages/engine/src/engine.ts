@@ -58,7 +58,7 @@ export interface BrokerInfo {
 /** Where a request goes. "controller": the active controller. "self": this process, where it is a broker. */
 export type Target = { readonly node: NodeId } | "controller" | "self";
 
-/** "refused", "not-sent" and "unserved" (the node knows no such request, and never will) are certainly without effect; the others may have been carried out. */
+/** After "disconnected" and "timeout" the request may have been applied. "unserved": the node does not support the API. */
 export type CallFailure = "refused" | "disconnected" | "timeout" | "not-sent" | "no-controller" | "unserved";
 
 export type CallResult<Body> =

@@ -1,7 +1,7 @@
 /** A refusal as a problem document, from any depth: whoever asked gets it, over HTTP, SSE or WebSocket. */
 import { STATUS_CODES } from "node:http";
 import { httpProblem } from "@vitrine/api";
-import type { Problem } from "@vitrine/api";
+import type { Problem, SideEffects } from "@vitrine/api";
 import { KafkaError } from "@vitrine/kafka-client";
 import { problemOf } from "./failure-words.ts";
 
@@ -27,6 +27,18 @@ export function refuse(problem: Problem, headers?: Readonly<Record<string, strin
 export function foreseenProblem(error: unknown): Problem | null {
   if (error instanceof ProblemError) return error.problem;
   return error instanceof KafkaError ? problemOf(error.failure) : null;
+}
+
+/** Awaits a step of a request whose other steps have `sideEffects`, so that its failure does not report "none". */
+export async function withSideEffects<Result>(sideEffects: SideEffects, step: Promise<Result>): Promise<Result> {
+  try {
+    return await step;
+  } catch (error) {
+    const problem = foreseenProblem(error);
+    if (problem?.side_effects !== "none" || sideEffects === "none") throw error;
+    const others = `other steps of the request ${sideEffects === "applied" ? "were" : "may have been"} applied`;
+    return refuse({ ...problem, detail: `${problem.detail.replace(/\.$/, "")}; ${others}`, side_effects: sideEffects });
+  }
 }
 
 /** Turns whatever was thrown into a problem. What nobody foresaw is 500 and says nothing of its inside. */

@@ -2,7 +2,9 @@
 import { errorFromCode } from "@vitrine/core";
 import type { ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine, Target } from "@vitrine/engine";
+import { apiName } from "@vitrine/protocol";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
+import { Attempts } from "./attempts.ts";
 import { fail, type Failure, type FailureDetails, failureOf, unserved } from "./failure.ts";
 import { nextMetadata, untilMetadata } from "./metadata-wait.ts";
 import { tellingWords } from "./rights.ts";
@@ -12,23 +14,38 @@ export const ADMIN_MS = 10_000;
 /** How long this process's own metadata may take to show what the controller confirmed. */
 const ECHO_MS = 5_000;
 
-/** Sends to the active controller; tries again while there certainly was no effect. Fails with a KafkaError. */
+/**
+ * Sends a request to the active controller, and retries while it was not sent or `retry` names an error. Fails with a
+ * KafkaError, also if the response reports an error after an attempt with an unknown outcome. A caller that passes its
+ * own `attempts` receives that response instead, and reports failures through them.
+ */
 export async function controllerCall<K extends ApiKeyNumber>(
   engine: Engine,
   apiKey: K,
   body: RequestOf<K>,
   retry: (body: ResponseOf<K>) => ErrorName | null,
+  attempts?: Attempts,
 ): Promise<ResponseOf<K>> {
   const deadline = performance.now() + ADMIN_MS;
+  const sent = attempts ?? new Attempts();
   for (;;) {
     const leftMs = Math.max(100, deadline - performance.now());
     const result = await engine.call(apiKey, body, { to: "controller", timeoutMs: leftMs });
-    if (!result.ok && result.reason === "unserved") fail(unserved(apiKey));
+    if (!result.ok && result.reason === "unserved") fail(sent.failure(unserved(apiKey)));
     const again = result.ok ? retry(result.body) : isHarmless(result.reason) ? "LEADER_NOT_AVAILABLE" : null;
-    if (result.ok && again === null) return result.body;
-    if (again === null || performance.now() >= deadline) fail(noController(engine, result.ok ? null : result.reason));
+    if (result.ok && again === null) {
+      if (attempts === undefined) sent.checkResponse(result.body, `${apiName(apiKey)} failed`);
+      return result.body;
+    }
+    if (isChange(apiKey, body)) sent.record(result.ok ? again! : result.reason);
+    if (again === null || performance.now() >= deadline)
+      fail(sent.failure(noController(engine, result.ok ? null : result.reason)));
     await nextMetadata(engine, Math.min(100, deadline - performance.now()));
   }
+}
+
+function isChange(apiKey: number, body: object): boolean {
+  return !/^(List|Describe)/.test(apiName(apiKey)) && !("validateOnly" in body && body.validateOnly === true);
 }
 
 function isHarmless(reason: CallFailure): boolean {
@@ -48,7 +65,7 @@ function noController(engine: Engine, reason: CallFailure | null): Failure {
   return failureOf(harmless ? "NOT_CONTROLLER" : "REQUEST_TIMED_OUT", why, {
     controller: engine.controllerId(),
     quorum: engine.hasQuorum(),
-    sideEffects: harmless ? "none" : "possible",
+    sideEffects: "none",
   });
 }
 

@@ -2,6 +2,8 @@ import { errorFromCode } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { ApiKey, newCreateTopicsRequest } from "@vitrine/protocol/types";
 import { ADMIN_MS, check, controllerCall, echo, passing } from "./admin-call.ts";
+import { Attempts } from "./attempts.ts";
+import { fail, failureOf } from "./failure.ts";
 
 export interface TopicWish {
   readonly name: string;
@@ -35,15 +37,23 @@ export async function createTopic(engine: Engine, wish: TopicWish, validateOnly 
     timeoutMs: ADMIN_MS,
     validateOnly,
   });
-  const answer = await controllerCall(engine, ApiKey.CreateTopics, request, (reply) =>
-    passing(reply.topics[0]?.errorCode ?? 0),
+  const attempts = new Attempts();
+  const answer = await controllerCall(
+    engine,
+    ApiKey.CreateTopics,
+    request,
+    (reply) => passing(reply.topics[0]?.errorCode ?? 0),
+    attempts,
   );
   const { errorCode = -1, errorMessage = null } = answer.topics[0] ?? {};
   const isThere = errorFromCode(errorCode).name === "TOPIC_ALREADY_EXISTS";
   if (isThere) {
-    await echo(engine, () => engine.topic(name) !== undefined);
-    return false;
+    // An earlier attempt may have created it. Callers compare the topic with what they requested, if they can see it.
+    const isSeen = await echo(engine, () => engine.topic(name) !== undefined);
+    if (isSeen || !attempts.mayBeApplied) return false;
+    fail(attempts.failure(failureOf("TOPIC_ALREADY_EXISTS", `topic ${name} already exists`, { topic: name })));
   }
+  attempts.checkResponse(answer, `the topic ${name} cannot be created`);
   check(errorCode, errorMessage, `the topic ${name} cannot be created`, { topic: name });
   if (!validateOnly)
     await echo(engine, () => engine.topic(name)?.partitions.every(({ leader }) => leader !== -1) === true);

@@ -4,7 +4,8 @@ import { errorFromCode } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { newElectLeadersRequest } from "@vitrine/protocol/types";
 import { ADMIN_MS, check, controllerCall, echo, passing } from "./admin-call.ts";
-import { fail, failureOf } from "./failure.ts";
+import { Attempts } from "./attempts.ts";
+import { fail, failureOf, KafkaError } from "./failure.ts";
 
 const ELECT_LEADERS = 43;
 const PREFERRED = 0;
@@ -32,18 +33,24 @@ export function awayFromHome(engine: Engine, topics: Iterable<TopicInfo>, partit
 export async function electPreferred(engine: Engine, found: ElectionReply): Promise<ElectionReply> {
   const elected: Change[] = [];
   const unavailable: Change[] = [...found.unavailable];
+  const attempts = new Attempts();
   for (let start = 0; start < found.elected.length; start += ELECTIONS_MAX) {
     const wanted = found.elected.slice(start, start + ELECTIONS_MAX);
-    const refused = await elect(engine, wanted);
+    const refused = await elect(engine, wanted, attempts).catch((error: unknown) => {
+      if (!(error instanceof KafkaError)) throw error;
+      return fail(elected.length > 0 ? { ...error.failure, sideEffects: "applied" } : attempts.failure(error.failure));
+    });
     for (const change of wanted) (refused.has(change) ? unavailable : elected).push(change);
   }
   const [first] = unavailable;
   if (first !== undefined && elected.length === 0)
     fail(
-      failureOf(
-        "PREFERRED_LEADER_NOT_AVAILABLE",
-        `broker ${first.to} cannot lead ${first.topic}-${first.partition} now: it is out of sync or does not serve${unavailable.length === 1 ? "" : `; so it is with ${unavailable.length} partitions`}`,
-        { ...first },
+      attempts.failure(
+        failureOf(
+          "PREFERRED_LEADER_NOT_AVAILABLE",
+          `broker ${first.to} cannot lead ${first.topic}-${first.partition} now: it is out of sync or does not serve${unavailable.length === 1 ? "" : `; so it is with ${unavailable.length} partitions`}`,
+          { ...first },
+        ),
       ),
     );
   await echo(engine, () =>
@@ -53,15 +60,18 @@ export async function electPreferred(engine: Engine, found: ElectionReply): Prom
 }
 
 /** Those that could not be elected. */
-async function elect(engine: Engine, wanted: readonly Change[]): Promise<ReadonlySet<Change>> {
+async function elect(engine: Engine, wanted: readonly Change[], attempts: Attempts): Promise<ReadonlySet<Change>> {
   const topicPartitions = [...Map.groupBy(wanted, ({ topic }) => topic)].map(([topic, changes]) => ({
     topic,
     partitions: changes.map(({ partition }) => partition),
   }));
   const request = newElectLeadersRequest({ electionType: PREFERRED, topicPartitions, timeoutMs: ADMIN_MS });
-  const answer = await controllerCall(engine, ELECT_LEADERS, request, (r) => passing(r.errorCode));
+  const answer = await controllerCall(engine, ELECT_LEADERS, request, (r) => passing(r.errorCode), attempts);
   check(answer.errorCode, null, "leaders cannot be elected");
   const refused = new Set<Change>();
+  const isAnyElected = answer.replicaElectionResults.some(({ partitionResult }) =>
+    partitionResult.some(({ errorCode }) => errorCode === 0),
+  );
   for (const { topic, partitionResult } of answer.replicaElectionResults)
     for (const { partitionId, errorCode, errorMessage } of partitionResult) {
       const { name } = errorFromCode(errorCode);
@@ -69,7 +79,11 @@ async function elect(engine: Engine, wanted: readonly Change[]): Promise<Readonl
       if (name === "NONE" || name === "ELECTION_NOT_NEEDED") continue;
       const change = wanted.find((one) => one.topic === topic && one.partition === partitionId);
       if (name === "PREFERRED_LEADER_NOT_AVAILABLE" && change !== undefined) refused.add(change);
-      else check(errorCode, errorMessage, `no leader can be elected for ${topic}-${partitionId}`, { topic });
+      else
+        check(errorCode, errorMessage, `no leader can be elected for ${topic}-${partitionId}`, {
+          topic,
+          ...(isAnyElected && { sideEffects: "applied" }),
+        });
     }
   return refused;
 }

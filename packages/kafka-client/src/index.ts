@@ -1,6 +1,8 @@
 /** A Kafka client over the engine port: producing, reading, groups, transactions and what administrators ask. Fails with values. */
 export { ADMIN_MS, brokerCall, check, controllerCall, echo, passing } from "./admin-call.ts";
+export { Attempts } from "./attempts.ts";
 export { anyBroker, brokerSettings } from "./broker-settings.ts";
+export { createPartitions } from "./create-partitions.ts";
 export { type TopicWish, createTopic } from "./create-topic.ts";
 export { deleteTopic } from "./delete-topic.ts";
 export { closest, editDistance } from "./did-you-mean.ts";

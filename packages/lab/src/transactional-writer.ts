@@ -1,7 +1,7 @@
 /** A producer by hand, step by step, so that it can hang in the middle: with a transactional id or without one. */
 import { errorFromCode, type ErrorName, ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { transactionCall } from "@vitrine/kafka-client";
+import { Attempts, transactionCall } from "@vitrine/kafka-client";
 import {
   ApiKey,
   buildBatch,
@@ -89,6 +89,8 @@ export class TransactionalWriter {
       apiKey: ApiKey.EndTxn,
       body: newEndTxnRequest({ transactionalId, ...this.#producer, committed: true }),
       errorOf: ({ errorCode }) => errorCode,
+      // Scenarios report the coordinator's last response, also after a retry.
+      attempts: new Attempts(),
     });
     return errorFromCode(end.body.errorCode).name;
   }

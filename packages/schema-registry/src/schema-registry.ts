@@ -1,7 +1,7 @@
 /** The registry of a cluster: any number of them may run over one, and all say the same. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Engine } from "@vitrine/engine";
-import { untilSettled, within } from "@vitrine/kafka-client";
+import { KafkaError, untilSettled, within } from "@vitrine/kafka-client";
 import { Refusal, refusals } from "./refusal.ts";
 import type { RegistryAccess } from "./rest/exchange.ts";
 import { SchemaLog } from "./schema-log.ts";
@@ -120,7 +120,9 @@ export class SchemaRegistry implements RegistryAccess {
       if (counts === true) return this.#answer(tried, (at) => outcomes[at]);
       if (counts === null)
         return this.#answer(tried, () =>
-          refusals.storeFailed("the change was written, and nobody confirms that it counts"),
+          refusals.storeFailed(
+            "the change was written to _schemas, but its commit was not confirmed; check whether it was applied before retrying",
+          ),
         );
       why = hindrance ?? why;
       const nowMs = performance.now();
@@ -143,7 +145,10 @@ export class SchemaRegistry implements RegistryAccess {
   /** Whether what was just written counts; null: that does not come out. */
   async #counts(): Promise<boolean | null> {
     const ask = async () => {
-      await this.#writer.settle();
+      // The commit was sent: if the coordinator cannot be reached now, that is not a failure of the change.
+      await this.#writer.settle().catch((error: unknown) => {
+        if (!(error instanceof KafkaError)) throw error;
+      });
       await this.#log.sync();
       return this.#log.fate;
     };

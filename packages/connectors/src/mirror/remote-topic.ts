@@ -1,7 +1,6 @@
 /** The copy of a topic has its partitions and settings, so that keys stay together and records in their order. */
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { ADMIN_MS, check, controllerCall, echo, ensureTopic, passing } from "@vitrine/kafka-client";
-import { ApiKey, newCreatePartitionsRequest } from "@vitrine/protocol/types";
+import { createPartitions, echo, ensureTopic } from "@vitrine/kafka-client";
 
 /** They belong to the brokers of a cluster, or to its operators. */
 const NOT_COPIED =
@@ -26,16 +25,6 @@ export async function ensureRemoteTopic(
       replicationFactor: Math.min(replicationFactor, engine.brokers().length),
       configs: Object.fromEntries(copied),
     });
-  } else if (known.partitions.length < partitions) {
-    const request = newCreatePartitionsRequest({
-      topics: [{ name, count: partitions, assignments: null }],
-      timeoutMs: ADMIN_MS,
-    });
-    const answer = await controllerCall(engine, ApiKey.CreatePartitions, request, (reply) =>
-      passing(reply.results[0]?.errorCode ?? 0),
-    );
-    const { errorCode = -1, errorMessage = null } = answer.results[0] ?? {};
-    check(errorCode, errorMessage, `the topic ${name} cannot get ${partitions} partitions`, { topic: name });
-  }
+  } else if (known.partitions.length < partitions) await createPartitions(engine, name, partitions);
   await echo(engine, isReady);
 }

@@ -12,7 +12,7 @@ import { effectOf } from "./reassignment-effect.ts";
 import { replicaKey, replicaSizes } from "./replica-sizes.ts";
 import { ReplicationThrottle } from "./replication-throttle.ts";
 import { reassignmentsUnderWay, type Reassignment } from "./under-way.ts";
-import { refuse } from "../problem-error.ts";
+import { refuse, withSideEffects } from "../problem-error.ts";
 
 const ALTER_PARTITION_REASSIGNMENTS = 45;
 /** What the controller takes in one request. */
@@ -53,7 +53,7 @@ export class Reassignments {
     const start = () => this.#alter(plan.partitions, asking);
     if (throttle === null) await this.#throttle.clear();
     if (typeof throttle === "number") await this.#throttle.hold([...underWay, ...movesOf(plan)], throttle, start);
-    else await start();
+    else await withSideEffects(throttle === null ? "possible" : "none", start());
     return plan;
   }
 
@@ -73,7 +73,8 @@ export class Reassignments {
     );
     const kept = chosen.map((move) => ({ topic: move.topic, partition: move.partition, replicas: null }));
     await this.#alter(kept, asking);
-    if (chosen.length === underWay.length) await this.#throttle.clear();
+    if (chosen.length === underWay.length)
+      await withSideEffects(kept.length > 0 ? "applied" : "none", this.#throttle.clear());
     return { cancelled: chosen.map((move) => ({ topic: move.topic, partition: move.partition })) };
   }
 
@@ -107,7 +108,7 @@ export class Reassignments {
       check(errorCode, errorMessage, `${topic}-${partition} cannot be reassigned`, {
         topic,
         partition,
-        sideEffects: refused.length === results.length ? "none" : "applied",
+        ...(refused.length < results.length && { sideEffects: "applied" }),
       });
     const last = targets.at(-1)!;
     const isSeen = () => {

@@ -22,6 +22,7 @@ function notSeen() {
     slug: "not-kept",
     title: "The cluster does not tell it back",
     detail: "the settings were sent, and this process has not seen them come back: read /cluster in a moment",
+    sideEffects: "applied",
   });
 }
 

@@ -28,7 +28,7 @@ import { wouldDelete } from "../would-delete.ts";
 import { NodeParams } from "./brokers.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
-import { refuse } from "../problem-error.ts";
+import { refuse, withSideEffects } from "../problem-error.ts";
 import { problemOf } from "../failure-words.ts";
 
 const DESCRIBE_CONFIGS = 32;
@@ -142,8 +142,8 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
           would_change: Object.fromEntries(changes),
           would_delete: await wouldDelete(engine, topic, changes),
         });
-      const rows = await describeConfig(engine, TOPIC, topic.name);
-      reply.header("etag", configTag(await findTopic(engine, topic.name)));
+      const rows = await withSideEffects("applied", describeConfig(engine, TOPIC, topic.name));
+      reply.header("etag", configTag(await withSideEffects("applied", findTopic(engine, topic.name))));
       const names = new Set(changes.map(([name]) => name));
       return page(
         request,

@@ -11,6 +11,7 @@ import { noteAction } from "../acting.ts";
 import {
   fail,
   ADMIN_MS,
+  Attempts,
   check,
   nextMetadata,
   EARLIEST,
@@ -21,7 +22,7 @@ import {
 } from "@vitrine/kafka-client";
 import type { HttpContext } from "../options.ts";
 import { PartitionParams, TopicParams, replies } from "./schemas.ts";
-import { refuse } from "../problem-error.ts";
+import { refuse, withSideEffects } from "../problem-error.ts";
 
 const DELETE_RECORDS = 21;
 /** All that is committed. */
@@ -60,7 +61,7 @@ export function deleteRecordsRoutes(app: FastifyInstance, { engine }: HttpContex
       const before = request.query.before === "latest" ? LATEST : Number(request.query.before);
       if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
       const startOf = await starts(engine, topic, [partition]);
-      const logStart = await deleteRecords(engine, topic, partition, before);
+      const logStart = await deleteRecords(engine, topic, partition, before, new Attempts());
       noteAction(engine, request, "delete-records", startsMoved(topic, startOf, [[partition, logStart]]));
       return { topic: topic.name, partition, log_start: logStart };
     },
@@ -82,13 +83,17 @@ export function deleteRecordsRoutes(app: FastifyInstance, { engine }: HttpContex
       const partitions = topic.partitions.map((row) => row.partition);
       const startOf = await starts(engine, topic, partitions);
       const done: [partition: number, logStart: number][] = [];
+      const attempts = new Attempts();
       try {
-        for (let at = 0; at < partitions.length; at += AT_ONCE)
-          await Promise.all(
-            partitions.slice(at, at + AT_ONCE).map(async (partition) => {
-              done.push([partition, await deleteRecords(engine, topic, partition, LATEST)]);
-            }),
-          );
+        for (let at = 0; at < partitions.length; at += AT_ONCE) {
+          const steps = partitions.slice(at, at + AT_ONCE).map(async (partition) => {
+            done.push([partition, await deleteRecords(engine, topic, partition, LATEST, attempts)]);
+          });
+          // The first failure says nothing about the partitions that are still in progress.
+          await Promise.allSettled(steps);
+          const others = done.length > 0 ? "applied" : attempts.mayBeApplied ? "possible" : "none";
+          await withSideEffects(others, Promise.all(steps));
+        }
       } finally {
         noteAction(engine, request, "delete-records", startsMoved(topic, startOf, done));
       }
@@ -125,7 +130,13 @@ function startsMoved(
     }));
 }
 
-async function deleteRecords(engine: Engine, topic: TopicInfo, partition: number, offset: number): Promise<number> {
+async function deleteRecords(
+  engine: Engine,
+  topic: TopicInfo,
+  partition: number,
+  offset: number,
+  attempts: Attempts,
+): Promise<number> {
   const deadline = performance.now() + ADMIN_MS;
   for (;;) {
     const leader = engine.topic(topic.name)?.partitions[partition]?.leader ?? -1;
@@ -143,6 +154,7 @@ async function deleteRecords(engine: Engine, topic: TopicInfo, partition: number
     const answer = result.ok ? result.body.topics[0]?.partitions[0] : undefined;
     const error = result.ok ? errorFromCode(answer?.errorCode ?? -1).name : result.reason;
     if (error === "NONE") return answer!.lowWatermark;
+    attempts.record(error);
     if (error === "OFFSET_OUT_OF_RANGE")
       refuse(
         kafkaProblem(
@@ -153,12 +165,12 @@ async function deleteRecords(engine: Engine, topic: TopicInfo, partition: number
       );
     // Deleting twice does what deleting once does, so every failure that may pass is tried again.
     const passes = !result.ok || error === "NOT_LEADER_OR_FOLLOWER" || error === "LEADER_NOT_AVAILABLE";
-    if (!passes && result.ok)
-      check(answer?.errorCode ?? -1, null, `records of ${topic.name}-${partition} cannot be deleted`, {
-        topic: topic.name,
-        partition,
-      });
-    if (performance.now() >= deadline) fail(unreadable(engine, topic.name, partition, error));
+    if (!passes && result.ok) {
+      const about = `records of ${topic.name}-${partition} cannot be deleted`;
+      attempts.checkResponse(result.body, about);
+      check(answer?.errorCode ?? -1, null, about, { topic: topic.name, partition });
+    }
+    if (performance.now() >= deadline) fail(attempts.failure(unreadable(engine, topic.name, partition, error)));
     await nextMetadata(engine, 100);
   }
 }

@@ -47,7 +47,7 @@ import { checkIfMatch, IfMatchHeaders, tagOf } from "../if-match.ts";
 import type { HttpContext } from "../options.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
 import { bodies, replies } from "./schemas.ts";
-import { refuse } from "../problem-error.ts";
+import { refuse, withSideEffects } from "../problem-error.ts";
 import { problemOf } from "../failure-words.ts";
 
 export const GroupParams = Type.Object({
@@ -321,9 +321,10 @@ async function commitOffsets(
   offsets: readonly OffsetToCommit[],
   sessions: MemberSessions,
 ): Promise<OffsetsByTopic> {
-  for (const [owner, rows] of Map.groupBy(offsets, (row) => sessions.ownerOf(group, row))) {
-    if (owner === null) await commitFromOutside(engine, group, rows);
-    else await owner.commitAsOwner(rows);
+  const owners = [...Map.groupBy(offsets, (row) => sessions.ownerOf(group, row))];
+  for (const [index, [owner, rows]] of owners.entries()) {
+    const commit = owner === null ? commitFromOutside(engine, group, rows) : owner.commitAsOwner(rows);
+    await withSideEffects(index > 0 ? "applied" : "none", commit);
   }
   return asOffsets(offsets);
 }

@@ -2,7 +2,7 @@
 import { httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import { acting } from "../acting.ts";
-import { refuse } from "../problem-error.ts";
+import { refuse, withSideEffects } from "../problem-error.ts";
 import type { HttpApiOptions, HttpContext } from "../options.ts";
 import { resetCluster } from "../reset-cluster.ts";
 import { NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
@@ -31,7 +31,7 @@ export function resetRoutes(app: FastifyInstance, { engine }: HttpContext, { eph
               "only a cluster that was started with --ephemeral can be reset, and only at its gateway; delete topics one by one with DELETE /topics/NAME",
           }),
         );
-      await resetCluster(acting(engine, request));
+      await withSideEffects("possible", resetCluster(acting(engine, request)));
       return reply.code(204).send();
     },
   );

@@ -4,17 +4,12 @@ import { CreateTopicBody, LeaderEpochsList, PatchTopicBody, TopicDetail, TopicLi
 import type { PartitionDetail, TopicSummary } from "@vitrine/api";
 import { isInternalTopic } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
-import { newCreatePartitionsRequest } from "@vitrine/protocol/types";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { acting } from "../acting.ts";
 import {
   fail,
-  ADMIN_MS,
-  check,
-  controllerCall,
-  echo,
-  passing,
+  createPartitions,
   deleteTopic,
   leaderEpochs,
   EARLIEST,
@@ -31,9 +26,7 @@ import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
 import { putTopic } from "./put-topic.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
-import { refuse } from "../problem-error.ts";
-
-const CREATE_PARTITIONS = 37;
+import { refuse, withSideEffects } from "../problem-error.ts";
 
 /** Answers to `dry_run=1`. */
 const WouldCreate = Type.Object({ topic: Type.String(), would_create: Type.Boolean() });
@@ -77,6 +70,7 @@ type Topic = { Params: Static<typeof TopicParams> };
 export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
   const { engine } = context;
   const idleMs = context.limits.closedBodyIdleMs;
+  const detailOf = async (name: string) => describe(context, await findTopic(engine, name));
 
   app.put<Topic & { Querystring: Static<typeof ChangeQuery> }>(
     "/topics/:topic",
@@ -104,7 +98,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       const created = await putTopic(acting(engine, request), name, body, dryRun);
       if (dryRun) return reply.send({ topic: name, would_create: created });
       if (created) reply.code(201).header("location", `/v1/topics/${name}`);
-      return reply.send(await describe(context, await findTopic(engine, name)));
+      return reply.send(await withSideEffects(created ? "applied" : "none", detailOf(name)));
     },
   );
 
@@ -188,26 +182,10 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       const topic = await findTopic(engine, request.params.topic);
       const { partitions } = await readJson(request.raw, PatchTopicBody, { idleMs });
       const validateOnly = request.query.dry_run === true;
-      if (partitions !== topic.partitions.length) {
-        const body = newCreatePartitionsRequest({
-          topics: [{ name: topic.name, count: partitions, assignments: null }],
-          timeoutMs: ADMIN_MS,
-          validateOnly,
-        });
-        const answer = await controllerCall(acting(engine, request), CREATE_PARTITIONS, body, (r) =>
-          passing(r.results[0]?.errorCode ?? 0),
-        );
-        const result = answer.results[0];
-        check(
-          result?.errorCode ?? -1,
-          result?.errorMessage ?? null,
-          `${topic.name} cannot get ${partitions} partitions`,
-          { topic: topic.name },
-        );
-        if (!validateOnly) await echo(engine, () => (engine.topic(topic.name)?.partitions.length ?? 0) >= partitions);
-      }
+      const isChanged = partitions !== topic.partitions.length;
+      if (isChanged) await createPartitions(acting(engine, request), topic.name, partitions, validateOnly);
       if (validateOnly) return reply.send({ topic: topic.name, would_have: partitions });
-      return reply.send(await describe(context, await findTopic(engine, topic.name)));
+      return reply.send(await withSideEffects(isChanged ? "applied" : "none", detailOf(topic.name)));
     },
   );
 

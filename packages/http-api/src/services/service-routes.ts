@@ -64,6 +64,7 @@ async function passToService(
         slug: "service-away",
         title: "The service does not answer",
         detail: `${name} at ${address} does not answer: ${error.message}`,
+        sideEffects: error.wasConnected && request.method !== "GET" ? "possible" : "none",
       }),
     );
   }

@@ -96,11 +96,14 @@ export class GroupSubscription implements GroupListener {
     if (result.ok)
       this.#socket.send(JSON.stringify({ t: "acked", id: this.id, committed: this.#vectors(result.committed) }));
     else {
-      const detail = `${result.topic}-${result.partition} was not committed for group ${this.#frame.group}`;
+      const { sideEffects } = result;
+      const outcome = sideEffects === "possible" ? "may or may not have been committed" : "was not committed";
+      const detail = `${result.topic}-${result.partition} ${outcome} for group ${this.#frame.group}`;
       const failure = groupFailure(
         result.error,
         this.#frame.group,
         `${detail}: what is not committed is given again to whoever has it`,
+        { sideEffects },
       );
       this.#socket.send(JSON.stringify({ t: "error", id: this.id, problem: problemOf(failure) }));
     }

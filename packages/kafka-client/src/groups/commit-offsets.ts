@@ -10,6 +10,7 @@ import {
   type OffsetCommitRequest,
   type OffsetCommitResponse,
 } from "@vitrine/protocol/types";
+import { Attempts } from "../attempts.ts";
 import { fail } from "../failure.ts";
 import { coordinatorCall, groupFailure, isPassing } from "./coordinator-call.ts";
 
@@ -46,10 +47,12 @@ export async function commitFromOutside(
   groupId: string,
   offsets: readonly OffsetToCommit[],
 ): Promise<OffsetsByTopic> {
+  const attempts = new Attempts();
   const { body } = await coordinatorCall(engine, groupId, {
     apiKey: ApiKey.OffsetCommit,
     body: newOffsetCommitRequest({ groupId, topics: commitTopics(offsets) }),
     errorOf: passingOf,
+    attempts,
   });
   const failed = firstError(body);
   if (failed === null) return asOffsets(offsets);
@@ -57,10 +60,16 @@ export async function commitFromOutside(
   // A commit of nobody in a group with members is answered like one of a member that is not known.
   if (error === "UNKNOWN_MEMBER_ID" || error === "ILLEGAL_GENERATION" || error === "REBALANCE_IN_PROGRESS") {
     const detail = `group ${groupId} has live members, which commit by themselves: its offsets cannot be set from outside now`;
-    fail(groupFailure("NON_EMPTY_GROUP", groupId, detail));
+    fail(attempts.failure(groupFailure("NON_EMPTY_GROUP", groupId, detail)));
   }
   const detail = `${topic}-${partition} of group ${groupId}: ${errorFromCode(failed.code).message}`;
-  return fail(groupFailure(error, groupId, detail, { topic, partition }));
+  const details = { topic, partition, ...(commitsAny(body) && { sideEffects: "applied" as const }) };
+  return fail(attempts.failure(groupFailure(error, groupId, detail, details)));
+}
+
+/** A coordinator commits the valid partitions of a request even if it rejects others. */
+export function commitsAny(body: OffsetCommitResponse): boolean {
+  return body.topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode === 0));
 }
 
 /** The first partition that was refused; null: all were taken. */

@@ -9,6 +9,7 @@ import {
   type ResponseOf,
 } from "@vitrine/protocol/types";
 import { ADMIN_MS } from "../admin-call.ts";
+import { Attempts } from "../attempts.ts";
 import { fail, type Failure, type FailureDetails, type FailureFacts, failureOf, unserved } from "../failure.ts";
 import { nextMetadata } from "../metadata-wait.ts";
 
@@ -26,6 +27,14 @@ const PASSING: ReadonlySet<ErrorName> = new Set<ErrorName>([
   "REQUEST_TIMED_OUT",
   "NETWORK_EXCEPTION",
   "CONCURRENT_TRANSACTIONS",
+]);
+
+/** Requests that change what the caller's users see. Those that only prepare a transaction do not. */
+const CHANGES: ReadonlySet<number> = new Set([
+  ApiKey.OffsetCommit,
+  ApiKey.OffsetDelete,
+  ApiKey.DeleteGroups,
+  ApiKey.EndTxn,
 ]);
 
 export function isPassing(error: ErrorName): boolean {
@@ -53,6 +62,11 @@ interface CoordinatorRequest<K extends ApiKeyNumber> {
   readonly apiKey: K;
   readonly body: RequestOf<K>;
   readonly errorOf: (body: ResponseOf<K>) => number;
+  /**
+   * Without them, a change fails if its response reports an error after an attempt with an unknown outcome. With them
+   * the caller receives that response, and reports failures through them.
+   */
+  readonly attempts?: Attempts;
 }
 
 /**
@@ -96,29 +110,37 @@ async function call<K extends ApiKeyNumber>(
   request: CoordinatorRequest<K>,
 ): Promise<CoordinatorAnswer<ResponseOf<K>>> {
   const deadline = performance.now() + ADMIN_MS;
+  const attempts = request.attempts ?? new Attempts();
+  const isChange = request.attempts !== undefined || CHANGES.has(request.apiKey);
   // What passes mostly does so within milliseconds: a transaction's markers, a coordinator that loads.
   for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(PAUSE_MS_MAX, 2 * pauseMs)) {
     const found = await findCoordinator(engine, subject, deadline);
+    if (found.isFinal) fail(attempts.failure(subject.failureOf(found.error)));
     let failure: ErrorName | CallFailure = found.error;
     if (found.error === "NONE") {
       const leftMs = Math.max(100, Math.min(ASK_MS, deadline - performance.now()));
       const to = { node: found.coordinator };
       const result = await engine.call(request.apiKey, request.body, { to, timeoutMs: leftMs });
-      if (!result.ok && result.reason === "unserved") fail(unserved(request.apiKey));
+      if (!result.ok && result.reason === "unserved") fail(attempts.failure(unserved(request.apiKey)));
       failure = result.ok ? errorFromCode(request.errorOf(result.body)).name : result.reason;
-      if (result.ok && !isPassing(failure as ErrorName)) return { body: result.body, coordinator: found.coordinator };
+      if (result.ok && !isPassing(failure as ErrorName)) {
+        if (request.attempts === undefined) attempts.checkResponse(result.body, subject.label);
+        return { body: result.body, coordinator: found.coordinator };
+      }
+      if (isChange) attempts.record(failure);
     }
-    if (performance.now() >= deadline) fail(noCoordinator(subject, found.coordinator, failure));
+    if (performance.now() >= deadline) fail(attempts.failure(noCoordinator(subject, found.coordinator, failure)));
     await nextMetadata(engine, Math.min(pauseMs, deadline - performance.now()));
   }
 }
 
-/** Asks any living broker who coordinates it. Other errors than passing ones fail at once. */
-async function findCoordinator(
-  engine: Engine,
-  subject: Subject,
-  deadline: number,
-): Promise<{ error: ErrorName | CallFailure; coordinator: NodeId }> {
+type Lookup =
+  | { readonly isFinal?: false; readonly error: ErrorName | CallFailure; readonly coordinator: NodeId }
+  /** An error that is not retriable. */
+  | { readonly isFinal: true; readonly error: ErrorName };
+
+/** Asks any living broker who coordinates it. */
+async function findCoordinator(engine: Engine, subject: Subject, deadline: number): Promise<Lookup> {
   const body = newFindCoordinatorRequest({ keyType: subject.keyType, coordinatorKeys: [subject.key] });
   let failure: ErrorName | CallFailure = "COORDINATOR_NOT_AVAILABLE";
   for (const broker of engine.brokers()) {
@@ -134,7 +156,7 @@ async function findCoordinator(
     }
     const found = result.body.coordinators[0] ?? result.body;
     const error = errorFromCode(found.errorCode).name;
-    if (error !== "NONE" && !isPassing(error)) fail(subject.failureOf(error));
+    if (error !== "NONE" && !isPassing(error)) return { isFinal: true, error };
     return { error, coordinator: error === "NONE" ? found.nodeId : -1 };
   }
   return { error: failure, coordinator: -1 };
@@ -145,11 +167,9 @@ function noCoordinator({ label, facts }: Subject, coordinator: NodeId, failure: 
     coordinator < 0
       ? `no broker says who coordinates ${label} (${failure})`
       : `broker ${coordinator}, which coordinates ${label}, does not answer it (${failure})`;
-  const lost = failure === "timeout" || failure === "disconnected";
-  return failureOf("COORDINATOR_NOT_AVAILABLE", `${who}; ask again when it is back, or another has taken over`, {
+  return failureOf("COORDINATOR_NOT_AVAILABLE", who, {
     ...facts,
     coordinator,
-    sideEffects: lost ? "possible" : "none",
   });
 }
 

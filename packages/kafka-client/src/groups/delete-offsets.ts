@@ -1,7 +1,6 @@
 import type { PartitionsByTopic } from "@vitrine/api";
 import { errorFromCode, ownValue } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { TopicPartition } from "@vitrine/group-member";
 import { ApiKey, newOffsetDeleteRequest } from "@vitrine/protocol/types";
 import { fail } from "../failure.ts";
 import { coordinatorCall, groupFailure } from "./coordinator-call.ts";
@@ -9,7 +8,7 @@ import { byTopic, committedOffsets, describeGroup } from "./group-reads.ts";
 
 /**
  * Forgets committed offsets: of the partitions named, of all of a topic ([]), or of everything ({}). Fails where there is no group, and
- * at the first partition that is refused, with what was forgotten before it.
+ * where a partition is rejected, with the offsets that were deleted all the same.
  */
 export async function deleteOffsets(engine: Engine, group: string, body: PartitionsByTopic) {
   await describeGroup(engine, group);
@@ -31,19 +30,19 @@ export async function deleteOffsets(engine: Engine, group: string, body: Partiti
   });
   const error = errorFromCode(answer.errorCode).name;
   if (error !== "NONE") fail(groupFailure(error, group));
-  const deleted: TopicPartition[] = [];
-  for (const topic of answer.topics) {
-    for (const row of topic.partitions) {
-      const refused = errorFromCode(row.errorCode).name;
-      if (refused === "NONE") deleted.push({ topic: topic.name, partition: row.partitionIndex });
-      else
-        fail(
-          groupFailure(refused, group, `${topic.name}-${row.partitionIndex}: ${errorFromCode(row.errorCode).message}`, {
-            deleted: byTopic(deleted),
-            sideEffects: deleted.length > 0 ? "applied" : "none",
-          }),
-        );
-    }
+  const rows = answer.topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ partitionIndex, errorCode }) => ({ topic: name, partition: partitionIndex, errorCode })),
+  );
+  const deleted = rows.filter(({ errorCode }) => errorCode === 0);
+  const rejected = rows.find(({ errorCode }) => errorCode !== 0);
+  if (rejected !== undefined) {
+    const { name, message } = errorFromCode(rejected.errorCode);
+    fail(
+      groupFailure(name, group, `${rejected.topic}-${rejected.partition}: ${message}`, {
+        deleted: byTopic(deleted),
+        ...(deleted.length > 0 && { sideEffects: "applied" }),
+      }),
+    );
   }
   return { group, deleted: byTopic(deleted) };
 }

@@ -85,7 +85,9 @@ test.each(["NOT_COORDINATOR", "ILLEGAL_GENERATION"] as const)(
       return refusal;
     };
     const offset = { topic: "orders", partition: 0, offset: 5, leaderEpoch: 0, metadata: "" };
-    expect(await driver.commit([offset])).toMatchObject({ ok: false, error: "ILLEGAL_GENERATION" });
+    // A coordinator that loses its role returns NOT_COORDINATOR also for a commit that it has appended.
+    const sideEffects = refusal === "NOT_COORDINATOR" ? "possible" : "none";
+    expect(await driver.commit([offset])).toMatchObject({ ok: false, error: "ILLEGAL_GENERATION", sideEffects });
     expect(coordinator.commits).toEqual([1]);
     expect(lost).toEqual([]);
     expect(driver.member).toMatchObject({ state: "stable", generation: 2 });

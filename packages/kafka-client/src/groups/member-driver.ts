@@ -3,6 +3,7 @@
  * holds it (a REST session, a WebSocket subscription) hears of partitions that come and go.
  */
 import type { ErrorName } from "@vitrine/core";
+import type { SideEffects } from "@vitrine/api";
 import { errorFromCode } from "@vitrine/core";
 import type { CallResult, Engine, Target } from "@vitrine/engine";
 import {
@@ -20,8 +21,9 @@ import {
   type LeaveGroupResponse,
   newOffsetCommitRequest,
 } from "@vitrine/protocol/types";
+import { Attempts } from "../attempts.ts";
 import { nextMetadata } from "../metadata-wait.ts";
-import { commitTopics, firstError, type OffsetToCommit, passingOf } from "./commit-offsets.ts";
+import { commitsAny, commitTopics, firstError, type OffsetToCommit, passingOf } from "./commit-offsets.ts";
 import { coordinatorCall, isPassing } from "./coordinator-call.ts";
 import { whyInconsistent } from "./why-inconsistent.ts";
 
@@ -36,7 +38,13 @@ export interface MemberHooks {
 
 export type CommitResult =
   | { readonly ok: true }
-  | { readonly ok: false; readonly error: ErrorName; readonly topic: string; readonly partition: number };
+  | {
+      readonly ok: false;
+      readonly error: ErrorName;
+      readonly topic: string;
+      readonly partition: number;
+      readonly sideEffects: SideEffects;
+    };
 
 const API_KEYS = {
   find: ApiKey.FindCoordinator,
@@ -95,16 +103,17 @@ export class MemberDriver {
     if (offsets.length === 0) return { ok: true };
     const deadline = performance.now() + COMMIT_MS;
     const { generation } = this.member;
+    const attempts = new Attempts();
     for (;;) {
-      const failed = await this.#commitOnce(offsets, generation);
+      const failed = await this.#commitOnce(offsets, generation, attempts);
       if (failed === null) return { ok: true };
       const again = isPassing(failed.error) && this.member.state !== "ended" && performance.now() < deadline;
-      if (!again) return { ok: false, ...failed };
+      if (!again) return { ok: false, sideEffects: attempts.mayBeApplied ? "possible" : "none", ...failed };
       await nextMetadata(this.#engine, 100);
     }
   }
 
-  async #commitOnce(offsets: readonly OffsetToCommit[], generation: number) {
+  async #commitOnce(offsets: readonly OffsetToCommit[], generation: number, attempts: Attempts) {
     const { topic, partition } = offsets[0]!;
     const { member, settings } = this;
     if (member.generation !== generation) return { error: "ILLEGAL_GENERATION" as const, topic, partition };
@@ -131,13 +140,22 @@ export class MemberDriver {
       to,
       timeoutMs: COMMIT_CALL_MS,
     });
-    if (!result.ok) return { error: "COORDINATOR_NOT_AVAILABLE" as const, topic, partition };
+    if (!result.ok) {
+      attempts.record(result.reason);
+      return { error: "COORDINATOR_NOT_AVAILABLE" as const, topic, partition };
+    }
     const failed = firstError(result.body);
     if (failed === null) return null;
     const passing = passingOf(result.body);
     const error = passing === 0 ? failed.error : errorFromCode(passing).name;
+    attempts.record(error);
     this.#step({ type: "refused", error, generation });
-    return { error, topic: failed.topic === "" ? topic : failed.topic, partition: failed.partition };
+    return {
+      error,
+      topic: failed.topic === "" ? topic : failed.topic,
+      partition: failed.partition,
+      ...(commitsAny(result.body) && { sideEffects: "applied" as const }),
+    };
   }
 
   #step(event: MemberEvent): void {

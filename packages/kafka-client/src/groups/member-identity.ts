@@ -1,4 +1,5 @@
 /** In whose name the offsets of a transaction are committed (KIP-447): the coordinator refuses who is no member, or of an earlier generation. */
+import type { SideEffects } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
 import { errorInfo } from "@vitrine/core";
 import type { TopicPartition } from "@vitrine/group-member";
@@ -17,9 +18,10 @@ export interface MemberIdentity {
 export function notCommitted(
   error: ErrorName,
   { group, member }: { readonly group: string; readonly member: string },
-  { topic, partition }: TopicPartition,
+  { topic, partition, sideEffects = "none" }: TopicPartition & { readonly sideEffects?: SideEffects },
   why = errorInfo(error).message,
 ) {
-  const detail = `${topic}-${partition} was not committed for member ${member} of group ${group}: ${why}`;
-  return groupFailure(error, group, detail, { reason: { kind: "member-not-committed" } });
+  const outcome = sideEffects === "possible" ? "may or may not have been committed" : "was not committed";
+  const detail = `${topic}-${partition} ${outcome} for member ${member} of group ${group}: ${why}`;
+  return groupFailure(error, group, detail, { sideEffects, reason: { kind: "member-not-committed" } });
 }

@@ -241,8 +241,8 @@ export class MemberSession {
   /** Commits offsets of partitions that it owns now, whatever its caller has seen of them. */
   async commitAsOwner(offsets: readonly OffsetToCommit[]): Promise<OffsetsByTopic> {
     const result = await this.#driver.commit(offsets);
-    this.#refuseEnded();
     if (result.ok) return asOffsets(offsets);
+    if (result.sideEffects === "none") this.#refuseEnded();
     return fail(notCommitted(result.error, this.names, result));
   }
 

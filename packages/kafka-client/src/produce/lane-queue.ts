@@ -86,7 +86,9 @@ export class LaneQueue {
 
   /** The leader refused the batch and appended nothing of it. Gives what that is the end of; the rest is the first to go again. */
   refused(batch: readonly Job[], refusal: Refusal): Ended[] {
-    const error = refusal.failure.error;
+    const { error, sideEffects } = refusal.failure;
+    // Records that an earlier attempt may have written must not be sent again in a different batch.
+    if (sideEffects !== "none") return batch.map((job) => ({ job, outcome: refusal }));
     const count = batch.reduce((sum, job) => sum + job.records.length, 0);
     const named = (refusal.faults ?? []).filter(({ index }) => index >= 0 && index < count);
     if (named.length > 0) return this.#withoutFaults(batch, named);

@@ -11,7 +11,7 @@ import type { ProduceResponse, ProduceResponsePartitionProduceResponse } from "@
 import { nextMetadata } from "../metadata-wait.ts";
 import type { NewRecord } from "./new-record.ts";
 import type { Delivery, ProduceOutcome } from "./producer.ts";
-import { answerLost, notConfirmedInTime, notSentInTime, refusedByLeader } from "./why.ts";
+import { answerLost, notConfirmedInTime, notSentInTime, refusedByLeader, rejectedAfterUnknown } from "./why.ts";
 
 const PRODUCE = 0;
 /** The leader's own REQUEST_TIMED_OUT says more than our silence: give it this long after its deadline. */
@@ -59,6 +59,10 @@ export async function sendBatch(
   let mayBeWritten = false;
   const started = performance.now();
   let refused: ProduceOutcome | null = null;
+  const final = (outcome: ProduceOutcome): ProduceOutcome =>
+    mayBeWritten && !outcome.ok && outcome.failure.sideEffects === "none"
+      ? { ok: false, failure: rejectedAfterUnknown(engine, delivery, outcome.failure) }
+      : outcome;
   for (let pauseMs = RETRY_MS_MIN; ; pauseMs = Math.min(pauseMs * 2, RETRY_MS_MAX)) {
     const leftMs = deadline - performance.now();
     if (leftMs <= 0) {
@@ -81,11 +85,11 @@ export async function sendBatch(
       } else if (step !== "again") {
         // What is refused now may have been taken before, when the answer was lost.
         const isOpen = isUnknown(step.outcome) || (mayBeWritten && mayPass(step.outcome));
-        if (!identity || !isOpen) return step.outcome;
+        if (!identity || !isOpen) return final(step.outcome);
         mayBeWritten = true;
       }
     } else if (performance.now() - started > UNKNOWN_TOPIC_MS && partition === undefined) {
-      return {
+      return final({
         ok: false,
         failure: refusedByLeader(engine, delivery, {
           error: "UNKNOWN_TOPIC_OR_PARTITION",
@@ -93,7 +97,7 @@ export async function sendBatch(
           bytes: 0,
           minIsr: null,
         }),
-      };
+      });
     }
     await nextMetadata(engine, Math.min(pauseMs, deadline - performance.now()));
   }
@@ -173,9 +177,10 @@ function judge(engine: Engine, one: Attempt, body: ProduceResponse): Step {
       },
     };
   const appended = answer !== undefined && mayBeInLog(answer, delivery);
-  if (MAY_PASS.has(error))
-    return appended ? { outcome: { ok: false, failure: answerLost(engine, delivery, partition.leader) } } : "again";
-  if (UNKNOWN.has(error)) return "again";
+  const lost = (): Step => ({ outcome: { ok: false, failure: answerLost(engine, delivery, partition.leader) } });
+  if (MAY_PASS.has(error)) return appended ? lost() : "again";
+  // A replica that is removed while acks=all waits also reports an unknown partition.
+  if (UNKNOWN.has(error)) return answer !== undefined && answer.baseOffset >= 0 ? lost() : "again";
   // Refused before the append: the producer's last transaction still gets its markers (KIP-890).
   if (error === "CONCURRENT_TRANSACTIONS") return "again";
   if (error === "REQUEST_TIMED_OUT") return { outcome: { ok: false, failure: notConfirmedInTime(engine, delivery) } };

@@ -109,6 +109,13 @@ export function answerLost(engine: Engine, delivery: Delivery, node: number): Fa
   );
 }
 
+/** A retry was rejected, which says nothing about the attempt whose response was lost. */
+export function rejectedAfterUnknown(engine: Engine, delivery: Delivery, { error, retriable }: Failure): Failure {
+  const place = `${delivery.topic.name}-${delivery.partition}`;
+  const detail = `a write to ${place} was not confirmed, and its retry was rejected with ${error}. The records may have been written`;
+  return about(engine, delivery, error, detail, { retriable, sideEffects: "possible" });
+}
+
 export interface Refusal {
   readonly error: ErrorName;
   /** The leader's own words. */

@@ -44,6 +44,7 @@ export async function explainRefusal(
 ): Promise<Failure> {
   const { failure } = outcome;
   const { error } = failure;
+  if (failure.sideEffects !== "none") return failure;
   if (error !== "OUT_OF_ORDER_SEQUENCE_NUMBER" && error !== "INVALID_PRODUCER_EPOCH") return failure;
   const place = `${delivery.topic.name}-${delivery.partition}`;
   if (identity.kind === "key")

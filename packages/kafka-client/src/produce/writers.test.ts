@@ -35,6 +35,11 @@ test("after a write of which nobody knows, and for a leader that has forgotten i
   expect(new Set(ids).size).toBe(3);
 });
 
+test.each(["UNKNOWN_PRODUCER_ID", "INVALID_PRODUCER_EPOCH", "CLUSTER_AUTHORIZATION_FAILED"] as const)(
+  "a batch that may be in the log is not sent again under another producer id: %s",
+  (error) => expect(new Writers().take("orders/0").settle(refused(error, "possible"), 1)).toBe("told"),
+);
+
 test("a partition's writer is used again, by one lane at a time", () => {
   const writers = new Writers();
   const [one, two] = [writers.take("orders/0"), writers.take("orders/0")];

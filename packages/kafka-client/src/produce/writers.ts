@@ -52,6 +52,9 @@ export class Writer {
     this.#producerId = this.#writers.newId();
     this.#sequence = 0;
     if (error === NOT_ALLOWED) this.#writers.isNobody = true;
+    // Under a new producer id, a batch that is already in the log would be written twice. Only a sequence error rules
+    // that out: the leader knows this writer, and would have recognized its last batch.
+    if (sideEffects !== "none" && error !== "OUT_OF_ORDER_SEQUENCE_NUMBER") return "told";
     return error === NOT_ALLOWED || FORGOTTEN.has(error) ? "again" : "told";
   }
 }

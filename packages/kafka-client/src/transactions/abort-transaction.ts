@@ -6,6 +6,7 @@ import type { AbortTransactionReply, Transaction } from "@vitrine/api";
 import { errorFromCode } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { ApiKey, newInitProducerIdRequest } from "@vitrine/protocol/types";
+import { Attempts } from "../attempts.ts";
 import { fail, failureOf } from "../failure.ts";
 import { transactionCall } from "../groups/coordinator-call.ts";
 import { findTransaction } from "./transaction-reads.ts";
@@ -33,14 +34,20 @@ export async function abortTransaction(
 
 /** Asked again while the coordinator writes the markers: the answer comes when the abort is complete. */
 async function fence(engine: Engine, transactionalId: string, transactionTimeoutMs: number): Promise<void> {
+  const attempts = new Attempts();
   const { body } = await transactionCall(engine, transactionalId, {
     apiKey: ApiKey.InitProducerId,
     body: newInitProducerIdRequest({ transactionalId, transactionTimeoutMs }),
     errorOf: ({ errorCode }) => errorCode,
+    attempts,
   });
   const { name, message } = errorFromCode(body.errorCode);
   if (name !== "NONE")
-    fail(failureOf(name, `transaction ${transactionalId} could not be aborted: ${message}`, { transactionalId }));
+    fail(
+      attempts.failure(
+        failureOf(name, `transaction ${transactionalId} could not be aborted: ${message}`, { transactionalId }),
+      ),
+    );
 }
 
 function verdictOf({ state, producer_id: id, producer_epoch: epoch, partitions }: Transaction): string {

@@ -11,6 +11,7 @@ import {
   newWriteTxnMarkersRequest,
 } from "@vitrine/protocol/types";
 import { ADMIN_MS } from "../admin-call.ts";
+import { Attempts } from "../attempts.ts";
 import { fail, type Failure, failureOf } from "../failure.ts";
 import { nextMetadata } from "../metadata-wait.ts";
 import { unreadable } from "../read/start-position.ts";
@@ -129,6 +130,7 @@ async function writeAbortMarker(engine: Engine, { topic, partition }: Place, pro
     topics,
   };
   const deadline = performance.now() + ADMIN_MS;
+  const attempts = new Attempts();
   for (;;) {
     const leader = engine.topic(topic.name)?.partitions[partition]?.leader ?? -1;
     const timeoutMs = Math.max(100, deadline - performance.now());
@@ -142,18 +144,21 @@ async function writeAbortMarker(engine: Engine, { topic, partition }: Place, pro
     const code = result.ok ? (result.body.markers[0]?.topics[0]?.partitions[0]?.errorCode ?? -1) : 0;
     const { name, message } = errorFromCode(code);
     if (result.ok && name === "NONE") return;
+    attempts.record(result.ok ? name : result.reason);
     const place = `${topic.name}-${partition}`;
     // A second marker ends nothing, so every failure that may pass is tried again.
     const passes = !result.ok || name === "NOT_LEADER_OR_FOLLOWER" || name === "NOT_ENOUGH_REPLICAS";
     if (!passes)
       fail(
-        failureOf(name, `the transaction of producer ${producerId} in ${place} could not be aborted: ${message}`, {
-          topic: topic.name,
-          partition,
-        }),
+        attempts.failure(
+          failureOf(name, `the transaction of producer ${producerId} in ${place} could not be aborted: ${message}`, {
+            topic: topic.name,
+            partition,
+          }),
+        ),
       );
     if (performance.now() >= deadline)
-      fail(unreadable(engine, topic.name, partition, result.ok ? name : result.reason));
+      fail(attempts.failure(unreadable(engine, topic.name, partition, result.ok ? name : result.reason)));
     await nextMetadata(engine, 100);
   }
 }
