@@ -1,3 +1,4 @@
+import type { HistoryReply } from "@vitrine/api";
 import { expect, numberIn, test, untilIsr } from "../fixtures/browser-cluster.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 import { createTopic } from "../fixtures/topics.ts";
@@ -43,6 +44,8 @@ test("kill the active controller, then a second: a new leader with the next epoc
   await page.getByTestId("nav-overview").click();
   await expect(page.getByTestId("verdict-text")).toContainText(/No controller quorum because .*controller/);
 
+  const lostAtMs = Date.now();
+
   // The data plane goes on; a topic cannot be made, and the page says why.
   const withoutQuorumAtMs = performance.now();
   await waitFor(() => [0, 1, 2].every((partition) => load.acknowledgedSince(withoutQuorumAtMs, partition) > 5), {
@@ -61,6 +64,7 @@ test("kill the active controller, then a second: a new leader with the next epoc
     await page.keyboard.press("Escape");
   }
 
+  await waitFor(() => Date.now() - lostAtMs > 1_500, { what: "the loss to outlast an ordinary election" });
   for (const id of [first, next.controller])
     expect((await cluster.control(`/controllers/${id}/restart`)).status).toBe(200);
   await page.getByTestId("nav-quorum").click();
@@ -70,4 +74,14 @@ test("kill the active controller, then a second: a new leader with the next epoc
   for (let partition = 0; partition < 3; partition++)
     expect(judge(report, partition, await readAll(cluster, "steady", partition))).toEqual([]);
   await createTopic(cluster, "possible-again");
+
+  // The time slider stops at the loss, and shows it.
+  const { data, quorum_losses: losses } = await cluster.json<HistoryReply>("/cluster/history");
+  const loss = losses.findLast(({ from }) => from <= lostAtMs)!;
+  await ui.open(`/events?at=${data.find(({ at }) => at > loss.at)!.at}`);
+  await expect(page.getByTestId("past-when")).toContainText("As of");
+  await page.getByTestId("past-earlier").click();
+  await expect(page.getByTestId("past-what")).toContainText("The controller quorum was lost");
+  await page.getByTestId("nav-overview").click();
+  await expect(page.getByTestId("verdict-text")).toContainText(/No controller quorum because .*controller \d+ is down/);
 });

@@ -354,6 +354,7 @@ export class Broker {
 
   #tick(): void {
     if (this.#started) for (const part of this.#partList) part.tick?.();
+    this.history.noteQuorum(this.hasQuorum(), () => this.#quorum.raft.view().epoch, this.#options.clock);
     const snapshot = this.#metadata.takeSnapshot();
     if (snapshot) {
       this.#options.store.saveSnapshot(snapshot);

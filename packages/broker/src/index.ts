@@ -7,7 +7,7 @@ export { onBehalf } from "./on-behalf.ts";
 export * from "./ports.ts";
 export type { ChannelResult } from "./controller-channel.ts";
 export type { CoordinatedGroup, GroupNotice, GroupObserver } from "./groups/groups.ts";
-export type { MetadataStep, PastImage } from "./metadata-history.ts";
+export type { MetadataStep, PastState } from "./metadata-history.ts";
 export type * from "./observer.ts";
 export type { Arrival, ConnectionQuotas } from "./quotas/connection-quotas.ts";
 export type { BrokerParts, Reply } from "./request.ts";

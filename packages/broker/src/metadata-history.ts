@@ -7,6 +7,7 @@ import type { NodeId, Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";
 import { MetadataLoader, type MetadataDelta, type MetadataImage } from "@vitrine/metadata";
 import { changedController, readMetadataBatch } from "./metadata-batches.ts";
+import { type QuorumGap, QuorumGaps } from "./quorum-gaps.ts";
 
 /** A moment of the cluster: all of the metadata log below `offset` is applied. */
 export interface MetadataMoment {
@@ -21,6 +22,12 @@ export interface PastImage extends MetadataMoment {
   readonly controllerId: NodeId;
 }
 
+/** The cluster at a time. In a gap of the quorum, `timestampMs` is that time and the image is the last committed. */
+export interface PastState extends PastImage {
+  /** null: unknown, because this node was not running and an election followed. */
+  readonly hasQuorum: boolean | null;
+}
+
 /** One batch of the log, and what it changed; null: nothing that an image holds. */
 export interface MetadataStep extends PastImage {
   readonly delta: MetadataDelta | null;
@@ -28,6 +35,8 @@ export interface MetadataStep extends PastImage {
 }
 
 interface Step extends MetadataMoment {
+  /** Moves forward if the batch turns out to have waited for a quorum. */
+  timestampMs: number;
   readonly epoch: number;
   readonly bytes: Uint8Array;
   readonly controllerId: NodeId;
@@ -35,7 +44,7 @@ interface Step extends MetadataMoment {
 }
 
 interface Span {
-  readonly begin: PastImage;
+  begin: PastImage;
   readonly steps: Step[];
   sizeBytes: number;
 }
@@ -52,6 +61,7 @@ const BOUNDS: HistoryBounds = { spanBytes: 1 << 20, spanSteps: 2_000, spansMax: 
 
 export class MetadataHistory {
   readonly #bounds: HistoryBounds;
+  readonly #gaps = new QuorumGaps();
   #spans: Span[] = [];
 
   constructor(bounds: HistoryBounds = BOUNDS) {
@@ -60,6 +70,7 @@ export class MetadataHistory {
 
   /** Begins anew: what lies between the last moment and this one is not known, and a past with a hole would be told wrongly. */
   begin(image: MetadataImage, timestampMs: number): void {
+    this.#gaps.skipped();
     this.#spans = [{ begin: { image, offset: image.offset, timestampMs, controllerId: -1 }, steps: [], sizeBytes: 0 }];
   }
 
@@ -70,7 +81,9 @@ export class MetadataHistory {
     const before = span.steps.at(-1) ?? span.begin;
     const offset = (facts.lastOffset + 1) as Offset;
     const timestampMs = Math.max(before.timestampMs, facts.maxTimestampMs);
-    const controllerId = (facts.isControl ? changedController(bytes) : null) ?? before.controllerId;
+    const elected = facts.isControl ? changedController(bytes) : null;
+    const controllerId = elected ?? before.controllerId;
+    if (elected !== null) this.#endGap(before, timestampMs);
     // Copied: the bytes are a view on memory that is used again.
     const kept = new Uint8Array(bytes);
     span.steps.push({
@@ -89,6 +102,20 @@ export class MetadataHistory {
     if (this.#spans.length > this.#bounds.spansMax) this.#spans.shift();
   }
 
+  /** Called in every turn; the epoch and the wall clock are read only when the quorum comes or goes. */
+  noteQuorum(hasQuorum: boolean, epoch: () => number, clock: { wallMs(): number }): void {
+    if (hasQuorum === this.#gaps.hasQuorum) return;
+    const { last } = this;
+    if (hasQuorum) this.#gaps.reached(epoch(), clock.wallMs());
+    else if (last !== null) this.#gaps.lost(last, clock.wallMs());
+  }
+
+  /** The losses of the quorum that this node observed, oldest first. */
+  get quorumLosses(): readonly QuorumGap[] {
+    const firstOffset = this.first?.offset ?? Infinity;
+    return this.#gaps.all.filter(({ isObserved, offset }) => isObserved && offset >= firstOffset);
+  }
+
   /** The first moment that is known; null: none. An empty cluster is no moment. */
   get first(): MetadataMoment | null {
     const span = this.#spans[0];
@@ -102,13 +129,19 @@ export class MetadataHistory {
   }
 
   /** The cluster when the log ended at `offset`, or at the last record before it; null: before the first moment. */
-  atOffset(offset: number): PastImage | null {
-    return this.#at((moment) => moment.offset <= offset);
+  atOffset(offset: number): PastState | null {
+    const found = this.#at((moment) => moment.offset <= offset);
+    return found && { ...found, hasQuorum: true };
   }
 
   /** The cluster at that time; null: before the first moment. */
-  atTime(timestampMs: number): PastImage | null {
-    return this.#at((moment) => moment.timestampMs <= timestampMs);
+  atTime(timestampMs: number): PastState | null {
+    const found = this.#at((moment) => moment.timestampMs <= timestampMs);
+    if (found === null) return null;
+    const gap = this.#gaps.at(timestampMs);
+    if (gap === undefined) return { ...found, hasQuorum: true };
+    if (!gap.isObserved) return { ...found, timestampMs, hasQuorum: null };
+    return { ...found, timestampMs, controllerId: -1, hasQuorum: false };
   }
 
   /** The last `limit` steps that end below `before`, oldest first. */
@@ -125,6 +158,15 @@ export class MetadataHistory {
       found.unshift(replayed(span, steps, skipped));
     }
     return found.flat();
+  }
+
+  /** Batches that waited for the quorum took effect with the election, so they get its time. */
+  #endGap(last: MetadataMoment, timestampMs: number): void {
+    const after = (offset: Offset) => this.#spans.flatMap(({ steps }) => steps.filter((step) => step.offset > offset));
+    const gap = this.#gaps.elected(timestampMs, last, after);
+    if (gap === null) return;
+    for (const step of after(gap.offset)) step.timestampMs = timestampMs;
+    for (const span of this.#spans) if (span.begin.offset > gap.offset) span.begin = { ...span.begin, timestampMs };
   }
 
   #at(isReached: (moment: MetadataMoment) => boolean): PastImage | null {

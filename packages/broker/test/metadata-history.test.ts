@@ -5,6 +5,7 @@ import { ApiKey, newDeleteTopicsRequest } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { readMetadataBatch } from "../src/metadata-batches.ts";
 import { MetadataHistory } from "../src/metadata-history.ts";
+import { QuorumGaps } from "../src/quorum-gaps.ts";
 import { AdminClient, ask } from "./admin-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 
@@ -90,4 +91,66 @@ test("B99 what is kept is bounded; the oldest goes, and what lies before is unkn
   expect(two.length).toBe(2);
   expect(two[1]!.offset).toBeLessThan(history.last!.offset);
   expect(history.steps(two[0]!.offset, 1)[0]!.offset).toBeLessThan(two[0]!.offset);
+});
+
+const wallMs = (cluster: SmallCluster) => 1_700_000_000_000 + Math.floor(cluster.nowMs);
+
+test.each(["the controller", "a follower"])(
+  "B98a with only %s left, the past has no quorum and the image of then",
+  (who) => {
+    const cluster = new SmallCluster();
+    const followers = [1, 2, 3].filter((id) => id !== cluster.controllerId);
+    const witness = who === "the controller" ? cluster.controllerId : followers[0]!;
+    const victims = [...followers, cluster.controllerId].filter((id) => id !== witness);
+    const broker = cluster.broker(witness);
+    new AdminClient(cluster, witness).createTopic("t", [
+      [1, 2, 3],
+      [2, 3, 1],
+      [3, 1, 2],
+    ]);
+    const seen: { atMs: number; hasQuorum: boolean; image: MetadataImage }[] = [];
+    const watch = () => {
+      for (let step = 0; step < 20; step++) {
+        cluster.pass(500);
+        seen.push({
+          atMs: wallMs(cluster),
+          hasQuorum: [...cluster.nodes.values()].filter(({ alive }) => alive).length >= 2,
+          image: broker.image,
+        });
+        cluster.pass(2);
+      }
+    };
+    const check = () => {
+      for (const { atMs, hasQuorum, image } of seen) {
+        const then = broker.history.atTime(atMs)!;
+        expect([atMs, then.hasQuorum, sameCluster(then.image, image)]).toEqual([atMs, hasQuorum, true]);
+        expect(then.controllerId >= 0).toBe(hasQuorum);
+      }
+    };
+    for (const id of victims) {
+      cluster.kill(id);
+      watch();
+    }
+    check();
+    expect(broker.history.quorumLosses).toMatchObject([{ toMs: null }]);
+    const lostAtMs = wallMs(cluster);
+    for (const id of victims) cluster.restart(id);
+    cluster.until(() => [1, 2, 3].every((id) => cluster.broker(id).isReady) && broker.hasQuorum(), "the quorum");
+    watch();
+    check();
+    expect(new Set(seen.map(({ hasQuorum }) => hasQuorum))).toEqual(new Set([true, false]));
+    const times = broker.history.steps(Infinity, 10_000).map(({ timestampMs }) => timestampMs);
+    expect(times).toEqual(times.toSorted((a, b) => a - b));
+    // A node that was down cannot know.
+    expect(cluster.broker(victims[0]!).history.atTime(lostAtMs)!.hasQuorum).toBeNull();
+  },
+);
+
+test("B98a a node that reaches the same leader again was only cut off", () => {
+  const gaps = new QuorumGaps();
+  gaps.reached(3, 1_000);
+  gaps.lost({ offset: Offset(7), timestampMs: 900 }, 2_000);
+  expect(gaps.at(2_500)).toMatchObject({ isObserved: true });
+  gaps.reached(3, 3_000);
+  expect(gaps.all).toEqual([]);
 });

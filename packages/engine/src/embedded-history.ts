@@ -1,5 +1,5 @@
 /** The history of the metadata log that a node of our own keeps, in the port's words. */
-import type { Broker, MetadataStep, PastImage } from "@vitrine/broker";
+import type { Broker, MetadataStep, PastState } from "@vitrine/broker";
 import { configOf, describeConfigs } from "@vitrine/metadata";
 import type { DescribeConfigsRequest } from "@vitrine/protocol/types";
 import type { CallResult, Engine } from "./engine.ts";
@@ -11,24 +11,25 @@ const DESCRIBE_CONFIGS = 32;
 
 export function embeddedHistory(broker: Broker): ClusterHistory {
   const { history, config } = broker;
-  const past = (found: PastImage | null): PastCluster | null => {
+  const past = (found: PastState | null): PastCluster | null => {
     if (found === null) return null;
-    const { offset, timestampMs, image } = found;
+    const { offset, timestampMs, image, hasQuorum } = found;
     // The controller of an epoch is one and the same: the present one is known also where its election is not kept.
-    const isPresent = found.controllerId < 0 && image.epoch === broker.image.epoch;
+    const isPresent = hasQuorum !== false && found.controllerId < 0 && image.epoch === broker.image.epoch;
     const controllerId = isPresent ? broker.controllerId : found.controllerId;
-    return { offset, timestampMs, engine: pastEngine({ ...found, controllerId }, config.properties) };
+    return { offset, timestampMs, hasQuorum, engine: pastEngine({ ...found, controllerId }, config.properties) };
   };
   return {
     first: () => history.first,
     last: () => history.last,
     atOffset: (offset) => past(history.atOffset(offset)),
     atTime: (timestampMs) => past(history.atTime(timestampMs)),
+    quorumLosses: () => history.quorumLosses,
     steps: (before, limit) => history.steps(before, limit).map((step) => stepOf(step, config.properties)),
   };
 }
 
-function pastEngine({ image, controllerId }: PastImage, properties: ReadonlyMap<string, string>): Engine {
+function pastEngine({ image, controllerId, hasQuorum }: PastState, properties: ReadonlyMap<string, string>): Engine {
   const reader = new ImageReader(() => image, properties);
   return {
     selfId: null,
@@ -39,8 +40,7 @@ function pastEngine({ image, controllerId }: PastImage, properties: ReadonlyMap<
     broker: (id) => reader.broker(id),
     brokers: () => reader.brokers(),
     controllerId: () => controllerId,
-    // A record is applied once a majority has it.
-    hasQuorum: () => true,
+    hasQuorum: () => hasQuorum !== false,
     metadataPosition: () => reader.metadataPosition(),
     onMetadata: () => () => {},
     actions: () => image.actions,

@@ -12,6 +12,17 @@ export interface ClusterMoment {
 /** The metadata of one moment. Requests are not sent anywhere; DescribeConfigs is answered from it. */
 export interface PastCluster extends ClusterMoment {
   readonly engine: Engine;
+  /** null: unknown. Unless it is true, `timestampMs` is the requested time and the metadata the last committed. */
+  readonly hasQuorum: boolean | null;
+}
+
+/** A period in which this process could reach no controller quorum. */
+export interface QuorumLoss {
+  /** End of the committed metadata log meanwhile. */
+  readonly offset: Offset;
+  readonly fromMs: number;
+  /** null: it still lasts. */
+  readonly toMs: number | null;
 }
 
 /** undefined before: it came; undefined after: it went. */
@@ -46,6 +57,8 @@ export interface ClusterHistory {
   /** The cluster when the metadata log ended there, or at the last record before; null: before the first moment. */
   atOffset(offset: number): PastCluster | null;
   atTime(timestampMs: number): PastCluster | null;
+  /** Oldest first. */
+  quorumLosses(): readonly QuorumLoss[];
   /** The last `limit` steps that end below `before`, oldest first; also those that changed nothing that is told here. */
   steps(before: number, limit: number): readonly ClusterStep[];
 }

@@ -23,13 +23,14 @@ class ViewHistory implements ClusterHistory {
       metadataPosition: () => ({ offset: Offset(10 + at), epoch: 1 }),
       ages: () => new Map<number, number>(),
     });
-    this.#moments.push({ offset: Offset(10 + at), timestampMs: NOON + at * 60_000, engine: then });
+    this.#moments.push({ offset: Offset(10 + at), timestampMs: NOON + at * 60_000, hasQuorum: true, engine: then });
   }
 
   first = () => this.#moments[0] ?? null;
   last = () => this.#moments.at(-1) ?? null;
   atOffset = (offset: number) => this.#moments.findLast((moment) => moment.offset <= offset) ?? null;
   atTime = (timestampMs: number) => this.#moments.findLast((moment) => moment.timestampMs <= timestampMs) ?? null;
+  quorumLosses = () => [];
   steps = (): readonly ClusterStep[] => [];
 }
 

@@ -25,8 +25,15 @@ export interface SummaryParts {
   readonly nodes: NodeBoard;
   readonly voters: () => readonly NodeId[];
   readonly hasQuorum: (nowMs: number) => boolean;
+  readonly isQuorumUnknown?: boolean;
   readonly processControl?: boolean;
 }
+
+const UNKNOWN_PAST: Verdict = {
+  level: "warning",
+  text: "Cluster health at this time is unknown: it may have been stopped or without a quorum. This is the last recorded state",
+  causes: [],
+};
 
 /** What is made of all rows together: load of the nodes, counts, the verdict, the sample of the charts. */
 export class ClusterSummary {
@@ -47,7 +54,8 @@ export class ClusterSummary {
     const rows = tables.snapshot("nodes");
     const voters = this.#parts.voters();
     const quorum = { has: this.#parts.hasQuorum(nowMs), voters };
-    const judged = verdict({ nodes: rows, health, quorum, nowMs });
+    const judged =
+      this.#parts.isQuorumUnknown === true ? UNKNOWN_PAST : verdict({ nodes: rows, health, quorum, nowMs });
     const counts = countsOf(rows, health, topics);
     const controller = engine.controllerId();
     const info: ClusterInfo = {

@@ -41,6 +41,8 @@ export interface LiveClusterOptions {
   readonly minutes?: KeptMinutes | null;
   /** The engine tells of one moment that has passed. */
   readonly isPast?: boolean;
+  /** Nothing shows whether the cluster had a quorum at that moment, or was running at all. */
+  readonly isQuorumUnknown?: boolean;
   /**
    * For a broker behind a gateway, which asks it for its `node` view alone: until somebody looks at another one, there are rows of the partitions
    * that it leads, and no sums.
@@ -58,6 +60,8 @@ export interface LiveClusterOptions {
 const LARGE_PARTITIONS = 2_000;
 const ROUND_PAUSE_MS = 200;
 const ROUNDS_PAUSED = 4;
+/** Changes of process states that are retained for views of the past. */
+const PROCESS_LOG_MAX = 1_000;
 
 /** Something that brings positions: a broker's own, or the brokers' node views in the gateway. */
 export interface PositionFeed {
@@ -90,6 +94,7 @@ export class LiveCluster implements LiveSource {
   readonly #transactionRows: TransactionRows;
   readonly #summary: ClusterSummary;
   readonly #processes = new ProcessStates();
+  readonly #processLog: { readonly atMs: number; readonly rows: readonly ProcessRow[] }[] = [];
   readonly #quorumWatch = new QuorumWatch();
   readonly #nowMs: () => number;
   readonly #listeners = new Set<() => void>();
@@ -142,16 +147,21 @@ export class LiveCluster implements LiveSource {
     return this.#engine.clusterId;
   }
 
-  past({ engine, timestampMs }: PastCluster): LiveSource {
-    return new LiveCluster({
+  past({ engine, timestampMs, hasQuorum }: PastCluster): LiveSource {
+    const past = new LiveCluster({
       ...this.#options,
       minutes: null,
       restsUntilWatched: false,
       engine,
       isPast: true,
+      isQuorumUnknown: hasQuorum === null,
       processControl: false,
       nowMs: () => timestampMs,
     });
+    // Without a quorum no broker is fenced, so the metadata shows dead ones as online.
+    if (hasQuorum === false)
+      past.applyProcesses(this.#processLog.findLast(({ atMs }) => atMs <= timestampMs)?.rows ?? []);
+    return past;
   }
 
   /** Compaction of a topic, as far as its leaders are heard. */
@@ -227,6 +237,7 @@ export class LiveCluster implements LiveSource {
   /** Takes the rows of process control; changes of state become events. */
   applyProcesses(rows: readonly ProcessRow[]): void {
     const nowMs = this.#nowMs();
+    if (this.#processLog.push({ atMs: nowMs, rows: structuredClone(rows) }) > PROCESS_LOG_MAX) this.#processLog.shift();
     const events: LiveEvent[] = [];
     for (const row of rows) {
       const from = this.nodes.stateOf(row.id);

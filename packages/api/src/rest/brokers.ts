@@ -41,7 +41,10 @@ export const ClusterReply = Type.Object({
   name: Type.Union([Type.String(), Type.Null()], { description: "what people call it; null: nothing yet" }),
   colour: TextOrNull,
   controller: NodeIdSchema,
-  quorum: Type.Boolean({ description: "a majority of the controllers can be heard, as far as this node can know" }),
+  quorum: Type.Union([Type.Boolean(), Type.Null()], {
+    description:
+      "a majority of the controllers can be heard, as far as this node can know; null only with at: unknown for that time",
+  }),
   metadata: Type.Object({ offset: OffsetSchema, epoch: Type.Integer() }),
   brokers: Type.Integer(),
   brokers_active: Type.Integer(),

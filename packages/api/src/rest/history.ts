@@ -20,6 +20,14 @@ export const HistoryReply = Type.Object({
     }),
     { description: "oldest first" },
   ),
+  quorum_losses: Type.Array(
+    Type.Object({
+      at: Type.Integer({ minimum: 0, description: "end of the committed metadata log meanwhile" }),
+      from: Type.Integer({ description: "milliseconds since 1970" }),
+      to: Type.Union([Type.Integer(), Type.Null()], { description: "null: it still lasts" }),
+    }),
+    { description: "periods among these steps in which this process could reach no controller quorum, oldest first" },
+  ),
   next: Type.Union([OffsetSchema, Type.Null()], { description: "`before` of the steps before these" }),
 });
 

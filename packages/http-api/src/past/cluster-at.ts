@@ -23,8 +23,11 @@ const CLOCKS_DIFFER_MS = 60_000;
 
 /** The context of a read: the present one without `at`. Of the past there is metadata only: no processes, no compaction. */
 export function contextAt(context: HttpContext, at: string | undefined): HttpContext {
-  if (at === undefined) return context;
-  return { ...context, engine: clusterAt(context.engine, at).engine, processControl: null, compactionOf: () => null };
+  return at === undefined ? context : contextOf(context, clusterAt(context.engine, at));
+}
+
+export function contextOf(context: HttpContext, { engine }: PastCluster): HttpContext {
+  return { ...context, engine, processControl: null, compactionOf: () => null };
 }
 
 /** A topic as it is, or as it was; nothing is waited for in the past. */

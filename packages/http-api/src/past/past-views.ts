@@ -9,7 +9,7 @@ const MOMENTS_HELD = 4;
 
 export class PastViews {
   readonly #source: LiveSource;
-  readonly #held = new Map<number, LiveSource>();
+  readonly #held = new Map<string, LiveSource>();
 
   constructor(source: LiveSource) {
     this.#source = source;
@@ -17,10 +17,11 @@ export class PastViews {
 
   /** Where the views of that moment are read. */
   at(past: PastCluster): LiveSource {
-    const known = this.#held.get(past.offset);
+    const key = `${past.offset}/${past.timestampMs}/${past.hasQuorum}`;
+    const known = this.#held.get(key);
     if (known !== undefined) return known;
     const made = this.#source.past?.(past) ?? refuse(notKept("the live views of a moment that has passed"));
-    this.#held.set(past.offset, made);
+    this.#held.set(key, made);
     for (const oldest of this.#held.keys()) if (this.#held.size > MOMENTS_HELD) this.#held.delete(oldest);
     return made;
   }

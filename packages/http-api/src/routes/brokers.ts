@@ -8,7 +8,7 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { refuse } from "../problem-error.ts";
 import type { HttpContext } from "../options.ts";
-import { AtQuery, contextAt } from "../past/cluster-at.ts";
+import { AtQuery, clusterAt, contextAt, contextOf } from "../past/cluster-at.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
 
@@ -79,8 +79,12 @@ export function brokerRoutes(app: FastifyInstance, context: HttpContext): void {
         response: replies({ 200: ClusterReply }, [410, 422, 503]),
       },
     },
-    (request, reply) =>
-      reply.header("cache-control", "no-store").send(clusterReply(contextAt(context, request.query.at))),
+    ({ query: { at } }, reply) => {
+      const past = at === undefined ? null : clusterAt(context.engine, at);
+      const body =
+        past === null ? clusterReply(context) : { ...clusterReply(contextOf(context, past)), quorum: past.hasQuorum };
+      return reply.header("cache-control", "no-store").send(body);
+    },
   );
 
   app.get(

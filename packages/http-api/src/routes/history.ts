@@ -47,6 +47,9 @@ export function historyRoutes(app: FastifyInstance, { engine }: HttpContext): vo
           const named = events.slice(0, EVENTS_NAMED).map((e) => ({ text: describeEvent(e), e }));
           return [{ at: step.offset, ts: step.timestampMs, changes: events.length, events: named }];
         }),
+        quorum_losses: (history?.quorumLosses() ?? [])
+          .filter(({ offset }) => offset < before && (steps.length < limit || offset >= steps[0]!.offset))
+          .map(({ offset, fromMs, toMs }) => ({ at: offset, from: fromMs, to: toMs })),
         next: steps.length < limit ? null : steps[0]!.offset,
       };
       return reply.header("cache-control", "no-store").send(body);

@@ -1,22 +1,21 @@
 import { formatSecond } from "../../format/time.ts";
 import { useMoment } from "../../live/moment.ts";
 import { usePreference } from "../../prefs/preferences.ts";
-import { useHistory } from "../../rest/use-history.ts";
 import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
-import { addressOf, placeOf, stepInWords } from "./moments.ts";
+import { addressOf, placeOf } from "./moments.ts";
+import { useStops } from "./use-stops.ts";
 
 /** From change to change through all that the metadata log remembers; the right end is now. */
 export default function MomentSlider() {
-  const history = useHistory();
   const moment = useMoment();
   const zone = usePreference("zone");
   const [, change] = useViewState();
-  const steps = history?.data ?? [];
+  const steps = useStops();
   const [first, place] = [steps[0], placeOf(steps, moment)];
   const step = steps[place];
   if (first === undefined) return null;
-  const words = step === undefined ? "Now" : `${formatSecond(step.ts, zone)}: ${stepInWords(step)}`;
+  const words = step === undefined ? "Now" : `${formatSecond(step.ts, zone)}: ${step.text}`;
   return (
     <Panel>
       <p className="flex items-center gap-3 text-xs text-ink-3 num">

@@ -1,17 +1,52 @@
-import type { HistoryStep } from "@vitrine/api";
+import type { HistoryReply, HistoryStep } from "@vitrine/api";
 import type { Moment } from "../../live/moment.ts";
 import { plural } from "../../format/numbers.ts";
+import { formatDuration } from "../../format/time.ts";
 
-/** Place of the moment among the steps: the last one that had happened; -1: before all of them; their number: now. */
-export function placeOf(steps: readonly HistoryStep[], moment: Moment | null): number {
-  if (moment === null) return steps.length;
-  const { offset } = moment;
-  return offset === null ? -1 : steps.findLastIndex((step) => step.at <= offset);
+/** A position of the time slider: a change of the metadata, or a loss of the quorum. */
+export interface Stop {
+  /** Position in the metadata log; a loss shares it with the change before. */
+  readonly at: number;
+  readonly ts: number;
+  /** The value of `?at=`. */
+  readonly address: string;
+  readonly text: string;
 }
 
-/** What `?at=` is at that place; beyond the last step it is now. */
-export function addressOf(steps: readonly HistoryStep[], place: number): string {
-  return String(steps[Math.max(0, place)]?.at ?? "now");
+/** A shorter loss is an ordinary election. The stop lies this far into a loss, when its cause has been reported. */
+const electionMs = 1_000;
+
+/** Oldest first. */
+export function stopsOf(history: Pick<HistoryReply, "data" | "quorum_losses"> | null, nowMs: number): readonly Stop[] {
+  if (history === null) return [];
+  const changes = history.data.map((step) => ({
+    at: step.at,
+    ts: step.ts,
+    address: String(step.at),
+    text: stepInWords(step),
+  }));
+  const losses = history.quorum_losses
+    .filter(({ from, to }) => (to ?? nowMs) - from > electionMs)
+    .map(({ at, from, to }) => ({
+      at,
+      ts: from + electionMs,
+      address: new Date(from + electionMs).toISOString(),
+      text: `The controller quorum was lost${to === null ? "" : ` for ${formatDuration(to - from)}`}`,
+    }));
+  return [...changes, ...losses].toSorted((a, b) => a.at - b.at || a.ts - b.ts);
+}
+
+/** Index of the last stop that the moment has reached; -1: before all of them; their number: now. */
+export function placeOf(stops: readonly Stop[], moment: Moment | null): number {
+  if (moment === null) return stops.length;
+  const { offset, ts } = moment;
+  if (offset === null || ts === null) return -1;
+  return stops.findLastIndex((stop) => stop.at < offset || (stop.at === offset && stop.ts <= ts));
+}
+
+/** What `?at=` is at that index; beyond the last stop it is now. */
+export function addressOf(stops: readonly Stop[], place: number): string {
+  return stops[Math.max(0, place)]?.address ?? "now";
 }
 
 /** What a step changed, in a sentence or two. */

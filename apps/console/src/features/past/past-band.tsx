@@ -5,15 +5,15 @@ import { useServerSecond } from "../../live/selectors.ts";
 import { useMoment } from "../../live/moment.ts";
 import type { Moment } from "../../live/moment.ts";
 import { usePreference } from "../../prefs/preferences.ts";
-import { useHistory } from "../../rest/use-history.ts";
 import { Button } from "../../ui/button.tsx";
 import { useViewState } from "../../url/use-search.ts";
-import { addressOf, placeOf, stepInWords } from "./moments.ts";
+import { addressOf, placeOf } from "./moments.ts";
+import { useStops } from "./use-stops.ts";
 
 /** Says that the page shows the past, and what happened then; leads to the change before and after, and back to now. */
 export default function PastBand() {
   const moment = useMoment();
-  const steps = useHistory()?.data ?? [];
+  const steps = useStops();
   const [, change] = useViewState();
   const place = placeOf(steps, moment);
   const step = steps[place];
@@ -52,7 +52,7 @@ export default function PastBand() {
           <When moment={moment} />
         </strong>{" "}
         <span className="text-ink-2" data-testid="past-what">
-          {moment.fault ?? (step === undefined ? "" : stepInWords(step))}
+          {moment.fault ?? step?.text}
         </span>
       </p>
       <span className="flex flex-wrap gap-1.5">

@@ -1,26 +1,45 @@
 import type { HistoryStep } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { isMoment } from "../../live/moment.ts";
-import { addressOf, placeOf, stepInWords } from "./moments.ts";
+import { addressOf, placeOf, stepInWords, stopsOf } from "./moments.ts";
 
 const text = "Topic a was created: 1 partition, replication factor 1";
 const created = {
   text,
   e: { type: "admin", action: "topic-created", topic: "a", topic_id: "x", partitions: 1, rf: 1 },
 } as const;
-const steps: readonly HistoryStep[] = [10, 14, 20].map((at) => ({
+const data: readonly HistoryStep[] = [10, 14, 20].map((at) => ({
   at,
   ts: at * 60_000,
   changes: 3,
   events: [created],
 }));
+const steps = stopsOf({ data, quorum_losses: [] }, 0);
 const momentAt = (offset: number) => ({ at: String(offset), offset, ts: offset * 60_000, fault: null });
 
 test("from any moment the steps lead to the change before and after, and beyond the last one to now", () => {
   expect([9, 10, 13, 14, 25].map((offset) => placeOf(steps, momentAt(offset)))).toEqual([-1, 0, 0, 1, 2]);
   expect(placeOf(steps, null)).toBe(3);
   expect([-1, 0, 1, 2, 3].map((place) => addressOf(steps, place))).toEqual(["10", "10", "14", "20", "now"]);
-  expect(stepInWords(steps[0]!)).toBe(`${text}, and 2 more changes`);
+  expect(stepInWords(data[0]!)).toBe(`${text}, and 2 more changes`);
+});
+
+test("a loss of the quorum is a stop between two changes; an ordinary election is not", () => {
+  const losses = [
+    { at: 10, from: 610_000, to: 610_200 },
+    { at: 14, from: 900_000, to: 930_000 },
+    { at: 20, from: 1_300_000, to: null },
+  ];
+  const stops = stopsOf({ data, quorum_losses: losses }, 1_400_000);
+  expect(stops.map(({ address }) => address)).toEqual([
+    "10",
+    "14",
+    "1970-01-01T00:15:01.000Z",
+    "20",
+    "1970-01-01T00:21:41.000Z",
+  ]);
+  expect(stops[2]!.text).toBe("The controller quorum was lost for 30 s");
+  expect([placeOf(stops, momentAt(14)), placeOf(stops, { ...momentAt(14), ts: 901_000 })]).toEqual([1, 2]);
 });
 
 test.each([
