@@ -77,11 +77,13 @@ test("a ticket that was used does not open the door again; without a session the
   const page = await context.newPage();
   await page.goto(/https?:\/\/\S+\?ticket=[\w-]+/.exec(cluster.output)![0]);
   expect((await context.cookies()).filter((cookie) => cookie.httpOnly)).toEqual([]);
+  await expect(page.getByTestId("ticket-banner")).toContainText("already used or has expired");
+  await expect(page.getByTestId("ticket-banner")).toContainText(`${cluster.url}/v1/tickets`);
   await page.goto(`${cluster.url}${session.root}/brokers`);
   const freeze = page.getByTestId("broker-1-freeze");
   await expect(freeze).toBeDisabled();
   await freeze.hover();
-  await expect(page.getByText("You look on as a guest.").first()).toBeVisible();
+  await expect(page.getByText("Sign in to control brokers").first()).toBeVisible();
   const refused = await page.evaluate<number>(
     "fetch('/v1/brokers/1/freeze', { method: 'POST' }).then((reply) => reply.status)",
   );

@@ -13,6 +13,7 @@ import { Nav } from "./nav.tsx";
 import { Palette } from "./palette.tsx";
 import { useMomentOfAddress } from "./use-moment-of-address.ts";
 import { useShortcuts } from "./shortcuts.ts";
+import { TicketBanner } from "./ticket-banner.tsx";
 import { TopBar } from "./top-bar.tsx";
 
 const PastBand = lazy(() => import("../features/past/past-band.tsx"));
@@ -62,6 +63,7 @@ export function Shell() {
         </aside>
         <main id="main" ref={mainRef} tabIndex={-1} className="min-w-0 flex-1 outline-none">
           <ConnectionBanner />
+          <TicketBanner />
           {isPast && (
             <Suspense fallback={null}>
               <PastBand />

@@ -59,8 +59,9 @@ export function consoleRoutes(
       if (ticket !== undefined) {
         const cookie = context.guard.redeem(ticket);
         if (cookie !== null) reply.header("set-cookie", cookie);
-        // The ticket must not stay in the address bar, used or not.
-        return reply.code(303).headers({ location: "/", "cache-control": "no-store" }).send("");
+        // The ticket must not stay in the address bar, used or not. The console explains the fragment.
+        const location = cookie === null ? "/#link-rejected" : "/";
+        return reply.code(303).headers({ location, "cache-control": "no-store" }).send("");
       }
       reply.header("vary", "Accept, Origin");
       if (consoleDir !== undefined && wantsHtml(request)) return sendShell(reply, consoleDir);

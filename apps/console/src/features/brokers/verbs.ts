@@ -89,7 +89,8 @@ export function whyNot(
   { state, processControl, mayControl }: { state: NodeState; processControl: boolean; mayControl: boolean },
 ): string | null {
   if (!processControl) return "This gateway does not own the processes of this cluster, so it cannot act on them.";
-  if (!mayControl) return "You look on as a guest. The link that the start printed lets you act on processes.";
+  if (!mayControl)
+    return "Sign in to control brokers: you are a guest. The link printed at startup works once; POST /v1/tickets issues another.";
   const gone = state === "down" || state === "stopped";
   if (gone) return verb === "restart" ? null : "Its process does not run. Restart starts it again.";
   if (state === "stopping" && verb !== "kill") return "It is stopping. Wait, or kill it.";

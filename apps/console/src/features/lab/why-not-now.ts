@@ -10,7 +10,8 @@ export function whyNotNow({
   hindrance: string | null;
   needsWord: boolean;
 }): string | null {
-  if (!mayControl) return "You look on as a guest. The link that the start printed lets you play.";
+  if (!mayControl)
+    return "Sign in to run scenarios: you are a guest. The link printed at startup works once; POST /v1/tickets issues another.";
   if (fault !== null) return fault;
   if (hindrance !== null) return `${hindrance.charAt(0).toUpperCase()}${hindrance.slice(1).replace(/\.$/, "")}.`;
   return needsWord ? "Topics of others are written to. Say that it may disturb them." : null;
