@@ -21,8 +21,23 @@ test("on an empty cluster one button makes traffic: records flow, one group keep
   expect(await lagOf("demo-fast")).toBeLessThan(await lagOf("demo-slow"));
   await page.getByTestId("traffic-stop").click();
   await expect(page.getByTestId("traffic")).toBeHidden();
-  const members = async () => (await cluster.json<{ members: object[] }>("/groups/demo-fast")).members.length;
-  await expect.poll(members, { timeout: 15_000 }).toBe(0);
+  // The members leave, and their groups are deleted.
+  await expect
+    .poll(async () => (await cluster.json<{ data: object[] }>("/groups")).data, { timeout: 20_000 })
+    .toEqual([]);
   const { records } = await cluster.json<{ records: object[] }>("/topics/demo-orders/records?limit=100");
   expect(records).toHaveLength(100);
+
+  // A page that is closed leaves its groups behind: they hide no other group, though they have waited longer.
+  for (const [group, offset] of [
+    ["demo-slow", 0],
+    ["billing", 20],
+  ] as const) {
+    const body = JSON.stringify({ "demo-orders": { 0: offset } });
+    const headers = { "content-type": "application/json" };
+    expect((await cluster.fetch(`/groups/${group}/offsets`, { method: "PUT", headers, body })).ok).toBe(true);
+  }
+  await page.getByTestId("nav-overview").click();
+  await expect(page.getByTestId("worst-group")).toContainText("2 need attention");
+  await expect(page.getByTestId("worst-group-link")).toHaveText("billing");
 });

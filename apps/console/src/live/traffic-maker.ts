@@ -2,7 +2,8 @@
  * Traffic to look at, made by this page until it is stopped or closed: it writes orders over HTTP and reads them as two consumer groups, one of which is too slow.
  * They are members like any other, so all that the console shows of them is real.
  */
-import { LiveSocket } from "@vitrine/live-client";
+import type { GroupLagReply } from "@vitrine/api";
+import { LiveSocket, ProblemError } from "@vitrine/live-client";
 import type { GroupHandle } from "@vitrine/live-client";
 import { createStore } from "zustand/vanilla";
 import { explain } from "../rest/problem-error.ts";
@@ -10,6 +11,8 @@ import { liveHttp } from "../rest/http.ts";
 import { address } from "../url/root.ts";
 
 export const trafficTopic = "demo-orders";
+const [fastGroup, slowGroup] = ["demo-fast", "demo-slow"];
+export const trafficGroups: readonly string[] = [fastGroup, slowGroup];
 const partitions = 6;
 const recordsPerSecond = 120;
 /** Of the slow group: it falls behind before one's eyes. */
@@ -17,6 +20,9 @@ const slowPerSecond = 60;
 const tickMs = 250;
 /** After a pause, as of a sleeping laptop, nothing is made up for. */
 const batchMax = 500;
+/** A group can be deleted only when its member has left; another page may keep it in use. */
+const deleteAttempts = 30;
+const deleteBackoffMs = 500;
 
 export interface TrafficState {
   readonly running: boolean;
@@ -54,7 +60,7 @@ class TrafficMaker {
           failed: (problem) => this.#end(new Error(problem.detail ?? problem.title)),
         },
       );
-    this.#groups = [join("demo-fast", 100 * recordsPerSecond), join("demo-slow", slowPerSecond)];
+    this.#groups = [join(fastGroup, 100 * recordsPerSecond), join(slowGroup, slowPerSecond)];
     socket.start();
     this.#lastMs = performance.now();
     this.#timer = setInterval(() => void this.#write(), tickMs);
@@ -63,6 +69,7 @@ class TrafficMaker {
   stop(): void {
     if (this.#timer !== null) clearInterval(this.#timer);
     this.#timer = null;
+    const hasJoined = this.#groups.length > 0;
     for (const group of this.#groups) group.close();
     this.#groups = [];
     const socket = this.#socket;
@@ -70,6 +77,7 @@ class TrafficMaker {
     // The members say goodbye first.
     setTimeout(() => socket?.stop(), 1_000);
     trafficStore.setState({ running: false });
+    if (hasJoined) for (const group of trafficGroups) void deleteDemoGroup(group);
   }
 
   /** A hidden tab is called less often: what is due counts, not the ticks. */
@@ -94,6 +102,23 @@ class TrafficMaker {
   #end(error: unknown): void {
     this.stop();
     trafficStore.setState({ fault: explain(error).text });
+  }
+}
+
+/** Left behind, a demo group would be reported as stopped. One with offsets in another topic is not only ours. */
+async function deleteDemoGroup(group: string): Promise<void> {
+  for (let attempt = 0; attempt < deleteAttempts; attempt++) {
+    await new Promise((resume) => setTimeout(resume, deleteBackoffMs));
+    if (trafficStore.getState().running) return;
+    try {
+      const lag = JSON.parse(
+        await liveHttp.text("GET", `/groups/${group}/lag`, { accept: "application/json" }),
+      ) as GroupLagReply;
+      if (lag.partitions.every(({ topic }) => topic === trafficTopic)) await liveHttp.deleteGroup(group);
+      return;
+    } catch (error) {
+      if (error instanceof ProblemError && error.problem.status === 404) return;
+    }
   }
 }
 

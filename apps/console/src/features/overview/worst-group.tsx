@@ -5,6 +5,7 @@ import { useMemo } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatLagSeconds } from "../../format/time.ts";
 import { useRows } from "../../live/selectors.ts";
+import { trafficGroups } from "../../live/traffic-maker.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { toneIcons } from "../../ui/status.tsx";
 import { levelTones } from "../groups/group-state.tsx";
@@ -12,25 +13,24 @@ import { troubleOf } from "../groups/use-group-order.ts";
 
 const colours = { ok: "text-good", warning: "text-warn", critical: "text-bad" } as const;
 
-/** The group that deserves a look first; null where there are none. */
+/** The group that deserves a look first; null where there are none. A demo group never hides a real one in trouble. */
 export function useWorstGroup(): GroupFields | null {
   const rows = useRows("groups");
-  return useMemo(
-    () =>
-      rows
-        .map((row) => groupColumns.fields(row))
-        .reduce<GroupFields | null>(
-          (most, group) => (most === null || troubleOf(group) > troubleOf(most) ? group : most),
-          null,
-        ),
-    [rows],
-  );
+  return useMemo(() => {
+    const groups = rows.map((row) => groupColumns.fields(row));
+    const real = groups.filter(({ id, level }) => level !== "ok" && !trafficGroups.includes(id));
+    return (real.length > 0 ? real : groups).reduce<GroupFields | null>(
+      (most, group) => (most === null || troubleOf(group) > troubleOf(most) ? group : most),
+      null,
+    );
+  }, [rows]);
 }
 
 /** The verdict on that group, with a link to it. */
 export function WorstGroup({ worst }: { worst: GroupFields }) {
   const id = useClusterId();
-  const { length: groups } = useRows("groups");
+  const rows = useRows("groups");
+  const troubled = rows.filter((row) => groupColumns.get(row, "level") !== "ok").length;
   const Icon = toneIcons[levelTones[worst.level]];
   return (
     <div
@@ -57,7 +57,8 @@ export function WorstGroup({ worst }: { worst: GroupFields }) {
         <span data-testid="worst-group-lag">{formatInteger(worst.lag)}</span> behind, {formatLagSeconds(worst.lag_s)}
       </p>
       <Link to="/c/$id/groups" params={{ id }} className="link">
-        {plural(groups, "group")}
+        {plural(rows.length, "group")}
+        {troubled > 1 && `, ${formatInteger(troubled)} need attention`}
       </Link>
     </div>
   );
