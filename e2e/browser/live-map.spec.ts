@@ -1,7 +1,7 @@
 import { expect, test, untilIsr } from "../fixtures/browser-cluster.ts";
 import { createTopic, describeTopic, produce } from "../fixtures/topics.ts";
 
-test("on the live map crowns move after a kill, and one line says how many, how fast and that nothing is lost", async ({
+test("on the live map crowns move after a kill, and one line says how many, how fast and that the high watermarks held", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -24,7 +24,7 @@ test("on the live map crowns move after a kill, and one line says how many, how 
 
   await ui.act(`broker-${victim}`, "kill");
   await expect(page.getByTestId(`map-broker-${victim}-leads`)).toHaveText("0");
-  const said = new RegExp(`: ${moved} leaders? moved (in [\\d,.]+ m?s|at once), nothing lost`);
+  const said = new RegExp(`: ${moved} leaders? moved (in [\\d,.]+ m?s|at once), high watermarks held; acks=1`);
   await expect(page.getByTestId("live-map-departure")).toHaveText(said);
   const after = await leaders();
   for (const broker of [1, 2, 3])

@@ -15,7 +15,7 @@ const fills = {
 } as const;
 
 /**
- * A partition's replicas as bars, one under the other: how far each log reaches, how far it is on disk (the darker part), and the
+ * A partition's replicas as bars, one under the other: how far each log reaches, how far it is on disk (the solid part), and the
  * high watermark as an upright line. The numbers stand in the cells beside it, so the picture is hidden from assistive technology.
  */
 export function ReplicaLanes({ replicas, highWatermark }: { replicas: readonly LaneReplica[]; highWatermark: number }) {

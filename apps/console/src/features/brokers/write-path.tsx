@@ -2,7 +2,7 @@ import type { NodeFields } from "@vitrine/api";
 import { classNames } from "../../ui/class-names.ts";
 import { longestOf, type WriteLanes, writeLanes, type WriteSpan } from "./write-lanes.ts";
 
-/** Waiting is paler than work, in the colour of what is waited for. */
+/** Waiting is fainter than work, in the colour of what is waited for. */
 const looks: Record<WriteSpan["part"], { readonly words: string; readonly colour: string }> = {
   queue: { words: "waiting for this broker's processor", colour: "bg-g-muted" },
   leader_commit_wait: { words: "waiting for this broker's disk", colour: "bg-g-purple/45" },
@@ -39,7 +39,7 @@ function InWords({ lanes }: { lanes: WriteLanes }) {
         A write takes <span className="text-sm font-medium text-ink num">{inMs(lanes.totalMs)}</span>
       </span>
       <span>{`longest part: ${looks[longest.part].words}, ${inMs(longest.ms)}`}</span>
-      <span className="ml-auto">pale: waiting</span>
+      <span className="ml-auto">faint: waiting</span>
     </>
   );
 }

@@ -125,7 +125,7 @@ export function EventsPage() {
         {keys.length === 0 ? (
           <EmptyState
             icon={Activity}
-            title={events.length === 0 ? "Nothing has happened yet" : "No event passes this filter"}
+            title={events.length === 0 ? "No events recorded yet" : "No event passes this filter"}
             command={curl({ method: "GET", path: "/cluster/events", headers: { Accept: "text/event-stream" } }).replace(
               "curl",
               "curl -N",

@@ -62,7 +62,7 @@ export function DepartureLine({
           <span className="text-xs text-ink-3 num">{formatTime(departure.sinceMs, zone)}</span>
           {lost.data !== undefined && (
             <span className="text-xs text-ink-3">
-              Measured: where the new leaders began, against what could be read before.
+              Measured: each new leader&rsquo;s first offset against the last high watermark seen.
             </span>
           )}
         </>

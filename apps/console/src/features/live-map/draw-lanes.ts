@@ -116,7 +116,7 @@ function barHeight(laneHeight: number): number {
   return laneHeight >= 26 ? 10 : laneHeight >= 18 ? 8 : 6;
 }
 
-/** Bar of the log, its part on disk darker; the high watermark as an upright line. */
+/** Bar of the log, its part on disk solid; the high watermark as an upright line. */
 function drawReplica(
   context: CanvasRenderingContext2D,
   { colours, laneHeight }: DrawnMap,

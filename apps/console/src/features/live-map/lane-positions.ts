@@ -1,6 +1,6 @@
 import { replicasOf, partitionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
-import { laneWindow } from "../../lanes/lane-window.ts";
+import type { LaneWindow } from "../../lanes/lane-window.ts";
 import { replicaState } from "../../lanes/replica-state.ts";
 import type { ReplicaState } from "../../lanes/replica-state.ts";
 
@@ -26,10 +26,8 @@ export interface Lane {
   readonly states: readonly (ReplicaState | null)[];
 }
 
-const emptyWindow = { from: 0, to: 40 };
-
-/** Reads a row of `topic:*` or `topic:NAME` into the columns of these brokers. */
-export function laneOf(row: Row, brokers: readonly number[], offline: ReadonlySet<number>): Lane {
+/** Reads a row of `topic:*` or `topic:NAME` into the columns of these brokers, on the scale of its topic. */
+export function laneOf(row: Row, brokers: readonly number[], offline: ReadonlySet<number>, window: LaneWindow): Lane {
   const ends = brokers.map(() => -1);
   const durable = brokers.map(() => -1);
   const states = brokers.map((): ReplicaState | null => null);
@@ -41,7 +39,6 @@ export function laneOf(row: Row, brokers: readonly number[], offline: ReadonlySe
     states[column] = replicaState({ ...replica, offline: offline.has(replica.node) });
   }
   const highWatermark = partitionColumns.get(row, "hw");
-  const window = laneWindow({ ends: ends.filter((end) => end >= 0), highWatermark }) ?? emptyWindow;
   const crown = brokers.indexOf(partitionColumns.get(row, "leader"));
   return { positions: { ends, durable, highWatermark, crown, ...window }, states };
 }

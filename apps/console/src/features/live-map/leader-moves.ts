@@ -67,8 +67,14 @@ export function departureInWords({ node, state, moves, tookMs }: Departure, lost
   }
   if (leaderless > 0) parts.push(`${plural(leaderless, "partition")} without a leader`);
   if (parts.length === 0) parts.push("no leader has moved");
-  if (moved > 0 && lost !== null) parts.push(lost === 0 ? "nothing lost" : `${plural(lost, "record")} lost`);
+  if (moved > 0 && lost !== null) parts.push(lossInWords(lost));
   return `Broker ${node} ${whatHappened[state] ?? state}: ${parts.join(", ")}`;
+}
+
+/** Only offsets below the high watermark are compared. The old leader may have acknowledged more with acks=1. */
+function lossInWords(lost: number): string {
+  if (lost > 0) return `at least ${plural(lost, "record")} lost below the high watermark`;
+  return "high watermarks held; acks=1 writes above them may be lost";
 }
 
 function inMilliseconds(ms: number): string {

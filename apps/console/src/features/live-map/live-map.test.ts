@@ -1,12 +1,14 @@
 import { maskOf, newClusterView, partitionColumns } from "@vitrine/api";
 import type { LeaderEpochs, LeaderEvent, LiveEvent, PartitionFields, Row, ViewEvent } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
+import { laneX } from "../../lanes/lane-window.ts";
 import { LaneGlide } from "./lane-glide.ts";
 import { laneOf } from "./lane-positions.ts";
 import { departureInWords, lastDeparture } from "./leader-moves.ts";
 import { lostRecords, startOfEpoch } from "./lost-records.ts";
 import { laneHeight, lanesInSight, mapColumns } from "./map-columns.ts";
 import { ReadableEnds } from "./readable-ends.ts";
+import { emptyWindow, topicWindows } from "./topic-windows.ts";
 
 function partitionRow(fields: Partial<PartitionFields>): Row {
   const replicas = fields.replicas ?? [2, 3, 1];
@@ -67,11 +69,32 @@ describe("the layout", () => {
     expect(lanesInSight({ ...sight, scrollTop: 1_305, lanes: 3 })).toEqual({ first: 3, end: 3 });
   });
 
+  test("of two partitions of a topic, the longer log has the longer bar", () => {
+    const ends = [0, 1, 39, 40, 999, 1_675, 2_267, 1_000_000, 1_000_030];
+    const rowAt = (end: number) => ({ row: partitionRow({ hw: end, leo: [end, end, -1] }) });
+    for (const short of ends) {
+      for (const long of ends.filter((end) => end > short)) {
+        const rows = new Map([
+          ["a/0", rowAt(short)],
+          ["a/1", rowAt(long)],
+          ["b/0", rowAt(7)],
+        ]);
+        const windows = topicWindows(rows, (key) => key.slice(0, 1));
+        const window = windows.get("a")!;
+        expect(laneX(long, window)).toBeGreaterThan(laneX(short, window));
+        expect([window.from <= short, long < window.to]).toEqual([true, true]);
+        expect(windows.get("b")).toEqual(emptyWindow);
+      }
+    }
+  });
+
   test("a replica stands in the column of its broker, wherever it is in the row", () => {
-    const { positions, states } = laneOf(partitionRow({}), [1, 2, 3, 4], new Set([3]));
+    const { positions, states } = laneOf(partitionRow({}), [1, 2, 3, 4], new Set([3]), emptyWindow);
     expect(positions).toMatchObject({ ends: [40, 100, 90, -1], durable: [40, 95, 90, -1], crown: 1 });
     expect(states).toEqual(["catching-up", "leader", "offline", null]);
-    expect(laneOf(partitionRow({ leader: -1, leo: [-1, -1, -1] }), [1, 2, 3], nobody).positions).toMatchObject({
+    expect(
+      laneOf(partitionRow({ leader: -1, leo: [-1, -1, -1] }), [1, 2, 3], nobody, emptyWindow).positions,
+    ).toMatchObject({
       crown: -1,
       ends: [-1, -1, -1],
     });
@@ -79,8 +102,8 @@ describe("the layout", () => {
 });
 
 describe("between two frames", () => {
-  const before = laneOf(partitionRow({ leo: [100, 90, 40] }), [1, 2, 3], nobody).positions;
-  const after = laneOf(partitionRow({ leo: [120, 90, 80], leader: 3 }), [1, 2, 3], nobody).positions;
+  const before = laneOf(partitionRow({ leo: [100, 90, 40] }), [1, 2, 3], nobody, emptyWindow).positions;
+  const after = laneOf(partitionRow({ leo: [120, 90, 80], leader: 3 }), [1, 2, 3], nobody, emptyWindow).positions;
 
   test("positions move from where they are seen and arrive at what is true", () => {
     const glide = new LaneGlide(before);
@@ -132,8 +155,10 @@ describe("when a process goes", () => {
     ];
     const departure = lastDeparture(events)!;
     expect(departureInWords(departure, null)).toBe("Broker 2 went down: 2 leaders moved in 140 ms");
-    expect(departureInWords(departure, 0)).toBe("Broker 2 went down: 2 leaders moved in 140 ms, nothing lost");
-    expect(departureInWords(departure, 3)).toContain("3 records lost");
+    expect(departureInWords(departure, 0)).toBe(
+      "Broker 2 went down: 2 leaders moved in 140 ms, high watermarks held; acks=1 writes above them may be lost",
+    );
+    expect(departureInWords(departure, 3)).toContain("at least 3 records lost");
     expect(lastDeparture([])).toBeNull();
   });
 

@@ -157,8 +157,9 @@ const tableColumns: readonly Column<PartitionRow>[] = [
 function Legend({ more }: { more: number }) {
   return (
     <p className="border-t border-line px-4 py-2 text-xs text-ink-3">
-      Bars: how far each replica&rsquo;s log reaches, the dark part is on its disk; upright line: high watermark. Crown:
-      leader; tick: in the ISR; ring: out of it; cross: offline.
+      Bars: how far each replica&rsquo;s log reaches, on one scale per topic that need not start at 0; solid: on its
+      disk, faint: not yet; upright line: high watermark. Crown: leader; tick: in the ISR; ring: out of it; cross:
+      offline.
       {more > 0 && ` ${plural(more, "more group")} for which there is no room.`}
     </p>
   );

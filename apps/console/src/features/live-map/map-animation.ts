@@ -1,6 +1,7 @@
 import { groupPartitionColumns, partitionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
 import { formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
+import type { LaneWindow } from "../../lanes/lane-window.ts";
 import { liveStore } from "../../live/store.ts";
 import { drawLanes } from "./draw-lanes.ts";
 import type { DrawnLane, GroupMark } from "./draw-lanes.ts";
@@ -10,6 +11,8 @@ import type { Lane } from "./lane-positions.ts";
 import { readMapColours } from "./map-colours.ts";
 import { lanesInSight } from "./map-columns.ts";
 import type { MapColumns } from "./map-columns.ts";
+import { emptyWindow, topicWindows } from "./topic-windows.ts";
+import { topicOfKey } from "./use-map.ts";
 
 /** What is to be drawn; React gives a new one when any of it changes. */
 export interface MapScene {
@@ -51,6 +54,9 @@ export class MapAnimation {
   /** Only lanes in sight are held. */
   #lanes = new Map<string, HeldLane>();
   #scene: MapScene | null = null;
+  #windows: ReadonlyMap<string, LaneWindow> = new Map();
+  /** Version of the view that the windows were computed from. */
+  #windowsVersion = -1;
   #frame = 0;
   #drawnMs = -Infinity;
   #theme: string | undefined;
@@ -73,6 +79,7 @@ export class MapAnimation {
     // Columns may mean other brokers now.
     if (this.#scene?.brokers !== scene.brokers || this.#scene.view !== scene.view) this.#lanes.clear();
     this.#scene = scene;
+    this.#windowsVersion = -1;
     this.#schedule();
   }
 
@@ -119,15 +126,23 @@ export class MapAnimation {
     keys: readonly string[],
     { nowMs, isStill }: { readonly nowMs: number; readonly isStill: boolean },
   ): HeldLane[] {
-    const rows = liveStore.getState().views.get(scene.view)?.rows;
+    const view = liveStore.getState().views.get(scene.view);
+    const topicOf = (key: string) => scene.topic ?? topicOfKey(key);
+    if (view !== undefined && view.version !== this.#windowsVersion) {
+      this.#windows = topicWindows(view.rows, topicOf);
+      this.#windowsVersion = view.version;
+    }
     const held = new Map<string, HeldLane>();
     for (const key of keys) {
-      const row = rows?.get(key)?.row;
+      const row = view?.rows.get(key)?.row;
       if (row === undefined) continue;
+      const window = this.#windows.get(topicOf(key)) ?? emptyWindow;
       const before = this.#lanes.get(key);
-      const isSame = before?.row === row && before.offline === scene.offline;
+      const { from, to } = before?.lane.positions ?? window;
+      const isSame =
+        before?.row === row && before.offline === scene.offline && from === window.from && to === window.to;
       if (isSame && isStill) before.glide.jumpTo(before.lane.positions);
-      held.set(key, isSame ? before : nextLane(scene, { key, row, before, nowMs, isStill }));
+      held.set(key, isSame ? before : nextLane(scene, { key, row, window, before, nowMs, isStill }));
     }
     this.#lanes = held;
     return [...held.values()];
@@ -154,18 +169,20 @@ function nextLane(
   {
     key,
     row,
+    window,
     before,
     nowMs,
     isStill,
   }: {
     readonly key: string;
     readonly row: Row;
+    readonly window: LaneWindow;
     readonly before: HeldLane | undefined;
     readonly nowMs: number;
     readonly isStill: boolean;
   },
 ): HeldLane {
-  const lane = laneOf(row, brokers, offline);
+  const lane = laneOf(row, brokers, offline, window);
   const glide = before?.glide ?? new LaneGlide(lane.positions);
   if (isStill) glide.jumpTo(lane.positions);
   else if (before !== undefined) glide.moveTo(lane.positions, nowMs);

@@ -26,7 +26,7 @@ export function LeaderEpochsTable({
   const epochs = data?.epochs ?? null;
   if (error !== null) return <p className="text-sm text-bad">{explain(error).text}</p>;
   if (epochs === null) return <p className="text-sm text-ink-3">The leader has not told its epochs yet.</p>;
-  if (epochs.length === 0) return <p className="text-sm text-ink-2">No record was written yet.</p>;
+  if (epochs.length === 0) return <p className="text-sm text-ink-2">The log has no leader epochs.</p>;
   return (
     <table className="w-full text-sm num" data-testid="leader-epochs">
       <thead>

@@ -51,7 +51,7 @@ export function MicroscopePage() {
             <Panel title="The last offsets in each replica">
               <ReplicaCellLanes row={row} />
               <p className="mt-3 text-xs text-ink-3">
-                A cell is an offset: dark on the replica&rsquo;s disk, light in its log and not yet on disk. Upright
+                A cell is an offset: solid on the replica&rsquo;s disk, faint in its log and not yet on disk. Upright
                 line: high watermark, up to which consumers read.
               </p>
             </Panel>

@@ -139,7 +139,7 @@ export const partitionTableColumns: readonly Column<PartitionRow>[] = [
     min: 96,
     grow: 2,
     priority: 3,
-    hint: "One bar per replica; the dark part is on its disk. The upright line is the high watermark.",
+    hint: "One bar per replica, on a scale of this partition alone; the solid part is on its disk. The upright line is the high watermark.",
     cell: (partition) => <Lanes partition={partition} />,
   },
   {

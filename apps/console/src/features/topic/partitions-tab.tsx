@@ -47,8 +47,8 @@ function rowHook(view: string) {
 function Legend() {
   return (
     <p className="hidden border-t border-line px-4 py-2 text-xs text-ink-3 md:block">
-      Bars: how far each replica&rsquo;s log reaches, in the order of the chips; the dark part is on its disk. Upright
-      line: high watermark, up to which consumers read.
+      Bars: how far each replica&rsquo;s log reaches, in the order of the chips and on a separate scale in each row;
+      solid: on its disk, faint: not yet. Upright line: high watermark, up to which consumers read.
     </p>
   );
 }
