@@ -10,6 +10,7 @@ import { openSqliteLogStore } from "@vitrine/log-sqlite";
 import { CheckThreads } from "./batch-checks/check-threads.ts";
 import { schemaRefusal } from "./batch-checks/registered-schemas.ts";
 import { type SchemaValues, schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
+import { type ClientListener, listenOnceRegistered } from "./client-listener.ts";
 import type { NodeConfig } from "./config.ts";
 import type { FrontDoor, HttpFaceParts } from "./http-face.ts";
 import { type NodeJournal, openJournal } from "./journal.ts";
@@ -104,10 +105,14 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     return faces;
   }
   if (!startsEarly) broker.start();
-  whenReady(broker, () => {
+  const onReady = () => {
     journal.write("info", "ready");
     options.onReady();
-  });
+  };
+  void Promise.resolve(faces.faces.client?.opened).then(
+    () => whenReady(broker, onReady),
+    (error: unknown) => options.onFatal(reportListenError(config, journal, error)),
+  );
   // The turn and the log directory end the node by themselves: what is thrown beside them is a timer's or a socket's (B59).
   process.on("uncaughtException", (error) => broker.errors.take("callback", "a timer or a socket", error));
   return { ok: true, node: runningNode({ broker, batchChecks, network, store, journal, faces: faces.faces }) };
@@ -152,7 +157,7 @@ interface FaceParts {
   readonly store: LogStore;
   readonly journal: NodeJournal;
   readonly frontDoor: FrontDoor | null;
-  /** Called when Kafka's listeners are open. */
+  /** Called when the peer listener is open. */
   readonly beforeHttp: () => void;
   /** null where the node has no HTTP face. */
   readonly openHttpFace: ((parts: HttpFaceParts) => Promise<() => Promise<void>>) | null;
@@ -160,7 +165,7 @@ interface FaceParts {
 
 interface Faces {
   readonly peer: Listener;
-  readonly client: Listener | null;
+  readonly client: ClientListener | null;
   readonly closeHttp: () => Promise<void>;
 }
 
@@ -174,12 +179,17 @@ async function openFaces(parts: FaceParts): Promise<{ ok: true; faces: Faces } |
     allocate: (sizeBytes: number) => store.allocate(sizeBytes),
     limits: requestBytesMax === undefined ? {} : { frameBytesMax: Number(requestBytesMax) },
   };
-  const opened: Listener[] = [];
+  const opened: (Listener | ClientListener)[] = [];
   try {
     const peer = await listen({ ...common, ...config.listen.peer, listener: "peer", secret });
     opened.push(peer);
     const client = config.listen.client
-      ? await listen({ ...common, ...config.listen.client, listener: "client", admission: broker.connections })
+      ? await listenOnceRegistered(broker, {
+          ...common,
+          ...config.listen.client,
+          listener: "client",
+          admission: broker.connections,
+        })
       : null;
     if (client) opened.push(client);
     const { openHttpFace, beforeHttp } = parts;
@@ -192,11 +202,16 @@ async function openFaces(parts: FaceParts): Promise<{ ok: true; faces: Faces } |
     return { ok: true, faces: { peer, client, closeHttp } };
   } catch (error) {
     await Promise.all(opened.map((listener) => listener.close()));
-    const sentence = `Node ${config.nodeId} cannot listen: ${messageOf(error)}; stop the process that has the port, or move the block with --port P.`;
-    journal.write("error", sentence);
-    journal.flush();
-    return { ok: false, sentence };
+    return { ok: false, sentence: reportListenError(config, journal, error) };
   }
+}
+
+/** Logs the error and returns its message. */
+function reportListenError(config: NodeConfig, journal: NodeJournal, error: unknown): string {
+  const message = `Node ${config.nodeId} cannot listen: ${messageOf(error)}; stop the process that has the port, or move the block with --port P.`;
+  journal.write("error", message);
+  journal.flush();
+  return message;
 }
 
 /** Readiness has no event of its own yet; a look costs nothing. */

@@ -11,7 +11,7 @@ import type { ApiRequest, RequestContext } from "./ports.ts";
 import type { BrokerParts, Reply } from "./request.ts";
 import { serveRequest } from "./serve-request.ts";
 
-/** Covers a normal start. A broker without a quorum may never start, and its clients should try another one well before they time out. */
+/** Covers a normal start. If the quorum is lost meanwhile, clients should try another broker well before they time out. */
 const HOLD_MS = 1_000;
 const HELD_MAX = 10_000;
 
