@@ -58,6 +58,19 @@ test.each([
   expect(t.added(second)).toBe("NOT_COORDINATOR");
 });
 
+test("TC30 an abort does not overtake the first partition of its transaction, which waits for the last commit's markers", () => {
+  const t = new TestTransactions();
+  const producer = t.begin();
+  t.add(producer, { t: [0] });
+  t.end(producer, true, 1);
+  const waiting = t.sendAdd(producer, { t: [1] }, 0);
+  expect(t.end(producer, false, 1)).toBe("CONCURRENT_TRANSACTIONS");
+  t.writeAll();
+  expect(t.added(waiting)).toBe("NONE");
+  t.end(producer, false, 1);
+  expect(t.line).toBe("PrepareAbort 1000@0 t-1");
+});
+
 test("TC20 a broker that comes after a client is told first", () => {
   const t = new TestTransactions();
   const producer = t.begin();

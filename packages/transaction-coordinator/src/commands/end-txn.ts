@@ -22,7 +22,10 @@ export function endTxn(draft: Draft, command: EndTxn, newProducerId: number | nu
   const known = entry?.committed;
   if (!entry || !known) return refuse(draft, command, "INVALID_PRODUCER_ID_MAPPING");
   const isV2 = apiVersion >= FIRST_V2;
-  const verdict = (isV2 ? judgeV2 : judgeV1)(request, known, entry.pending !== null);
+  // Partitions that wait to be added came first. Judged before them, an abort would meet the last
+  // transaction's commit, and INVALID_TXN_STATE is fatal to its client.
+  const isChanging = entry.pending !== null || draft.shard.additions.has(entry);
+  const verdict = (isV2 ? judgeV2 : judgeV1)(request, known, isChanging);
   if (verdict === "repeated") return answer(draft, command, known);
   if (verdict !== "end") return refuse(draft, command, verdict);
   const end = endOf(known, { commits: request.committed, transactionVersion: isV2 ? 2 : 0 }, newProducerId);
