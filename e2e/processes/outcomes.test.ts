@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe } from "vitest";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { type FaultyGateway, startFaultyGateway } from "../fixtures/faulty-gateway.ts";
+import { testRepeatedWrites } from "../fixtures/repeated-writes.ts";
 import { testUnknownOutcomes } from "../fixtures/unknown-outcomes.ts";
 
 let cluster: RunningCluster;
@@ -16,4 +17,5 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
+describe("repeated writes", () => testRepeatedWrites(() => gateway));
 describe("unknown outcomes", () => testUnknownOutcomes(() => gateway));

@@ -131,7 +131,7 @@ function readEnvelope(bytes: Uint8Array, span: Span, pointer: string, known: rea
 
 function envelopeOf(read: EnvelopeReader, now: number, pointer: string): Envelope {
   return {
-    record: { key: read.key(), value: read.value(), headers: read.headers(), timestampMs: read.timestamp(now) },
+    record: { key: read.key(), value: read.value(), headers: read.headers(), ...read.timestamp(now) },
     partition: read.partition(),
     pointer,
   };
@@ -207,14 +207,14 @@ class EnvelopeReader {
     return headers;
   }
 
-  timestamp(now: number): number {
+  timestamp(now: number): Pick<NewRecord, "timestampMs" | "hasOwnTimestamp"> {
     const span = this.#members.get("timestamp");
-    if (span === undefined || this.#isWord(span, "null")) return now;
+    if (span === undefined || this.#isWord(span, "null")) return { timestampMs: now };
     const text = this.#isString(span) ? this.#text(span) : this.#ascii(span);
     const ms = /^\d{1,16}$/.test(text) ? Number(text) : this.#isString(span) ? Date.parse(text) : Number.NaN;
     if (!Number.isSafeInteger(ms) || ms < 0)
       throw wrong(`${this.#pointer}/timestamp`, "must be milliseconds since 1970 or an ISO 8601 time");
-    return ms;
+    return { timestampMs: ms, hasOwnTimestamp: true };
   }
 
   topic(): string {

@@ -8,6 +8,8 @@ export interface NewRecord {
   readonly headers: readonly RecordHeader[];
   /** Milliseconds since 1970. */
   readonly timestampMs: number;
+  /** The caller specified the timestamp, so it is the same when the request is retried. */
+  readonly hasOwnTimestamp?: true;
 }
 
 /** Upper bound of the room a record takes in a batch: its bytes and the varints around them. */

@@ -8,13 +8,15 @@ import type { Engine, TopicInfo } from "@vitrine/engine";
 import type { Compression } from "@vitrine/protocol";
 import type { Failure } from "../failure.ts";
 import { FULL_BATCH_BYTES, StickyPartitioner } from "../sticky-partitioner.ts";
+import { sendWithKey } from "./idempotency-key.ts";
 import { LaneQueue } from "./lane-queue.ts";
 import type { Ended, Job } from "./lane-queue.ts";
 import { recordBytesMax } from "./new-record.ts";
 import type { NewRecord } from "./new-record.ts";
+import { ProducerSequences } from "./producer-sequences.ts";
 import { sendBatch, type BatchIdentity } from "./send-batch.ts";
 import { notSentInTime } from "./why.ts";
-import { batchIdentity, explainRefusal, type WriteIdentity } from "./write-identity.ts";
+import type { IdentifiedWrite, WriteIdentity } from "./write-identity.ts";
 import { type Writer, Writers } from "./writers.ts";
 
 export type Acks = "0" | "1" | "all";
@@ -105,6 +107,7 @@ export class Producer {
   readonly #queuedBytes = new Map<string, number>();
   readonly #sticky: StickyPartitioner;
   readonly #writers = new Writers();
+  readonly #sequences = new ProducerSequences();
   /** When the batch that is away left, by topic id and partition. */
   readonly #leftAtMs = new Map<string, number>();
   #bytes = 0;
@@ -145,22 +148,32 @@ export class Producer {
   }
 
   /** Sends records as a batch of its own, which its leader knows when it comes again. */
-  async sendAs(identity: BatchIdentity, delivery: Delivery, records: readonly NewRecord[]): Promise<ProduceOutcome> {
+  sendAs(identity: BatchIdentity, delivery: Delivery, records: readonly NewRecord[]): Promise<ProduceOutcome> {
+    return this.#sendAlone(delivery, records, ({ send }) => send(identity));
+  }
+
+  /** The same for a caller that identifies its request, so that a repeat writes nothing. */
+  sendOnce(identity: WriteIdentity, delivery: Delivery, records: readonly NewRecord[]): Promise<ProduceOutcome> {
+    return this.#sendAlone(delivery, records, (write) =>
+      identity.kind === "key" ? sendWithKey(identity, write) : this.#sequences.send(identity, write),
+    );
+  }
+
+  async #sendAlone(
+    delivery: Delivery,
+    records: readonly NewRecord[],
+    run: (write: IdentifiedWrite) => Promise<ProduceOutcome>,
+  ): Promise<ProduceOutcome> {
+    const engine = this.#engine;
+    const deadline = performance.now() + delivery.timeoutMs;
+    const send = (identity: BatchIdentity) => sendBatch(engine, delivery, records, deadline, identity);
     const bytes = bytesOf(records);
     this.#count(delivery, bytes);
     try {
-      return await sendBatch(this.#engine, delivery, records, performance.now() + delivery.timeoutMs, identity);
+      return await run({ engine, delivery, records, deadline, send });
     } finally {
       this.#count(delivery, -bytes);
     }
-  }
-
-  /** The same for a caller who said who it is; a refusal is told in its words. */
-  async sendOnce(identity: WriteIdentity, delivery: Delivery, records: readonly NewRecord[]): Promise<ProduceOutcome> {
-    const outcome = await this.sendAs(batchIdentity(identity, records), delivery, records);
-    return outcome.ok
-      ? outcome
-      : { ...outcome, failure: await explainRefusal(this.#engine, identity, delivery, outcome) };
   }
 
   /** Sends records of which each stands for itself: one that is refused does not keep the others from being written, in their order. */

@@ -6,11 +6,10 @@
 import { randomUUID } from "node:crypto";
 import type { ProduceOutcome } from "./producer.ts";
 import type { BatchIdentity } from "./send-batch.ts";
-import { producerIdOf } from "./write-identity.ts";
+import { producerIdOf, SEQUENCES } from "./write-identity.ts";
 
 /** Partitions whose writers are kept; of others the next lane begins as a new one. */
 const PARTITIONS_MAX = 10_000;
-const SEQUENCES = 2 ** 31;
 
 /** The leader does not know the writer any more, or not like this, and has written nothing: as another one all begins anew. */
 export const FORGOTTEN: ReadonlySet<string> = new Set([

@@ -1,0 +1,94 @@
+/**
+ * Writes under `Producer-Id`, `Producer-Epoch` and `Producer-Seq`. A leader rejects gaps only once it knows a producer:
+ * from an unknown one it accepts any sequence, and then rejects all lower ones permanently. So a sequence above 0 is
+ * sent only if the leader is known to have earlier records of that producer.
+ */
+import { failureOf } from "../failure.ts";
+import { lookUpProducer, type ProducerLookup } from "./look-up-producer.ts";
+import type { Delivery, ProduceOutcome } from "./producer.ts";
+import { notSentInTime } from "./why.ts";
+import { type IdentifiedWrite, sequenceErrorOf, SEQUENCES, type WriteIdentity } from "./write-identity.ts";
+
+/** A producer that drops out of the cache costs one DescribeProducers request. */
+const CACHED_MAX = 10_000;
+/** For a lookup that only adds details to a rejection. */
+const DETAILS_MS = 2_000;
+
+type Identity = WriteIdentity & { readonly kind: "producer" };
+
+export class ProducerSequences {
+  /** The sequence after the last write that succeeded through this process, least recently used first. */
+  readonly #next = new Map<string, number>();
+  /** Writes with sequence 0 that are in flight. */
+  readonly #first = new Map<string, Promise<ProduceOutcome>>();
+
+  async send(identity: Identity, write: IdentifiedWrite): Promise<ProduceOutcome> {
+    const { engine, delivery, records, deadline } = write;
+    const { producerId, epoch, sequence } = identity;
+    const key = `${delivery.topic.topicId}/${delivery.partition}/${producerId}/${epoch}`;
+    const first = sequence > 0 ? this.#first.get(key) : undefined;
+    // A pipelined request would otherwise be rejected because the leader has not yet seen the one before it.
+    if (first !== undefined) await settledOrDue(first, deadline);
+    if (sequence > 0 && sequence < (this.#next.get(key) ?? Infinity)) {
+      const state = await lookUpProducer(engine, delivery, producerId, deadline);
+      if (state.kind === "timed-out") return { ok: false, failure: notSentInTime(engine, delivery) };
+      if (state.kind === "unknown") return gap(identity, delivery, state);
+    }
+    const sending = write.send({ producerId, producerEpoch: epoch, baseSequence: sequence }).then((outcome) => {
+      if (outcome.ok) this.#remember(key, (sequence + records.length) % SEQUENCES);
+      return outcome;
+    });
+    if (sequence === 0) this.#first.set(key, sending);
+    const outcome = await sending.finally(() => this.#first.get(key) === sending && this.#first.delete(key));
+    const error = sequenceErrorOf(outcome);
+    if (error === null) return outcome;
+    const state = await lookUpProducer(engine, delivery, producerId, performance.now() + DETAILS_MS);
+    return (error === "INVALID_PRODUCER_EPOCH" ? fenced : gap)(identity, delivery, state);
+  }
+
+  #remember(key: string, next: number): void {
+    this.#next.delete(key);
+    this.#next.set(key, next);
+    if (this.#next.size > CACHED_MAX) this.#next.delete(this.#next.keys().next().value!);
+  }
+}
+
+function settledOrDue(work: Promise<unknown>, deadline: number): Promise<void> {
+  return new Promise((resolve) => {
+    const finish = () => {
+      clearTimeout(timer);
+      resolve();
+    };
+    const timer = setTimeout(finish, Math.max(0, deadline - performance.now()));
+    work.then(finish, finish);
+  });
+}
+
+function gap(
+  { name, epoch, sequence }: Identity,
+  { topic, partition }: Delivery,
+  state: ProducerLookup,
+): ProduceOutcome {
+  const known = state.kind === "known" ? (state.epoch < epoch ? 0 : (state.lastSequence + 1) % SEQUENCES) : null;
+  const expected = state.kind === "unknown" ? 0 : known;
+  const why =
+    state.kind === "unknown"
+      ? ". The partition has no state for this producer: it is new, or was idle for longer than producer.id.expiration.ms and must count from 0 again"
+      : "";
+  const message = `${topic.name}-${partition} expects ${expected === null ? "another sequence" : `sequence ${expected}`} from producer ${name}, not ${sequence}; nothing was written${why}`;
+  const failure = failureOf("OUT_OF_ORDER_SEQUENCE_NUMBER", message, {
+    reason: { kind: "records-missing" },
+    ...(expected !== null && { expectedProducerSeq: expected }),
+  });
+  return { ok: false, failure };
+}
+
+function fenced({ name, epoch }: Identity, { topic, partition }: Delivery, state: ProducerLookup): ProduceOutcome {
+  const current = state.kind === "known" ? `epoch ${state.epoch}` : "a later epoch";
+  const message = `producer ${name} now writes to ${topic.name}-${partition} in ${current}, not ${epoch}; nothing was written`;
+  const failure = failureOf("INVALID_PRODUCER_EPOCH", message, {
+    reason: { kind: "newer-run" },
+    ...(state.kind === "known" && { producerEpoch: state.epoch }),
+  });
+  return { ok: false, failure };
+}
