@@ -31,6 +31,8 @@ export interface ClusterInfo {
     readonly below_min_isr: number;
   };
   /** Whether processes can be stopped, killed, frozen ... through this node. */
+  /** Only of the past: the quorum at that time is unknown, and the rest is the last recorded state. */
+  readonly health_unknown?: true;
   readonly process_control: boolean;
 }
 

@@ -13,7 +13,7 @@ const NOON = Date.parse("2025-01-02T12:00:00Z");
 class ViewHistory implements ClusterHistory {
   readonly #moments: PastCluster[] = [];
 
-  keep(engine: Engine): void {
+  keep(engine: Engine, hasQuorum: boolean | null = true): void {
     const at = this.#moments.length;
     const [topics, brokers] = [[...engine.topics()], [...engine.brokers()]];
     const then: Engine = Object.assign(new ViewEngine(), {
@@ -23,7 +23,7 @@ class ViewHistory implements ClusterHistory {
       metadataPosition: () => ({ offset: Offset(10 + at), epoch: 1 }),
       ages: () => new Map<number, number>(),
     });
-    this.#moments.push({ offset: Offset(10 + at), timestampMs: NOON + at * 60_000, hasQuorum: true, engine: then });
+    this.#moments.push({ offset: Offset(10 + at), timestampMs: NOON + at * 60_000, hasQuorum, engine: then });
   }
 
   first = () => this.#moments[0] ?? null;
@@ -44,7 +44,7 @@ beforeAll(async () => {
   engine.setPartition("orders", 1, { leader: 3, isr: [3, 1] });
   history.keep(engine);
   engine.delete("orders");
-  history.keep(engine);
+  history.keep(engine, null);
   server = await liveServer(engine);
 });
 afterAll(() => server.close());
@@ -98,6 +98,15 @@ test("a live view with at has the rows of then, and null for what is not kept", 
     process_control: false,
   });
   expect((await get("/live?view=groups&at=11")).body["detail"]).toContain("is not kept");
+});
+
+test("where the quorum of a moment is unknown, the cluster is not called healthy", async () => {
+  expect((await get("/cluster?at=10")).body["quorum"]).toBe(true);
+  expect((await get("/cluster?at=-1s")).body["quorum"]).toBeNull();
+  expect((await get("/live?view=cluster&at=-1s")).body["info"]).toMatchObject({
+    health_unknown: true,
+    verdict: { level: "warning", text: expect.stringContaining("unknown") },
+  });
 });
 
 test("a step is told by the events of the live timeline, those of partitions last", () => {

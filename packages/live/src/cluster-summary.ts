@@ -67,6 +67,7 @@ export class ClusterSummary {
       controller,
       quorum: { leader: quorum.has ? controller : -1, epoch: engine.metadataPosition().epoch, ...quorum },
       counts,
+      ...(this.#parts.isQuorumUnknown === true && { health_unknown: true }),
       process_control: this.#parts.processControl === true,
     };
     tables.setInfo("cluster", info);

@@ -20,6 +20,8 @@ export function IndicatorBand() {
   const now = samples.at(-1);
   const counts = info?.counts;
   const brokersAway = counts ? counts.brokers - counts.brokers_online : 0;
+  // Without a quorum no in-sync set shrinks and no leader is replaced, so a count of 0 does not mean that all is well.
+  const isCurrent = info?.quorum.has === true && info.health_unknown !== true;
   return (
     <section
       aria-label="Indicators"
@@ -31,7 +33,7 @@ export function IndicatorBand() {
         to="/c/$id/brokers"
         id={id}
         bad={brokersAway > 0}
-        good={counts !== undefined && brokersAway === 0}
+        good={isCurrent && brokersAway === 0}
       >
         {counts ? `${counts.brokers_online} of ${counts.brokers}` : "\u2013"}
       </Indicator>
@@ -41,7 +43,7 @@ export function IndicatorBand() {
         to="/c/$id/quorum"
         id={id}
         bad={info ? !info.quorum.has : false}
-        good={info?.quorum.has === true}
+        good={isCurrent}
       >
         {info ? (info.quorum.has && info.controller >= 0 ? `node ${info.controller}` : "none") : "\u2013"}
       </Indicator>
@@ -51,7 +53,7 @@ export function IndicatorBand() {
         to="/c/$id/topics"
         id={id}
         warn={(counts?.urp ?? 0) > 0}
-        good={counts?.urp === 0}
+        good={isCurrent && counts?.urp === 0}
       >
         {formatInteger(counts?.urp)}
       </Indicator>
@@ -61,7 +63,7 @@ export function IndicatorBand() {
         to="/c/$id/topics"
         id={id}
         bad={(counts?.below_min_isr ?? 0) > 0}
-        good={counts?.below_min_isr === 0}
+        good={isCurrent && counts?.below_min_isr === 0}
       >
         {formatInteger(counts?.below_min_isr)}
       </Indicator>
@@ -71,7 +73,7 @@ export function IndicatorBand() {
         to="/c/$id/topics"
         id={id}
         bad={(counts?.offline ?? 0) > 0}
-        good={counts?.offline === 0}
+        good={isCurrent && counts?.offline === 0}
       >
         {formatInteger(counts?.offline)}
       </Indicator>
