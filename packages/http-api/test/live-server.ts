@@ -10,6 +10,8 @@ export interface LiveServer {
   readonly port: number;
   readonly url: string;
   readonly cluster: LiveCluster;
+  /** The most bytes that the server holds for one WebSocket because the operating system accepts no more. */
+  bufferedBytes(): number;
   close(): Promise<void>;
 }
 
@@ -29,12 +31,15 @@ export async function liveServer(
     ...(schemas === undefined ? {} : { schemas }),
     live: liveFaces(live, { ...options, timing: { reconnectMs: 24, ...options.timing } }),
   });
+  const sockets = new Set<WebSocket>();
+  app.websocketServer.on("connection", (socket) => sockets.add(socket.once("close", () => sockets.delete(socket))));
   await app.listen({ host: "127.0.0.1", port: 0 });
   const { port } = app.server.address() as AddressInfo;
   return {
     port,
     url: `http://127.0.0.1:${port}`,
     cluster: live,
+    bufferedBytes: () => Math.max(0, ...Array.from(sockets, (socket) => socket.bufferedAmount)),
     async close() {
       live.stop();
       app.server.closeAllConnections();

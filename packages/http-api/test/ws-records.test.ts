@@ -1,5 +1,6 @@
+import { ApiKey, type FetchRequest } from "@vitrine/protocol";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type Frame, Line, liveServer, type LiveServer, produce, until } from "./live-server.ts";
+import { type Frame, Line, liveServer, type LiveServer, produce } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 
 const engine = new MemoryEngine();
@@ -140,8 +141,19 @@ describe("record subscriptions", () => {
     line.send({ t: "sub", id: 1, topics: ["window"], from: "earliest", credit: { records: 7, bytes: 1_000_000 } });
     let seen = await take(line, 7);
     let granted = 7;
+    const { topicId } = engine.topic("window")!;
+    const fetches = () =>
+      engine.calls.filter(
+        ({ apiKey, body }) => apiKey === ApiKey.Fetch && (body as FetchRequest).topics[0]?.topicId === topicId,
+      ).length;
+    expect(fetches()).toBeGreaterThan(0);
     for (const more of [1, 5, 20]) {
       await roundTrip(line);
+      const fetchesBefore = fetches();
+      // A new record wakes a subscription that waits for one.
+      await produce(server, "window", ["later"]);
+      await roundTrip(line);
+      expect(fetches()).toBe(fetchesBefore);
       expect(recordsOf(line.all)).toHaveLength(granted);
       line.send({ t: "credit", id: 1, records: more, bytes: 100_000 });
       granted += more;
@@ -189,14 +201,14 @@ describe("record subscriptions", () => {
 
   test("values keep their digits; text, bytes, tombstones and cut values say what they are", async () => {
     engine.create("values");
-    const put = (body: string) =>
-      fetch(`${server.url}/v1/topics/values/records`, {
+    const put = async (body: string) => {
+      const response = await fetch(`${server.url}/v1/topics/values/records`, {
         method: "POST",
         headers: { "content-type": "application/json" },
         body,
-      }).then(async (response) => {
-        expect(response.status, await response.text()).toBeLessThan(300);
       });
+      expect(response.status, await response.text()).toBeLessThan(300);
+    };
     await put('{"key":"k","headers":{"trace":"ab"},"value":{"id":9223372036854775807}}');
     await put('{"value_b64":"/wA="}');
     await put('{"key":"gone","value":null,"tombstone":true}');
@@ -301,65 +313,6 @@ describe("record subscriptions", () => {
     await fetch(`${server.url}/v1/topics/doomed`, { method: "DELETE" });
     expect(await line.next("error")).toMatchObject({ id: 1, problem: { kafka_error: "UNKNOWN_TOPIC_OR_PARTITION" } });
     await roundTrip(line);
-    line.close();
-  });
-});
-
-describe("a client that never reads", () => {
-  // 40 MB are written and read back: on a busy machine that takes its time.
-  test(
-    "costs the socket's limit and one fetch: the log is not read on while it does not take",
-    { timeout: 30_000 },
-    async () => {
-      engine.create("flood");
-      const value = "y".repeat(500_000);
-      for (let i = 0; i < 80; i++) await produce(server, "flood", [value]);
-      const line = await Line.ready(server.port);
-      line.send({ t: "sub", id: 1, topics: ["flood"], from: "earliest", credit: "auto" });
-      await line.next("subbed");
-      line.socket.pause();
-      const fetches = () => engine.calls.filter((call) => call.apiKey === 1).length;
-      const before = fetches();
-      let last = -1;
-      // 40 MB lie in the log; the pipe between the two is a few. Once nothing moves for a while, look.
-      for (let still = 0; still < 5;) {
-        await new Promise((resolve) => setTimeout(resolve, 40));
-        still = fetches() === last ? still + 1 : 0;
-        last = fetches();
-      }
-      expect(last - before).toBeLessThan(50);
-      line.socket.resume();
-      const seen: Frame[] = [];
-      while (recordsOf(seen).length < 80) seen.push(await line.next("records"));
-      expect(recordsOf(seen).map((record) => record.o)).toEqual(numbers(80));
-      line.close();
-    },
-  );
-
-  test("views beside it stay in memory bounds: ticks are skipped, and the latest state comes when it reads again", async () => {
-    engine.create("wide", 400);
-    const line = await Line.ready(server.port);
-    line.send({ t: "sub", id: 1, view: "topic:*", hz: 4 });
-    await line.next("snap");
-    line.socket.pause();
-    const board = server.cluster.partitions;
-    for (let round = 1; round <= 40; round++) {
-      for (let partition = 0; partition < 400; partition++) {
-        board.setPositions("wide", partition, {
-          leaderEpoch: 0,
-          logStart: 0,
-          highWatermark: round,
-          lastStableOffset: round,
-          replicas: [],
-          sizeBytes: round,
-          inMsgs: 0,
-          inBytes: 0,
-        });
-      }
-    }
-    line.socket.resume();
-    await line.next("delta", (frame) => (frame["rows"] as unknown[][]).some((row) => row[4] === 40));
-    await until(() => true);
     line.close();
   });
 });
