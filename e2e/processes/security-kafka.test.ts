@@ -1,11 +1,23 @@
 /** Hostile frames on the Kafka listeners. After each of them a proper request is still answered. */
-import { buildBatch, BATCH_AT, sealBatch } from "@vitrine/protocol";
+import {
+  buildBatch,
+  BATCH_AT,
+  encodeRequest,
+  newAlterPartitionRequest,
+  newBrokerHeartbeatRequest,
+  newBrokerRegistrationRequest,
+  newFetchRequest,
+  newMetadataRequest,
+  newVoteRequest,
+  sealBatch,
+} from "@vitrine/protocol";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { startCluster, type RunningCluster } from "../fixtures/cluster.ts";
+import { containedErrors } from "../fixtures/contained-errors.ts";
 import { fetchV4, int16, int32, KafkaSocket, KEY, produceErrorOf, produceV3, string } from "../fixtures/kafka-wire.ts";
 import { gatewayPid, residentBytes } from "../fixtures/process-memory.ts";
 import { RawSocket } from "../fixtures/raw-http.ts";
-import { createTopic, describeTopic, valuesOf } from "../fixtures/topics.ts";
+import { createTopic, describeTopic, json, valuesOf } from "../fixtures/topics.ts";
 
 let cluster: RunningCluster;
 /** Kafka address of the leader of `victim-0`, and its peer address. */
@@ -33,13 +45,25 @@ afterEach(async () => {
 
 const batchOf = (value: string) => buildBatch([{ key: null, value: Buffer.from(value), timestampMs: Date.now() }]);
 
-/** Error code of a produce to `victim-0`; null: the connection was closed instead. */
-async function produceCode(records: Uint8Array, topic = "victim"): Promise<number | null> {
-  const socket = await KafkaSocket.open(leader.kafka);
-  socket.send(KEY.produce, 3, produceV3(topic, 0, records));
-  const answer = await socket.answerOrClose("Produce");
+/** Error code of a produce to partition 0. */
+async function produceCode(records: Uint8Array, topic = "victim", address = leader.kafka): Promise<number> {
+  return produceErrorOf(await responseTo(address, KEY.produce, 3, produceV3(topic, 0, records)));
+}
+
+async function responseTo(address: string, ...request: Parameters<KafkaSocket["send"]>): Promise<Buffer> {
+  const socket = await KafkaSocket.open(address);
+  socket.send(...request);
+  const response = await socket.answer(`API key ${request[0]}`);
   socket.destroy();
-  return answer === null ? null : produceErrorOf(answer);
+  return response;
+}
+
+/** As Kafka does with a request that it cannot parse or does not serve: it closes the connection without a response. */
+async function expectRejected(address: string, ...request: Parameters<KafkaSocket["send"]>): Promise<void> {
+  const socket = await KafkaSocket.open(address);
+  socket.send(...request);
+  expect(await socket.answerOrClose(`API key ${request[0]}`)).toBeNull();
+  expect(socket.raw.received).toHaveLength(0);
 }
 
 describe("frames", () => {
@@ -103,12 +127,7 @@ describe("requests", () => {
     ["an unknown version", KEY.metadata, 99],
     ["a version that was taken away", KEY.fetch, 1],
   ])("%s closes the connection and answers nothing invented", async (_what, key, version) => {
-    const socket = await KafkaSocket.open(leader.kafka);
-    socket.send(key, version, Buffer.alloc(16));
-    const answer = await socket.answerOrClose("it");
-    // A server may say UNSUPPORTED_VERSION instead of closing; it never says 0.
-    if (answer !== null) expect(answer.readInt16BE(0)).toBe(35);
-    socket.destroy();
+    await expectRejected(leader.kafka, key, version, Buffer.alloc(16));
   });
 
   test.each([
@@ -116,12 +135,9 @@ describe("requests", () => {
     ["a string longer than its frame", Buffer.concat([int32(1), int16(32_767), Buffer.from("abc")])],
     ["a negative string", Buffer.concat([int32(1), int16(-5)])],
     ["an array of minus seven", Buffer.concat([int32(-7)])],
-  ])("Metadata with %s gets INVALID_REQUEST or a closed connection, and no memory", async (_what, body) => {
+  ])("Metadata with %s closes the connection and allocates no memory", async (_what, body) => {
     const before = residentBytes(leader.pid);
-    const socket = await KafkaSocket.open(leader.kafka);
-    socket.send(KEY.metadata, 1, body);
-    await socket.answerOrClose("Metadata");
-    socket.destroy();
+    await expectRejected(leader.kafka, KEY.metadata, 1, body);
     expect(residentBytes(leader.pid) - before).toBeLessThan(64 << 20);
   });
 
@@ -154,12 +170,14 @@ describe("requests", () => {
   });
 
   test("a varint of eleven bytes and a tag count beyond the frame are refused", async () => {
-    for (const body of [Buffer.alloc(11, 0xff), Buffer.from([0x01, 0xff, 0xff, 0xff, 0xff, 0x0f])]) {
-      const socket = await KafkaSocket.open(leader.kafka);
-      socket.send(KEY.metadata, 9, body, true);
-      await socket.answerOrClose("Metadata v9");
-      socket.destroy();
-    }
+    // Metadata v9: no topics, three flags, no tags. Each rejected request differs from the valid one in one field.
+    const metadata = (topicCount: number[], tagCount: number[]) => Buffer.from([...topicCount, 0, 0, 0, ...tagCount]);
+    expect((await responseTo(leader.kafka, KEY.metadata, 9, metadata([1], [0]), true)).includes("127.0.0.1")).toBe(
+      true,
+    );
+    const oneInElevenBytes = [0x81, ...Buffer.alloc(9, 0x80), 0];
+    await expectRejected(leader.kafka, KEY.metadata, 9, metadata(oneInElevenBytes, [0]), true);
+    await expectRejected(leader.kafka, KEY.metadata, 9, metadata([1], [0xff, 0xff, 0xff, 0xff, 0x0f]), true);
   });
 });
 
@@ -171,6 +189,8 @@ describe("record batches", () => {
     return batch;
   };
   const CORRUPT_MESSAGE = 2;
+  const UNKNOWN_TOPIC_OR_PARTITION = 3;
+  const INVALID_TOPIC = 17;
   const UNSUPPORTED_COMPRESSION = 76;
   const INVALID_RECORD = 87;
 
@@ -224,17 +244,25 @@ describe("record batches", () => {
       expect(high_watermark).toBe(1);
   });
 
-  test.each(["__consumer_offsets", "__transaction_state", "__cluster_metadata"])(
-    "a direct write to %s is denied",
-    async (topic) => {
-      expect(await produceCode(batchOf("x"), topic)).not.toBe(0);
-    },
-  );
+  test("a direct write to an internal topic is denied", async () => {
+    // The topics are created by their first use; before that, any write fails because they are unknown.
+    const transaction = { records: [{ topic: "victim", value: 1 }], offsets: { readers: { victim: { 0: 1 } } } };
+    expect(await cluster.json("/transactions:run", json("POST", transaction))).toMatchObject({ committed: true });
+    for (const topic of ["__consumer_offsets", "__transaction_state"]) {
+      const { leader: id } = (await describeTopic(cluster, topic)).partitions[0]!;
+      const { kafka } = cluster.ready.brokers.find((broker) => broker.id === id)!;
+      expect(await produceCode(batchOf("x"), topic, kafka), topic).toBe(INVALID_TOPIC);
+    }
+    // The metadata log is not a topic that clients can address.
+    expect(await produceCode(batchOf("x"), "__cluster_metadata")).toBe(UNKNOWN_TOPIC_OR_PARTITION);
+  });
 });
 
 describe("bombs", () => {
+  const MESSAGE_TOO_LARGE = 10;
+
   test.each(["gzip", "snappy", "lz4", "zstd"] as const)(
-    "a %s batch that unpacks to 256 MB costs bounded memory, kills nobody, and hides no neighbour",
+    "a %s batch that unpacks to 256 MB is rejected, costs bounded memory, kills nobody, and hides no neighbour",
     async (compression) => {
       const topic = `bomb-${compression}`;
       await createTopic(cluster, topic, { config: { "max.message.bytes": "20000000" } });
@@ -245,21 +273,13 @@ describe("bombs", () => {
       const bomb = buildBatch([{ key: null, value: Buffer.alloc(256 << 20), timestampMs: Date.now() }], {
         compression,
       });
-      const socket = await KafkaSocket.open(broker.kafka);
-      socket.send(KEY.produce, 3, produceV3(topic, 0, bomb));
-      const answer = await socket.answerOrClose("the bomb");
-      const isTaken = answer !== null && produceErrorOf(answer) === 0;
-      socket.destroy();
+      // Version 7 has the layout of version 3, and is the first that allows zstd.
+      const response = await responseTo(broker.kafka, KEY.produce, 7, produceV3(topic, 0, bomb));
+      expect(produceErrorOf(response)).toBe(MESSAGE_TOO_LARGE);
       expect(
         (await cluster.fetch(`/topics/${topic}/values?partition=0`, { method: "POST", body: "neighbour" })).status,
       ).toBe(201);
-      // Kafka keeps batches as they came, so it may be in the log; whoever unpacks it for HTTP is the one in danger.
-      if (isTaken) {
-        const read = await cluster.fetch(`/topics/${topic}/partitions/0/records?offset=0&limit=1`);
-        expect([200, 413, 422, 500]).toContain(read.status);
-        expect((await read.text()).length).toBeLessThan(32 << 20);
-      }
-      const neighbour = await cluster.fetch(`/topics/${topic}/partitions/0/records/${isTaken ? 1 : 0}/value`);
+      const neighbour = await cluster.fetch(`/topics/${topic}/partitions/0/records/0/value`);
       expect(await neighbour.text()).toBe("neighbour");
       expect(residentBytes(broker.pid) - before[0]!).toBeLessThan(200 << 20);
       expect(residentBytes(gateway) - before[1]!).toBeLessThan(200 << 20);
@@ -269,50 +289,41 @@ describe("bombs", () => {
 });
 
 describe("peers", () => {
+  /** The request is well-formed, so only the listener's rules can be the reason to close the connection. */
+  async function expectNotServed(address: string, apiKey: number, apiVersion: number, body: object): Promise<void> {
+    const socket = await KafkaSocket.open(address);
+    socket.raw.write(encodeRequest({ apiKey, apiVersion, correlationId: 0, clientId: "e2e" }, body));
+    expect(await socket.answerOrClose(`API key ${apiKey}`)).toBeNull();
+    expect(socket.raw.received).toHaveLength(0);
+  }
+
   test("a client that claims to be a replica is told CLUSTER_AUTHORIZATION_FAILED, and gets no bytes", async () => {
-    const socket = await KafkaSocket.open(leader.kafka);
-    socket.send(KEY.fetch, 4, fetchV4(1, "victim", 0));
-    const answer = await socket.answerOrClose("Fetch as replica 1");
-    if (answer !== null) {
-      expect(answer.includes(int16(31))).toBe(true);
-      expect(answer.includes(Buffer.from("good"))).toBe(false);
-    }
-    socket.destroy();
-    const reader = await KafkaSocket.open(leader.kafka);
-    reader.send(KEY.fetch, 4, fetchV4(-1, "victim", 0));
-    expect((await reader.answer("Fetch as a consumer")).includes(Buffer.from("good"))).toBe(true);
-    reader.destroy();
+    const fetchAs = (replicaId: number) => responseTo(leader.kafka, KEY.fetch, 4, fetchV4(replicaId, "victim", 0));
+    const asReplica = await fetchAs(1);
+    // The topic, one partition, its index and its error code.
+    expect(asReplica.includes(Buffer.concat([string("victim"), int32(1), int32(0), int16(31)]))).toBe(true);
+    expect(asReplica.includes("good")).toBe(false);
+    expect((await fetchAs(-1)).includes("good")).toBe(true);
   });
 
   test.each([
-    ["Vote", KEY.vote, 0],
-    ["AlterPartition", KEY.alterPartition, 2],
-    ["BrokerRegistration", KEY.brokerRegistration, 0],
-    ["BrokerHeartbeat", KEY.brokerHeartbeat, 0],
-  ])("%s on the client listener is refused and changes nothing", async (_name, key, version) => {
+    ["Vote", KEY.vote, 0, newVoteRequest()],
+    ["AlterPartition", KEY.alterPartition, 2, newAlterPartitionRequest()],
+    ["BrokerRegistration", KEY.brokerRegistration, 0, newBrokerRegistrationRequest()],
+    ["BrokerHeartbeat", KEY.brokerHeartbeat, 0, newBrokerHeartbeatRequest()],
+  ])("%s on the client listener is refused and changes nothing", async (_name, key, version, request) => {
     const before = JSON.stringify((await describeTopic(cluster, "victim")).partitions);
-    const socket = await KafkaSocket.open(leader.kafka);
-    socket.send(key, version, Buffer.alloc(64), true);
-    const answer = await socket.answerOrClose("a peer's request");
-    if (answer !== null) expect(answer.includes(int16(31)) || answer.readInt16BE(0) === 35).toBe(true);
-    socket.destroy();
+    await expectNotServed(leader.kafka, key, version, request);
     expect(JSON.stringify((await describeTopic(cluster, "victim")).partitions)).toBe(before);
   });
 
   test("the peer listener answers nothing before the secret of the cluster was shown", async () => {
-    for (const [key, version] of [
-      [KEY.fetch, 4],
-      [KEY.metadata, 1],
-      [KEY.vote, 0],
-    ] as const) {
-      const socket = await KafkaSocket.open(leader.controller);
-      socket.send(key, version, key === KEY.fetch ? fetchV4(1, "victim", 0) : Buffer.alloc(64), key === KEY.vote);
-      const answer = await socket.answerOrClose("a request without the secret");
-      if (answer !== null) {
-        expect(answer.includes(Buffer.from("good"))).toBe(false);
-        expect(answer.includes(Buffer.from("victim"))).toBe(false);
-      }
-      socket.destroy();
-    }
+    await expectNotServed(leader.controller, KEY.fetch, 4, newFetchRequest());
+    await expectNotServed(leader.controller, KEY.metadata, 1, newMetadataRequest());
+    await expectNotServed(leader.controller, KEY.vote, 0, newVoteRequest());
   });
+});
+
+test("every request above was rejected by a check, none by an unexpected exception", async () => {
+  expect(await containedErrors(cluster)).toEqual([]);
 });
