@@ -4,8 +4,8 @@ import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.
 import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 const PARTITIONS = 3;
-/** `broker.session.timeout.ms` of `vitrine up`, and the second on top that a silent broker may cost. */
-const SILENCE_BOUND_MS = 3_000 + 1_000;
+/** A session that outlasts the test: a killed broker can then only be detected by its refused connections. */
+const LONG_SESSION = { env: { VITRINE_SET_BROKER_SESSION_TIMEOUT_MS: "600000" } };
 
 let cluster: RunningCluster | null = null;
 afterEach(async () => {
@@ -45,16 +45,15 @@ async function expectNothingLost(load: WriteLoad, name: string): Promise<Awaited
   return report;
 }
 
-/** Does something to the leader of partition 0 under load; returns how long partition 0 was without acknowledgements. */
+/** Does something to the leader of partition 0 under load, and undoes it. `pnpm bench failover` measures how long writes pause. */
 async function breakLeader(
   verb: "kill" | "freeze" | "isolate",
   heal: "restart" | "unfreeze" | "rejoin",
-): Promise<number> {
+): Promise<void> {
   await createTopic("orders");
   const load = new WriteLoad(cluster!, "orders", { partitions: PARTITIONS });
   await waitFor(() => load.acknowledgedCount > 100, { what: "the first hundred acknowledgements" });
   const before = (await topicOf("orders")).partitions[0]!;
-  const brokenAtMs = performance.now();
   expect((await cluster!.control(`/brokers/${before.leader}/${verb}`)).status).toBe(200);
   const after = await waitFor(
     async () => {
@@ -68,22 +67,16 @@ async function breakLeader(
   await waitFor(() => load.acknowledgedSince(movedAtMs, 0) > 20, { what: "writes of partition 0 to go on" });
   expect((await cluster!.control(`/brokers/${before.leader}/${heal}`)).status).toBe(200);
   await waitFor(() => isFull("orders"), { what: "every ISR to be full again", timeoutMs: 30_000 });
-  const report = await expectNothingLost(load, "orders");
-  const resumed = report.acknowledged.filter((item) => item.partition === 0);
-  let gapMs = 0;
-  for (let i = 1; i < resumed.length; i++)
-    if (resumed[i]!.atMs > brokenAtMs) gapMs = Math.max(gapMs, resumed[i]!.atMs - resumed[i - 1]!.atMs);
-  return gapMs;
+  await expectNothingLost(load, "orders");
 }
 
-test("a leader that is killed is replaced with epoch + 1, writes go on, nothing acknowledged is lost, and a restart fills the ISR", async () => {
-  cluster = await startCluster();
-  const gapMs = await breakLeader("kill", "restart");
-  console.log(`longest gap between acknowledgements after a kill: ${Math.round(gapMs)} ms`);
+test("a leader that is killed is replaced before its session ends, with epoch + 1, writes go on, nothing acknowledged is lost, and a restart fills the ISR", async () => {
+  cluster = await startCluster(LONG_SESSION);
+  await breakLeader("kill", "restart");
 });
 
 test("a leader that is also the active controller is killed: the same", async () => {
-  cluster = await startCluster();
+  cluster = await startCluster(LONG_SESSION);
   const { controller } = await cluster.json<{ controller: number }>("/cluster");
   // Partition 0 of a topic whose first replica is the controller.
   await cluster.fetch("/topics/led", {
@@ -105,13 +98,10 @@ test.each([
   ["freeze", "unfreeze"],
   ["isolate", "rejoin"],
 ] as const)(
-  "a leader that falls silent (%s) is replaced within the session timeout and a second, and comes back (%s)",
+  "a leader that falls silent (%s) is replaced, nothing acknowledged is lost, and it comes back (%s)",
   async (verb, heal) => {
     cluster = await startCluster();
-    const gapMs = await breakLeader(verb, heal);
-    console.log(
-      `longest gap between acknowledgements after ${verb}: ${Math.round(gapMs)} ms (session ${SILENCE_BOUND_MS - 1_000} ms)`,
-    );
+    await breakLeader(verb, heal);
   },
 );
 

@@ -106,6 +106,26 @@ describe("the controller", () => {
 });
 
 describe("nodes that go and come back", () => {
+  test.each([
+    ["killed", "another broker", "kill", 500],
+    ["killed", "the active controller", "kill", 500],
+    ["silent", "another broker", "freeze", 3_000 + 1_000],
+    ["silent", "the active controller", "freeze", 3_000 + 1_000],
+  ] as const)("a %s leader on %s is replaced in time (%s: %i ms)", (_state, role, action, limitMs) => {
+    const victim = [1, 2, 3].find((id) => (id === cluster.controllerId) === (role === "the active controller"))!;
+    const others = [1, 2, 3].filter((id) => id !== victim);
+    const assignments = [{ partitionIndex: 0, brokerIds: [victim, ...others] }];
+    const topics = [{ name: "t", numPartitions: -1, replicationFactor: -1, assignments, configs: [] }];
+    cluster.call(cluster.controllerId, ApiKey.CreateTopics, newCreateTopicsRequest({ topics, timeoutMs: 5_000 }), 7);
+    // A controller that has just started gives the other brokers extra time to start too.
+    cluster.pass(61_000);
+    const leaders = () => others.map((id) => cluster.broker(id).image.topicsByName.get("t")!.partitions.get(0)!.leader);
+    expect(leaders()).toEqual([victim, victim]);
+    cluster[action](victim);
+    cluster.pass(limitMs);
+    expect(leaders()).toEqual([others[0], others[0]]);
+  });
+
   test("B15 a broker that comes back hears its long past as one change, not as many", () => {
     const created = 40;
     for (let n = 0; n < created; n++) client.createTopic(`made-${n}`);

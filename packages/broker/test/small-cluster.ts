@@ -28,6 +28,7 @@ interface Node {
   readonly store: MemoryLogStore;
   peerListener: (event: PeerEvent) => void;
   alive: boolean;
+  frozen?: boolean;
 }
 
 interface SmallClusterOptions {
@@ -153,6 +154,11 @@ export class SmallCluster {
       if (other !== id) this.#at(HOP_MS, () => peerListener({ type: "refused", nodeId: id }), other);
   }
 
+  /** The process stops running, but its connections stay open: requests to it time out, and probes report nothing. */
+  freeze(id: NodeId): void {
+    Object.assign(this.nodes.get(id)!, { alive: false, frozen: true });
+  }
+
   restart(id: NodeId, options: { readonly wiped?: boolean } = {}): void {
     const node = this.nodes.get(id)!;
     this.#start(id, node.broker.config.roles, options.wiped ? undefined : node.store);
@@ -202,6 +208,7 @@ export class SmallCluster {
           this.#at(
             HOP_MS,
             () =>
+              this.nodes.get(to)?.frozen ??
               this.nodes
                 .get(id)!
                 .peerListener({ type: this.nodes.get(to)?.alive ? "connected" : "refused", nodeId: to }),
@@ -236,6 +243,7 @@ export class SmallCluster {
     this.#at(timeoutMs, () => waiting.end({ ok: false, reason: "timeout" }), from);
     this.#at(HOP_MS, () => {
       const node = this.nodes.get(to);
+      if (node?.frozen) return;
       if (!node?.alive) return waiting.end({ ok: false, reason: "refused" });
       node.broker.submit(
         {
