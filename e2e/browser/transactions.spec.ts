@@ -30,6 +30,6 @@ test("a transaction left open shows whom it holds back; aborted, it lets readers
   await expect(page.getByTestId("no-transactions")).toBeVisible();
   const read = await cluster.fetch("/topics/tills/partitions/0/values?offset=0");
   expect(await read.text()).toBe("b\nc\n");
-  await expect(open.commit()).rejects.toThrow();
+  await expect(open.commit()).rejects.toThrow(/old epoch/);
   await open.leave();
 });

@@ -37,7 +37,7 @@ test("a transaction that was left open: where it began, how far readers wait, an
   const abort = (path: string) => callJson(cluster, "POST", `${path}/abort`);
   expect(await abort(`/topics/left-open/partitions/0/producers/${writer!.producer_id}`)).toMatchObject({ status: 409 });
   expect(await abort("/transactions/described")).toMatchObject({ status: 200, body: { state: "Ongoing" } });
-  await expect(transaction.commit()).rejects.toThrow();
+  await expect(transaction.commit()).rejects.toThrow(/old epoch/);
   await producer.disconnect();
   expect(await cluster.json("/transactions?open=1")).toMatchObject({ data: [] });
   expect(await cluster.json("/topics/left-open/records")).toMatchObject({ records: [], up_to_date: true });
@@ -169,7 +169,9 @@ test("a transaction whose caller gave up does not count later, when a silent lea
   expect((await control("freeze")).status).toBe(200);
   const body = JSON.stringify({ records: [{ topic: "given-up", value: 1 }] });
   const signal = AbortSignal.timeout(500);
-  await expect(cluster.fetch("/transactions:run", { method: "POST", body, signal })).rejects.toThrow();
+  await expect(cluster.fetch("/transactions:run", { method: "POST", body, signal })).rejects.toMatchObject({
+    name: "TimeoutError",
+  });
   expect((await control("unfreeze")).status).toBe(200);
   const count = async (isolation: string) =>
     (await cluster.json<{ records: unknown[] }>(`/topics/given-up/records?isolation=${isolation}`)).records.length;

@@ -104,7 +104,7 @@ describe("@confluentinc/schemaregistry", () => {
     const writer = new JsonSerializer(client, SerdeType.VALUE, { useLatestVersion: true, validate: true });
     const bytes = await writer.serialize("json", value);
     expect(await new JsonDeserializer(newClient(), SerdeType.VALUE, {}).deserialize("json", bytes)).toEqual(value);
-    await expect(writer.serialize("json", { id: "x" })).rejects.toThrow();
+    await expect(writer.serialize("json", { id: "x" })).rejects.toThrow("Invalid message");
   });
 
   test("Protobuf, which it sends and wants as a descriptor", async () => {
@@ -155,7 +155,7 @@ test("B88 a topic that demands schemas takes them on every port from the moment 
   });
   await producer.connect();
   const send = (value: Buffer | string) => producer.send({ topic: "strict", messages: [{ value }] });
-  await expect(send("plain")).rejects.toThrow();
+  await expect(send("plain")).rejects.toMatchObject({ type: "INVALID_RECORD" });
   const plain = await cluster.fetch("/topics/strict/values", { method: "POST", body: "plain" });
   expect(await plain.json()).toMatchObject({ kafka_error: "INVALID_RECORD" });
   const registry = new SchemaRegistry({ host: attached.schemaRegistry });
@@ -164,7 +164,7 @@ test("B88 a topic that demands schemas takes them on every port from the moment 
     await send(await registry.encode(id, { [name]: 1 }));
   }
   const other = await registry.register({ type: SchemaType.AVRO, schema: order("d") }, { subject: "other-value" });
-  await expect(send(await registry.encode(other.id, { d: 1 }))).rejects.toThrow();
+  await expect(send(await registry.encode(other.id, { d: 1 }))).rejects.toMatchObject({ type: "INVALID_RECORD" });
   await producer.disconnect();
   const { records } = await cluster.json<{ records: unknown[] }>("/topics/strict/records");
   expect(records).toHaveLength(3);

@@ -148,7 +148,7 @@ test("Q9 changes of topics are counted at the controller, whichever broker was a
     "THROTTLING_QUOTA_EXCEEDED",
   ]);
   expect(first.throttleTimeMs).toBeGreaterThan(4_000);
-  expect(create(bystanders[1], 7, "d").topics[0]!.errorCode).not.toBe(0);
+  expect(errorFromCode(create(bystanders[1], 7, "d").topics[0]!.errorCode).name).toBe("THROTTLING_QUOTA_EXCEEDED");
   // Clients that do not know the error are let through and made to wait.
   const older = create(cluster.controllerId, 5, "e");
   expect([older.topics[0]!.errorCode, older.throttleTimeMs > 10_000]).toEqual([0, true]);

@@ -103,7 +103,7 @@ test("B57 a stream that fails after it has begun breaks off, and its caller wait
   h.engine.call = (apiKey, body, options) => (apiKey === 1 ? fail() : call(apiKey, body, options));
   await h.ask("POST", "/topics/orders/values", "alice");
   const streamed = { "content-type": "application/x-ndjson" };
-  await expect(h.ask("GET", "/topics/orders/search?filter=alice", undefined, streamed)).rejects.toThrow();
+  await expect(h.ask("GET", "/topics/orders/search?filter=alice", undefined, streamed)).rejects.toThrow("terminated");
   expect(journal).toMatchObject([
     ["an error was contained in the stream of /topics/:topic/search: TypeError: cannot read this", {}],
   ]);

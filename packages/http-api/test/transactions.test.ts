@@ -126,10 +126,11 @@ async function withTransactions() {
 test("transactions are listed with their partitions, and described with how far they hold readers back", async () => {
   const { ask, silent } = await withTransactions();
   const list = await ask("GET", "/transactions");
+  expect(list.json).toHaveProperty("data.1.partitions", {});
   expect(list.json).toMatchObject({
     data: [
       { transactional_id: "till 1/a", state: "Ongoing", producer_epoch: 3, partitions: { orders: [0, 1] } },
-      { transactional_id: "till-2", state: "CompleteCommit", open_ms: null, partitions: {} },
+      { transactional_id: "till-2", state: "CompleteCommit", open_ms: null },
     ],
   });
   const ids = async (query: string) =>

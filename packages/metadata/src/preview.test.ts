@@ -50,7 +50,7 @@ test("M62 what refuses writes already is not counted as stopped again", () => {
   const cluster = three(3);
   cluster.kill(1);
   const preview = ask(cluster, [2]);
-  expect(preview.partitions.every((one) => one.refusedBefore)).toBe(true);
+  expect(new Set(preview.partitions.map((one) => one.refusedBefore))).toEqual(new Set([true]));
   expect(preview.stopWrites).toBe(0);
 });
 

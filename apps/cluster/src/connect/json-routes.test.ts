@@ -39,7 +39,7 @@ test("a body that is too large is answered, and not cut off", async () => {
 });
 
 test("an answer that cannot be written ends its connection alone", async () => {
-  await expect(fetch(`${url}/odd`)).rejects.toThrow();
+  await expect(fetch(`${url}/odd`)).rejects.toMatchObject({ cause: { code: "UND_ERR_SOCKET" } });
   expect(errors).toBe(1);
   expect((await fetch(`${url}/nothing`)).status).toBe(404);
 });

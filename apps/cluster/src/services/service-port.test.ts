@@ -64,7 +64,7 @@ test("the first calls start the process, which answers whom the door lets in; af
   expect(foreign.status).toBe(403);
   expect(JSON.parse(foreign.text)).toMatchObject({ error_code: 403 });
 
-  await expect(call(`${url}/crash`)).rejects.toThrow();
+  await expect(call(`${url}/crash`)).rejects.toThrow("socket hang up");
   const after = JSON.parse((await call(`${url}/again`)).text) as { pid: number };
   expect(after.pid).not.toBe(first[0]!.pid);
 
