@@ -235,7 +235,7 @@ test("a virtual table tells its true size and position to assistive technology, 
   const table = page.getByRole("table", { name: "Records" });
   await expect(table).toHaveAttribute("aria-rowcount", "201");
   expect(await page.getByTestId("tail-row").count()).toBeLessThan(100);
-  await table.locator("[data-row][tabindex='0']").focus({ timeout: 3_000 });
+  await table.locator("[data-row][tabindex='0']").focus();
   await page.keyboard.press("Home");
   await expect(page.locator("[data-index='0']")).toBeFocused();
   for (let row = 1; row <= 60; row++) {

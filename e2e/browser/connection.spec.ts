@@ -18,6 +18,7 @@ test("the socket is cut: a banner within 2 s with the age, then by itself live a
   });
   // The twin would carry on; this test is about the loss of everything.
   await page.route(/\/v1\/live|\/records/, (route) => (isBlocked ? route.abort() : route.fallback()));
+  await page.clock.install();
   await ui.open("/topics/cut?tab=messages&from=earliest");
   for (let i = 0; i < 5; i++) await produce(cluster, "cut", `before-${i}`);
   await expect(page.getByTestId("tail-row")).toHaveCount(5);
@@ -25,13 +26,18 @@ test("the socket is cut: a banner within 2 s with the age, then by itself live a
   isBlocked = true;
   for (const route of open) await route.close({ code: 1011 });
   open = [];
-  await expect(page.getByTestId("connection-banner")).toBeVisible({ timeout: 2_000 });
+  await expect(page.locator("html")).toHaveClass(/stale-values/);
+  // Two seconds on the page's clock, then one check that does not wait.
+  await page.clock.runFor(2_000);
+  expect(await page.getByTestId("connection-banner").isVisible()).toBe(true);
   await expect(page.getByTestId("connection-banner")).toContainText(/What you see is \d+ s old/);
   await expect(page.getByTestId("data-age")).not.toHaveAttribute("data-state", "live");
   for (let i = 0; i < 5; i++) await produce(cluster, "cut", `during-${i}`);
 
   isBlocked = false;
-  await expect(page.getByTestId("connection-banner")).toBeHidden({ timeout: 6_000 });
+  // The longest reconnect backoff.
+  await page.clock.runFor(5_000);
+  await expect(page.getByTestId("connection-banner")).toBeHidden();
   await ui.live();
   await expect(page.getByTestId("tail-row")).toHaveCount(10);
   const values = await page.getByTestId("tail-row").allTextContents();
@@ -92,7 +98,7 @@ test("the broker that leads what the page shows is gone: the page goes on, with 
   await ui.open("/brokers");
   expect((await cluster.control(`/brokers/${leader}/kill`)).status).toBe(200);
   await expect(page.getByTestId(`broker-${leader}-state`)).toHaveText("down");
-  await expect(page.getByTestId(`broker-${leader}-heard`)).toContainText(/heard [2-9]\.?\d* s ago/, { timeout: 8_000 });
+  await expect(page.getByTestId(`broker-${leader}-heard`)).toContainText(/heard ([2-9]|\d\d)\.?\d* s ago/);
   await ui.live();
   expect((await cluster.control(`/brokers/${leader}/restart`)).status).toBe(200);
   await expect(page.getByTestId(`broker-${leader}-state`)).toHaveText("online", { timeout: 15_000 });

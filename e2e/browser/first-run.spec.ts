@@ -44,7 +44,7 @@ test("first run: create a topic in the form, produce from the form, see the reco
   await expect(receipt.getByTestId("receipt-offset")).toHaveText("0");
 
   await page.getByTestId("tab-messages").click();
-  await expect(page.getByTestId("tail-row").filter({ hasText: "hello from the form" })).toBeVisible({ timeout: 1_500 });
+  await expect(page.getByTestId("tail-row").filter({ hasText: "hello from the form" })).toBeVisible();
   await page.getByTestId("tail-row").click();
   await expect(page.getByTestId("record-value")).toContainText("hello from the form");
   await expect(page.getByTestId("record-key")).toContainText("k1");

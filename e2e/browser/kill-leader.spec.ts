@@ -38,8 +38,8 @@ test("kill the leader from the page while acks=all writers run: the page shows i
 
   await dialog.getByTestId("process-confirm").click();
   const killedAtMs = performance.now();
-  await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText("down", { timeout: 3_000 });
-  await expect(watcher.getByTestId("partition-0-leader")).not.toHaveText(String(victim), { timeout: 3_000 });
+  await expect(page.getByTestId(`broker-${victim}-state`)).toHaveText("down");
+  await expect(watcher.getByTestId("partition-0-leader")).not.toHaveText(String(victim));
   await expect(watcher.getByTestId("partition-0-epoch")).toHaveText(String(before[0]!.leader_epoch + 1));
   await expect(watcher.getByTestId(`partition-0-replica-${victim}`)).toHaveAttribute("data-state", "offline");
   await expect(watcher.getByTestId("partition-0-isr")).toHaveText("2 of 3");

@@ -1,5 +1,6 @@
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { firstLoadBytes, PageCost } from "../fixtures/page-cost.ts";
+import { describeTopic } from "../fixtures/topics.ts";
 import { writeWideTopic } from "../fixtures/wide-topic.ts";
 
 test("the first visit loads 250 kB of compressed scripts at most", async ({ ui }) => {
@@ -7,16 +8,20 @@ test("the first visit loads 250 kB of compressed scripts at most", async ({ ui }
   expect(await firstLoadBytes(ui.page)).toBeLessThan(250_000);
 });
 
-// In processor time, which is the same on a busy machine; `pnpm bench console` measures what somebody sees.
-test("200 partitions with 2,000 records a second keep the page's main thread busy for less than a quarter of the time", async ({
+// Counts, which a busy machine can only lower; `pnpm bench console` measures processor time.
+test("200 partitions with 2,000 records a second cost the page less than one DOM change per record and no layout per frame", async ({
   ui,
 }) => {
   const stop = await writeWideTopic(ui.cluster, "wide", { partitions: 200, recordsPerSecond: 2_000 });
   try {
+    const written = async () => (await describeTopic(ui.cluster, "wide")).partitions[0]!.high_watermark;
+    await expect.poll(written).toBeGreaterThan(0);
     for (const path of ["/topics/wide", "/live?q=wide"]) {
       await ui.open(path);
       const cost = await PageCost.of(ui.page);
-      expect(await cost.mainThreadMsPerSecond(4), path).toBeLessThan(250);
+      const work = await cost.workPerSecond(4);
+      expect(work.layouts, path).toBeLessThan(30);
+      expect(work.mutations, path).toBeLessThan(2_000);
     }
   } finally {
     stop();

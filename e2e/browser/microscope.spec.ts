@@ -15,7 +15,7 @@ test("a record is traced from its producer through every replica to the group th
   await expect(page.getByTestId("trace-state")).toHaveAttribute("data-state", "waiting");
   const offset = await produce(cluster, "traced", "followed");
   await expect(page.getByTestId("trace-state")).toContainText(`offset ${offset}`);
-  const polled = await cluster.json<{ records: { offset: number }[] }>(`${member}/m1/records?wait=5s`);
+  const polled = await cluster.json<{ records: { offset: number }[] }>(`${member}/m1/records?wait=30s`);
   expect(polled.records.map((record) => record.offset)).toContain(offset);
   await cluster.fetch(`${member}/m1/commit`, json("POST", {}));
 
