@@ -42,5 +42,6 @@ export default defineConfig({
     // For what hangs, not for what is slow: the real disk of a machine that is busy with other things takes its time.
     testTimeout: 60_000,
     hookTimeout: 60_000,
+    expect: { poll: { timeout: 30_000 } },
   },
 });

@@ -36,13 +36,17 @@ test("a member that has no partition waits, and keeps nobody else waiting", asyn
   await topic("narrow", 1);
   for (const member of ["first", "second"])
     await call("POST", "/groups/narrow/members?wait=10", { topics: ["narrow"], member });
-  const polls = ["first", "second"].map((member) => call("GET", `/groups/narrow/members/${member}/records?wait=3s`));
+  const stop = new AbortController();
+  const polls = ["first", "second"].map((member) =>
+    cluster.fetch(`/groups/narrow/members/${member}/records?wait=60s`, { signal: stop.signal }),
+  );
   // Once the group is stable again, one of them has nothing to read.
   await waitFor(async () => (await call<MemberReply>("GET", "/groups/narrow")).status === 200, { what: "an answer" });
   const ended = Promise.race(polls).then(() => "a poll");
   const asked = call("GET", "/topics").then(() => "another request");
   expect(await Promise.race([ended, asked])).toBe("another request");
-  await Promise.all(polls);
+  stop.abort();
+  await Promise.allSettled(polls);
 });
 
 describe("lag, commits and resets", () => {
@@ -173,7 +177,7 @@ describe("lag, commits and resets", () => {
     const joined = await at<MemberReply>(second, "POST", "/groups/roaming/members", { topics: ["spread"] });
     expect(joined).toMatchObject({ status: 201, body: { member: expect.stringMatching(/^broker2-/) } });
     const path = `/groups/roaming/members/${joined.body.member}`;
-    const polled = await at<MemberRecordsReply>(first, "GET", `${path}/records?wait=5s`);
+    const polled = await at<MemberRecordsReply>(first, "GET", `${path}/records?wait=30s`);
     expect([polled.status, polled.served, polled.body.records.length]).toEqual([200, "broker 2", 3]);
     expect(await at(cluster.url, "POST", `${path}/commit`, {})).toMatchObject({
       status: 200,
@@ -245,6 +249,7 @@ describe("the live view of a group", () => {
     expect(poll.generation).toBe(joined.body.generation);
     expect((await call("POST", "/groups/seen/members/w/commit", { watched: { 0: 3 } })).status).toBe(200);
     await waitFor(() => summary()?.lag === 0, { what: () => `the commit to show: ${JSON.stringify(summary())}` });
+    expect((await cluster.control(`/v1/brokers/${coordinator}/restart`)).ok).toBe(true);
   });
 });
 

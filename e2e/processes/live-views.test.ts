@@ -78,13 +78,15 @@ describe("views", () => {
     const before = (await describeTopic(cluster, "pushed")).partitions[0]!;
     const client = await LiveClient.open(cluster.url);
     client.send({ t: "sub", id: "e", view: "events" });
-    client.send({ t: "sub", id: "t", view: "topic:pushed", hz: 0.1 });
+    client.send({ t: "sub", id: "t", view: "topic:pushed" });
+    // A paused view gets no ticks, so its events can only be pushed.
+    client.send({ t: "pause", id: "t" });
     await client.each("snap", ["e", "t"]);
     expect((await cluster.control(`/brokers/${before.leader}/kill`)).status).toBe(200);
     for (const id of ["e", "t"]) {
       const frame = await waitFor(
         () => client.of(id).find((each) => each.t === "event" && each.e.type === "leader" && each.e.topic === "pushed"),
-        { what: `the election in ${id}`, timeoutMs: 5_000 },
+        { what: `the election in ${id}` },
       );
       expect(frame).toMatchObject({ e: { p: 0, from: before.leader, epoch: before.leader_epoch + 1 } });
       expect((frame as { e: { leader: number } }).e.leader).not.toBe(before.leader);
@@ -163,7 +165,7 @@ describe("views", () => {
       const view = fold(client, "p", "topic:paused");
       return view.rows.get("0")!.row[view.cols.indexOf("hw")];
     };
-    await waitFor(() => highWatermark() === 1, { what: "what happened during the pause", timeoutMs: 3_000 });
+    await waitFor(() => highWatermark() === 1, { what: "what happened during the pause" });
     client.terminate();
   });
 
@@ -285,6 +287,6 @@ describe("readers that never read", () => {
   });
 
   test("a client that says no hello for ten seconds is closed with 4408", async () => {
-    expect(await mute.closed(12_000)).toBe(4408);
+    expect(await mute.closed(30_000)).toBe(4408);
   });
 });

@@ -35,7 +35,6 @@ describe("health", () => {
     try {
       await waitFor(async () => (await fetch(`${broker.http}/readyz`)).status === 503, {
         what: "the isolated broker to be not ready",
-        timeoutMs: 6_000,
       });
       expect((await fetch(`${broker.http}/livez`)).status).toBe(200);
     } finally {

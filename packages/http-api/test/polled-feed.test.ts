@@ -13,7 +13,7 @@ import {
   newListOffsetsResponse,
   newOffsetFetchResponse,
 } from "@vitrine/protocol/types";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { ViewEngine } from "./view-engine.ts";
 
 const GROUPS = 2_000;
@@ -76,8 +76,8 @@ test("10,000 partitions and 2,000 groups are asked for with 5 requests to a brok
   feed.begin();
   // While a round is under way no other begins.
   feed.second();
-  await vi.waitFor(() => expect(engine.asked.get(ApiKey.OffsetFetch)).toBe(50));
-  await vi.waitFor(() => expect(engine.asked.get(ApiKey.DescribeGroups)).toBe(50));
+  await expect.poll(() => engine.asked.get(ApiKey.OffsetFetch)).toBe(50);
+  await expect.poll(() => engine.asked.get(ApiKey.DescribeGroups)).toBe(50);
   expect(engine.partitionsAsked).toBe(3 * (PARTITIONS + 50));
   expect(engine.total).toBeLessThanOrEqual(5 * 3 + 1 + 4 * 50);
   expect(errors.counts.size).toBe(0);

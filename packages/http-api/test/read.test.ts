@@ -1,7 +1,7 @@
 import { buildBatch } from "@vitrine/protocol";
 import { errorCode } from "@vitrine/core";
 import { ApiKey, newFetchResponse, newFetchResponsePartitionData, type FetchRequest } from "@vitrine/protocol/types";
-import { beforeAll, expect, test, vi } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { serve } from "./harness.ts";
 import type { Harness } from "./harness.ts";
 import { noRecords } from "./memory-engine.ts";
@@ -144,7 +144,7 @@ test("a leader elected just now is behind what was acknowledged: a cursor from b
   expect(after).toMatchObject({ status: 200, places: [], next: `0:2@0${h.engine.mark("elected")}` });
   const next = read("/topics/elected/records?cursor=0:2@0&wait=20s");
   const one = h.ask("GET", "/topics/elected/partitions/0/records/1");
-  await vi.waitFor(() => expect(h.engine.calls.findLast(({ apiKey }) => apiKey === 2)?.body).toMatchObject(LATEST));
+  await expect.poll(() => h.engine.calls.findLast(({ apiKey }) => apiKey === 2)?.body).toMatchObject(LATEST);
   h.engine.learning.clear();
   await h.ask("POST", "/topics/elected/records", { value: "c" });
   expect(await one).toMatchObject({ status: 200, json: { value: "b" } });
@@ -168,7 +168,7 @@ test("a leader that is starting does not know its topics yet: that is no 404", a
     status: 503,
     json: { kafka_error: "LEADER_NOT_AVAILABLE", retriable: true },
   });
-}, 10_000);
+});
 
 test.each([
   ["/topics/t/record", "did you mean /topics/t/records?"],
@@ -315,12 +315,9 @@ test("once another broker leads, a silent old leader is not waited for", async (
   own.engine.call = (apiKey, body, options) => {
     if (typeof options.to !== "object" || options.to.node !== silent) return call(apiKey, body, options);
     asked.resolve();
-    const given = AbortSignal.any([
-      AbortSignal.timeout(options.timeoutMs),
-      ...(options.signal ? [options.signal] : []),
-    ]);
+    // The request never times out, so only cancelling it lets the read continue.
     return new Promise((resolve) =>
-      given.addEventListener("abort", () => resolve({ ok: false, reason: "timeout" }), { once: true }),
+      options.signal?.addEventListener("abort", () => resolve({ ok: false, reason: "timeout" }), { once: true }),
     );
   };
   const answer = own.ask("GET", "/topics/moves/records?offset=-1");

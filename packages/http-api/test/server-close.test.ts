@@ -5,6 +5,8 @@ import { serve } from "./harness.ts";
 
 test("a server that closes does not wait for connections on which nothing was ever sent", async () => {
   const { app } = await serve();
+  // No timeout may close the connection instead.
+  app.server.headersTimeout = 0;
   await app.listen({ port: 0, host: "127.0.0.1" });
   const socket = connect((app.server.address() as AddressInfo).port, "127.0.0.1");
   const accepted = once(app.server, "connection");
@@ -13,4 +15,4 @@ test("a server that closes does not wait for connections on which nothing was ev
   await app.close();
   await gone;
   expect(socket.destroyed).toBe(true);
-}, 8_000);
+});

@@ -193,20 +193,16 @@ function raw(bytes: string, end: "half" | "destroy"): Promise<string> {
   return promise;
 }
 
-test.each(["half", "destroy"] as const)(
-  "half a stream cut off (%s): what came whole is in the log",
-  async (end) => {
-    const topic = `cut-${end}`;
-    h.engine.create(topic);
-    const text = await raw(
-      `POST /topics/${topic}/values HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n\r\nc\r\n{"a":1}\n{"b"\r\n`,
-      end,
-    );
-    expect((await h.ask("GET", `/topics/${topic}/values`)).text).toBe('{"a":1}\n');
-    if (end === "half") expect(text).toContain('"type":"/problems/body-cut"');
-  },
-  10_000,
-);
+test.each(["half", "destroy"] as const)("half a stream cut off (%s): what came whole is in the log", async (end) => {
+  const topic = `cut-${end}`;
+  h.engine.create(topic);
+  const text = await raw(
+    `POST /topics/${topic}/values HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n\r\nc\r\n{"a":1}\n{"b"\r\n`,
+    end,
+  );
+  expect((await h.ask("GET", `/topics/${topic}/values`)).text).toBe('{"a":1}\n');
+  if (end === "half") expect(text).toContain('"type":"/problems/body-cut"');
+});
 
 test.each([
   ["NONSENSE\r\n\r\n", "400 Bad Request"],

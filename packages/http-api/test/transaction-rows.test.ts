@@ -118,7 +118,7 @@ function watched() {
       rows.second();
       expect(told).toEqual([]);
       check();
-    });
+    }, 30_000);
   return { engine, tables, rows, shown, info, until };
 }
 

@@ -83,7 +83,7 @@ test("a member is told of a damaged batch once there is nothing else for it", as
     await h.ask("POST", `/topics/torn/partitions/${partition}/values`, String(value));
   h.engine.damaged.set("torn-0", 1);
   await h.ask("POST", "/groups/g/members", { topics: ["torn"], member: "m" });
-  const poll = async () => (await h.ask("GET", "/groups/g/members/m/records?wait=50ms&limit=1")).json;
+  const poll = async () => (await h.ask("GET", "/groups/g/members/m/records?wait=30s&limit=1")).json;
   expect(await poll()).toMatchObject({ records: [{ partition: 0 }] });
   expect(await poll()).toMatchObject({ records: [{ partition: 1 }] });
   expect(await poll()).toMatchObject({

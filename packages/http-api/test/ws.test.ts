@@ -1,5 +1,6 @@
-import { WS_SUBPROTOCOL } from "@vitrine/api";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { once } from "node:events";
+import { WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import { asyncApiDocument } from "../src/index.ts";
 import { Line, liveServer, type LiveServer } from "./live-server.ts";
@@ -12,7 +13,7 @@ let hasty: LiveServer;
 beforeAll(async () => {
   engine.create("orders", 2);
   server = await liveServer(engine);
-  hasty = await liveServer(engine, { timing: { helloMs: 30, pingMs: 20 }, socketsMax: 2 });
+  hasty = await liveServer(engine, { timing: { helloMs: 30 } });
 });
 afterAll(async () => {
   await server.close();
@@ -77,11 +78,23 @@ describe("close codes", () => {
     expect((await (await Line.opened(hasty.port)).closed()).code).toBe(4408);
   });
   test("4008 pings without an answer; any frame counts as one", async () => {
-    const line = await Line.ready(hasty.port);
-    for (let i = 0; i < 4; i++) {
+    vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const line = await Line.ready(server.port);
+    const missTwoPings = async () => {
+      vi.advanceTimersByTime(2 * WS_LIMITS.ping_ms);
       await line.next("ping");
-      line.send({ t: "pong" });
+      await line.next("ping");
+    };
+    for (const frame of [{ t: "pong" }, { t: "pause" }]) {
+      await missTwoPings();
+      line.send(frame);
+      // WebSocket's own ping is not a frame of the protocol; its pong shows that the server has read the frame.
+      line.socket.ping();
+      await once(line.socket, "pong");
     }
+    await missTwoPings();
+    vi.advanceTimersByTime(WS_LIMITS.ping_ms);
     expect((await line.closed()).code).toBe(4008);
   });
   test.each([

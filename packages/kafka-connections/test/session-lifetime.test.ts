@@ -1,6 +1,5 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
-import { setTimeout as pause } from "node:timers/promises";
 import {
   ApiKey,
   encodeResponse,
@@ -9,7 +8,7 @@ import {
   newSaslAuthenticateResponse,
   newSaslHandshakeResponse,
 } from "@vitrine/protocol";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { TcpPeerNetwork } from "../src/index.ts";
 
 const LIFETIME_MS = 20;
@@ -36,13 +35,14 @@ test("a session that is about to end gets no request more, and those it has are 
   const network = new TcpPeerNetwork({ clientId: "test", auth: { user: "alice", secret: "s" } });
   const ask = () => {
     const request = { apiKey: ApiKey.ListGroups, apiVersion: 4, clientId: null, body: newListGroupsRequest() };
-    return new Promise((resolve) => network.request(1, "control", request, 5_000, resolve));
+    return new Promise((resolve) => network.request(1, "control", request, 30_000, resolve));
   };
+  const clock = vi.spyOn(performance, "now").mockReturnValue(0);
   try {
     network.setEndpoints([{ nodeId: 1, host: "127.0.0.1", port: (server.address() as AddressInfo).port }]);
     const first = ask();
     await expect.poll(() => asked.length).toBe(1);
-    await pause(LIFETIME_MS);
+    clock.mockReturnValue(LIFETIME_MS);
     const second = ask();
     await expect.poll(() => asked.length).toBe(2);
     asked[1]!.answer();
@@ -53,6 +53,7 @@ test("a session that is about to end gets no request more, and those it has are 
     await closed;
     expect(sockets).toHaveLength(2);
   } finally {
+    clock.mockRestore();
     network.close();
     for (const socket of sockets) socket.destroy();
     server.close();

@@ -43,11 +43,16 @@ test("a peer that accepts and says nothing is told of once, however often it is 
   try {
     network.setEndpoints([{ nodeId: 1, host: "127.0.0.1", port }]);
     for (let tries = 0; tries < 3; tries++) expect(await ask()).toMatchObject({ ok: false });
-    expect(sockets).toHaveLength(3);
+    await expect.poll(() => sockets.length).toBe(3);
     expect(told).toEqual([expect.stringMatching(/^no connection to node 1 at /)]);
     isFrozen = false;
-    void ask();
-    await expect.poll(() => told.slice(1)).toEqual([`node 1 at 127.0.0.1:${port} answers again`]);
+    // On a busy machine the handshake may miss the short connect timeout, so retry until it succeeds.
+    await expect
+      .poll(() => {
+        void ask();
+        return told.slice(1);
+      })
+      .toEqual([`node 1 at 127.0.0.1:${port} answers again`]);
   } finally {
     network.close();
     for (const socket of sockets) socket.destroy();

@@ -1,13 +1,14 @@
 /** Connections that wait or are refused at the door, with the broker's own quotas and real sockets. */
 import { once } from "node:events";
 import type { Socket } from "node:net";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { ConnectionQuotas } from "../../broker/src/quotas/connection-quotas.ts";
 import { type ClientQuota, quotaKey } from "../../metadata/src/image.ts";
 import { askFrame, cluster, Inbox, Opened } from "./support.ts";
 
 let opened = new Opened();
 afterEach(async () => {
+  vi.restoreAllMocks();
   await opened.close();
   opened = new Opened();
 });
@@ -23,7 +24,14 @@ async function limited(settings: Record<string, string>, addressRate: number | n
   const handler = new Inbox();
   handler.auto = ({ reply }) => reply(cluster("x"));
   const listener = await opened.listen({ handler, admission: quotas });
-  return { listener, settings, update };
+  return { listener, quotas, settings, update };
+}
+
+/** Stops the clock that rates are measured with; returns the way to advance it. */
+function stopClock(): (ms: number) => void {
+  let nowMs = performance.now();
+  vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  return (ms) => void (nowMs += ms);
 }
 
 /** Asks, and resolves with what comes first: an answer, or the end. */
@@ -66,17 +74,29 @@ test("a connection beyond max.connections.per.ip is closed, and the console can 
 });
 
 test("connections that come faster than max.connection.creation.rate are served all, the later ones later", async () => {
-  const { listener } = await limited({ "max.connection.creation.rate": "20" });
-  const outcomes = await Promise.all(Array.from({ length: 12 }, async () => askOn(await opened.raw(listener.port))));
-  expect(new Set(outcomes)).toEqual(new Set(["answered"]));
+  const advance = stopClock();
+  const { listener, quotas } = await limited({ "max.connection.creation.rate": "20" });
+  const pace = vi.spyOn(quotas, "paceMs");
+  // 20 a second are 4 in a window of 200 ms.
+  const early = [];
+  for (let i = 0; i < 4; i++) early.push(await opened.raw(listener.port));
+  for (const socket of early) expect(await askOn(socket)).toBe("answered");
+  const late = askOn(await opened.raw(listener.port));
+  await expect.poll(() => pace.mock.calls.length).toBe(5);
+  expect(await askOn(early[0]!)).toBe("answered");
+  expect(listener.connectionCount).toBe(4);
+  advance(200);
+  expect(await late).toBe("answered");
 });
 
 test("an address beyond its connection_creation_rate is closed, and comes in again later", async () => {
+  const advance = stopClock();
   const { listener } = await limited({}, 10);
   const outcomes = await Promise.all(Array.from({ length: 8 }, async () => askOn(await opened.raw(listener.port))));
   expect(new Set(outcomes)).toEqual(new Set(["answered", "closed"]));
   expect(listener.clients().find(({ closedMs }) => closedMs !== null)!.refusal).toContain("connection_creation_rate");
-  for (;;) if ((await askOn(await opened.raw(listener.port))) === "answered") break;
+  advance(1_000);
+  expect(await askOn(await opened.raw(listener.port))).toBe("answered");
 });
 
 test("a lower max.connections ends those that were quiet longest", async () => {

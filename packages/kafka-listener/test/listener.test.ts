@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   ApiKey,
   CLIENT_ADVERTISED,
@@ -52,18 +52,18 @@ describe("requests and answers", () => {
     const handler = new Inbox();
     const { port } = await opened.listen({ handler });
     const [throttled, other] = [await opened.client(port), await opened.client(port)];
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
     const muteMs = 150;
     const first = throttled.request(ApiKey.DescribeCluster, 2, ask);
     (await handler.count(1))[0]!.reply(cluster("first"), muteMs);
-    const sinceMs = performance.now();
     expect((await first).clusterId).toBe("first");
+    handler.auto = ({ request, reply }) => reply(cluster(request.apiVersion === 2 ? "second" : "other"));
     const second = throttled.request(ApiKey.DescribeCluster, 2, ask);
-    const third = other.request(ApiKey.DescribeCluster, 2, ask);
-    (await handler.count(2))[1]!.reply(cluster("third"));
-    expect((await third).clusterId).toBe("third");
-    (await handler.count(3))[2]!.reply(cluster("second"));
-    // Timers count whole milliseconds.
-    expect(performance.now() - sinceMs).toBeGreaterThanOrEqual(muteMs - 2);
+    vi.advanceTimersByTime(muteMs - 1);
+    for (let i = 0; i < 2; i++) expect((await other.request(ApiKey.DescribeCluster, 1, ask)).clusterId).toBe("other");
+    expect(handler.seen.map(({ request }) => request.apiVersion)).toEqual([2, 1, 1]);
+    vi.advanceTimersByTime(1);
     expect((await second).clusterId).toBe("second");
   });
 

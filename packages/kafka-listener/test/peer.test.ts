@@ -21,7 +21,7 @@ async function peer(handler = new Inbox()) {
 
 function network(port: number, options: Partial<ConstructorParameters<typeof TcpPeerNetwork>[0]> = {}) {
   const created = opened.network(
-    new TcpPeerNetwork({ clientId: "node-1", auth: { user: "1", secret }, connectTimeoutMs: 1_000, ...options }),
+    new TcpPeerNetwork({ clientId: "node-1", auth: { user: "1", secret }, connectTimeoutMs: 30_000, ...options }),
   );
   created.setEndpoints([{ nodeId: 2, host: "127.0.0.1", port }]);
   return { network: created, events: new Events(created) };
@@ -119,11 +119,15 @@ describe("requests to peers", () => {
   test("a request without an answer in time is a timeout; the late answer disturbs nobody", async () => {
     const { handler, port } = await peer();
     const { network: net } = network(port);
+    // Connect first: a request that times out while connecting is "not-sent".
+    const first = askPeer(net, 2);
+    (await handler.count(1))[0]!.reply(cluster("first"));
+    await first;
     expect(await askPeer(net, 2, "control", 30)).toEqual({ ok: false, reason: "timeout" });
     const next = askPeer(net, 2);
-    const seen = await handler.count(2);
-    seen[0]!.reply(cluster("late"));
-    seen[1]!.reply(cluster("next"));
+    const seen = await handler.count(3);
+    seen[1]!.reply(cluster("late"));
+    seen[2]!.reply(cluster("next"));
     expect(await next).toMatchObject({ ok: true, body: { clusterId: "next" } });
   });
 

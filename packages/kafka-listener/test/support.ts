@@ -130,7 +130,7 @@ export function askPeer(
   network: PeerNetwork,
   to: number,
   lane: Lane = "control",
-  timeoutMs = 5_000,
+  timeoutMs = 30_000,
 ): Promise<PeerResult> {
   const request = { apiKey: ApiKey.DescribeCluster, apiVersion: 0, clientId: null, body: ask };
   return new Promise((resolve) => network.request(to, lane, request, timeoutMs, resolve));

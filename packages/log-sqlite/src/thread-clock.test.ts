@@ -11,5 +11,7 @@ test("the shared clock is the system's monotonic one, to a tenth of a millisecon
   // The quickest look says most; interruptions say nothing.
   const quickest = offsets.toSorted((a, b) => a.took - b.took)[0]!;
   expect(quickest.off).toBeLessThan(0.1 + quickest.took);
-  expect(fromSharedMs(sharedNowMs())).toBeCloseTo(performance.now(), -1);
+  const [beforeMs, convertedMs, afterMs] = [performance.now(), fromSharedMs(sharedNowMs()), performance.now()];
+  expect(convertedMs).toBeGreaterThan(beforeMs - 0.1);
+  expect(convertedMs).toBeLessThan(afterMs + 0.1);
 });
