@@ -15,6 +15,7 @@ export * from "./view-info.ts";
 export * from "./events.ts";
 export * from "./verdict.ts";
 export * from "./cursor.ts";
+export * from "./rest/schema-codec.ts";
 export * from "./record-places.ts";
 export * from "./lag.ts";
 export * from "./live-tables.ts";

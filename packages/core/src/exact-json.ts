@@ -35,6 +35,6 @@ function isExact(value: unknown): boolean {
 }
 
 /** What `JSON.stringify` writes as the number with all its digits. */
-export function exactNumber(value: bigint): unknown {
+export function exactNumber(value: bigint | "-0.0"): unknown {
   return json.rawJSON(String(value));
 }

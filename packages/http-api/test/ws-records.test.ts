@@ -85,6 +85,7 @@ describe("record subscriptions", () => {
     const schema = { id: 7, type: "AVRO", subject: "s-value", version: 1, name: "S" };
     const schemas = () =>
       Promise.resolve({
+        decodeForEdit: () => Promise.resolve([]),
         writerFor: () => Promise.reject(new Error("nobody writes")),
         reader: () =>
           Promise.resolve((value: Uint8Array) => {

@@ -44,3 +44,57 @@ test("SR24 what cannot be read says why", async () => {
   expect(await values.writerFor("bills", "latest")).toMatchObject({ code: 40401 });
   expect(await values.writerFor("orders", "9")).toMatchObject({ code: 40403 });
 });
+
+/** Decodes `hex` with a schema of its own, and encodes the text again after `edit`. */
+async function edited(body: object, hex: string, edit = (text: string) => text) {
+  const registry = new MemoryRegistry();
+  await registry.call("POST", "/subjects/orders-value/versions", body);
+  const values = new SchemaValues(registry);
+  const [read] = await values.decodeForEdit("orders", [Buffer.from(`0000000001${hex}`, "hex")]);
+  const writer = await values.writerFor("orders", "1");
+  if (!read || "fault" in read || writer instanceof Refusal) return read;
+  const again = writer.encodeEdited({ ...read, text: edit(read.text) });
+  const result = "bytes" in again ? { hex: Buffer.from(again.bytes).toString("hex", 5) } : again;
+  return { text: read.text, message: read.message, exact: read.exact, ...result };
+}
+
+const PROTO = {
+  schemaType: "PROTOBUF",
+  schema:
+    'syntax = "proto3"; package shop; message A { int64 n = 1; } message AB { map<string, int32> m = 2; message C { int64 n = 1; } }',
+};
+const JSON_SCHEMA = { schemaType: "JSON", schema: '{"type":"object","properties":{"n":{"type":"number"}}}' };
+
+test.each([
+  ['["int","long"]', "020e", '{"long":7}'],
+  ['["null","string","bytes"]', "040261", '{"bytes":"a"}'],
+  ['["float","double"]', "029a9999999999b93f", '{"double":0.1}'],
+  ['["null","long"]', "02feffffffffffffffff01", "9223372036854775807"],
+  ['"double"', "0000000000000080", "-0.0"],
+  ['"bytes"', "06ff000d", '"ÿ\\u0000\\r"'],
+])("SR27 Avro %s keeps its branch and every bit through an edit", async (schema, hex, text) =>
+  expect(await edited({ schema }, hex)).toEqual({ text, message: null, exact: true, hex }),
+);
+
+test("SR27 Protobuf is encoded as the message that it was, not as the first of the file", async () => {
+  const eight = (text: string) => text.replace("7", "8");
+  expect(await edited(PROTO, "000807", eight)).toMatchObject({ message: "shop.A", exact: true, hex: "000808" });
+  expect(await edited(PROTO, "0402000807", eight)).toMatchObject({ message: "shop.AB.C", hex: "0402000808" });
+  expect(await edited(PROTO, "020212050a01611007", eight)).toMatchObject({ hex: "020212050a01611008" });
+});
+
+test("SR27 JSON Schema text is validated and stored as typed", async () => {
+  const hexOf = (text: string) => Buffer.from(text).toString("hex");
+  const text = '{\r\n "n": 1.50, "id": 9223372036854775807 }\n';
+  expect(await edited(JSON_SCHEMA, hexOf(text))).toEqual({ text, message: null, exact: true, hex: hexOf(text) });
+  expect(await edited(JSON_SCHEMA, hexOf(text), () => '{"n":"x"}')).toHaveProperty("fault");
+});
+
+test("SR27 what JSON would drop is rejected, and another spelling of the same value is reported", async () => {
+  expect(await edited(PROTO, "0008071001")).toEqual({ fault: expect.stringContaining("does not define") as string });
+  const twoBlocks = "0202020400";
+  expect(await edited({ schema: '{"type":"array","items":"int"}' }, twoBlocks)).toMatchObject({
+    text: "[1,2]",
+    exact: false,
+  });
+});

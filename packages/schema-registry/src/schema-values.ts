@@ -7,7 +7,7 @@ import { Refusal, refusals } from "./refusal.ts";
 import { type RegistryAccess, versionOf } from "./rest/exchange.ts";
 import type { Registry } from "./state/registry.ts";
 import type { SchemaVersion } from "./state/registry-state.ts";
-import { type ParsedSchema, ValueFault } from "./words.ts";
+import { type EditableValue, type ParsedSchema, ValueFault } from "./words.ts";
 
 /** Which schema a value has, for people. */
 export interface SchemaOfValue {
@@ -19,16 +19,21 @@ export interface SchemaOfValue {
   readonly name: string | null;
 }
 
-export type ReadValue =
-  | { readonly schema: SchemaOfValue; readonly json: string }
-  /** It begins like a value with a schema, and is none that can be read. */
-  | { readonly fault: string };
+/** It begins like a value with a schema, and is none that can be read. */
+type Unreadable = { readonly fault: string };
+
+export type ReadValue = { readonly schema: SchemaOfValue; readonly json: string } | Unreadable;
+
+/** `exact`: encoding the text gives the same bytes. */
+type EditValue = (EditableValue & { readonly schema: SchemaOfValue; readonly exact: boolean }) | Unreadable;
 
 export type ReadsValue = (value: Uint8Array) => ReadValue | null;
 
 export interface ValueWriter {
   /** From the text of a JSON value to framed bytes; or a sentence that says what does not fit. */
   encode(json: string): { readonly bytes: Uint8Array } | { readonly fault: string };
+  /** The inverse of `decodeForEdit`. */
+  encodeEdited(edited: EditableValue): ReturnType<ValueWriter["encode"]>;
 }
 
 export class SchemaValues {
@@ -46,7 +51,12 @@ export class SchemaValues {
       const schema = registry.parsed(contextOf(row.subject), registry.contentOf(row));
       return typeof schema === "string" ? refusals.invalidSchema(schema) : { id: row.id, schema };
     });
-    return found instanceof Refusal ? found : { encode: (json) => encode(found.id, found.schema, json) };
+    if (found instanceof Refusal) return found;
+    const { id, schema } = found;
+    return {
+      encode: (json) => encode(id, json, (value) => schema.encode(value)),
+      encodeEdited: (edited) => encodeEdited(id, schema, edited),
+    };
   }
 
   /** Those that the subject never had. What is not known is looked up before it is told. */
@@ -60,7 +70,20 @@ export class SchemaValues {
   }
 
   /** Makes sure that the schemas of these values are at hand, and gives what reads them: null for a value that names none. */
-  async reader(topic: string, values: readonly (Uint8Array | null)[]): Promise<ReadsValue> {
+  reader(topic: string, values: readonly (Uint8Array | null)[]): Promise<ReadsValue> {
+    return this.#decoder(topic, values, decode);
+  }
+
+  /** SR27. null for a value that names no schema. */
+  async decodeForEdit(topic: string, values: readonly Uint8Array[]): Promise<(EditValue | null)[]> {
+    return values.map(await this.#decoder(topic, values, decodeForEdit));
+  }
+
+  async #decoder<Read>(
+    topic: string,
+    values: readonly (Uint8Array | null)[],
+    read: (schema: ParsedSchema, about: SchemaOfValue, value: Uint8Array) => Read,
+  ): Promise<(value: Uint8Array) => Read | Unreadable | null> {
     const ids = values.map((value) => (value === null ? null : idIn(value)));
     const isKnown = (registry: Registry) =>
       ids.every((id) => id === null || registry.state.schema(DEFAULT_CONTEXT, id) !== undefined);
@@ -70,7 +93,9 @@ export class SchemaValues {
     }
     return (value) => {
       const id = idIn(value);
-      return id === null ? null : decode(this.#registry.known, topic, id, value);
+      if (id === null) return null;
+      const found = schemaById(this.#registry.known, topic, id);
+      return "fault" in found ? found : read(found.schema, found.about, value);
     };
   }
 }
@@ -96,28 +121,44 @@ function versionIn(versions: Iterable<SchemaVersion>, subject: string): SchemaVe
   return rows.find((row) => row.subject === subject) ?? rows[0]!;
 }
 
-function encode(id: number, schema: ParsedSchema, json: string): ReturnType<ValueWriter["encode"]> {
+function encode(id: number, json: string, toBytes: ParsedSchema["encode"]): ReturnType<ValueWriter["encode"]> {
   let value: unknown;
   try {
     value = parseExact(json);
   } catch {
     return { fault: "a value with a schema has to come as JSON" };
   }
-  const bytes = schema.encode(value);
+  const bytes = toBytes(value);
   return bytes instanceof ValueFault ? { fault: bytes.detail } : { bytes: framed(id, bytes) };
 }
 
-function decode(registry: Registry, topic: string, id: number, value: Uint8Array): ReadValue {
+function encodeEdited(id: number, schema: ParsedSchema, edited: EditableValue): ReturnType<ValueWriter["encode"]> {
+  return encode(id, edited.text, (value) => schema.encodeEdited(value, edited));
+}
+
+function schemaById(
+  registry: Registry,
+  topic: string,
+  id: number,
+): { readonly schema: ParsedSchema; readonly about: SchemaOfValue } | Unreadable {
   const known = registry.state.schema(DEFAULT_CONTEXT, id);
   if (known === undefined)
     return { fault: `it begins like a value with the schema ${id}, which this cluster's registry does not have` };
   const schema = registry.parsed(DEFAULT_CONTEXT, known.content);
   if (typeof schema === "string") return { fault: `its schema ${id} cannot be read: ${schema}` };
-  const read = schema.decode(value.subarray(FRAME_BYTES));
-  if (read instanceof ValueFault) return { fault: `it is no value of its schema ${id}: ${read.detail}` };
   const { subject, version } = versionIn(known.versions, subjectOf(topic));
-  return {
-    schema: { id, type: schema.type, subject, version, name: schema.name },
-    json: formatExact(read.value),
-  };
+  return { schema, about: { id, type: schema.type, subject, version, name: schema.name } };
+}
+
+function decode(schema: ParsedSchema, about: SchemaOfValue, value: Uint8Array): ReadValue {
+  const read = schema.decode(value.subarray(FRAME_BYTES));
+  if (read instanceof ValueFault) return { fault: `it is no value of its schema ${about.id}: ${read.detail}` };
+  return { schema: about, json: formatExact(read.value) };
+}
+
+function decodeForEdit(schema: ParsedSchema, about: SchemaOfValue, value: Uint8Array): EditValue {
+  const read = schema.decodeForEdit(value.subarray(FRAME_BYTES));
+  if (read instanceof ValueFault) return { fault: `it cannot be edited with schema ${about.id}: ${read.detail}` };
+  const again = encodeEdited(about.id, schema, read);
+  return { ...read, schema: about, exact: "bytes" in again && Buffer.compare(again.bytes, value) === 0 };
 }

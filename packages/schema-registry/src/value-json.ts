@@ -2,10 +2,19 @@
 import { exactNumber } from "@vitrine/core";
 
 export function formatExact(value: unknown): string {
-  return JSON.stringify(value, (_name, member: unknown) => {
-    if (typeof member === "bigint") return exactNumber(member);
-    return typeof member === "number" && !Number.isFinite(member) ? String(member) : member;
-  });
+  return JSON.stringify(value, exactMember);
+}
+
+/** Also keeps the sign of a floating-point zero. */
+export function formatEditable(value: unknown): string {
+  return JSON.stringify(value, (name, member: unknown) =>
+    Object.is(member, -0) ? exactNumber("-0.0") : exactMember(name, member),
+  );
+}
+
+function exactMember(_name: string, member: unknown): unknown {
+  if (typeof member === "bigint") return exactNumber(member);
+  return typeof member === "number" && !Number.isFinite(member) ? String(member) : member;
 }
 
 /** The beginning, for sentences about it. */

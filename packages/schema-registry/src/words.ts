@@ -68,6 +68,13 @@ export class ValueFault {
   }
 }
 
+/** A value as JSON text for a person to edit. */
+export interface EditableValue {
+  readonly text: string;
+  /** Protobuf: full name of the message; null: the first of the file, or another format. */
+  readonly message: string | null;
+}
+
 /** A schema that was understood. The three formats implement it. */
 export interface ParsedSchema {
   readonly type: SchemaType;
@@ -83,6 +90,10 @@ export interface ParsedSchema {
   encode(value: unknown): Uint8Array | ValueFault;
   /** The value that lies in bytes behind the frame. */
   decode(bytes: Uint8Array): { readonly value: unknown } | ValueFault;
+  /** Unlike `decode`, keeps what encoding needs to give the same value again (SR27). */
+  decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault;
+  /** `value` is the parsed `edited.text`. */
+  encodeEdited(value: unknown, edited: EditableValue): Uint8Array | ValueFault;
   /** The text in a form that a client asked for by name; null: this type has no such form. */
   formatted(format: string): string | null;
 }

@@ -31,7 +31,7 @@ const compiled = new WeakMap<object, Validator>();
 export async function readJson<Schema extends TSchema>(
   request: IncomingMessage,
   schema: Schema,
-  options: { idleMs: number; empty?: Static<Schema> },
+  options: { idleMs: number; bytesMax?: number; empty?: Static<Schema> },
 ): Promise<Static<Schema>> {
   const type = mediaType(request.headers["content-type"]);
   if (!JSON_TYPES.has(type.name))
@@ -43,7 +43,7 @@ export async function readJson<Schema extends TSchema>(
         detail: `this path takes application/json, not ${JSON.stringify(type.name)}`,
       }),
     );
-  const bytes = await readBody(request, { bytesMax: ADMIN_BODY_BYTES_MAX, idleMs: options.idleMs });
+  const bytes = await readBody(request, { bytesMax: options.bytesMax ?? ADMIN_BODY_BYTES_MAX, idleMs: options.idleMs });
   if (bytes.length === 0 && options.empty !== undefined) return options.empty;
   const value = parseJson(toUtf8(bytes, type.charset));
   let check = compiled.get(schema);

@@ -30,6 +30,7 @@ import { reassignmentRoutes } from "./reassignments.ts";
 import { oneRecordRoutes } from "./one-record.ts";
 import { recordRoutes } from "./records.ts";
 import { resetRoutes } from "./reset.ts";
+import { schemaCodecRoutes } from "./schema-codec.ts";
 import { searchRoutes } from "./search.ts";
 import { sessionRoutes } from "./session.ts";
 import { topicRoutes } from "./topics.ts";
@@ -102,6 +103,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Http
   recordRoutes(app, context, services.gate);
   oneRecordRoutes(app, context, services.gate);
   searchRoutes(app, context, services.gate);
+  schemaCodecRoutes(app, context);
   traceRoutes(app, context, options, services.gate);
   groupRoutes(app, context, services);
   groupMemberRoutes(app, context, services);

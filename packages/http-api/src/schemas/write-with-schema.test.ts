@@ -6,6 +6,7 @@ const answering = (code: number, message: string) =>
   ({
     schemas: () =>
       Promise.resolve({
+        decodeForEdit: () => Promise.resolve([]),
         writerFor: () => Promise.resolve({ code, message }),
         reader: () => Promise.resolve(() => null),
       }),

@@ -5,7 +5,7 @@ import type { Envelope } from "../body/envelope.ts";
 import type { HttpContext } from "../options.ts";
 import { ProblemError, refuse } from "../problem-error.ts";
 import type { StreamSource } from "../produce/stream.ts";
-import type { SchemaValues } from "./schema-values.ts";
+import type { SchemaValues, ValueWriter } from "./schema-values.ts";
 
 /** Throws a ProblemError for a value that does not fit. A tombstone stays one. */
 export type WithSchema = (record: NewRecord, pointer: string) => NewRecord;
@@ -17,10 +17,33 @@ export async function withSchemaOf(
   said: string | undefined,
 ): Promise<WithSchema | null> {
   if (said === undefined) return null;
+  const writer = await writerOf(schemas, topic, said, `?schema=${said}`);
+  return (record, pointer) => {
+    if (record.value === null) return record;
+    const encoded = writer.encode(Buffer.from(record.value).toString());
+    if ("bytes" in encoded) return { ...record, value: encoded.bytes };
+    throw new ProblemError(
+      httpProblem({
+        status: 422,
+        slug: "schema-mismatch",
+        title: "The value does not fit its schema",
+        detail: `${pointer}${encoded.fault}`,
+      }),
+    );
+  };
+}
+
+/** Throws a ProblemError that begins with `label` if the schema cannot be found or used. */
+export async function writerOf(
+  schemas: HttpContext["schemas"],
+  topic: string,
+  said: string,
+  label: string,
+): Promise<ValueWriter> {
   const writer = await (await registryOf(schemas)).writerFor(topic, said);
   if ("code" in writer) {
     const status = Number(String(writer.code).slice(0, 3));
-    const detail = `?schema=${said}: ${writer.message}`;
+    const detail = `${label}: ${writer.message}`;
     if (status >= 500)
       refuse(
         httpProblem({
@@ -41,19 +64,7 @@ export async function withSchemaOf(
       }),
     );
   }
-  return (record, pointer) => {
-    if (record.value === null) return record;
-    const encoded = writer.encode(Buffer.from(record.value).toString());
-    if ("bytes" in encoded) return { ...record, value: encoded.bytes };
-    throw new ProblemError(
-      httpProblem({
-        status: 422,
-        slug: "schema-mismatch",
-        title: "The value does not fit its schema",
-        detail: `${pointer}${encoded.fault}`,
-      }),
-    );
-  };
+  return writer;
 }
 
 /** Every record or none: what does not fit is named by its place in the body. */

@@ -1,5 +1,12 @@
 /** Avro as one of the registry's formats. */
-import { type Difference, type ParsedSchema, type ResolvedReference, ValueFault } from "../words.ts";
+import { formatEditable } from "../value-json.ts";
+import {
+  type Difference,
+  type EditableValue,
+  type ParsedSchema,
+  type ResolvedReference,
+  ValueFault,
+} from "../words.ts";
 import { AvroBytesFault, decodeAvro } from "./decode-value.ts";
 import { avroDifferences } from "./differences.ts";
 import { AvroValueFault, encodeAvro } from "./encode-value.ts";
@@ -29,22 +36,31 @@ export class AvroSchema implements ParsedSchema {
     return writer instanceof AvroSchema ? avroDifferences(this.root, writer.root) : [];
   }
 
-  encode(value: unknown): Uint8Array | ValueFault {
+  encode(value: unknown, unions: "plain" | "named" = "plain"): Uint8Array | ValueFault {
     try {
-      return encodeAvro(this.root, value as Json);
+      return encodeAvro(this.root, value as Json, unions);
     } catch (error) {
       if (error instanceof AvroValueFault) return new ValueFault(error.message);
       throw error;
     }
   }
 
-  decode(bytes: Uint8Array): { readonly value: unknown } | ValueFault {
+  decode(bytes: Uint8Array, unions: "plain" | "named" = "plain"): { readonly value: unknown } | ValueFault {
     try {
-      return { value: decodeAvro(this.root, bytes) };
+      return { value: decodeAvro(this.root, bytes, unions) };
     } catch (error) {
       if (error instanceof AvroBytesFault) return new ValueFault(error.message);
       throw error;
     }
+  }
+
+  decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault {
+    const read = this.decode(bytes, "named");
+    return read instanceof ValueFault ? read : { text: formatEditable(read.value), message: null };
+  }
+
+  encodeEdited(value: unknown): Uint8Array | ValueFault {
+    return this.encode(value, "named");
   }
 
   /** `resolved`: with the types of its references written out. */

@@ -4,6 +4,7 @@ import { formatExact } from "../value-json.ts";
 import { compactJson, stableJson } from "../stable-json.ts";
 import {
   type Difference,
+  type EditableValue,
   type ParsedSchema,
   type RegistrySettings,
   type ResolvedReference,
@@ -62,6 +63,17 @@ export class JsonSchemaText implements ParsedSchema {
     } catch (error) {
       return new ValueFault(`the value is not JSON: ${error instanceof Error ? error.message : String(error)}`);
     }
+  }
+
+  decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault {
+    const read = this.decode(bytes);
+    return read instanceof ValueFault ? read : { text: Buffer.from(bytes).toString(), message: null };
+  }
+
+  /** The text is validated and stored as it is, with its whitespace and its spelling of numbers. */
+  encodeEdited(_value: unknown, { text }: EditableValue): Uint8Array | ValueFault {
+    const wrong = this.#check(JSON.parse(text));
+    return wrong === null ? Buffer.from(text) : new ValueFault(wrong);
   }
 
   #check(value: unknown): string | null {

@@ -28,6 +28,33 @@ export function readIndexes(
   return message === undefined ? null : { message, at };
 }
 
+/** A message of the file by its full name, with the bytes that select it; null: the file has no such message. */
+export function findMessage(
+  file: DescFile,
+  name: string | null,
+): { readonly message: DescMessage; readonly indexes: Uint8Array } | null {
+  const path: number[] = [];
+  for (let scope = messagesIn(file.messages); name !== null;) {
+    const at = scope.findIndex(({ typeName }) => `${name}.`.startsWith(`${typeName}.`));
+    const message = scope[at];
+    if (message === undefined) break;
+    path.push(at);
+    if (message.typeName === name) {
+      const isFirst = path.length === 1 && at === 0;
+      return { message, indexes: Uint8Array.from(isFirst ? [0] : [path.length, ...path].flatMap(zigzag)) };
+    }
+    scope = messagesIn(message.nestedMessages);
+  }
+  return null;
+}
+
+function zigzag(index: number): number[] {
+  const bytes: number[] = [];
+  let left = index * 2;
+  for (; left > 0x7f; left >>>= 7) bytes.push((left & 0x7f) | 0x80);
+  return [...bytes, left];
+}
+
 /** Entries of maps are no messages to a schema. */
 function messagesIn(scope: readonly DescMessage[]): readonly DescMessage[] {
   return scope.filter(({ proto }) => !proto.options?.mapEntry);

@@ -11,11 +11,18 @@ import {
   toJson,
 } from "@bufbuild/protobuf";
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
-import { type Difference, type ParsedSchema, type ResolvedReference, ValueFault } from "../words.ts";
+import { formatEditable } from "../value-json.ts";
+import {
+  type Difference,
+  type EditableValue,
+  type ParsedSchema,
+  type ResolvedReference,
+  ValueFault,
+} from "../words.ts";
 import { COMMON, WELL_KNOWN } from "./built-in-files.ts";
 import { protobufDifferences } from "./differences.ts";
 import { type KnownTypes, link, typesIn } from "./link.ts";
-import { readIndexes } from "./message-indexes.ts";
+import { findMessage, readIndexes } from "./message-indexes.ts";
 import { nameOptions } from "./named-options.ts";
 import { parseProto } from "./parse.ts";
 import { printProto } from "./print.ts";
@@ -58,11 +65,16 @@ export class ProtobufSchema implements ParsedSchema {
 
   /** As the first message of the file. */
   encode(value: unknown): Uint8Array | ValueFault {
-    const [message] = this.#file.messages;
-    if (message === undefined) return new ValueFault("the schema has no message");
+    return this.encodeEdited(value, { message: null });
+  }
+
+  encodeEdited(value: unknown, { message: name }: Pick<EditableValue, "message">): Uint8Array | ValueFault {
+    const found = findMessage(this.#file, name ?? this.name);
+    if (found === null) return new ValueFault(`the schema has no message${name === null ? "" : ` ${name}`}`);
+    const { message, indexes } = found;
     try {
       const bytes = toBinary(message, fromJson(message, value as JsonValue, { registry: this.#types }));
-      return Buffer.concat([Buffer.from([0]), bytes]);
+      return Buffer.concat([indexes, bytes]);
     } catch (error) {
       return new ValueFault(error instanceof Error ? error.message : String(error));
     }
@@ -71,6 +83,20 @@ export class ProtobufSchema implements ParsedSchema {
   decode(bytes: Uint8Array): { readonly value: unknown } | ValueFault {
     const read = this.decodeMessage(bytes);
     return read instanceof ValueFault ? read : { value: read.value };
+  }
+
+  decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault {
+    const read = this.decodeMessage(bytes);
+    if (read instanceof ValueFault) return read;
+    const { message, at } = readIndexes(this.#file, bytes)!;
+    const parsed = fromBinary(message, bytes.subarray(at));
+    const edited = { text: formatEditable(read.value), message: message.typeName };
+    const encoded = this.encodeEdited(read.value, edited);
+    if (encoded instanceof ValueFault) return encoded;
+    // Compares lengths, because the order of map entries may differ.
+    if (encoded.length - readIndexes(this.#file, encoded)!.at < toBinary(message, parsed).length)
+      return new ValueFault("it has fields that its schema does not define, and JSON would drop them");
+    return edited;
   }
 
   /** With the message that the bytes name. */

@@ -1,0 +1,61 @@
+/** Bodies of `/decode` and `/encode`, which convert keys and values between a schema's wire format and JSON text. */
+import Type from "typebox";
+import type { Static } from "typebox";
+
+const closed = { additionalProperties: false } as const;
+const bounded = { maxItems: 1_000 } as const;
+const Fault = Type.Object({ fault: Type.String() });
+
+export const DecodeBody = Type.Object(
+  { items: Type.Array(Type.String({ pattern: "^[A-Za-z0-9+/]*={0,2}$", description: "base64" }), bounded) },
+  closed,
+);
+
+export const DecodeReply = Type.Object({
+  items: Type.Array(
+    Type.Union([
+      Type.Object({
+        schema: Type.Object({
+          id: Type.Integer(),
+          type: Type.String(),
+          subject: Type.String(),
+          version: Type.Integer(),
+          name: Type.Union([Type.String(), Type.Null()]),
+        }),
+        message: Type.Union([Type.String(), Type.Null()], { description: "Protobuf: the message's full name" }),
+        text: Type.String({ description: "the JSON text that `/encode` takes" }),
+        exact: Type.Boolean({ description: "whether encoding `text` gives the same bytes" }),
+      }),
+      Fault,
+      Type.Null({ description: "the bytes do not begin with a schema id" }),
+    ]),
+  ),
+});
+export type DecodeReply = Static<typeof DecodeReply>;
+
+export const EncodeBody = Type.Object(
+  {
+    items: Type.Array(
+      Type.Object(
+        {
+          schema: Type.String({ maxLength: 300, description: "an id, SUBJECT:VERSION, or latest, as in `?schema=`" }),
+          message: Type.Optional(
+            Type.Union([Type.String({ maxLength: 1_000 }), Type.Null()], {
+              description: "Protobuf: the message's full name; default the first of the file",
+            }),
+          ),
+          text: Type.String({ description: "JSON text" }),
+        },
+        closed,
+      ),
+      bounded,
+    ),
+  },
+  closed,
+);
+export type EncodeBody = Static<typeof EncodeBody>;
+
+export const EncodeReply = Type.Object({
+  items: Type.Array(Type.Union([Type.Object({ base64: Type.String() }), Fault])),
+});
+export type EncodeReply = Static<typeof EncodeReply>;

@@ -1,0 +1,59 @@
+/** POST /topics/{topic}/decode and /encode: edit a key or value by its schema. Neither reads nor writes the topic. */
+import { DecodeBody, DecodeReply, EncodeBody, EncodeReply } from "@vitrine/api";
+import type { FastifyInstance } from "fastify";
+import type { Static } from "typebox";
+import { readJson } from "../body/read-json.ts";
+import type { HttpContext } from "../options.ts";
+import type { ValueWriter } from "../schemas/schema-values.ts";
+import { registryOf, writerOf } from "../schemas/write-with-schema.ts";
+import { bodies, replies, TopicParams } from "./schemas.ts";
+
+const PROBLEMS = [400, 404, 413, 415, 422, 501, 503];
+
+export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): void {
+  const limits = { idleMs: context.limits.closedBodyIdleMs, bytesMax: context.limits.closedBodyBytes };
+  app.post<{ Params: Static<typeof TopicParams> }>(
+    "/topics/:topic/decode",
+    {
+      schema: {
+        tags: ["records"],
+        operationId: "decodeWithSchema",
+        summary: "Decode keys or values into JSON text that can be edited and encoded again",
+        params: TopicParams,
+        body: bodies({ "application/json": DecodeBody }),
+        response: replies({ 200: DecodeReply }, PROBLEMS),
+      },
+    },
+    async (request): Promise<DecodeReply> => {
+      const { items } = await readJson(request.raw, DecodeBody, limits);
+      const values = items.map((base64) => Buffer.from(base64, "base64"));
+      return { items: await (await registryOf(context.schemas)).decodeForEdit(request.params.topic, values) };
+    },
+  );
+  app.post<{ Params: Static<typeof TopicParams> }>(
+    "/topics/:topic/encode",
+    {
+      schema: {
+        tags: ["records"],
+        operationId: "encodeWithSchema",
+        summary: "Encode JSON text with a schema, for key_b64 or value_b64 of an envelope",
+        params: TopicParams,
+        body: bodies({ "application/json": EncodeBody }),
+        response: replies({ 200: EncodeReply }, PROBLEMS),
+      },
+    },
+    async (request): Promise<EncodeReply> => {
+      const { items } = await readJson(request.raw, EncodeBody, limits);
+      const writers = new Map<string, ValueWriter>();
+      for (const { schema } of items)
+        if (!writers.has(schema))
+          writers.set(schema, await writerOf(context.schemas, request.params.topic, schema, `schema ${schema}`));
+      return {
+        items: items.map(({ schema, text, message = null }) => {
+          const encoded = writers.get(schema)!.encodeEdited({ text, message });
+          return "bytes" in encoded ? { base64: Buffer.from(encoded.bytes).toString("base64") } : encoded;
+        }),
+      };
+    },
+  );
+}
