@@ -70,7 +70,9 @@ export {
   openRecordTail,
 } from "./record-tail.ts";
 export type { OffsetRange, SearchOrder } from "./search/search-window.ts";
-export { type FoundRecord, type SearchPlan, TopicSearch, type ValueDecoder } from "./search/topic-search.ts";
+export type { ValueDecoder } from "./search/record-texts.ts";
+export type { FoundRecord } from "./search/time-merge.ts";
+export { type SearchPlan, TopicSearch } from "./search/topic-search.ts";
 export { hiddenTopic, tellingWords } from "./rights.ts";
 export { FRESHNESS_MS, checkName, findTopic, refreshTopic, unknownTopic } from "./topic-lookup.ts";
 export { addOffsetsToTransaction, addPartitionsToTransaction } from "./transactions/add-partitions.ts";

@@ -5,9 +5,10 @@ import type { LogRecord } from "@vitrine/kafka-client";
 
 const MEMBER = { json: "value", text: "value_text", base64: "value_b64" } as const;
 
-/** One line of NDJSON, with the record's time and without its partition: the key decides again. */
-export function envelopeLine({ timestampMs, key, headers, value }: LogRecord): string {
+/** One line of NDJSON, with the record's time. Without a partition, the key chooses one again. */
+export function envelopeLine({ timestampMs, key, headers, value }: LogRecord, partition: number | null): string {
   const members = [`"timestamp":${timestampMs}`];
+  if (partition !== null) members.push(`"partition":${partition}`);
   if (key !== null) {
     const text = textOrNull(key);
     members.push(text === null ? `"key_b64":"${Buffer.from(key).toString("base64")}"` : `"key":${text}`);

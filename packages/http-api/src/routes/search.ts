@@ -11,12 +11,12 @@ import { readJson } from "../body/read-json.ts";
 import { CSV_HEAD, csvRow } from "../read/csv-row.ts";
 import { envelopeLine } from "../read/envelope-line.ts";
 import type { ValueFormat } from "../read/format.ts";
-import { wireRecord } from "../read/record-json.ts";
 import { inFormatEach, RecordDecoder } from "../schemas/decoded-records.ts";
 import { ReadQuery } from "../read/read-options.ts";
-import { unreadable, TopicSearch, findTopic } from "@vitrine/kafka-client";
+import { type FoundRecord, unreadable, TopicSearch, findTopic } from "@vitrine/kafka-client";
 import { planOf } from "../search/search-plan.ts";
 import { StreamReply } from "../stream-reply.ts";
+import { wireRecord } from "../subscriptions/wire-record.ts";
 import type { TailGate } from "../tail-gate.ts";
 import { bodies, InTypes, replies, TopicParams } from "./schemas.ts";
 import { problemOf } from "../failure-words.ts";
@@ -62,8 +62,23 @@ const SearchQuery = Type.Object(
     cursor: Type.Optional(
       Type.String({ maxLength: 400_000, description: "`next` of an earlier search: goes on where that one ended" }),
     ),
+    start: Type.Optional(
+      Type.String({ maxLength: 400_000, description: "lowest offset of each partition, as a cursor: 0:42" }),
+    ),
+    end: Type.Optional(
+      Type.String({ maxLength: 400_000, description: "`end` of an earlier search: leaves out what was written since" }),
+    ),
     isolation,
     value_format: valueFormat,
+    preview: Type.Optional(
+      Type.Integer({
+        minimum: 1,
+        description: "cut longer values to this many bytes; `size` has the full length. Not for downloads",
+      }),
+    ),
+    keep_partition: Type.Optional(
+      Type.Boolean({ description: "download=ndjson: each envelope names the partition that it was read from" }),
+    ),
     download: Type.Optional(
       Type.String({
         enum: ["ndjson", "csv"],
@@ -76,8 +91,8 @@ const SearchQuery = Type.Object(
 );
 type SearchQuery = Static<typeof SearchQuery>;
 
-const { filter, key, records, cursor, ...inAddress } = SearchQuery.properties;
-const SearchBody = Type.Object({ filter, key, records, cursor }, { additionalProperties: false });
+const { filter, key, records, cursor, start, end, ...inAddress } = SearchQuery.properties;
+const SearchBody = Type.Object({ filter, key, records, cursor, start, end }, { additionalProperties: false });
 
 const FOUND = new InTypes({ "application/x-ndjson": Type.String(), "text/csv": Type.String() });
 
@@ -92,7 +107,7 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
         operationId: "searchRecords",
         summary: "Search a topic for records that pass a filter, from the newest back",
         description:
-          "One record per line as it is found. Lines with `search` as their only member say how far it is: `state` is looking, done, limit or failed; `next` is the cursor to go on with. `indexed`: offsets of which an index of keys knew whether the key is there.",
+          "One record per line as it is found. Lines with `search` as their only member say how far it is: `state` is looking, done, limit or failed; `next` is the cursor to go on with, `end` the offsets where the searched range ends. `indexed`: offsets of which an index of keys knew whether the key is there.",
         params: TopicParams,
         querystring: SearchQuery,
         response: replies({ 200: FOUND }, [404, 422, 429, 503]),
@@ -133,10 +148,17 @@ async function search(context: HttpContext, gate: TailGate, request: SearchReque
   const found = new TopicSearch(context.engine, { ...plan, decoder });
   const exchange = { request, reply };
   const kind = query.download;
+  const ends = new Map(Array.from(plan.ranges, ([partition, { until }]) => [partition, { offset: until, epoch: -1 }]));
+  const format = (query.value_format ?? "auto") as ValueFormat;
+  const shape = { format, previewBytes: query.preview ?? Infinity, end: formatCursor(ends, topic.topicId) };
   return gate.hold(reply, () =>
     kind === undefined
-      ? stream(context, exchange, topic, found, (query.value_format ?? "auto") as ValueFormat)
-      : download(context, exchange, found, { kind: kind === "csv" ? "csv" : "ndjson", name: topic.name }),
+      ? stream(context, exchange, topic, found, shape)
+      : download(context, exchange, found, {
+          kind: kind === "csv" ? "csv" : "ndjson",
+          name: topic.name,
+          keepsPartition: query.keep_partition === true,
+        }),
   );
 }
 
@@ -145,13 +167,13 @@ async function stream(
   { request, reply }: { readonly request: FastifyRequest; readonly reply: FastifyReply },
   topic: TopicInfo,
   search: TopicSearch,
-  format: ValueFormat,
+  { format, previewBytes, end }: { readonly format: ValueFormat; readonly previewBytes: number; readonly end: string },
 ): Promise<void> {
   const out = new StreamReply(request, reply, "application/x-ndjson");
   const signal = AbortSignal.any([out.gone, context.closing]);
   const say = (state: string, more: object = {}) => {
     const next = formatCursor(search.positions(), topic.topicId);
-    return `${JSON.stringify({ search: { state, ...search.progress, next, ...more } })}\n`;
+    return `${JSON.stringify({ search: { state, ...search.progress, next, end, ...more } })}\n`;
   };
   let saidMs = performance.now();
   while (!signal.aborted && !search.isDone && !search.isFull) {
@@ -167,7 +189,9 @@ async function stream(
       return out.end();
     }
     const records = await inFormatEach(context, topic.name, format, step.records);
-    const lines = records.map(({ partition, record }) => `${wireRecord(record, { format, partition })}\n`);
+    const lines = records.map(
+      ({ partition, record }) => `${wireRecord(record, previewBytes, { format, partition })}\n`,
+    );
     // With the records also the place behind them, so that nobody who breaks off finds them again.
     const isDue = lines.length > 0 || performance.now() - saidMs >= PROGRESS_MS;
     if (isDue) saidMs = performance.now();
@@ -179,8 +203,8 @@ async function stream(
 }
 
 const FILES = {
-  ndjson: { type: "application/x-ndjson", head: "", line: envelopeLine },
-  csv: { type: "text/csv; charset=utf-8", head: CSV_HEAD, line: csvRow },
+  ndjson: { type: "application/x-ndjson", head: "" },
+  csv: { type: "text/csv; charset=utf-8", head: CSV_HEAD },
 } as const;
 
 /** Nothing but the records. A file has no place to say that it is not whole, so the connection breaks off at its end. */
@@ -188,9 +212,15 @@ async function download(
   context: HttpContext,
   { request, reply }: { readonly request: FastifyRequest; readonly reply: FastifyReply },
   search: TopicSearch,
-  { kind, name }: { readonly kind: keyof typeof FILES; readonly name: string },
+  {
+    kind,
+    name,
+    keepsPartition,
+  }: { readonly kind: keyof typeof FILES; readonly name: string; readonly keepsPartition: boolean },
 ): Promise<void> {
-  const { type, head, line } = FILES[kind];
+  const { type, head } = FILES[kind];
+  const line = ({ record, partition }: FoundRecord) =>
+    kind === "csv" ? csvRow(record, partition) : envelopeLine(record, keepsPartition ? partition : null);
   const out = new StreamReply(request, reply, type, {
     "content-disposition": `attachment; filename="${name}.${kind}"`,
   });
@@ -199,7 +229,7 @@ async function download(
   while (!search.isDone && !search.isFull) {
     const step = await search.step(signal);
     if (signal.aborted || step.kind === "failed") return out.breakOff();
-    const text = step.records.map(({ record, partition }) => line(record, partition)).join("");
+    const text = step.records.map(line).join("");
     if (text !== "" && !out.write(text)) await out.drained();
   }
   if (search.progress.skipped > 0) out.breakOff();

@@ -18,6 +18,8 @@ import type { TailStart, OffsetRange, SearchOrder, SearchPlan } from "@vitrine/k
 import { refuse } from "../problem-error.ts";
 
 const START_MS = 5_000;
+/** Producers set timestamps, so a record before `until` may follow a later one. This many more offsets are checked. */
+const LATE_OFFSETS = 10_000;
 
 /** Query parameters as they come. */
 export interface SearchTerms {
@@ -31,6 +33,8 @@ export interface SearchTerms {
   readonly until?: string;
   readonly partitions?: string;
   readonly cursor?: string;
+  readonly start?: string;
+  readonly end?: string;
   readonly isolation?: string;
 }
 
@@ -121,13 +125,24 @@ async function rangesOf(
   const wanted = places === null ? listed : listed.filter((partition) => places.has(partition));
   const deadline = performance.now() + START_MS;
   const ask = (start: TailStart) => startPositions(engine, { topic, partitions: wanted, start, isolation, deadline });
-  const [starts, ends] = await Promise.all([ask(first), ask(end)]);
-  const cursor = query.cursor === undefined ? null : cursorOf(query.cursor, topic);
+  const cursor = cursorOf("?cursor", query.cursor, topic);
+  const [lower, upper] = [cursorOf("?start", query.start, topic), cursorOf("?end", query.end, topic)];
+  const [starts, latest, atTime] = await Promise.all([
+    ask(first),
+    ask({ from: "latest" }),
+    end.from === "timestamp" ? ask(end) : null,
+  ]);
   return new Map(
     wanted.map((partition): [number, OffsetRange] => {
       const runs = places?.get(partition);
-      const from = Math.max(starts.get(partition)!.offset, runs?.[0]?.from ?? 0);
-      const until = Math.min(ends.get(partition)!.offset, runs?.at(-1)?.upTo ?? Infinity);
+      const from = Math.max(starts.get(partition)!.offset, runs?.[0]?.from ?? 0, lower?.get(partition)?.offset ?? 0);
+      const until = Math.min(
+        latest.get(partition)!.offset,
+        (atTime?.get(partition)?.offset ?? Infinity) + LATE_OFFSETS,
+        runs?.at(-1)?.upTo ?? Infinity,
+        // A partition that `end` does not name was added later.
+        upper === null ? Infinity : (upper.get(partition)?.offset ?? 0),
+      );
       const at = cursor?.get(partition)?.offset;
       if (at === undefined) return [partition, { from, until }];
       return [
@@ -163,16 +178,19 @@ function timeOf(pointer: string, text: string): number {
   return ms;
 }
 
-function cursorOf(text: string, { name, topicId }: TopicInfo): ReadonlyMap<number, Position> {
+function cursorOf(
+  pointer: string,
+  text: string | undefined,
+  { name, topicId }: TopicInfo,
+): ReadonlyMap<number, Position> | null {
+  if (text === undefined) return null;
   const cursor = parseCursor(text);
   if (cursor === null)
-    refuse(
-      parameterProblem([{ pointer: "?cursor", detail: "is not a cursor", hint: "take `next` of an earlier search" }]),
-    );
+    refuse(parameterProblem([{ pointer, detail: "is not a cursor", hint: "take `next` of an earlier search" }]));
   if (![...cursor.values()].every((position) => isInTopic(position, topicId)))
     refuse(
       parameterProblem([
-        { pointer: "?cursor", detail: `is of another topic, or of an earlier ${name}`, hint: "search without it" },
+        { pointer, detail: `is of another topic, or of an earlier ${name}`, hint: "search without it" },
       ]),
     );
   return cursor;

@@ -93,21 +93,18 @@ export class SearchWindow {
     return ranges;
   }
 
-  /** It was looked at; `bytes` of records were in it. */
-  take(range: OffsetRange, bytes: number): void {
+  /**
+   * The range was read and held `bytes` of records. `fill`: its matches as a fraction of what a window should match.
+   * `cutAt`: there was no room for the matches from there on, so they are read again.
+   */
+  take(range: OffsetRange, { bytes, fill, cutAt }: { bytes: number; fill: number; cutAt: number | null }): void {
     const { from, until } = range;
-    this.#left = this.#behind(range, this.#left);
-    const wanted = bytes === 0 ? this.#records * 4 : ((until - from) * WINDOW_BYTES) / bytes;
-    this.#records = Math.round(Math.min(RECORDS_MAX, Math.max(RECORDS_MIN, Math.min(wanted, this.#records * 4))));
+    const taken = cutAt === null ? range : this.#order === "newest" ? { from: cutAt, until } : { from, until: cutAt };
+    this.#left = this.#behind(taken, this.#left);
+    const bySize = (until - from) / Math.max(bytes / WINDOW_BYTES, fill);
+    const wanted = cutAt === null ? Math.min(bySize, this.#records * 4) : (taken.until - taken.from) / 2;
+    this.#records = Math.round(Math.min(RECORDS_MAX, Math.max(RECORDS_MIN, wanted)));
     this.#passGap();
-  }
-
-  /** There was no room for what was found from there on: it is looked at again. */
-  giveBack(position: number): void {
-    this.#left =
-      this.#order === "newest"
-        ? { from: this.#left.from, until: position }
-        : { from: position, until: this.#left.until };
   }
 
   #behind({ from, until }: OffsetRange, left: OffsetRange): OffsetRange {

@@ -1,5 +1,5 @@
 /** Looks through a topic for records that pass a filter, window by window; what is read and does not pass goes no further than this process. */
-import { FilteredRecord, type FilterSource, type Position, type RecordFilter, type RecordPlaces } from "@vitrine/api";
+import { FilteredRecord, type Position, type RecordFilter, type RecordPlaces } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { nextMetadata } from "../metadata-wait.ts";
@@ -8,25 +8,18 @@ import type { LogRecord } from "../read/log-record.ts";
 import { isFaultOfBatch } from "../read/start-position.ts";
 import { learnKeyPlaces } from "./key-places.ts";
 import { NewestKeys } from "./newest-keys.ts";
+import { RecordTexts, type ValueDecoder } from "./record-texts.ts";
 import { type OffsetRange, type SearchOrder, SearchWindow } from "./search-window.ts";
+import { type FoundRecord, heldBytesOf, TimeMerge } from "./time-merge.ts";
 
 const FETCH_BYTES = 2 * 1024 * 1024;
 const PARTITION_BYTES_MIN = 64 * 1024;
+/** Matches that wait for the merge, shared by all partitions. A partition may exceed its share by one window. */
+const HELD_BYTES = 32 * 1024 * 1024;
+const PARTITION_HELD_BYTES_MAX = 2 * 1024 * 1024;
 /** How long a leader that does not answer is waited for. */
 const PATIENCE_MS = 10_000;
 const PAUSE_MS = 100;
-
-export interface FoundRecord {
-  readonly partition: number;
-  readonly record: LogRecord;
-}
-
-/** Reads values that are written by a schema. */
-export interface ValueDecoder {
-  /** Makes sure that what reads these records is at hand. */
-  learn(records: readonly LogRecord[]): Promise<void>;
-  decode(record: LogRecord): LogRecord;
-}
 
 export interface SearchPlan {
   readonly topic: TopicInfo;
@@ -80,7 +73,14 @@ interface Look {
   readonly index: number;
   next: Position;
   bytes: number;
-  readonly found: LogRecord[];
+  skipped: number;
+  /** In offset order. */
+  found: LogRecord[];
+  foundBytes: number;
+  /** Timestamp of the last record in search order; null: there was none. */
+  readToMs: number | null;
+  /** Where the next window begins because the matches did not fit; null: they did. */
+  cutAt: number | null;
 }
 
 export class TopicSearch {
@@ -88,6 +88,9 @@ export class TopicSearch {
   readonly #plan: SearchPlan;
   readonly #windows: readonly SearchWindow[];
   readonly #newestKeys: NewestKeys | null;
+  readonly #merge: TimeMerge;
+  /** Each partition's share of `HELD_BYTES`. */
+  readonly #shareBytes: number;
   #found = 0;
   #skipped = 0;
 
@@ -95,6 +98,8 @@ export class TopicSearch {
     this.#engine = engine;
     this.#plan = plan;
     this.#newestKeys = plan.isLatestByKey ? new NewestKeys() : null;
+    this.#merge = new TimeMerge(plan.ranges.keys(), plan.order);
+    this.#shareBytes = Math.min(PARTITION_HELD_BYTES_MAX, Math.max(PARTITION_BYTES_MIN, HELD_BYTES / plan.ranges.size));
     this.#windows = Array.from(plan.ranges, ([partition, range]) => new SearchWindow(partition, range, plan.order));
     for (const window of this.#windows) {
       const runs = plan.places?.get(window.partition);
@@ -107,7 +112,7 @@ export class TopicSearch {
 
   /** Whether all was looked at. */
   get isDone(): boolean {
-    return this.#windows.every((window) => window.isDone);
+    return this.#windows.every((window) => window.isDone && this.#merge.nextOffset(window.partition) === null);
   }
 
   get isFull(): boolean {
@@ -123,7 +128,7 @@ export class TopicSearch {
   get progress(): SearchProgress {
     const sum = (of: (window: SearchWindow) => number) => this.#windows.reduce((all, window) => all + of(window), 0);
     return {
-      looked: sum((window) => window.looked),
+      looked: sum((window) => window.looked - Math.abs(window.position - this.#positionOf(window))),
       total: sum((window) => window.total),
       found: this.#found,
       skipped: this.#skipped,
@@ -133,22 +138,34 @@ export class TopicSearch {
 
   /** Partition to where the search goes on. */
   positions(): ReadonlyMap<number, Position> {
-    return new Map(this.#windows.map(({ partition, position }) => [partition, { offset: position, epoch: -1 }]));
+    return new Map(this.#windows.map((window) => [window.partition, { offset: this.#positionOf(window), epoch: -1 }]));
   }
 
-  /** The next window of every partition. Ends early when the signal says so; what was begun is then looked at again. */
+  /** Matches that are still held count as not read. */
+  #positionOf({ partition, position }: SearchWindow): number {
+    const held = this.#merge.nextOffset(partition);
+    if (held === null) return position;
+    return this.#plan.order === "newest" ? held + 1 : held;
+  }
+
+  /** The next window of every partition that has room. Ends early when the signal says so; what was begun is then looked at again. */
   async step(signal: AbortSignal): Promise<SearchStep> {
     const patientUntilMs = performance.now() + PATIENCE_MS;
     const unknown = await this.#findPlaces(signal, patientUntilMs);
     if (unknown !== null) return { kind: "failed", ...unknown };
-    const looks = this.#windows.flatMap((window) =>
+    const withRoom = this.#windows.filter(({ partition }) => this.#merge.heldBytes(partition) < this.#shareBytes / 2);
+    const looks = withRoom.flatMap((window) =>
       window.next(this.#plan.limit - this.#found).map((range, index): Look => ({
         window,
         range,
         index,
         next: { offset: range.from, epoch: -1 },
         bytes: 0,
+        skipped: 0,
         found: [],
+        foundBytes: 0,
+        readToMs: null,
+        cutAt: null,
       })),
     );
     for (let open = looks; open.length > 0 && !signal.aborted; open = open.filter(isOpen)) {
@@ -159,8 +176,15 @@ export class TopicSearch {
       await nextMetadata(this.#engine, PAUSE_MS);
     }
     if (signal.aborted) return { kind: "found", records: [] };
-    for (const { window, range, bytes } of looks) window.take(range, bytes);
-    return { kind: "found", records: this.#choose(looks) };
+    for (const ofPartition of Map.groupBy(looks, ({ window }) => window).values()) this.#hold(ofPartition);
+    // A search that cannot remember more keys ends here, so it waits for no partition.
+    const unfinished = this.#newestKeys?.isFull === true ? [] : this.#windows.filter((window) => !window.isDone);
+    const records = this.#merge.take(
+      unfinished.map(({ partition }) => partition),
+      this.#plan.limit - this.#found,
+    );
+    this.#found += records.length;
+    return { kind: "found", records };
   }
 
   /** Of a key it is asked first where it lies. One question looks only so far, and there may be nothing: then the next step asks on. */
@@ -236,21 +260,30 @@ export class TopicSearch {
     }
     // Nobody can unpack what is there.
     if (isFaultOfBatch(chunk.error)) {
-      this.#skipped += look.range.until - look.next.offset;
+      look.skipped += look.range.until - look.next.offset;
       look.next = end;
       return null;
     }
     if (chunk.error !== "NONE") return chunk.error;
     // A new leader shows what the one before did as soon as its followers have told how far they are.
     if (chunk.end <= look.next.offset) return "OFFSET_NOT_AVAILABLE";
+    const isNewest = this.#plan.order === "newest";
     for (const record of chunk.records) {
       if (record.offset >= look.range.until) break;
+      if (!isNewest && look.foundBytes > this.#shareBytes) {
+        look.cutAt = record.offset;
+        break;
+      }
       look.bytes += (record.value?.length ?? 0) + (record.key?.length ?? 0);
+      if (!isNewest || look.readToMs === null) look.readToMs = record.timestampMs;
       if (record.timestampMs < this.#plan.fromMs || record.timestampMs >= this.#plan.untilMs) continue;
       // Which records are the newest of their keys is only known from the newest back.
-      if (this.#newestKeys !== null || this.#matches(look.window.partition, record)) look.found.push(record);
+      if (this.#newestKeys === null && !this.#matches(look.window.partition, record)) continue;
+      look.found.push(record);
+      look.foundBytes += heldBytesOf(record);
     }
-    look.next = isAllRead ? end : { offset: chunk.next.offset, epoch: -1 };
+    if (isNewest) dropOldest(look, this.#shareBytes);
+    look.next = isAllRead || (!isNewest && look.cutAt !== null) ? end : { offset: chunk.next.offset, epoch: -1 };
     return null;
   }
 
@@ -258,33 +291,22 @@ export class TopicSearch {
     return this.#plan.matches(new FilteredRecord(new RecordTexts(partition, record, this.#plan.decoder)));
   }
 
-  /** In the order of the search by time, each partition by its offsets; at the limit the rest is left for whoever goes on. */
-  #choose(looks: readonly Look[]): FoundRecord[] {
-    const isNewest = this.#plan.order === "newest";
-    const timed = Array.from(
-      Map.groupBy(looks, ({ window }) => window.partition),
-      ([partition, ofPartition]) => {
-        let reachedMs = isNewest ? Infinity : -Infinity;
-        let inOrder = ofPartition.flatMap(({ found }) => (isNewest ? found.toReversed() : found));
-        if (this.#newestKeys !== null)
-          inOrder = inOrder.filter(
-            (record) => this.#newestKeys!.isNewest(partition, record) && this.#matches(partition, record),
-          );
-        return inOrder.map((record) => {
-          reachedMs = isNewest ? Math.min(reachedMs, record.timestampMs) : Math.max(reachedMs, record.timestampMs);
-          return { partition, record, reachedMs };
-        });
-      },
-    ).flat();
-    timed.sort((a, b) => (isNewest ? b.reachedMs - a.reachedMs : a.reachedMs - b.reachedMs));
-    const room = this.#plan.limit - this.#found;
-    for (const { partition, record } of timed.slice(room).toReversed())
-      looks
-        .find(({ window }) => window.partition === partition)!
-        .window.giveBack(isNewest ? record.offset + 1 : record.offset);
-    const chosen = timed.slice(0, room);
-    this.#found += chosen.length;
-    return chosen;
+  /** Hands the windows of one partition to the merge, up to the first that was cut or that fills its share. */
+  #hold(looks: readonly Look[]): void {
+    for (const { window, range, bytes, skipped, found, foundBytes, readToMs, cutAt } of looks) {
+      const { partition } = window;
+      window.take(range, { bytes, fill: foundBytes / (this.#shareBytes / 2), cutAt });
+      this.#skipped += skipped;
+      const inOrder = this.#plan.order === "newest" ? found.toReversed() : found;
+      const keys = this.#newestKeys;
+      const matches =
+        keys === null
+          ? inOrder
+          : inOrder.filter((record) => keys.isNewest(partition, record) && this.#matches(partition, record));
+      // One partition alone never waits in the merge.
+      this.#merge.add(partition, this.#windows.length > 1 ? matches.map(detached) : matches, readToMs);
+      if (cutAt !== null || this.#merge.heldBytes(partition) > this.#shareBytes) return;
+    }
   }
 }
 
@@ -292,34 +314,20 @@ function isOpen({ next, range }: Look): boolean {
   return next.offset < range.until;
 }
 
-class RecordTexts implements FilterSource {
-  readonly partition: number;
-  readonly #record: LogRecord;
-  readonly #decoder: ValueDecoder | null;
-
-  constructor(partition: number, record: LogRecord, decoder: ValueDecoder | null) {
-    this.partition = partition;
-    this.#record = record;
-    this.#decoder = decoder;
-  }
-
-  get offset(): number {
-    return this.#record.offset;
-  }
-
-  key(): string | null {
-    return textOf(this.#record.key);
-  }
-
-  value(): string | null {
-    return textOf((this.#decoder?.decode(this.#record) ?? this.#record).value);
-  }
-
-  headers(): readonly (readonly [string, string | null])[] {
-    return this.#record.headers.map(({ key, value }) => [key, textOf(value)]);
-  }
+/** A window is read forward also when the newest come first: what does not fit is read again with the next one. */
+function dropOldest(look: Look, bytesMax: number): void {
+  let count = 0;
+  while (look.foundBytes > bytesMax && count < look.found.length - 1)
+    look.foundBytes -= heldBytesOf(look.found[count++]!);
+  if (count === 0) return;
+  look.found = look.found.slice(count);
+  look.cutAt = look.found[0]!.offset;
+  look.readToMs = look.found[0]!.timestampMs;
 }
 
-function textOf(bytes: Uint8Array | null): string | null {
-  return bytes === null ? null : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
+/** A copy, because a record's bytes are views that keep its whole fetch response in memory. */
+function detached(record: LogRecord): LogRecord {
+  const copy = (bytes: Uint8Array | null) => (bytes === null ? null : Buffer.from(bytes));
+  const headers = record.headers.map(({ key, value }) => ({ key, value: copy(value) }));
+  return { ...record, key: copy(record.key), value: copy(record.value), headers };
 }
