@@ -90,3 +90,54 @@ test("what a search found is saved as a file, and sent to another topic", async 
   expect(sent.records[1]).toMatchObject({ key: "k3", headers: [["reason", "timeout"]], value: { n: 3 } });
   expect(sent.records[1]!.timestamp).toBeGreaterThan(3_000);
 });
+
+test("a time range merges partitions by timestamp, and its search and replay hold the same records", async ({ ui }) => {
+  const { page, cluster } = ui;
+  for (const name of ["timed", "replayed"]) await createTopic(cluster, name, { partitions: 3 });
+  const startMs = Date.now() - 3_600_000;
+  const timeOf = (n: number) => new Date(startMs + n * 1_000).toISOString();
+  const record = (n: number) => ({
+    partition: n % 3,
+    key: "k",
+    timestamp: timeOf(n),
+    value: { n, tens: n % 10 === 0 },
+  });
+  await cluster.fetch(
+    "/topics/timed/records",
+    json(
+      "POST",
+      Array.from({ length: 2_100 }, (_, n) => record(n)),
+    ),
+  );
+  const rows = page.getByTestId("tail-row");
+  const count = page.getByTestId("tail-count");
+  await ui.open(`/topics/timed?tab=messages&from=@${timeOf(100)}&until=@${timeOf(700)}`);
+  await expect(count).toHaveText("500 records");
+  await expect(rows).toContainText(['"n":100,', '"n":101,', '"n":102,', '"n":103,']);
+  await page.getByTestId("tail-more").click();
+  await expect(page.getByTestId("tail-status")).toHaveText("range read");
+  await expect(count).toHaveText("600 records");
+
+  // Typed, but not applied with Go.
+  await page.getByTestId("tail-start-value").fill(timeOf(650));
+  await page.getByTestId("tail-filter").fill("value.tens == true && key == k");
+  await page.getByTestId("tail-search").click();
+  await expect(page.getByTestId("search-status")).toHaveAttribute("data-state", "done");
+  await expect(rows).toContainText([690, 680, 670, 660, 650].map((n) => `"n":${n},`));
+  await cluster.fetch("/topics/timed/records", json("POST", record(660)));
+  await page.getByTestId("search-send").click();
+  await page.getByTestId("send-records-target").selectOption("replayed");
+  await page.getByTestId("send-records-go").click();
+  await expect(page.getByTestId("send-records-status")).toHaveText("5 records written to replayed.");
+  const sent = await cluster.json<{ records: { partition: number; value: { n: number } }[] }>(
+    "/topics/replayed/records",
+  );
+  expect(sent.records.map(({ partition, value }) => `${value.n} in ${partition}`).toSorted()).toEqual(
+    [650, 660, 670, 680, 690].map((n) => `${n} in ${n % 3}`),
+  );
+
+  await ui.open(`/topics/timed?tab=messages&from=@${timeOf(2_090)}`);
+  await expect(page.getByTestId("tail-status")).toHaveText("live");
+  await cluster.fetch("/topics/timed/records", json("POST", record(2_100)));
+  await expect(count, "without an end, history continues live").toHaveText("11 records");
+});

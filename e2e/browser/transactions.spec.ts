@@ -33,3 +33,17 @@ test("a transaction left open shows whom it holds back; aborted, it lets readers
   await expect(open.commit()).rejects.toThrow(/old epoch/);
   await open.leave();
 });
+
+test("the Messages tab names the open transaction that hides a topic's records", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "blocked");
+  const open = await openTransaction(cluster, { id: "till-blocking", topic: "blocked" });
+  await produce(cluster, "blocked", "behind", "partition=0");
+  await ui.open("/topics/blocked?tab=messages");
+  await expect(page.getByTestId("tail-blocked")).toContainText("until transaction till-blocking commits or aborts");
+  await expect(page.getByTestId("tail-empty")).toContainText("An open transaction blocks reading");
+  await open.commit();
+  await expect(page.getByTestId("tail-row")).toHaveCount(2);
+  await expect(page.getByTestId("tail-blocked")).toBeHidden();
+  await open.leave();
+});

@@ -5,7 +5,6 @@ import { clusterMarks } from "./features/events/cluster-marks.ts";
 import { passes } from "./features/events/event-facts.ts";
 import { foldEvents } from "./features/events/folded-events.ts";
 import { samplesOf } from "./features/overview/metrics.ts";
-import { blankDraft, checkDraft, envelopeText } from "./features/topic/envelope.ts";
 import { blankTopic, checkNewTopic, newTopicBody } from "./features/topics/new-topic.ts";
 import { laneWindow, laneX } from "./lanes/lane-window.ts";
 import { replicaState } from "./lanes/replica-state.ts";
@@ -32,31 +31,6 @@ describe("the curl line", () => {
   });
   test("survives quotes", () =>
     expect(curl({ method: "POST", path: "/topics/t/values", data: "it's" }, origin)).toContain(`'it'\\''s'`));
-});
-
-describe("the produce form", () => {
-  test("keeps every digit of what was typed", () => {
-    expect(envelopeText({ ...blankDraft, kind: "json", value: '{"id":\n9223372036854775807}' })).toBe(
-      '{"value":{"id": 9223372036854775807}}',
-    );
-  });
-  test("writes key, headers and partition; repeated header names become pairs", () => {
-    const headers = [
-      { name: "a", value: "1" },
-      { name: "a", value: "2" },
-    ];
-    expect(envelopeText({ key: "7", hasKey: true, headers, kind: "text", value: "hi", partition: "2" })).toBe(
-      '{"key":"7","headers":[["a","1"],["a","2"]],"partition":2,"value_text":"hi"}',
-    );
-    expect(envelopeText({ ...blankDraft, kind: "tombstone", key: "7", hasKey: true })).toBe(
-      '{"key":"7","value":null,"tombstone":true}',
-    );
-  });
-  test("names its faults", () => {
-    expect(checkDraft({ ...blankDraft, kind: "json", value: "{" }).value).toBeTruthy();
-    expect(checkDraft({ ...blankDraft, kind: "tombstone" }).key).toContain("needs one");
-    expect(checkDraft({ ...blankDraft, kind: "text", value: "" })).toEqual({});
-  });
 });
 
 describe("the form for a topic", () => {

@@ -35,7 +35,7 @@ const recordsWaitMs = 250;
 const hiddenFlushMs = 1_000; // a hidden tab gets no animation frames
 const lingerMs = 3_000; // a view survives the step to the next page
 const queueMax = 5_000; // frames held while paused; the snap at resume replaces what is dropped
-const previewBytes = 1_024;
+export const previewBytes = 1_024;
 const staleAfterMs = 2_500; // the clock frame comes every second
 
 interface Watch {

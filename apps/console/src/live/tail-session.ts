@@ -1,21 +1,24 @@
-import type { Problem } from "@vitrine/api";
-import type { RecordsGap } from "@vitrine/live-client";
-import { connection, gapInWords } from "./connection.ts";
+import { httpProblem, type Problem } from "@vitrine/api";
+import { ProblemError, type RecordsGap } from "@vitrine/live-client";
+import { explain } from "../rest/problem-error.ts";
+import { type SearchProgress, type SearchRange, searchRecords } from "../rest/search-records.ts";
+import { connection, gapInWords, previewBytes } from "./connection.ts";
 import type { RecordsHandle } from "./connection.ts";
 import type { TailRecord } from "./tail-record.ts";
 import { TailRing } from "./tail-ring.ts";
 
 export interface TailRequest {
   readonly topic: string;
-  /** null: all. */
-  readonly partition: number | null;
+  readonly range: SearchRange;
   /** `earliest`, `latest`, `-50`, an ISO time, or a cursor `0:42`. */
   readonly from: string;
+  /** History is read by a search, which merges partitions by timestamp. A subscription sends one partition after the other. */
+  readonly isMerged: boolean;
 }
 
 export interface TailState {
   readonly version: number;
-  readonly status: "opening" | "reading" | "full" | "live" | "failed";
+  readonly status: "opening" | "reading" | "full" | "live" | "ended" | "failed";
   readonly records: readonly TailRecord[];
   readonly dropped: number;
   readonly gaps: readonly string[];
@@ -36,7 +39,12 @@ const flushEveryMs = 250;
 export class TailSession {
   readonly #ring = new TailRing();
   readonly #listeners = new Set<() => void>();
-  readonly #handle: RecordsHandle;
+  readonly #request: TailRequest;
+  readonly #closed = new AbortController();
+  /** null while merged history is read. */
+  #handle: RecordsHandle | null = null;
+  /** Where merged history continues. */
+  #cursor: string | null = null;
   /** It begins at the end or shortly before it, and is to be live without a word. */
   readonly #beginsNearEnd: boolean;
   #state: TailState = { version: 0, status: "opening", records: [], dropped: 0, gaps: [], problem: null };
@@ -50,8 +58,59 @@ export class TailSession {
 
   constructor(request: TailRequest) {
     this.#beginsNearEnd = request.from === "latest" || request.from.startsWith("-");
+    this.#request = request;
+    if (request.isMerged) void this.#readPage();
+    else this.#follow();
+  }
+
+  async #readPage(): Promise<void> {
+    const { topic, range } = this.#request;
+    const { signal } = this.#closed;
+    const reports: SearchProgress[] = [];
+    const found = (records: readonly TailRecord[]) => {
+      this.#ring.add(records);
+      this.#schedule();
+    };
+    const progress = (report: SearchProgress) => {
+      reports[0] = report;
+      this.#cursor = report.next;
+    };
+    const page = { order: "oldest", cursor: this.#cursor, previewBytes } as const;
+    const error = await searchRecords({ topic, filter: "", ...range }, page, { found, progress }, signal).catch(
+      (thrown: unknown) => thrown,
+    );
+    if (signal.aborted) return;
+    const [last] = reports;
+    if (last !== undefined && last.skipped > 0)
+      this.#note(`${last.skipped} offsets cannot be read: a batch there is damaged.`);
+    if (last?.state === "limit") this.#status = "full";
+    else if (last?.state !== "done")
+      this.#onPageFailed(last?.problem === undefined ? error : new ProblemError(last.problem));
+    else if (range.untilMs === undefined) this.#follow();
+    else this.#status = "ended";
+    this.#schedule();
+  }
+
+  /** A search needs every partition. A subscription reads those that are available, but cannot stop at a time. */
+  #onPageFailed(error: unknown): void {
+    const { title, text: detail } = explain(error ?? new Error("The response ended early."));
+    if (this.#request.range.untilMs === undefined) {
+      this.#note(`From here on, partitions are not merged by time: ${detail}`);
+      return this.#follow();
+    }
+    this.#status = "failed";
+    this.#problem = httpProblem({ status: 503, slug: "unreadable", title, detail });
+  }
+
+  #follow(): void {
+    const { topic, range, from } = this.#request;
     this.#handle = connection.records(
-      { ...request, credit: { records: pageRecords, bytes: pageBytes } },
+      {
+        topic,
+        partition: range.partition,
+        from: this.#cursor ?? from,
+        credit: { records: pageRecords, bytes: pageBytes },
+      },
       {
         records: (records, bytes) => this.#onRecords(records, bytes),
         caughtUp: () => this.#onCaughtUp(),
@@ -85,20 +144,23 @@ export class TailSession {
 
   /** The next page of history. */
   more(): void {
-    this.#grant(pageRecords, pageBytes);
+    if (this.#status !== "full") return;
+    if (this.#handle === null) void this.#readPage();
+    else this.#grant(pageRecords, pageBytes);
     this.#status = "reading";
     this.#schedule();
   }
 
   close(): void {
-    this.#handle.close();
+    this.#closed.abort();
+    this.#handle?.close();
     if (this.#flushTimer !== null) clearTimeout(this.#flushTimer);
     this.#listeners.clear();
   }
 
   #grant(records: number, bytes: number): void {
     this.#granted += records;
-    this.#handle.credit(records, bytes);
+    this.#handle?.credit(records, bytes);
   }
 
   #onRecords(records: readonly TailRecord[], bytes: number): void {
@@ -110,8 +172,12 @@ export class TailSession {
     this.#schedule();
   }
 
+  #note(text: string): void {
+    this.#gaps = [...this.#gaps, text].slice(-gapsKept);
+  }
+
   #onGap(gap: RecordsGap): void {
-    this.#gaps = [...this.#gaps, gapInWords(gap)].slice(-gapsKept);
+    this.#note(gapInWords(gap));
     if (gap.reason === "truncated" || gap.reason === "topic_recreated") this.#ring.undo(gap.partition, gap.to);
     this.#schedule();
   }

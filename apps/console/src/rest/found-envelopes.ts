@@ -1,11 +1,5 @@
-import type { Problem } from "@vitrine/api";
-import { ProblemError } from "@vitrine/live-client";
-import { root } from "../url/root.ts";
 import { curl } from "./curl.ts";
-import { foundPath, type SearchRequest } from "./search-records.ts";
-import { textLines } from "./text-lines.ts";
-
-type Search = Omit<SearchRequest, "cursor">;
+import { foundPath, type Search, searchLines } from "./search-records.ts";
 
 const ndjson = { "Content-Type": "application/x-ndjson" };
 const fewCharacters = 262_144; // what a person edits, or pastes into a shell
@@ -15,9 +9,7 @@ const fewCharacters = 262_144; // what a person edits, or pastes into a shell
  * an old one is not deleted at once for its age.
  */
 export async function* foundEnvelopes(search: Search, signal: AbortSignal): AsyncGenerator<readonly string[]> {
-  const response = await fetch(`${root}/v1${foundPath(search, "ndjson")}`, { signal });
-  if (!response.ok || response.body === null) throw new ProblemError((await response.json()) as Problem);
-  for await (const lines of textLines(response.body))
+  for await (const lines of searchLines(search, { terms: "order=oldest&download=ndjson", cursor: null }, signal))
     yield lines.map((line) => line.replace(/^\{"timestamp":-?\d+,/, "{"));
 }
 

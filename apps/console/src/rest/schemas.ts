@@ -1,4 +1,5 @@
 /** The Schema Registry, through the gateway: its REST API is Confluent's. */
+import type { DecodeReply, EncodeBody, EncodeReply } from "@vitrine/api";
 import { http } from "./http.ts";
 
 const registry = "/services/schema_registry";
@@ -92,4 +93,39 @@ export async function readDecoded(
     signal,
   });
   return { schema, fault, text: text.trimEnd() };
+}
+
+const itemsMax = 1_000; // of one request
+
+/** Keys or values, in base64, as text for editing. Only those that begin with a zero byte can name a schema. */
+export async function decodeForEdit(
+  topic: string,
+  values: readonly (string | null)[],
+  signal?: AbortSignal,
+): Promise<DecodeReply["items"]> {
+  const isFramed = (base64: string | null) => base64 !== null && /^A[A-P]/.test(base64);
+  const decoded = (await convert<DecodeReply>(topic, "decode", values.filter(isFramed), signal)).values();
+  return values.map((base64) => (isFramed(base64) ? (decoded.next().value ?? null) : null));
+}
+
+export function encodeEdited(
+  topic: string,
+  items: EncodeBody["items"],
+  signal?: AbortSignal,
+): Promise<EncodeReply["items"]> {
+  return convert<EncodeReply>(topic, "encode", items, signal);
+}
+
+async function convert<Reply extends DecodeReply | EncodeReply>(
+  topic: string,
+  route: "decode" | "encode",
+  items: readonly unknown[],
+  signal: AbortSignal | undefined,
+): Promise<Reply["items"][number][]> {
+  const results: Reply["items"][number][] = [];
+  for (let at = 0; at < items.length; at += itemsMax) {
+    const options = { json: { items: items.slice(at, at + itemsMax) }, ...(signal && { signal }) };
+    results.push(...(await http.json<Reply>("POST", `/topics/${encodeURIComponent(topic)}/${route}`, options)).items);
+  }
+  return results;
 }

@@ -1,77 +1,87 @@
+import { isUntouched, newPart, type Part, partFault } from "./draft-part.ts";
+
 /** What the produce form holds, as typed. */
 export interface Draft {
-  readonly key: string;
-  readonly hasKey: boolean;
-  /** null is not the same as an empty text. */
-  readonly headers: readonly { readonly name: string; readonly value: string | null }[];
-  readonly kind: "text" | "json" | "tombstone";
-  readonly value: string;
+  readonly key: Part;
+  readonly headers: readonly { readonly name: string; readonly value: Part }[];
+  readonly value: Part;
   /** Empty: the partitioner decides. */
   readonly partition: string;
+  /** The record that is being edited, `orders-2 at offset 17`; null: a new one. */
+  readonly source: string | null;
 }
 
-export const blankDraft: Draft = { key: "", hasKey: false, headers: [], kind: "text", value: "", partition: "" };
+export const blankDraft: Draft = {
+  key: newPart("null"),
+  headers: [],
+  value: newPart("text"),
+  partition: "",
+  source: null,
+};
 
 export interface DraftErrors {
-  readonly value?: string;
-  readonly key?: string;
-  readonly headers?: string;
+  readonly value: string | null;
+  readonly key: string | null;
+  readonly headers: string | null;
 }
 
-/** Faults that the server would refuse, with where they are. */
-export function checkDraft(draft: Draft): DraftErrors {
-  const errors: { value?: string; key?: string; headers?: string } = {};
-  if (draft.kind === "json") {
-    const fault = jsonFault(draft.value);
-    if (fault !== null) errors.value = fault;
-  }
-  if (draft.kind === "tombstone" && !(draft.hasKey && draft.key !== ""))
-    errors.key = "A tombstone deletes a key, so it needs one.";
-  if (draft.headers.some(({ name }) => name === "")) errors.headers = "Each header needs a name.";
-  return errors;
+/** Mistakes in what was typed. What was read from a record is valid as it is. */
+export function checkDraft({ key, headers, value }: Draft): DraftErrors {
+  const deletesNothing = value.format === "null" && key.format === "null" && !(isUntouched(key) && isUntouched(value));
+  const headerFaults = headers.map(({ name, value: part }, at) => {
+    const fault = name === "" && part.original === null ? "It needs a name." : partFault(part);
+    return fault === null ? null : `Header ${at + 1}: ${fault}`;
+  });
+  return {
+    key: deletesNothing ? "A tombstone deletes a key, so it needs one." : partFault(key),
+    headers: headerFaults.find((fault) => fault !== null) ?? null,
+    value: partFault(value),
+  };
 }
 
-/** Why a text is not JSON; null when it is. */
-function jsonFault(text: string): string | null {
-  if (text.trim() === "") return "JSON is never empty. Write null for the JSON text null.";
-  try {
-    JSON.parse(text);
-    return null;
-  } catch (error) {
-    return error instanceof Error ? error.message.replace(/^JSON\.parse: /, "") : "This is not JSON.";
-  }
+/** Whether the server has to encode the part before it can be sent. */
+export function needsEncoding(part: Part): boolean {
+  return part.format === "schema" && !isUntouched(part);
 }
 
 /**
  * The body of `POST /topics/{t}/records` as text. The value is put in as it was typed and never parsed and printed
- * again: 9223372036854775807 keeps all its digits.
+ * again: 9223372036854775807 keeps all its digits. Parts that need encoding must have been replaced by their bytes.
  */
-export function envelopeText(draft: Draft): string {
-  const parts: string[] = [];
-  if (draft.hasKey) parts.push(`"key":${JSON.stringify(draft.key)}`);
-  const headers = draft.headers.filter(({ name }) => name !== "");
-  if (headers.length > 0) parts.push(`"headers":${headersText(headers)}`);
-  if (draft.partition !== "") parts.push(`"partition":${Number(draft.partition)}`);
-  parts.push(valueText(draft));
-  return `{${parts.join(",")}}`;
+export function envelopeText({ key, headers, value, partition }: Draft): string {
+  const members: string[] = [];
+  if (key.format !== "null")
+    members.push(isBinary(key) ? `"key_b64":"${base64Of(key)}"` : `"key":${JSON.stringify(key.text)}`);
+  if (headers.length > 0) members.push(`"headers":${headersText(headers)}`);
+  if (partition !== "") members.push(`"partition":${Number(partition)}`);
+  members.push(valueText(value));
+  return `{${members.join(",")}}`;
 }
 
-/** An object where names are unique, as people write it; pairs where they repeat, because Kafka allows that. */
+function isBinary({ format }: Part): boolean {
+  return format === "base64" || format === "schema";
+}
+
+function base64Of(part: Part): string {
+  if (needsEncoding(part)) throw new Error("a part with a schema was not encoded");
+  return part.format === "schema" ? (part.original?.base64 ?? "") : part.text;
+}
+
+/** An object, as people write it; pairs where names repeat or a value is binary. */
 function headersText(headers: Draft["headers"]): string {
-  const unique = new Set(headers.map(({ name }) => name)).size === headers.length;
-  return unique
-    ? JSON.stringify(Object.fromEntries(headers.map(({ name, value }) => [name, value])))
-    : JSON.stringify(headers.map(({ name, value }) => [name, value]));
+  const pairs = headers.map(({ name, value }) =>
+    isBinary(value) ? [name, base64Of(value), "base64"] : [name, value.format === "null" ? null : value.text],
+  );
+  const isUnique = new Set(headers.map(({ name }) => name)).size === headers.length;
+  if (!isUnique || pairs.some((pair) => pair.length > 2)) return JSON.stringify(pairs);
+  // Not through an object, which would move names such as "1" to the front.
+  return `{${pairs.map((pair) => pair.map((text) => JSON.stringify(text)).join(":")).join(",")}}`;
 }
 
-function valueText(draft: Draft): string {
-  switch (draft.kind) {
-    case "json":
-      // Line breaks between JSON tokens mean nothing; as spaces the body stays one line for curl.
-      return `"value":${draft.value.replaceAll(/\r?\n/g, " ").trim()}`;
-    case "text":
-      return `"value_text":${JSON.stringify(draft.value)}`;
-    case "tombstone":
-      return `"value":null,"tombstone":true`;
-  }
+function valueText(value: Part): string {
+  if (value.format === "null") return `"value":null,"tombstone":true`;
+  if (isBinary(value)) return `"value_b64":"${base64Of(value)}"`;
+  // `value` would lose the whitespace around the JSON, and line breaks would split the curl command.
+  const isInline = value.format === "json" && !/^\s|\s$|[\r\n]/.test(value.text);
+  return isInline ? `"value":${value.text}` : `"value_text":${JSON.stringify(value.text)}`;
 }

@@ -9,16 +9,18 @@ import { TailSession } from "../../live/tail-session.ts";
 import type { TailState } from "../../live/tail-session.ts";
 import { problemText } from "../../rest/problem-error.ts";
 import { curl } from "../../rest/curl.ts";
+import type { SearchRange } from "../../rest/search-records.ts";
 import { Button } from "../../ui/button.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import { wholeNumber } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
+import { BlockingTransactions, useHeldPartitions } from "./blocking-transactions.tsx";
 import { RecordDrawer } from "./record-drawer.tsx";
-import { cursorOf, parseStart } from "./start-choice.ts";
+import { cursorOf, parseStart, rangeOf, type Start } from "./start-choice.ts";
 import { SearchResults } from "./search-results.tsx";
-import { StartPicker } from "./start-picker.tsx";
+import { StartPicker, useStartForm } from "./start-picker.tsx";
 import { TailTable } from "./tail-table.tsx";
 import { useHeldTail } from "./use-held-tail.ts";
 
@@ -27,11 +29,16 @@ const none: TailState = { version: 0, status: "opening", records: [], dropped: 0
 /** The records of a topic: history page by page, then live. Where to begin, which partition, the filter and the open record are in the URL. */
 export function MessagesTab({ topic, partitions }: { topic: string; partitions: number }) {
   const [search, change] = useViewState();
-  const start = parseStart(search["from"]);
+  const { from: fromText, until } = search;
+  const start = useMemo(() => parseStart(fromText), [fromText]);
   const wanted = wholeNumber(search["p"], { min: 0, max: 999_999 });
   const partition = start.kind === "offset" ? (wanted ?? 0) : wanted;
   const from = cursorOf(start, partition);
-  const session = useTail(topic, partition, from);
+  const range = useMemo(() => rangeOf(start, until, partition), [start, until, partition]);
+  const form = useStartForm(start, range);
+  const held = useHeldPartitions(topic, partition);
+  const isMerged = start.kind === "time" || (start.kind === "earliest" && partition === null);
+  const session = useTail(topic, range, from, isMerged);
   const state = useSyncExternalStore(session?.subscribe ?? subscribeNothing, () => session?.state ?? none);
   const [isHeld, setHeld] = useState(false);
   const [isAttended, setAttended] = useState(false);
@@ -72,7 +79,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
       <div className="flex flex-wrap items-center gap-2">
         <StartPicker
           start={start}
-          partition={partition}
+          form={form}
           partitions={partitions}
           onChange={(next) => change({ ...next, record: undefined })}
         />
@@ -81,8 +88,8 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           onSubmit={(event) => {
             event.preventDefault();
             // The faults shown may be those of what stood there a moment ago.
-            if (typed.trim() !== "" && parseRecordFilter(typed).ok)
-              change({ find: typed, record: undefined }, { push: true });
+            if (typed.trim() !== "" && parseRecordFilter(typed).ok && form.change !== null)
+              change({ ...form.change, find: typed, record: undefined }, { push: true });
           }}
         >
           <div className="relative min-w-0 grow">
@@ -103,11 +110,11 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           <Button
             type="submit"
             disabledReason={
-              typed.trim() === "" ? "Type what to look for." : parsed.ok ? null : `${upperFirst(parsed.detail)}.`
+              typed.trim() === "" ? "Type what to look for." : parsed.ok ? form.fault : `${upperFirst(parsed.detail)}.`
             }
             data-testid="tail-search"
           >
-            Search all
+            {form.fields.kind === "time" || form.fields.kind === "offset" ? "Search range" : "Search all"}
           </Button>
         </form>
         {find === undefined && (
@@ -144,6 +151,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           {upperFirst(parsed.detail)}, at character {parsed.at + 1}.
         </p>
       )}
+      <BlockingTransactions held={held} />
       {state.gaps.length > 0 && (
         <ul className="rounded-md bg-warn-soft px-3 py-2 text-xs text-ink" data-testid="tail-gaps">
           {state.gaps.slice(-3).map((gap, at) => (
@@ -155,7 +163,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
         <SearchResults
           topic={topic}
           filter={find}
-          partition={partition}
+          range={range}
           openKey={openKey}
           onOpen={(key) => change({ record: key }, { push: key !== undefined })}
           onClose={() => change({ find: undefined, record: undefined })}
@@ -172,19 +180,15 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
               title={
                 records.length > 0
                   ? "No record held here contains that"
-                  : state.status === "live"
-                    ? start.kind === "latest"
-                      ? "Waiting for the next record"
-                      : "No records here yet"
-                    : "Reading"
+                  : emptyTitle(state.status, start, held.length > 0)
               }
               testId="tail-empty"
-              {...(records.length > 0 || state.status !== "live"
+              {...(records.length > 0 || state.status !== "live" || held.length > 0
                 ? {}
                 : { command: curl({ method: "POST", path: `/topics/${topic}/values`, data: "hello" }) })}
             >
               {records.length > 0
-                ? "The filter looks at the records that this page holds. Search all looks through the whole topic."
+                ? "The filter looks at the records that this page holds. Search all looks through the whole topic, Search range through the chosen range."
                 : state.status === "live"
                   ? "They appear here the moment they are committed."
                   : undefined}
@@ -227,23 +231,30 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   );
 }
 
+function emptyTitle(status: TailState["status"], start: Start, isBlocked: boolean): string {
+  if (status !== "live" && status !== "ended") return "Reading";
+  if (isBlocked) return "An open transaction blocks reading";
+  if (status === "ended") return "No records in this range";
+  return start.kind === "latest" ? "Waiting for the next record" : "No records here yet";
+}
+
 function subscribeNothing(): () => void {
   return () => undefined;
 }
 
 /** One session per question; a new question closes the old one. */
-function useTail(topic: string, partition: number | null, from: string): TailSession | null {
+function useTail(topic: string, range: SearchRange, from: string, isMerged: boolean): TailSession | null {
   const [session, setSession] = useState<TailSession | null>(null);
   const latest = useRef<TailSession | null>(null);
   useEffect(() => {
-    const opened = new TailSession({ topic, partition, from });
+    const opened = new TailSession({ topic, range, from, isMerged });
     latest.current = opened;
     setSession(opened);
     return () => {
       opened.close();
       if (latest.current === opened) latest.current = null;
     };
-  }, [topic, partition, from]);
+  }, [topic, range, from, isMerged]);
   return session;
 }
 
@@ -273,6 +284,12 @@ function TailStatus({ state, held }: { state: TailState; held: "held" | "paused"
       return (
         <Status tone="quiet" soft testId="tail-status">
           page read
+        </Status>
+      );
+    case "ended":
+      return (
+        <Status tone="quiet" soft testId="tail-status">
+          range read
         </Status>
       );
     case "failed":

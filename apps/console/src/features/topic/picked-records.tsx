@@ -4,14 +4,13 @@ import { useState } from "react";
 import { plural } from "../../format/numbers.ts";
 import type { TailRecord } from "../../live/tail-record.ts";
 import { wholeLine } from "../../rest/found-envelopes.ts";
-import { foundPath } from "../../rest/search-records.ts";
+import { addressCharacters, foundPath } from "../../rest/search-records.ts";
 import { Button } from "../../ui/button.tsx";
 import { CopyButton } from "../../ui/command-line.tsx";
 import { DownloadLink } from "../../ui/download-link.tsx";
 import { PickedBar } from "../../ui/picked-bar.tsx";
 import { SendRecordsDialog } from "./send-records-dialog.tsx";
 
-const addressCharacters = 6_000; // what every proxy on the way lets pass
 const readMs = 30_000;
 
 /** What can be done with the records that are picked. They are read again, whole, where the page has only their beginnings. */
@@ -61,6 +60,7 @@ export function PickedRecords({
       {isSending && (
         <SendRecordsDialog
           search={search}
+          count={records.length}
           title={`Send ${count} of ${topic} again`}
           onClose={() => setSending(false)}
         />

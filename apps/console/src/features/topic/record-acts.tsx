@@ -7,21 +7,13 @@ import { explain } from "../../rest/problem-error.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Button } from "../../ui/button.tsx";
 import { useViewState } from "../../url/use-search.ts";
-import type { Draft } from "./envelope.ts";
 import { keepDraft } from "./kept-drafts.ts";
+import { readDraft } from "./record-draft.ts";
 import { TargetTopic } from "./target-topic.tsx";
+import { usePartitionCount } from "./use-partition-count.ts";
 
 /** What can be done with a record: the one before and after it, and to send it again, as it is or changed, here or to another topic. */
-export function RecordActs({
-  topic,
-  record,
-  readWhole,
-}: {
-  topic: string;
-  record: TailRecord;
-  /** The whole value, also where the page has only its beginning. */
-  readWhole: () => Promise<string>;
-}) {
+export function RecordActs({ topic, record }: { topic: string; record: TailRecord }) {
   const [, change] = useViewState();
   const navigate = useNavigate();
   const id = useClusterId();
@@ -39,8 +31,11 @@ export function RecordActs({
     if (next === null) setEdge(where === "after" ? "last" : "first");
     else change({ record: recordKey(next) });
   };
+  // In a topic with another partition count, the same number would hold other keys.
+  const keepsPartition = usePartitionCount(topic) === usePartitionCount(target);
   const send = async () => {
-    keepDraft(target, draftOf(record, record.value === null ? "" : await readWhole()));
+    const draft = await readDraft(topic, partition, offset);
+    keepDraft(target, keepsPartition ? draft : { ...draft, partition: "" });
     await navigate({ to: "/c/$id/topics/$topic", params: { id, topic: target }, search: { tab: "produce" } });
   };
   return (
@@ -74,13 +69,6 @@ export function RecordActs({
         <Button
           size="small"
           icon={<PencilLine aria-hidden size={13} />}
-          disabledReason={
-            record.keyBase64
-              ? "Its key is no text, so it cannot be edited here."
-              : record.encoding === "base64" && record.value !== null
-                ? "Its value is no text, so it cannot be edited here."
-                : null
-          }
           onClick={() => act(send)}
           data-testid="record-again"
         >
@@ -94,21 +82,4 @@ export function RecordActs({
       )}
     </div>
   );
-}
-
-function draftOf(record: TailRecord, value: string): Draft {
-  const headers = record.headers.map(([name, value]) => ({ name, value }));
-  // A beginning is no JSON, whatever the whole is.
-  const isJson = record.encoding === "json" || (record.cutFromBytes !== null && isJsonText(value));
-  const kind = record.value === null ? "tombstone" : isJson ? "json" : "text";
-  return { key: record.key ?? "", hasKey: record.key !== null, headers, kind, value, partition: "" };
-}
-
-function isJsonText(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -116,13 +116,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
     );
   return (
     <div className="flex flex-col gap-4">
-      <RecordActs
-        topic={topic}
-        record={record}
-        readWhole={
-          whole.data === undefined && record.cutFromBytes !== null ? readWhole : () => Promise.resolve(text ?? "")
-        }
-      />
+      <RecordActs topic={topic} record={record} />
       <dl className="grid grid-cols-[6rem_1fr] gap-x-3 gap-y-1.5 text-sm">
         <dt className="text-ink-3">Partition</dt>
         <dd data-testid="record-partition">{record.partition}</dd>
@@ -163,10 +157,12 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
             className="grid grid-cols-[minmax(6rem,auto)_1fr] gap-x-3 gap-y-1 rounded-md border border-line bg-ground px-3 py-2 text-xs"
             data-testid="record-headers"
           >
-            {record.headers.map(([name, value], at) => (
+            {record.headers.map(([name, value, encoding]: readonly (string | null)[], at) => (
               <div key={`${at}-${name}`} className="contents">
                 <dt className="mono text-ink-2">{name}</dt>
-                <dd className="mono break-all">{value ?? <span className="text-ink-3">null</span>}</dd>
+                <dd className="mono break-all">
+                  {value ?? <span className="text-ink-3">null</span>} {encoding === "base64" && <Tag>base64</Tag>}
+                </dd>
               </div>
             ))}
           </dl>

@@ -1,10 +1,11 @@
 import { CircleX, Play, SearchX, Send, Square, X } from "lucide-react";
-import { useState } from "react";
+import { useMemo, useState } from "react";
 import { formatCompact, formatInteger, plural } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
 import { recordKey } from "../../live/tail-record.ts";
+import { usePreference } from "../../prefs/preferences.ts";
 import { curl } from "../../rest/curl.ts";
-import { foundPath, searchPath } from "../../rest/search-records.ts";
+import { foundPath, type SearchRange, searchPath } from "../../rest/search-records.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { DownloadLink } from "../../ui/download-link.tsx";
@@ -12,32 +13,36 @@ import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { RecordDrawer } from "./record-drawer.tsx";
 import { SendRecordsDialog } from "./send-records-dialog.tsx";
+import { rangeText } from "./start-choice.ts";
 import { TailTable } from "./tail-table.tsx";
 import { type TopicSearchState, useTopicSearch } from "./use-topic-search.ts";
 
 const ignore = () => undefined;
 
-/** What a search over the whole topic has found, the newest first, and how far it is. */
+/** What a search has found, the newest first, and how far it is. */
 export function SearchResults({
   topic,
   filter,
-  partition,
+  range,
   openKey,
   onOpen,
   onClose,
 }: {
   topic: string;
   filter: string;
-  partition: number | null;
+  /** Memoized. */
+  range: SearchRange;
   /** Key of the record whose drawer is open. */
   openKey: string | null;
   onOpen: (key: string | undefined) => void;
   onClose: () => void;
 }) {
-  const question = { topic, filter, partition };
+  const question = useMemo(() => ({ topic, filter, ...range }), [topic, filter, range]);
+  const scope = rangeText(range, usePreference("zone"));
   const { search, stop, goOn } = useTopicSearch(question);
   const [isSending, setSending] = useState(false);
-  const { state, records, looked, total } = search;
+  const { state, records, looked, total, end } = search;
+  const matched = end === null ? null : { ...question, end };
   const isLooking = state === "looking";
   const share = total === 0 ? 0 : looked / total;
   const line = curl({ method: "GET", path: searchPath(question) });
@@ -65,12 +70,12 @@ export function SearchResults({
               </Button>
             )
           )}
-          {records.length > 0 && (
+          {records.length > 0 && matched !== null && (
             <>
-              <DownloadLink path={foundPath(question, "csv")} testId="search-csv">
+              <DownloadLink path={foundPath(matched, "csv")} testId="search-csv">
                 CSV
               </DownloadLink>
-              <DownloadLink path={foundPath(question, "ndjson")} testId="search-ndjson">
+              <DownloadLink path={foundPath(matched, "ndjson")} testId="search-ndjson">
                 NDJSON
               </DownloadLink>
               <Button
@@ -86,6 +91,11 @@ export function SearchResults({
           <Button size="small" icon={<X aria-hidden size={13} />} onClick={onClose} data-testid="search-close">
             Back to the live records
           </Button>
+          {scope !== "" && (
+            <p className="w-full text-xs text-ink-2" data-testid="search-range">
+              Searching only {scope}.
+            </p>
+          )}
           {isLooking && (
             <div
               role="progressbar"
@@ -115,16 +125,21 @@ export function SearchResults({
           </EmptyState>
         ) : (
           state === "done" && (
-            <EmptyState icon={SearchX} title="No record of this topic passes the filter" testId="search-none">
+            <EmptyState
+              icon={SearchX}
+              title={`No record ${scope === "" ? "of this topic" : "in this range"} passes the filter`}
+              testId="search-none"
+            >
               {plural(total, "record")} were looked at.
             </EmptyState>
           )
         )}
       </Panel>
       <CommandLine command={line} />
-      {isSending && (
+      {isSending && matched !== null && (
         <SendRecordsDialog
-          search={question}
+          search={matched}
+          count={state === "done" ? records.length : null}
           title={`Send what was found in ${topic}`}
           onClose={() => setSending(false)}
         />

@@ -1,16 +1,20 @@
 import { PencilLine, Send, Square } from "lucide-react";
 import { useEffect, useMemo, useRef, useState } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
+import { usePreference } from "../../prefs/preferences.ts";
 import { fewEnvelopes, foundEnvelopes, sendLine, writeLine } from "../../rest/found-envelopes.ts";
 import { explain } from "../../rest/problem-error.ts";
-import type { SearchRequest } from "../../rest/search-records.ts";
+import type { Search } from "../../rest/search-records.ts";
 import { type Sent, sendEnvelopes } from "../../rest/send-envelopes.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { Field } from "../../ui/field.tsx";
 import { readEnvelopes } from "./edited-envelopes.ts";
+import { decodeEnvelopes, encodeEnvelopes } from "./schema-envelopes.ts";
+import { rangeText } from "./start-choice.ts";
 import { TargetTopic } from "./target-topic.tsx";
+import { usePartitionCount } from "./use-partition-count.ts";
 
 type Run =
   | { readonly state: "ready" | "sending" | "sent" | "stopped" }
@@ -21,15 +25,24 @@ const ready: Run = { state: "ready" };
 
 /** Writes all that a search finds into a topic, as it is or edited: the way out of a dead-letter topic. */
 export function SendRecordsDialog({
-  search,
+  search: matched,
+  count,
   title,
   onClose,
 }: {
-  search: Omit<SearchRequest, "cursor">;
+  search: Search;
+  /** Records that match; null: the search has not finished. */
+  count: number | null;
   title: string;
   onClose: () => void;
 }) {
   const [target, setTarget] = useState("");
+  const [choseToKeep, setChoseToKeep] = useState<boolean | null>(null);
+  const [partitions, targetPartitions] = [usePartitionCount(matched.topic), usePartitionCount(target)];
+  const hasFewer = (targetPartitions ?? Infinity) < (partitions ?? 0);
+  const keepsPartition = !hasFewer && (choseToKeep ?? (target === "" || partitions === targetPartitions));
+  const search = { ...matched, keepsPartition };
+  const scope = rangeText(matched, usePreference("zone"));
   const [run, setRun] = useState<Run>(ready);
   const [sent, setSent] = useState(none);
   /** null: they go as they are. */
@@ -38,17 +51,26 @@ export function SendRecordsDialog({
   const edited = useMemo(() => (text === null ? null : readEnvelopes(text)), [text]);
   const running = useRef<AbortController | null>(null);
   useEffect(() => () => running.current?.abort(), []);
+  const hasSchemas = /"(?:key|value)_schema"/.test(text ?? "");
   const isSending = run.state === "sending";
   const begin = () => {
     running.current?.abort();
     running.current = new AbortController();
     return running.current.signal;
   };
-  const send = () => {
+  const send = async () => {
     const signal = begin();
     setSent(none);
+    setEditFault(null);
     setRun({ state: "sending" });
-    const envelopes = edited?.ok === true ? [edited.lines] : foundEnvelopes(search, signal);
+    let envelopes;
+    try {
+      envelopes =
+        edited?.ok === true ? [await encodeEnvelopes(target, edited.lines, signal)] : foundEnvelopes(search, signal);
+    } catch (error) {
+      if (!signal.aborted) setEditFault(`Nothing was sent. ${explain(error).text}`);
+      return setRun(ready);
+    }
     sendEnvelopes(envelopes, target, setSent, signal).then(
       () => setRun({ state: "sent" }),
       (error: unknown) => setRun(signal.aborted ? { state: "stopped" } : { state: "failed", why: explain(error).text }),
@@ -60,7 +82,7 @@ export function SendRecordsDialog({
     try {
       const lines = await fewEnvelopes(search, signal);
       if (lines === null) setEditFault("They are too many to be edited here. Save them as NDJSON, and send the file.");
-      else setText(lines.join("\n"));
+      else setText((await decodeEnvelopes(search.topic, lines, signal)).join("\n"));
     } catch (error) {
       if (!signal.aborted) setEditFault(explain(error).text);
     }
@@ -95,7 +117,7 @@ export function SendRecordsDialog({
                     ? "They are sent."
                     : null
             }
-            onClick={send}
+            onClick={() => void send()}
             data-testid="send-records-go"
           >
             Send all
@@ -103,6 +125,13 @@ export function SendRecordsDialog({
         )
       }
     >
+      {text === null && (
+        <p className="mb-3 text-sm" data-testid="send-records-scope">
+          {count === null ? "Sends every match" : `Sends ${plural(count, "record")}`}
+          {scope === "" ? "" : ` ${scope}`}
+          {count === null ? ", including those that are not listed yet." : "."}
+        </p>
+      )}
       <div className="flex flex-wrap items-center gap-2">
         <TargetTopic
           here={search.topic}
@@ -117,6 +146,7 @@ export function SendRecordsDialog({
         {text === null && !isSending && (
           <Button
             icon={<PencilLine aria-hidden size={13} />}
+            disabledReason={target === "" ? "Choose the topic to send to." : null}
             onClick={() => void edit()}
             data-testid="send-records-edit"
           >
@@ -124,9 +154,26 @@ export function SendRecordsDialog({
           </Button>
         )}
       </div>
+      {text === null && (
+        <label className="mt-3 flex items-center gap-2 text-sm">
+          <input
+            type="checkbox"
+            checked={keepsPartition}
+            disabled={isSending || hasFewer}
+            onChange={(event) => setChoseToKeep(event.target.checked)}
+            data-testid="send-records-keep"
+          />
+          {hasFewer
+            ? `${target} has fewer partitions, so each record's key chooses one`
+            : "Keep each record's partition"}
+        </label>
+      )}
       {text !== null && (
         <Field
           label="Records, one a line"
+          help={
+            hasSchemas ? "Keys and values beside key_schema or value_schema are encoded with that schema." : undefined
+          }
           error={edited?.ok === false ? edited.fault : null}
           className="mt-3 flex flex-col gap-1"
         >
@@ -164,16 +211,23 @@ export function SendRecordsDialog({
             {formatInteger(sent.refused)} refused: {sent.reason}
           </p>
         )}
+        {run.state === "sent" && text === null && count !== null && sent.written + sent.refused < count && (
+          <p className="text-warn">
+            {plural(count - sent.written - sent.refused, "record")} could no longer be found in {search.topic}.
+          </p>
+        )}
         {run.state === "failed" && <p className="text-bad">{run.why}</p>}
         {editFault !== null && <p className="text-bad">{editFault}</p>}
       </div>
       {text === null ? (
         <CommandLine command={sendLine(search, target || "TOPIC")} />
       ) : (
-        <CommandLine
-          command={writeLine(target || "TOPIC", "records.ndjson")}
-          label="The same from a shell, with these lines in a file"
-        />
+        !hasSchemas && (
+          <CommandLine
+            command={writeLine(target || "TOPIC", "records.ndjson")}
+            label="The same from a shell, with these lines in a file"
+          />
+        )
       )}
     </Dialog>
   );

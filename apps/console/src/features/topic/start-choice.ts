@@ -1,3 +1,6 @@
+import { formatInteger } from "../../format/numbers.ts";
+import { formatDateTime } from "../../format/time.ts";
+import type { SearchRange } from "../../rest/search-records.ts";
 import { wholeNumber } from "../../url/search.ts";
 
 /** Where reading begins, as the URL holds it: `latest`, `last`, `earliest`, an offset (digits) or a time (ISO or epoch with `@`). */
@@ -54,4 +57,25 @@ export function cursorOf(start: Start, partition: number | null): string {
     case "time":
       return new Date(start.timeMs).toISOString();
   }
+}
+
+/** What the start picker selects, for a search. `until` is written like a start time and counts only beside one. */
+export function rangeOf(start: Start, until: string | undefined, partition: number | null): SearchRange {
+  if (start.kind === "offset") return { partition, fromOffset: start.offset };
+  if (start.kind !== "time") return { partition };
+  const end = parseStart(until);
+  return { partition, fromMs: Math.max(0, start.timeMs), ...(end.kind === "time" && { untilMs: end.timeMs }) };
+}
+
+/** Empty for the whole topic. */
+export function rangeText(
+  { partition, fromOffset, fromMs, untilMs }: SearchRange,
+  zone: Parameters<typeof formatDateTime>[1],
+): string {
+  return [
+    ...(partition === null ? [] : [`in partition ${partition}`]),
+    ...(fromOffset === undefined ? [] : [`from offset ${formatInteger(fromOffset)}`]),
+    ...(fromMs === undefined ? [] : [`from ${formatDateTime(fromMs, zone)}`]),
+    ...(untilMs === undefined ? [] : [`to before ${formatDateTime(untilMs, zone)}`]),
+  ].join(" ");
 }

@@ -1,6 +1,7 @@
 import { useEffect, useState } from "react";
 import { MOMENT_EXAMPLES, momentInWords, parseMoment, type TypedAt } from "../../format/moment.ts";
 import { usePreference } from "../../prefs/preferences.ts";
+import type { SearchRange } from "../../rest/search-records.ts";
 import { Button } from "../../ui/button.tsx";
 import { wholeNumber } from "../../url/search.ts";
 import { lastCount, startText } from "./start-choice.ts";
@@ -14,42 +15,68 @@ const kinds: readonly { readonly id: Start["kind"]; readonly label: string }[] =
   { id: "time", label: "From time" },
 ];
 
-/** Where to begin and in which partition. Offset and time are typed and then gone to. */
+type RangeChange = Record<"from" | "until" | "p", string | undefined>;
+
+/** What is typed into the picker. A search reads it too, so that it never ignores a time that is visible. */
+export function useStartForm(start: Start, { partition, untilMs }: SearchRange) {
+  const initial = {
+    kind: start.kind,
+    text: initialText(start),
+    until: untilMs === undefined ? "" : new Date(untilMs).toISOString(),
+  };
+  const [fields, setFields] = useState(initial);
+  // Only a change of the URL resets what is being typed.
+  // eslint-disable-next-line react-hooks/exhaustive-deps
+  useEffect(() => setFields(initial), [startText(start), untilMs]);
+  const at = { zone: usePreference("zone"), nowMs: Date.now() };
+  const { kind, text, until } = fields;
+  const next = kind === "offset" ? offsetStart(text) : kind === "time" ? timeStart(text, at) : { kind };
+  const hasEnd = kind === "time" && until.trim() !== "";
+  const end = hasEnd ? timeStart(until, at) : null;
+  const p = partition === null ? undefined : String(partition);
+  let fault: string | null = null;
+  if (next === null && kind === "offset") fault = "The offset must be an integer.";
+  else if (next === null || (hasEnd && end === null)) fault = `Enter a time such as ${MOMENT_EXAMPLES}, or epoch.`;
+  else if (next.kind === "time" && end !== null && end.timeMs <= next.timeMs)
+    fault = "The end must be after the start.";
+  const change: RangeChange | null =
+    next === null || fault !== null
+      ? null
+      : {
+          from: startText(next),
+          until: end === null ? undefined : startText(end),
+          p: kind === "offset" ? (p ?? "0") : p,
+        };
+  const understood = [next, end]
+    .flatMap((one) => (one?.kind === "time" ? momentInWords(one.timeMs, at) : []))
+    .join(" to ");
+  return { fields, setFields, change, fault, understood, p };
+}
+
+/** Where to begin and in which partition. Offset and times are typed and then gone to. */
 export function StartPicker({
   start,
-  partition,
+  form: { fields, setFields, change, fault, understood, p },
   partitions,
   onChange,
 }: {
   start: Start;
-  partition: number | null;
+  form: ReturnType<typeof useStartForm>;
   partitions: number;
-  onChange: (change: { from: string | undefined; p: string | undefined }) => void;
+  onChange: (change: Partial<RangeChange>) => void;
 }) {
-  const [kind, setKind] = useState(start.kind);
-  const [text, setText] = useState(initialText(start));
-  useEffect(() => {
-    setKind(start.kind);
-    setText(initialText(start));
-    // Only a change of the URL resets what is being typed.
-    // eslint-disable-next-line react-hooks/exhaustive-deps
-  }, [startText(start)]);
-  const zone = usePreference("zone");
-  const at = { zone, nowMs: Date.now() };
-  const p = partition === null ? undefined : String(partition);
+  const { kind, text } = fields;
   const typed = kind === "offset" || kind === "time";
-  const next = kind === "offset" ? offsetStart(text) : kind === "time" ? timeStart(text, at) : null;
   const pick = (picked: Start["kind"]) => {
-    setKind(picked);
-    if (picked === "offset" || picked === "time") setText("");
-    else onChange({ from: startText({ kind: picked }), p });
+    setFields({ kind: picked, text: "", until: "" });
+    if (picked !== "offset" && picked !== "time") onChange({ from: startText({ kind: picked }), until: undefined, p });
   };
   return (
     <form
       className="flex max-w-full flex-wrap items-center gap-2"
       onSubmit={(event) => {
         event.preventDefault();
-        if (next) onChange({ from: startText(next), p: kind === "offset" ? (p ?? "0") : p });
+        if (change) onChange(change);
       }}
     >
       <select
@@ -71,27 +98,30 @@ export function StartPicker({
             aria-label={kind === "offset" ? "Offset" : "Time"}
             autoFocus
             value={text}
-            onChange={(event) => setText(event.target.value)}
+            onChange={(event) => setFields({ ...fields, text: event.target.value })}
             placeholder={kind === "offset" ? "42" : "yesterday 9:00"}
             className={`field ${kind === "offset" ? "w-28" : "w-52"}`}
             data-testid="tail-start-value"
           />
-          <Button
-            type="submit"
-            disabledReason={
-              next
-                ? null
-                : kind === "offset"
-                  ? "An offset is a whole number."
-                  : `A time such as ${MOMENT_EXAMPLES}, or epoch.`
-            }
-            data-testid="tail-start-go"
-          >
+          {kind === "time" && (
+            <label className="flex items-center gap-2 text-sm text-ink-2">
+              to
+              <input
+                aria-label="End time, exclusive"
+                value={fields.until}
+                onChange={(event) => setFields({ ...fields, until: event.target.value })}
+                placeholder="no end"
+                className="field w-52"
+                data-testid="tail-until"
+              />
+            </label>
+          )}
+          <Button type="submit" disabledReason={fault} data-testid="tail-start-go">
             Go
           </Button>
-          {next?.kind === "time" && (
+          {understood !== "" && (
             <span className="text-xs text-ink-3" data-testid="tail-start-understood">
-              {momentInWords(next.timeMs, at)}
+              {understood}
             </span>
           )}
         </>
@@ -99,9 +129,7 @@ export function StartPicker({
       <select
         aria-label="Partition"
         value={p ?? ""}
-        onChange={(event) =>
-          onChange({ from: startText(start), p: event.target.value === "" ? undefined : event.target.value })
-        }
+        onChange={(event) => onChange({ p: event.target.value === "" ? undefined : event.target.value })}
         className="field"
         data-testid="tail-partition"
       >
@@ -129,7 +157,7 @@ function offsetStart(text: string): Start | null {
   return offset === null ? null : { kind: "offset", offset };
 }
 
-function timeStart(text: string, at: TypedAt): Start | null {
+function timeStart(text: string, at: TypedAt): Extract<Start, { kind: "time" }> | null {
   const timeMs = parseMoment(text, at);
   return timeMs === null ? null : { kind: "time", timeMs };
 }

@@ -2,7 +2,7 @@ import type { Problem } from "@vitrine/api";
 import { useCallback, useEffect, useRef, useState } from "react";
 import { recordKey, type TailRecord } from "../../live/tail-record.ts";
 import { explain } from "../../rest/problem-error.ts";
-import { type SearchProgress, searchRecords } from "../../rest/search-records.ts";
+import { type Search, type SearchProgress, searchRecords } from "../../rest/search-records.ts";
 
 export interface TopicSearchState {
   readonly records: readonly TailRecord[];
@@ -16,6 +16,8 @@ export interface TopicSearchState {
   readonly isIndexed: boolean;
   /** Offsets a second. */
   readonly rate: number;
+  /** Where the searched range ends; null: not known yet. */
+  readonly end: string | null;
   readonly fault: { readonly title: string; readonly text: string } | null;
 }
 
@@ -27,16 +29,14 @@ const nothing: TopicSearchState = {
   skipped: 0,
   isIndexed: false,
   rate: 0,
+  end: null,
   fault: null,
 };
 
-/** One search over a topic: begins with the question, ends with it, and can be stopped and gone on with. */
-export function useTopicSearch(question: {
-  readonly topic: string;
-  readonly filter: string;
-  readonly partition: number | null;
-}) {
-  const { topic, filter, partition } = question;
+const previewBytes = 16_384;
+
+/** One search over a topic: begins with the question, ends with it, and can be stopped and resumed. `question` must be memoized. */
+export function useTopicSearch(question: Search) {
   const [search, setSearch] = useState<TopicSearchState>(nothing);
   const running = useRef<AbortController | null>(null);
   /** Where the next part begins, and what was looked at before it. */
@@ -50,7 +50,7 @@ export function useTopicSearch(question: {
     const before = place.current.looked;
     setSearch((known) => ({ ...known, state: "looking", fault: null }));
     const failed = (fault: TopicSearchState["fault"]) => setSearch((known) => ({ ...known, state: "failed", fault }));
-    const progress = ({ state, looked, total, skipped, indexed, next, problem }: SearchProgress) => {
+    const progress = ({ state, looked, total, skipped, indexed, next, end, problem }: SearchProgress) => {
       place.current = { cursor: next, looked: before + looked };
       const rate = (looked * 1_000) / Math.max(1, performance.now() - startedMs);
       setSearch((known) => ({
@@ -61,6 +61,7 @@ export function useTopicSearch(question: {
         skipped,
         isIndexed: known.isIndexed || indexed > 0,
         rate,
+        end: known.end ?? end,
       }));
       if (problem !== undefined) failed(wordsOf(problem));
     };
@@ -70,12 +71,15 @@ export function useTopicSearch(question: {
         const seen = new Set(known.records.map(recordKey));
         return { ...known, records: [...known.records, ...records.filter((record) => !seen.has(recordKey(record)))] };
       });
-    searchRecords({ topic, filter, partition, cursor: place.current.cursor }, { found, progress }, stop.signal).catch(
-      (error: unknown) => {
-        if (!stop.signal.aborted) failed(explain(error));
-      },
-    );
-  }, [topic, filter, partition]);
+    searchRecords(
+      question,
+      { order: "newest", cursor: place.current.cursor, previewBytes },
+      { found, progress },
+      stop.signal,
+    ).catch((error: unknown) => {
+      if (!stop.signal.aborted) failed(explain(error));
+    });
+  }, [question]);
 
   useEffect(() => {
     place.current = { cursor: null, looked: 0 };
