@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { ExpandedConnector } from "./connect-http.ts";
 import { connectorRow, stateAfter } from "./connector-row.ts";
-import { deadLetter, withoutReasons } from "./read-dead-letters.ts";
+import { deadLetter, inSourcePartition, withoutReasons } from "./read-dead-letters.ts";
 
 const connector = (written: number, states: readonly string[]): ExpandedConnector =>
   ({
@@ -69,4 +69,10 @@ test("a skipped record says why and where from, and is sent again without that a
   );
   expect(withoutReasons(`{"headers":${JSON.stringify(why)},${end}`)).toBe(`{${end}`);
   expect(withoutReasons(`{${end}`)).toBe(`{${end}`);
+});
+
+test("a dead letter goes back to the partition that it was read from", () => {
+  const rest = '"headers":[["__connect.errors.partition","2"]],"value":1.0}';
+  expect(inSourcePartition(`{${rest}`)).toBe(`{"partition":2,${rest}`);
+  expect(inSourcePartition('{"value":1}')).toBe('{"value":1}');
 });

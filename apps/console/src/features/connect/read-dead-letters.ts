@@ -1,3 +1,4 @@
+import { memberSlices } from "@vitrine/live-client";
 import { foundEnvelopes } from "../../rest/found-envelopes.ts";
 import { http } from "../../rest/http.ts";
 
@@ -61,7 +62,14 @@ export async function* envelopesOf(
   if (first === undefined) return;
   const places = letters.map(({ partition, offset }) => `${partition}:${offset}`).join(",");
   for await (const lines of foundEnvelopes({ topic: first.topic, filter: "", partition: null, places }, signal))
-    yield lines.map(withoutReasons);
+    yield lines.map((line) => withoutReasons(inSourcePartition(line)));
+}
+
+/** Sends a dead letter back to the partition that the connector read it from, which its key may not choose. */
+export function inSourcePartition(line: string): string {
+  const headers = JSON.parse(memberSlices(line, 0).get("headers") ?? "[]") as readonly Header[];
+  const partition = headers.findLast(([name]) => name === `${beginning}partition`)?.[1] ?? "";
+  return /^\d{1,9}$/.test(partition) ? `{"partition":${Number(partition)},${line.slice(1)}` : line;
 }
 
 /** Takes the headers off that say why; the rest of the line stays as it is, digit for digit. */
