@@ -34,10 +34,10 @@ function Blocked({ held, others }: { held: HeldPartition; others: number }) {
     useRows("transactions").map((row) => transactionColumns.fields(row)),
   );
   if (!useLasting(true, lastingMs)) return null;
-  const { topic, p, lso, hw } = held;
+  const { topic, p, lso } = held;
   return (
     <li>
-      Partition {p}: {plural(hw - lso, "offset")} from {formatInteger(lso)} on cannot be read until{" "}
+      Partition {p} cannot be read from offset {formatInteger(lso)} until{" "}
       <Link
         to="/c/$id/transactions"
         params={{ id }}

@@ -126,7 +126,7 @@ export function SendRecordsDialog({
       }
     >
       {text === null && (
-        <p className="mb-3 text-sm" data-testid="send-records-scope">
+        <p className="text-sm" data-testid="send-records-scope">
           {count === null ? "Sends every match" : `Sends ${plural(count, "record")}`}
           {scope === "" ? "" : ` ${scope}`}
           {count === null ? ", including those that are not listed yet." : "."}
@@ -155,7 +155,7 @@ export function SendRecordsDialog({
         )}
       </div>
       {text === null && (
-        <label className="mt-3 flex items-center gap-2 text-sm">
+        <label className="flex items-center gap-2 text-sm">
           <input
             type="checkbox"
             checked={keepsPartition}

@@ -120,7 +120,7 @@ export function StartPicker({
             Go
           </Button>
           {understood !== "" && (
-            <span className="text-xs text-ink-3" data-testid="tail-start-understood">
+            <span className="order-last text-xs text-ink-3" data-testid="tail-start-understood">
               {understood}
             </span>
           )}
