@@ -96,6 +96,18 @@ test("a service whose producer writes in transactions goes on through a reset", 
       await waitFor(isRead, { what: `the transaction ${value} the reset` });
       expect((await fetch(`${url}/v1/reset`, { method: "POST" })).status).toBe(204);
     }
+    // One that is open during the reset ends in the new topic, where the next one continues its sequence.
+    await fetch(`${url}/topics/orders`, { method: "PUT" });
+    const open = await producer.transaction();
+    await open.send({ topic: "orders", messages: [{ value: "open" }] });
+    await fetch(`${url}/v1/reset`, { method: "POST" });
+    await fetch(`${url}/topics/orders`, { method: "PUT" });
+    await open.commit();
+    const next = await producer.transaction();
+    await next.send({ topic: "orders", messages: [{ value: "next" }] });
+    await next.commit();
+    const values = async () => (await fetch(`${url}/topics/orders/values`)).text();
+    await waitFor(async () => (await values()) === "next\n", { what: "the transaction after the open one" });
     await producer.disconnect();
   } finally {
     child.kill("SIGTERM");

@@ -67,6 +67,7 @@ export class TransactionalClient {
     const { transactionalId, producerId, producerEpoch } = this;
     const request = newInitProducerIdRequest({ transactionalId, transactionTimeoutMs: said.timeoutMs ?? 60_000 });
     const { reply, error } = this.#ask(ApiKey.InitProducerId, this.#is.init, request, (answer) => answer.errorCode);
+    this.#added.clear();
     if (error === "NONE") this.#become(reply.producerId, reply.producerEpoch);
     else this.#become(producerId, producerEpoch);
     return error;

@@ -145,6 +145,17 @@ describe("what a partition lets in", () => {
     expect([1, 0, 1].map(writeNewer)).toEqual(["OUT_OF_ORDER_SEQUENCE_NUMBER", "NONE", "NONE"]);
   });
 
+  test("B89 also for a producer of which the partition has only a marker", () => {
+    const topic = newTopic();
+    const producer = new TransactionalClient(cluster, "marker-only", 1);
+    producer.init();
+    expect([producer.addPartition(topic), producer.end(false)]).toEqual(["NONE", "NONE"]);
+    settled(producer);
+    const writeAt = (sequence: number) => write(topic, "marker-only", producer.producerId, 11, sequence);
+    expect([writeAt(0), producer.addPartition(topic)]).toEqual(["TRANSACTION_ABORTABLE", "NONE"]);
+    expect([1, 0, 1].map(writeAt)).toEqual(["OUT_OF_ORDER_SEQUENCE_NUMBER", "NONE", "NONE"]);
+  });
+
   test("B40 the first offsets of a cluster may be those of a transaction, without being asked twice", () => {
     const fresh = new SmallCluster();
     const producer = new TransactionalClient(fresh, "first", 1);

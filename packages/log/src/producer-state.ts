@@ -151,8 +151,10 @@ export class ProducerState {
       return { kind: "duplicate", baseOffset, lastOffset, timestampMs };
     }
     const last = entry.batches.at(-1);
+    // Only markers are known: the producer's earlier batches may have gone to a deleted topic of the same name.
+    if (!last && facts.isTransactional) return OK;
     // A marker may have raised the epoch: then no batch of this epoch is known, and it begins at 0.
-    const expected = last && last.producerEpoch === facts.producerEpoch ? nextSequence(last.lastSequence) : 0;
+    const expected = last?.producerEpoch === facts.producerEpoch ? nextSequence(last.lastSequence) : 0;
     return facts.baseSequence === expected ? accepted : outOfOrder();
   }
 

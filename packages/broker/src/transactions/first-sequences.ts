@@ -23,7 +23,7 @@ export class FirstSequences {
 
   /** A batch has come, and its transaction is not open here. */
   arrived(partition: Partition, facts: BatchFacts): void {
-    if (partition.log.producers.get(facts.producerId) !== null) return;
+    if (hasWritten(partition, facts)) return;
     const key = producerKey(partition, facts);
     const { leaderEpoch } = partition;
     const known = this.#beginnings.get(key);
@@ -37,7 +37,7 @@ export class FirstSequences {
 
   /** Whether an earlier batch has to come first. With transactions v2 every transaction begins a new epoch, so its first sequence is 0. */
   isAhead(partition: Partition, facts: BatchFacts, isV2: boolean): boolean {
-    if (partition.log.producers.get(facts.producerId) !== null) return false;
+    if (hasWritten(partition, facts)) return false;
     const first = isV2
       ? 0
       : (this.#beginnings.get(producerKey(partition, facts))?.lowestSequence ?? facts.baseSequence);
@@ -54,6 +54,11 @@ export class FirstSequences {
     for (const [key, { partition, leaderEpoch }] of this.#beginnings)
       if (partition.leaderEpoch !== leaderEpoch) this.#beginnings.delete(key);
   }
+}
+
+/** A marker alone says nothing about the producer's sequence (L33). */
+function hasWritten({ log }: Partition, { producerId }: ProducerAt): boolean {
+  return (log.producers.get(producerId)?.batches.length ?? 0) > 0;
 }
 
 /** Names a producer in one epoch at a partition. */
