@@ -33,6 +33,17 @@ describe("the controller", () => {
     }
   });
 
+  test("a controller that resigns after appending a change does not report it as not sent", () => {
+    const { controllerId } = cluster;
+    const topic = { name: "t", numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
+    const request = newCreateTopicsRequest({ topics: [topic], timeoutMs: 60_000 });
+    const results: unknown[] = [];
+    for (const id of [1, 2, 3]) if (id !== controllerId) cluster.kill(id);
+    cluster.broker(controllerId).callController(ApiKey.CreateTopics, request, 60_000, (result) => results.push(result));
+    cluster.until(() => results.length > 0, "the controller to resign");
+    expect(results).toEqual([{ ok: false, reason: "disconnected" }]);
+  });
+
   test("B25 a number that Kafka's field cannot hold is refused, to this process's own broker and to the controller, and stops nothing", () => {
     client.createTopic("t");
     const partition = newCommit({ partitionIndex: 0, committedOffset: 0, committedLeaderEpoch: 9_999_999_999 });

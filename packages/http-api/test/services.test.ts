@@ -49,6 +49,19 @@ test("a service beside the cluster is reached through its gateway, with method, 
   });
 });
 
+test("a change whose response from a service is lost has possible side effects", async () => {
+  const server = createServer((request) => request.socket.destroy()).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const h = await serve({ services: () => ({ connect: address }) });
+  const sideEffectsOf = async (method: "GET" | "DELETE") =>
+    (await h.ask(method, "/services/connect/connectors/a")).json["side_effects"];
+  expect([await sideEffectsOf("DELETE"), await sideEffectsOf("GET")]).toEqual(["possible", "none"]);
+  server.close();
+  await once(server, "close");
+  expect(await sideEffectsOf("DELETE")).toBe("none");
+});
+
 test("a connection serves on after a body that its service did not read", async () => {
   const open = async (answer: RequestListener) => {
     const server = createServer(answer).listen(0, "127.0.0.1");

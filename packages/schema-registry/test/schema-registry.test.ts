@@ -126,6 +126,20 @@ test("SR21 what another registry left open is ended after a while, and writing g
   expect(await subjects(new SchemaRegistry(broker.engine))).toEqual(["a", "c"]);
 });
 
+test("SR21 a change that was committed succeeds although the coordinator confirms nothing afterwards", async () => {
+  let isCommitted = false;
+  const unconfirmed = like(broker.engine, {
+    async call(apiKey: number, body: unknown, options: Parameters<Engine["call"]>[2]) {
+      const isOfCoordinator = apiKey === ApiKey.EndTxn || apiKey === ApiKey.InitProducerId;
+      if (isCommitted && isOfCoordinator) return { ok: false, reason: "unserved" };
+      const result = await broker.engine.call(apiKey, body, options);
+      isCommitted ||= apiKey === ApiKey.EndTxn;
+      return apiKey === ApiKey.EndTxn ? { ok: false, reason: "disconnected" } : result;
+    },
+  } as Partial<Engine>);
+  expect(await newSchema(new SchemaRegistry(unconfirmed), "a", '"int"')).toMatchObject({ id: 1 });
+});
+
 test("SR20 all schemas are read once, and one that is known is found without asking anybody", async () => {
   const schemas = 2_000;
   const records = Array.from({ length: schemas }, (_, at) => ({
