@@ -9,6 +9,7 @@ import {
   EARLIEST,
   fetchFromLeader,
   KafkaError,
+  LATEST,
   listOffsets,
   type LogRecord,
   nextMetadata,
@@ -46,6 +47,8 @@ export class SchemaLog {
   #position: TailPosition = { offset: 0, epoch: -1 };
   /** Where the last look found the end of what was committed. */
   #end = 0;
+  /** The leader epoch whose high watermark is known to cover all earlier commits; null: none yet. */
+  #settledEpoch: number | null = null;
   #revision = 0;
   /** A record that was written, to see whether it counts. */
   #watched: { readonly offset: number; isApplied: boolean } | null = null;
@@ -132,8 +135,14 @@ export class SchemaLog {
   }
 
   async #readSome(topic: TopicInfo): Promise<Progress> {
-    const leader = topic.partitions[0]?.leader ?? -1;
+    const { leader = -1, leaderEpoch = -1 } = topic.partitions[0] ?? {};
     if (leader === -1) return { why: "it has no leader" };
+    if (this.#settledEpoch !== leaderEpoch) {
+      // A new leader's high watermark can lag behind what was committed. Only ListOffsets reports that (KIP-207); Fetch shows a shorter log.
+      const { error } = await this.#listOffset(topic, LATEST);
+      if (error !== "NONE") return { why: error };
+      this.#settledEpoch = leaderEpoch;
+    }
     const outcome = await fetchFromLeader(this.#engine, {
       topic,
       leader,
@@ -161,12 +170,16 @@ export class SchemaLog {
 
   /** Somebody deleted the beginning of the topic. */
   async #fromEarliest(topic: TopicInfo): Promise<Progress> {
-    const ask = { partitions: [0], timestamp: EARLIEST, isolation: "committed", timeoutMs: 2_000 } as const;
-    const first = (await listOffsets(this.#engine, topic, ask)).get(0)!;
+    const first = await this.#listOffset(topic, EARLIEST);
     if (first.error !== "NONE") return { why: first.error };
     this.#restart(topic);
     this.#position = { offset: first.offset, epoch: -1 };
     return "more";
+  }
+
+  async #listOffset(topic: TopicInfo, timestamp: number) {
+    const ask = { partitions: [0], timestamp, isolation: "committed", timeoutMs: 2_000 } as const;
+    return (await listOffsets(this.#engine, topic, ask)).get(0)!;
   }
 
   #restart(topic: TopicInfo | null): void {
@@ -176,6 +189,7 @@ export class SchemaLog {
     this.#topicId = topic?.topicId ?? null;
     this.#position = { offset: 0, epoch: -1 };
     this.#end = 0;
+    this.#settledEpoch = null;
   }
 
   #apply({ offset, timestampMs, key, value, headers }: LogRecord): void {

@@ -3,6 +3,7 @@ import type { Engine } from "@vitrine/engine";
 import { ensureTopic } from "@vitrine/kafka-client";
 import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { withNewLeader } from "../../connect/test/new-leader.ts";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
 import { Refusal } from "../src/refusal.ts";
 import { answerRegistry } from "../src/rest/answer.ts";
@@ -79,6 +80,11 @@ function counted(engine: Engine) {
 test("SR20 a registry finds schemas in a topic of which it has not heard", async () => {
   await newSchema(new SchemaRegistry(broker.engine), "a", '"int"');
   expect(await subjects(new SchemaRegistry(hearingLate(broker.engine)))).toEqual(["a"]);
+});
+
+test("SR20 a leader that was just elected hides no schema", async () => {
+  await newSchema(new SchemaRegistry(broker.engine), "a", '"int"');
+  expect(await subjects(new SchemaRegistry(withNewLeader(broker.engine, 3)))).toEqual(["a"]);
 });
 
 test("SR21 a decision that did not know all that was committed is made anew", async () => {

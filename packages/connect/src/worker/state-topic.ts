@@ -10,6 +10,8 @@ import {
   type Producer,
   type RecordTail,
   type TopicWish,
+  untilSettled,
+  within,
 } from "@vitrine/kafka-client";
 import { partitionOfKey } from "@vitrine/protocol";
 import type { Dealt } from "./deal-records.ts";
@@ -37,6 +39,7 @@ export interface StateTopicOptions {
 
 const ECHO_MS = 30_000;
 const PAUSE_MS = 1_000;
+const LIST_MS = 5_000;
 const LOOK_MS = 50;
 
 export class StateTopic {
@@ -145,10 +148,27 @@ export class StateTopic {
   async #begin(): Promise<RecordTail> {
     const { engine, closing, topic } = this.#options;
     await ensureTopic(engine, topic);
+    const isInTime = within(ECHO_MS);
+    await untilSettled(
+      engine,
+      () => this.#hasSettledLeaders(),
+      () => isInTime() && !closing.aborted,
+    );
     return openRecordTail(
       { engine, closing },
       { topic: topic.name, start: { from: "earliest" }, isolation: "committed" },
     );
+  }
+
+  /** null: not yet. A new leader's high watermark can lag behind what was committed, and a reader would take it for the end (KIP-207). */
+  async #hasSettledLeaders(): Promise<true | null> {
+    const { info } = this;
+    if (info === undefined) return true;
+    const partitions = info.partitions.map(({ partition }) => partition);
+    const ask = { partitions, timestamp: LATEST, isolation: "uncommitted", timeoutMs: LIST_MS } as const;
+    const listed = [...(await listOffsets(this.#options.engine, info, ask)).values()];
+    // The tail reports a missing permission.
+    return listed.every(({ error }) => error === "NONE" || error === "TOPIC_AUTHORIZATION_FAILED") ? true : null;
   }
 
   async #follow(first: RecordTail, caughtUp: () => void): Promise<void> {
