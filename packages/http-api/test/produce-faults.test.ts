@@ -133,3 +133,16 @@ test("a leader that is starting does not know its topics yet, and is waited for"
     },
   });
 });
+
+test("timestamps too far apart for one batch are rejected, and do not block later writes to the partition", async () => {
+  const h = await serve();
+  h.engine.create("t");
+  const post = (...timestamps: number[]) => {
+    const body = JSON.stringify(timestamps.map((timestamp) => ({ value: "v", timestamp })));
+    return h.ask("POST", "/topics/t/records", body, { "content-type": "application/json" });
+  };
+  expect((await post(0, Number.MAX_SAFE_INTEGER)).text).toContain("too far apart");
+  // Separate requests would share a batch.
+  const separate = await Promise.all([post(0), post(Number.MAX_SAFE_INTEGER), post(1)]);
+  expect(separate.map(({ status }) => status)).toEqual([201, 201, 201]);
+});

@@ -14,6 +14,8 @@ import type { Delivery, ProduceOutcome } from "./producer.ts";
 import { answerLost, notConfirmedInTime, notSentInTime, refusedByLeader, rejectedAfterUnknown } from "./why.ts";
 
 const PRODUCE = 0;
+/** A batch stores timestamps as zig-zag differences from its first one, which must stay below 2^53. */
+const TIMESTAMP_SPREAD_MS = 2 ** 52;
 /** The leader's own REQUEST_TIMED_OUT says more than our silence: give it this long after its deadline. */
 const ANSWER_GRACE_MS = 400;
 const RETRY_MS_MIN = 10;
@@ -53,6 +55,13 @@ export async function sendBatch(
   identity: BatchIdentity | null = null,
 ): Promise<ProduceOutcome> {
   const { compression = "none" } = delivery;
+  const firstMs = records[0]!.timestampMs;
+  const far = records.find(({ timestampMs }) => Math.abs(timestampMs - firstMs) >= TIMESTAMP_SPREAD_MS);
+  if (far !== undefined) {
+    const message = `timestamps ${firstMs} and ${far.timestampMs} are too far apart for one batch; use milliseconds since 1970`;
+    const rejection = { error: "INVALID_TIMESTAMP", message, bytes: 0, minIsr: null } as const;
+    return { ok: false, failure: refusedByLeader(engine, delivery, rejection) };
+  }
   const writer = identity ? { ...identity, isTransactional: "transactionalId" in identity } : {};
   const batch = buildBatch(records, { ...writer, compression });
   /** Set once an attempt ended without anybody knowing how. */
