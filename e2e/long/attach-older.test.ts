@@ -1,17 +1,20 @@
 /** Attached to earlier releases of Apache Kafka, back to the last with ZooKeeper alone: what newer versions of requests do, done with the older ones. */
 import { rmSync } from "node:fs";
+import kafkajs from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Attached, attachTo } from "../fixtures/attached.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { type RunningKafka, startKafka } from "../fixtures/kafka-peer.ts";
-import { createTopic, json, produce } from "../fixtures/topics.ts";
+import { LiveClient } from "../fixtures/live-client.ts";
+import { createTopic, describeTopic, json, produce, valuesOf } from "../fixtures/topics.ts";
 
 /** Longer than the start itself waits, which then ends what it began. */
 const START_MS = 300_000;
 const IMPATIENT = { "group.initial.rebalance.delay.ms": "0", "transaction.state.log.num.partitions": "3" };
 
 describe.each([
+  { release: "2.7.2", zookeeper: true, describesTransactions: false },
   { release: "2.8.2", zookeeper: true, describesTransactions: false },
   { release: "3.9.1", zookeeper: false, describesTransactions: true },
 ])("Apache Kafka $release", ({ release, zookeeper, describesTransactions }) => {
@@ -44,4 +47,57 @@ describe.each([
     expect(await attached.json("/groups/billing/offsets")).toMatchObject({ offsets: { orders: { 0: 1 } } });
     expect((await attached.fetch("/transactions/till-42")).status).toBe(describesTransactions ? 404 : 501);
   });
+
+  test.skipIf(!jars.ok)("writes, reads, cursors, members and live views keep topics apart", async () => {
+    const names = ["left", "right"];
+    for (const name of names) await createTopic(attached, name, { replication: 1 });
+    await Promise.all(Array.from({ length: 40 }, (_, n) => produce(attached, names[n % 2]!, names[n % 2]!)));
+    for (const name of names) expect(await valuesOf(attached, name)).toEqual(Array.from({ length: 20 }, () => name));
+    const ids = await Promise.all(names.map(async (name) => (await describeTopic(attached, name)).topic_id));
+    expect(new Set(ids).size).toBe(2);
+
+    const client = await LiveClient.open(attached.url);
+    client.send({ t: "sub", id: "plain", topics: names, from: "earliest" });
+    client.send({ t: "sub", id: "member", topics: names, group: "apart" });
+    for (const id of ["plain", "member"]) {
+      const seen = () =>
+        client.of(id).flatMap((frame) => (frame.t === "records" ? frame.r.map(({ v }) => [frame.topic, v]) : []));
+      await waitFor(() => seen().length === 40, { what: `the records of ${id}`, timeoutMs: 60_000 });
+      expect(seen().filter(([topic, value]) => topic !== value)).toEqual([]);
+    }
+    client.terminate();
+    const view = await (await attached.fetch("/live?view=topics")).text();
+    for (const id of ids) expect(view).toContain(id);
+
+    const { next } = await attached.json<{ next: string }>("/topics/left/records");
+    expect((await attached.fetch("/topics/left", { method: "DELETE" })).status).toBeLessThan(300);
+    await waitFor(() => createTopic(attached, "left", { replication: 1 }).then(() => true), { what: "the new topic" });
+    await produce(attached, "left", "new");
+    const resumed = await attached.fetch(`/topics/left/values?cursor=${next}`);
+    expect([resumed.headers.get("vitrine-gap"), await resumed.text()]).toEqual(["topic_recreated", "new\n"]);
+  });
+
+  test.skipIf(!jars.ok)(
+    "reading from a time reports a batch with nanosecond timestamps and does not retry",
+    async () => {
+      await createTopic(attached, "nanos", { replication: 1, config: { "retention.ms": "-1" } });
+      const brokers = kafka.bootstrapServers.split(",");
+      const producer = new kafkajs.Kafka({ brokers, logLevel: kafkajs.logLevel.NOTHING }).producer({
+        idempotent: true,
+      });
+      await producer.connect();
+      await producer.send({ topic: "nanos", messages: [{ value: "odd", timestamp: "1700000000000000000" }] });
+      await producer.disconnect();
+      for (const path of ["records?since=15m", "records?timestamp=0"])
+        expect(await attached.json(`/topics/nanos/${path}`), path).toMatchObject({
+          kafka_error: "INVALID_TIMESTAMP",
+          retriable: false,
+          offset: 0,
+        });
+      const search = await (await attached.fetch("/topics/nanos/search?since=15m")).text();
+      expect(search).toContain('"skipped":1');
+      const producers = await attached.fetch("/topics/nanos/partitions/0/producers");
+      expect(producers.status, await producers.text()).toBe(200);
+    },
+  );
 });

@@ -23,7 +23,7 @@ export const describeProducersApi = api({
           producerId             int64                0+  of producerId
           producerEpoch          int32                0+
           lastSequence           int32                0+  default -1
-          lastTimestamp          int64                0+  default -1
+          lastTimestamp          int64                0+  default -1, clamped
           coordinatorEpoch       int32                0+
           currentTxnStartOffset  int64                0+  default -1
   `,

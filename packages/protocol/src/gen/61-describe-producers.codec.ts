@@ -111,7 +111,7 @@ function readDescribeProducersResponseProducerState(r: Reader, _v: number): Desc
   const producerId = r.int64();
   const producerEpoch = r.int32();
   const lastSequence = r.int32();
-  const lastTimestamp = r.int64();
+  const lastTimestamp = r.clampedInt64();
   const coordinatorEpoch = r.int32();
   const currentTxnStartOffset = r.int64();
   const unknownTags = r.unknownTags();
