@@ -89,6 +89,8 @@ export function readSettings(config: BrokerConfig): BrokerSettings {
   const text = (name: string) => config.properties.get(name);
   const number = (name: string, fallback: number) => Number(text(name) ?? fallback);
   const flag = (name: string, fallback: boolean) => (text(name) ?? String(fallback)) === "true";
+  // Below the minimum of `segment.bytes`, the internal topic could never be created.
+  const segmentBytes = (name: string) => Math.max(1_048_576, number(name, 104_857_600));
   const windows = (prefix: string): RateWindows => ({
     count: number(`${prefix}.num`, 11),
     lengthMs: number(`${prefix}.size.seconds`, 1) * 1_000,
@@ -120,7 +122,7 @@ export function readSettings(config: BrokerConfig): BrokerSettings {
     requestPartitionsMax: number("max.request.partition.size.limit", 2_000),
     offsetsTopicPartitions: number("offsets.topic.num.partitions", 50),
     offsetsTopicReplicationFactor: number("offsets.topic.replication.factor", 3),
-    offsetsTopicSegmentBytes: number("offsets.topic.segment.bytes", 104_857_600),
+    offsetsTopicSegmentBytes: segmentBytes("offsets.topic.segment.bytes"),
     groups: {
       ...DEFAULT_GROUP_SETTINGS,
       minSessionTimeoutMs: number("group.min.session.timeout.ms", DEFAULT_GROUP_SETTINGS.minSessionTimeoutMs),
@@ -142,7 +144,7 @@ export function readSettings(config: BrokerConfig): BrokerSettings {
       partitionCount: number("transaction.state.log.num.partitions", 50),
       replicationFactor: number("transaction.state.log.replication.factor", 3),
       minInsyncReplicas: number("transaction.state.log.min.isr", 2),
-      segmentBytes: number("transaction.state.log.segment.bytes", 104_857_600),
+      segmentBytes: segmentBytes("transaction.state.log.segment.bytes"),
     },
     transactions: {
       ...DEFAULT_TRANSACTION_SETTINGS,

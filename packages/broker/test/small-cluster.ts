@@ -19,7 +19,6 @@ const VOTERS = [1, 2, 3].map((nodeId) => ({ nodeId, host: "node", port: 9190 + n
 
 interface Timer {
   readonly atMs: number;
-  readonly seq: number;
   readonly run: () => void;
 }
 
@@ -260,16 +259,17 @@ export class SmallCluster {
   #at(inMs: number, run: () => void, owner?: NodeId): void {
     const life = owner === undefined ? null : this.nodes.get(owner);
     const isMine = () => owner === undefined || life === undefined || (this.nodes.get(owner) === life && life!.alive);
-    this.#timers.push({ atMs: this.nowMs + inMs, seq: this.#seq++, run: () => isMine() && run() });
+    const timer = { atMs: this.nowMs + inMs, run: () => isMine() && run() };
+    this.#seq++;
+    // Latest first. Most timers are due soon, so their place is near the end.
+    this.#timers.splice(this.#timers.findLastIndex(({ atMs }) => atMs > timer.atMs) + 1, 0, timer);
   }
 
   #peek(): Timer | undefined {
-    this.#timers.sort((a, b) => a.atMs - b.atMs || a.seq - b.seq);
-    return this.#timers[0];
+    return this.#timers.at(-1);
   }
 
   #next(): Timer | undefined {
-    this.#peek();
-    return this.#timers.shift();
+    return this.#timers.pop();
   }
 }

@@ -101,7 +101,8 @@ export class TcpPeerNetwork implements PeerNetwork {
       apiVersion,
       frame: this.#encode({ ...asked, apiVersion }) ?? new Uint8Array(0),
       expectsResponse: !(apiKey === ApiKey.Produce && (body as ProduceRequest).acks === 0),
-      timeoutMs,
+      // Node fires a longer timer at once.
+      timeoutMs: Math.min(timeoutMs, 2 ** 31 - 1),
       state: "queued",
       timer: null,
       onResult,

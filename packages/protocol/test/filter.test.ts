@@ -67,6 +67,18 @@ test.each(COMPRESSIONS)(
   },
 );
 
+test.each([
+  { timestampMs: -1, wantedMs: 2 ** 63, horizonMs: 2 ** 51 },
+  { timestampMs: 1_700_000_000_000, wantedMs: 2 ** 53, horizonMs: 2 ** 51 },
+  { timestampMs: Number.MAX_SAFE_INTEGER, wantedMs: 1_700_000_000_000, horizonMs: null },
+])("L53 the timestamp $timestampMs survives the delete horizon $wantedMs", ({ timestampMs, wantedMs, horizonMs }) => {
+  const batch = buildBatch([{ key: new Uint8Array(1), value: null, timestampMs }]);
+  const after = recordFormat.open(batch).keep([0], wantedMs);
+  expect(readRecords(after)[0]!.timestampMs).toBe(timestampMs);
+  const { attributes, baseTimestampMs } = recordFormat.facts(after);
+  expect(attributes & 0x40 ? baseTimestampMs : null).toBe(horizonMs);
+});
+
 test("a header alone keeps offsets, producer and sequence, as Kafka writes it", () => {
   const records: RecordToWrite[] = [1, 2].map((timestampMs) => ({ key: bytes("k"), value: null, timestampMs }));
   const batch = buildBatch(records, {

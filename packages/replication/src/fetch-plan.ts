@@ -335,7 +335,8 @@ export class FetchPlan {
       requestId,
       maxWaitMs: waitMs,
       minBytes: 1,
-      maxBytes: this.#settings.replicaFetchResponseMaxBytes,
+      // 0 would mark the fetch as a progress report, which gets no records. The first batch is sent at any limit.
+      maxBytes: Math.max(1, this.#settings.replicaFetchResponseMaxBytes),
       sessionId: this.#sessionId,
       sessionEpoch,
       partitions,

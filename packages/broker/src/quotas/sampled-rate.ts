@@ -79,8 +79,8 @@ export class SampledRate {
 /** Q2: how long to wait until a rate is within its bound again, if nothing more comes; 0 where it is within. */
 export function throttleTimeMs({ rate, spanMs }: Measured, bound: number): number {
   if (rate <= bound) return 0;
-  return Math.min(MAX_MS, Math.round(((rate - bound) / bound) * spanMs));
+  return Math.min(THROTTLE_MAX_MS, Math.round(((rate - bound) / bound) * spanMs));
 }
 
 /** Longest time an answer can name (int32). */
-const MAX_MS = 2_147_483_647;
+export const THROTTLE_MAX_MS = 2_147_483_647;

@@ -1,3 +1,5 @@
+import { THROTTLE_MAX_MS } from "./sampled-rate.ts";
+
 /**
  * Tokens that come back at a steady rate, up to a burst (KIP-599). Q6: full at first; may go below zero, so that one large change passes and
  * is paid for afterwards. Pure: time comes in.
@@ -38,7 +40,7 @@ export class TokenBucket {
   /** Until there are tokens again; 0 where there are. */
   waitMs(nowMs: number): number {
     this.#refill(nowMs);
-    return this.#tokens >= 0 ? 0 : Math.round((-this.#tokens / this.#rate) * 1_000);
+    return this.#tokens >= 0 ? 0 : Math.min(THROTTLE_MAX_MS, Math.round((-this.#tokens / this.#rate) * 1_000));
   }
 
   #refill(nowMs: number): void {

@@ -39,6 +39,8 @@ export interface OpenedBatch {
 
 const DIGEST_BYTES = 16;
 const NO_TIMESTAMP = -1n;
+/** About the year 73,000. Timestamps are stored relative to the horizon, and a difference must stay below 2^52. */
+const HORIZON_MAX_MS = 2 ** 51;
 /** Filtering is synchronous and never nests, so one buffer serves all of it. */
 const writer = new Writer();
 
@@ -66,8 +68,9 @@ function open(batch: Uint8Array): OpenedBatch {
   const records = placeRecords(payload, recordCount, baseOffset, baseTimestampMs);
   return {
     records,
-    keep: (kept, deleteHorizonMs) => {
+    keep: (kept, wantedHorizonMs) => {
       const chosen = kept.map((index) => records[index]!);
+      const deleteHorizonMs = storableHorizon(wantedHorizonMs, chosen);
       const plain = deleteHorizonMs === null ? cutOut(payload, chosen) : rebase(payload, chosen, deleteHorizonMs);
       const out = repackBatch(batch, plain, compression);
       const view = new DataView(out.buffer);
@@ -83,6 +86,13 @@ function open(batch: Uint8Array): OpenedBatch {
       return out;
     },
   };
+}
+
+/** null where a timestamp is too far from the horizon: the tombstones of that batch stay, and compaction continues. */
+function storableHorizon(wantedMs: number | null, records: readonly PlacedRecord[]): number | null {
+  if (wantedMs === null) return null;
+  const horizonMs = Math.min(wantedMs, HORIZON_MAX_MS);
+  return records.every(({ timestampMs }) => Number.isSafeInteger(2 * (timestampMs - horizonMs))) ? horizonMs : null;
 }
 
 /** Only the header, as Kafka keeps it where a producer's last sequence or the end of the log must not be forgotten. */
