@@ -97,7 +97,8 @@ describe.each([
       const search = await (await attached.fetch("/topics/nanos/search?since=15m")).text();
       expect(search).toContain('"skipped":1');
       const producers = await attached.fetch("/topics/nanos/partitions/0/producers");
-      expect(producers.status, await producers.text()).toBe(200);
+      // DescribeProducers came with Kafka 2.8.
+      expect(producers.status, await producers.text()).toBe(release.startsWith("2.7") ? 501 : 200);
     },
   );
 });

@@ -5,6 +5,7 @@
 import { ZERO_UUID } from "@vitrine/core";
 import {
   ApiKey,
+  type DeleteTopicsRequest,
   type FindCoordinatorRequest,
   type FindCoordinatorResponse,
   newFindCoordinatorRequest,
@@ -23,6 +24,9 @@ interface EarlierForm {
 
 /** null: this version takes the request as it is. */
 export function earlierForm(apiKey: number, apiVersion: number, body: unknown): EarlierForm | null {
+  // Before Kafka 2.8 the request has only `topicNames`.
+  if (apiKey === ApiKey.DeleteTopics && apiVersion < 6)
+    return { bodies: [{ ...(body as DeleteTopicsRequest), topics: [] }], merge: ([answer]) => answer as object };
   // Kafka 3.0 brought both (KIP-699, KIP-709).
   if (apiKey === ApiKey.FindCoordinator && apiVersion < 4) return findCoordinator(body as FindCoordinatorRequest);
   return apiKey === ApiKey.OffsetFetch && apiVersion < 8 ? offsetFetch(body as OffsetFetchRequest) : null;

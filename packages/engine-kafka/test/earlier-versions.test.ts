@@ -1,5 +1,7 @@
+import { ZERO_UUID } from "@vitrine/core";
 import {
   ApiKey,
+  newDeleteTopicsRequest,
   newFindCoordinatorRequest,
   newFindCoordinatorResponse,
   newOffsetFetchRequest,
@@ -41,4 +43,12 @@ test("offsets of several groups are asked one by one before version 8", () => {
       { groupId: "b", errorCode: 16, topics: [] },
     ],
   });
+});
+
+test("a topic is deleted by its name alone before version 6", () => {
+  const body = newDeleteTopicsRequest({ topics: [{ name: "t", topicId: ZERO_UUID }], topicNames: ["t"] });
+  const [sent] = earlierForm(ApiKey.DeleteTopics, 5, body)!.bodies;
+  const header = { apiKey: ApiKey.DeleteTopics, apiVersion: 5, correlationId: 1, clientId: null };
+  expect(sent).toMatchObject({ topicNames: ["t"] });
+  expect(() => encodeRequest(header, sent)).not.toThrow();
 });

@@ -8,6 +8,7 @@ import {
   type DescribeProducersResponseProducerState as ProducerState,
   newDescribeProducersRequest,
 } from "@vitrine/protocol/types";
+import { fail, unserved } from "../failure.ts";
 import { LATEST } from "../read/list-offsets.ts";
 import { offsetsOfLeader } from "../read/offsets-of-leader.ts";
 import { isOpen } from "./transaction-reads.ts";
@@ -63,6 +64,7 @@ export async function producersOf(
       topics: topics.map(([name, partitionIndexes]) => ({ name, partitionIndexes })),
     });
     const result = await engine.call(ApiKey.DescribeProducers, request, { to: { node }, timeoutMs });
+    if (!result.ok && result.reason === "unserved") fail(unserved(ApiKey.DescribeProducers));
     if (!result.ok) return;
     for (const { name, partitions: rows } of result.body.topics)
       for (const { partitionIndex, errorCode, activeProducers } of rows)
