@@ -32,6 +32,40 @@ function socketOf(): LiveSocket {
   return socket;
 }
 
+// First in the file: it reads the metrics of all brokers, and a later test kills one.
+test("a commit marker is no lag, and neither it nor measuring lag counts as consumption", async () => {
+  await topic("marked", 1);
+  const records = [1, 2].map((value) => ({ topic: "marked", value }));
+  expect((await call("POST", "/transactions:run", { records })).status).toBe(200);
+  const lagAt = async (offset: number) => {
+    await call("PUT", "/groups/marked/offsets", { marked: { 0: offset } });
+    return (await call<GroupLagReply>("GET", "/groups/marked/lag")).body;
+  };
+  await waitFor(async () => (await lagAt(0)).partitions[0]?.end === 3, { what: "the commit marker" });
+  expect((await lagAt(1)).lag_seconds).not.toBeNull();
+  expect(await lagAt(2)).toMatchObject({ lag: 0, lag_seconds: 0, worst: null, partitions: [{ committed: 2, end: 3 }] });
+  const summary = await waitFor(
+    async () => {
+      const { body } = await call<{ info: GroupViewInfo; rows: Row[] }>("GET", "/live?view=group:marked");
+      const row = body.rows[0] && groupPartitionColumns.fields(body.rows[0]);
+      return row?.committed === 2 && row.end === 3 && row.lag === 0 ? body.info.summary : null;
+    },
+    { what: "the live view to show no lag" },
+  );
+  expect(summary?.lag).toBe(0);
+
+  const recordsOut = async () => {
+    const pages = await Promise.all(
+      cluster.ready.brokers.map(async ({ http }) => (await fetch(`${http}/metrics`)).text()),
+    );
+    const counts = pages.map((page) => /^vitrine_topic_records_out_total\{.*"marked".*\} (\d+)/m.exec(page)?.[1] ?? 0);
+    return counts.reduce<number>((sum, count) => sum + Number(count), 0);
+  };
+  expect(await recordsOut()).toBe(0);
+  await call("GET", "/topics/marked/records?limit=2");
+  expect(await recordsOut()).toBe(2);
+});
+
 test("a member that has no partition waits, and keeps nobody else waiting", async () => {
   await topic("narrow", 1);
   for (const member of ["first", "second"])
@@ -251,39 +285,6 @@ describe("the live view of a group", () => {
     await waitFor(() => summary()?.lag === 0, { what: () => `the commit to show: ${JSON.stringify(summary())}` });
     expect((await cluster.control(`/v1/brokers/${coordinator}/restart`)).ok).toBe(true);
   });
-});
-
-test("a commit marker is no lag, and neither it nor measuring lag counts as consumption", async () => {
-  await topic("marked", 1);
-  const records = [1, 2].map((value) => ({ topic: "marked", value }));
-  expect((await call("POST", "/transactions:run", { records })).status).toBe(200);
-  const lagAt = async (offset: number) => {
-    await call("PUT", "/groups/marked/offsets", { marked: { 0: offset } });
-    return (await call<GroupLagReply>("GET", "/groups/marked/lag")).body;
-  };
-  await waitFor(async () => (await lagAt(0)).partitions[0]?.end === 3, { what: "the commit marker" });
-  expect((await lagAt(1)).lag_seconds).not.toBeNull();
-  expect(await lagAt(2)).toMatchObject({ lag: 0, lag_seconds: 0, worst: null, partitions: [{ committed: 2, end: 3 }] });
-  const summary = await waitFor(
-    async () => {
-      const { body } = await call<{ info: GroupViewInfo; rows: Row[] }>("GET", "/live?view=group:marked");
-      const row = body.rows[0] && groupPartitionColumns.fields(body.rows[0]);
-      return row?.committed === 2 && row.end === 3 && row.lag === 0 ? body.info.summary : null;
-    },
-    { what: "the live view to show no lag" },
-  );
-  expect(summary?.lag).toBe(0);
-
-  const recordsOut = async () => {
-    const pages = await Promise.all(
-      cluster.ready.brokers.map(async ({ http }) => (await fetch(`${http}/metrics`)).text()),
-    );
-    const counts = pages.map((page) => /^vitrine_topic_records_out_total\{.*"marked".*\} (\d+)/m.exec(page)?.[1] ?? 0);
-    return counts.reduce<number>((sum, count) => sum + Number(count), 0);
-  };
-  expect(await recordsOut()).toBe(0);
-  await call("GET", "/topics/marked/records?limit=2");
-  expect(await recordsOut()).toBe(2);
 });
 
 describe("a member cannot commit offsets of a partition that it has lost", () => {
