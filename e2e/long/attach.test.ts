@@ -163,13 +163,15 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
       offsets: { moving: { 0: 11, 1: 3 } },
     });
     await produce(own, "moving", "later", "partition=0");
-    const all = await values(own);
     // As retention does it all the time.
     await own.fetch("/topics/moving/partitions/0/records?before=5", { method: "DELETE" });
-    expect(await run()).toContainEqual(expect.objectContaining({ event: "topic", copied: 1, there: 26 }));
-    expect(await values(attached)).toEqual(all);
+    expect(await run()).toContainEqual(expect.objectContaining({ event: "topic", copied: 1, there: 26, deleted: 5 }));
+    expect(await values(attached)).toEqual(await values(own));
     await produce(attached, "moving", "of others", "partition=0");
     await produce(own, "moving", "more", "partition=0");
-    expect((await run()).at(-1)).toMatchObject({ event: "refused", sentence: expect.stringMatching(/begin anew/) });
+    expect((await run()).at(-1)).toMatchObject({
+      event: "refused",
+      sentence: expect.stringMatching(/do not match the source/),
+    });
   });
 });

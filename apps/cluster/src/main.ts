@@ -169,15 +169,19 @@ program
 
 program
   .command("move")
-  .description("copy topics, with settings and the offsets of groups, to another cluster of Vitrine or Apache Kafka")
-  .requiredOption("--from <servers>", "brokers of the source, as bootstrap.servers has them")
-  .requiredOption("--to <servers>", "brokers of the target")
-  .option("--from-config <file>", "Kafka's own file of client settings for the source")
-  .option("--to-config <file>", "the same for the target")
-  .option("--topic <name>", "only this topic; may be given several times (default: all but internal ones)", collect)
-  .option("--replication <n>", "replicas at the target (default: as at the source, as far as there are brokers)")
-  .option("--json", "print progress as JSON, one object a line")
-  .addHelpText("after", "\nRun it again and it goes on where it was: records are compared, never written twice.")
+  .description("copy topics, their settings and consumer group offsets to another Vitrine or Apache Kafka cluster")
+  .requiredOption("--from <servers>", "bootstrap servers of the source")
+  .requiredOption("--to <servers>", "bootstrap servers of the target")
+  .option("--from-config <file>", "Kafka client properties file for the source")
+  .option("--to-config <file>", "Kafka client properties file for the target")
+  .option("--topic <name>", "only this topic; repeatable (default: all except internal and Connect topics)", collect)
+  .option("--replication <n>", "replication factor of new topics (default: the source's, at most the broker count)")
+  .option("--json", "print progress as JSON, one object per line")
+  .addHelpText(
+    "after",
+    "\nEach run continues the previous one. Exit codes: 0 the target matches the source, 1 it differs or the run\n" +
+      "failed, 2 the source has newer records (stop its producers and run again).",
+  )
   .action(async (options) => {
     const { move } = await import("./move/move.ts");
     await move(options);

@@ -1,69 +1,79 @@
-/**
- * Where records went: offsets of a source partition to those of its copy. The copy has no holes, so only the ends of each hole of the source (compaction, markers
- * of transactions) are kept. Pure.
- */
+/** Maps the offsets of a source partition to those of its copy, which is written without gaps. Pure. */
+
+/** Source records before `source` were copied to offsets before `copy`; all later ones follow from `copy` on. */
 export interface OffsetPair {
   readonly source: number;
   readonly copy: number;
 }
 
-/** Beyond it a map forgets some holes. */
-const PAIRS_MAX = 100_000;
-const BEGINNING: OffsetPair = { source: 0, copy: 0 };
+/** Two neighbouring pairs. How the records between them are spaced is not always known. */
+export interface OffsetWindow {
+  readonly from: OffsetPair;
+  readonly to: OffsetPair;
+}
 
-/**
- * Between two pairs the copy grows by one record for each offset at most. So where a hole was forgotten, the answer is early at worst: a reader that goes on from
- * there reads again, and skips nothing.
- */
+const PAIRS_MAX = 10_000;
+
+/** A bounded list of exact pairs. It holds both ends of each gap until it has to drop some. */
 export class OffsetMap {
-  /** Ascending; the last one is before the end. */
+  /** Ascending, and never empty. */
   #pairs: OffsetPair[];
-  #end: OffsetPair;
 
-  /** `earlier`: of the run before, which this one goes on from. */
-  constructor(earlier: readonly OffsetPair[] = []) {
-    this.#pairs = earlier.slice(0, -1);
-    this.#end = earlier.at(-1) ?? BEGINNING;
+  constructor(pairs: readonly OffsetPair[]) {
+    this.#pairs = [...pairs];
   }
 
-  /** Takes the next record of the source, in order; it is the next one of the copy. */
-  add(sourceOffset: number): void {
-    const { source, copy } = this.#end;
-    if (sourceOffset !== source) this.#pairs.push(this.#end, { source: sourceOffset, copy });
-    this.#end = { source: sourceOffset + 1, copy: copy + 1 };
-    if (this.#pairs.length > PAIRS_MAX) this.#pairs = thinned(this.#pairs);
-  }
-
-  /** What lay between is gone from the source, so that nobody can say where its holes were. */
-  goOnFrom(pair: OffsetPair): void {
-    this.#pairs.push(this.#end);
-    this.#end = pair;
-  }
-
-  /** Behind the last record: where both go on. */
+  /** Where the copy continues. */
   get end(): OffsetPair {
-    return this.#end;
+    return this.#pairs.at(-1)!;
   }
 
-  /** The offset in the copy that a reader of the source at this offset goes on from: that of the first record at or after it. */
-  copyOf(sourceOffset: number): number {
-    if (sourceOffset >= this.#end.source) return this.#end.copy;
-    const at = this.#pairs.findIndex(({ source }) => source >= sourceOffset);
-    const after = this.#pairs[at] ?? this.#end;
-    const before = at === -1 ? this.#pairs.at(-1) : this.#pairs[at - 1];
-    return Math.max(before?.copy ?? 0, after.copy - (after.source - sourceOffset));
+  /** The next record of the source has been copied. */
+  add(sourceOffset: number): void {
+    this.skipTo(sourceOffset);
+    this.advanceTo({ source: sourceOffset + 1, copy: this.end.copy + 1 });
   }
 
-  /** What a later run goes on from, in so many pairs at most. */
-  summary(pairsMax: number): readonly OffsetPair[] {
-    let pairs = [...this.#pairs, this.#end];
-    while (pairs.length > pairsMax) pairs = thinned(pairs);
-    return pairs;
+  /** The source has no further records before this offset. */
+  skipTo(source: number): void {
+    if (source > this.end.source) this.advanceTo({ source, copy: this.end.copy });
+  }
+
+  advanceTo(pair: OffsetPair): void {
+    const [before, end] = [this.#pairs.at(-2), this.end];
+    const isSameRun = (isOfRun: (window: OffsetWindow) => boolean) =>
+      before !== undefined && isOfRun({ from: before, to: end }) && isOfRun({ from: end, to: pair });
+    if (isSameRun(isGapless) || isSameRun(isEmpty)) this.#pairs.pop();
+    this.#pairs.push(pair);
+    if (this.#pairs.length > PAIRS_MAX) this.#pairs = this.summary(PAIRS_MAX / 2);
+  }
+
+  /** The copy's offset where a pair or a gap determines it; otherwise the window that contains the offset. */
+  locate(sourceOffset: number): number | OffsetWindow {
+    const at = this.#pairs.findLastIndex(({ source }) => source <= sourceOffset);
+    const [from, to] = [this.#pairs[Math.max(0, at)]!, this.#pairs[at + 1]];
+    if (to === undefined || from.source >= sourceOffset || isEmpty({ from, to })) return from.copy;
+    return { from, to };
+  }
+
+  /** Both offsets of the last copied record, if the newest pairs determine them. */
+  lastRecord(): OffsetPair | null {
+    const pairs = this.#pairs.slice(-3);
+    const at = pairs.findLastIndex(({ copy }) => copy < this.end.copy);
+    const [from, to] = [pairs[at], pairs[at + 1]!];
+    return from !== undefined && isGapless({ from, to }) ? { source: to.source - 1, copy: to.copy - 1 } : null;
+  }
+
+  /** At most `pairsMax` pairs (8 or more): the first, the newest, where most groups are, and evenly spaced others. */
+  summary(pairsMax: number): OffsetPair[] {
+    if (this.#pairs.length <= pairsMax) return [...this.#pairs];
+    const newest = Math.floor(pairsMax / 4);
+    const kept = [this.#pairs[0]!];
+    const step = (this.end.copy - kept[0]!.copy + 1) / (pairsMax - newest - 1);
+    for (const pair of this.#pairs.slice(1, -newest)) if (pair.copy >= kept.at(-1)!.copy + step) kept.push(pair);
+    return [...kept, ...this.#pairs.slice(-newest)];
   }
 }
 
-/** The newer half as it is, because readers are near the end mostly, and every second one of the older half. */
-function thinned(pairs: readonly OffsetPair[]): OffsetPair[] {
-  const half = Math.floor(pairs.length / 2);
-  return pairs.filter((_, at) => at >= half || at % 2 === 0);
-}
+export const isGapless = ({ from, to }: OffsetWindow) => to.source - from.source === to.copy - from.copy;
+const isEmpty = ({ from, to }: OffsetWindow) => to.copy === from.copy;

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { overlapOf } from "./copy-partition.ts";
+import { overlapOf } from "./resume.ts";
 
 const recordAt = (offset: number) => ({ offset, timestampMs: offset, key: null, value: null, headers: [] });
 const recordsFrom = (from: number, to: number) =>
   Array.from({ length: Math.max(0, to - from) }, (_, at) => recordAt(from + at));
 
-test("of what was written last, the records count that the source has not deleted since", () => {
+test("overlapOf counts the last written records that the source still has", () => {
   fc.assert(
     fc.property(fc.nat(20), fc.nat(30), fc.nat(30), (written, start, more) => {
       const source = recordsFrom(start, written + more).slice(0, written);

@@ -1,0 +1,247 @@
+/** A cluster of Vitrine or Apache Kafka, reached over Kafka's protocol. */
+import { errorFromCode, objectOf } from "@vitrine/core";
+import type { TopicInfo } from "@vitrine/engine";
+import type { KafkaEngine } from "@vitrine/engine-kafka";
+import { alterConfig } from "@vitrine/http-api";
+import {
+  ADMIN_MS,
+  anyBroker,
+  brokerCall,
+  check,
+  commitFromOutside,
+  controllerCall,
+  createTopic,
+  EARLIEST,
+  echo,
+  fail,
+  fetchFromLeader,
+  hiddenTopic,
+  LATEST,
+  listGroups,
+  listOffsets,
+  offsetsOnceStable,
+  passing,
+  producerIdOf,
+  sendBatch,
+} from "@vitrine/kafka-client";
+import {
+  ApiKey,
+  newCreatePartitionsRequest,
+  newDeleteRecordsRequest,
+  newDescribeConfigsRequest,
+} from "@vitrine/protocol/types";
+import {
+  type Batch,
+  type Bounds,
+  type Chunk,
+  type Cluster,
+  type GroupOffset,
+  nameOf,
+  type NewTopic,
+  type Partition,
+  type SettingChanges,
+  type Topic,
+} from "./cluster.ts";
+import { Backoff, retrying } from "./retry.ts";
+
+const FETCH_BYTES = 4 << 20;
+const WRITE_MS = 60_000;
+const SEQUENCES = 2 ** 31;
+const TOPIC_RESOURCE = 2;
+const DYNAMIC_TOPIC_CONFIG = 1;
+
+export class KafkaCluster implements Cluster {
+  readonly id: string;
+  readonly #engine: KafkaEngine;
+  readonly #signal: AbortSignal;
+
+  /** After `signal`, reads and writes fail, but settings and offsets can still be changed to clean up. */
+  constructor(engine: KafkaEngine, signal: AbortSignal) {
+    this.id = engine.clusterId;
+    this.#engine = engine;
+    this.#signal = signal;
+  }
+
+  brokerCount(): number {
+    return this.#engine.brokers().length;
+  }
+
+  isReachable(): boolean {
+    return this.#engine.outage() === null;
+  }
+
+  topicNames(): readonly string[] {
+    return [...this.#engine.topics()].filter(({ internal }) => !internal).map(({ name }) => name);
+  }
+
+  async topic(name: string): Promise<Topic | null> {
+    const info = this.#engine.topic(name);
+    if (info === undefined) {
+      const hidden = await hiddenTopic(this.#engine, name);
+      return hidden === null ? null : fail(hidden);
+    }
+    const { topicId: id, partitions } = info;
+    const replication = partitions[0]?.replicas.length ?? 1;
+    return { name, id, partitions: partitions.length, replication, ...(await this.#settings(name)) };
+  }
+
+  async createTopic({ name, partitions, replication, overrides }: NewTopic): Promise<Topic> {
+    const configs = objectOf([...overrides]);
+    await createTopic(this.#engine, { name, partitions, replicationFactor: replication, configs });
+    const created = await this.topic(name);
+    if (created === null) throw new Error(`topic ${name} was created but is not visible yet; run the move again`);
+    return created;
+  }
+
+  async addPartitions(topic: string, total: number): Promise<void> {
+    const topics = [{ name: topic, count: total, assignments: null }];
+    const request = newCreatePartitionsRequest({ topics, timeoutMs: ADMIN_MS });
+    const { results } = await controllerCall(this.#engine, ApiKey.CreatePartitions, request, (response) =>
+      passing(response.results[0]?.errorCode ?? 0),
+    );
+    check(results[0]?.errorCode ?? -1, results[0]?.errorMessage ?? null, `cannot add partitions to ${topic}`);
+    await echo(this.#engine, () => (this.#engine.topic(topic)?.partitions.length ?? 0) >= total);
+  }
+
+  /** Brokers learn of a change one by one, and the next write depends on it: waits for all leaders of the topic. */
+  async alterSettings(topic: string, changes: SettingChanges): Promise<void> {
+    await retrying(this.#signal, () => alterConfig(this.#engine, topic, changes, false));
+    const applied = this.#engine.topic(topic);
+    const leaders = new Set(applied?.partitions.map(({ leader }) => leader).filter((leader) => leader >= 0));
+    const backoff = new Backoff(this.#signal);
+    for (const node of leaders)
+      for (;;) {
+        const { overrides } = await this.#settings(topic, node);
+        const known = this.#engine.topic(topic)?.config;
+        const isApplied = changes.every(([name, value]) =>
+          value === null ? !overrides.has(name) : overrides.has(name) && overrides.get(name) === known?.get(name),
+        );
+        if (isApplied || this.#signal.aborted) break;
+        if (!(await backoff.pause())) throw new Error(`broker ${node} has not applied the new settings of ${topic}`);
+      }
+  }
+
+  async bounds(of: Partition): Promise<Bounds> {
+    const { partition } = of;
+    const backoff = new Backoff(this.#signal);
+    const list = async (timestamp: number, isolation: "committed" | "uncommitted") => {
+      for (;;) {
+        const query = { partitions: [partition], timestamp, isolation, timeoutMs: ADMIN_MS } as const;
+        const { offset, error } = (await listOffsets(this.#engine, this.#infoOf(of), query)).get(partition)!;
+        if (error === "NONE") return offset;
+        if (!(await backoff.pause())) throw new Error(`cannot list the offsets of ${nameOf(of)}: ${error}`);
+      }
+    };
+    // In this order, so that records written meanwhile do not appear to be held back.
+    const [start, highWatermark] = await Promise.all([list(EARLIEST, "committed"), list(LATEST, "uncommitted")]);
+    const end = Math.max(start, await list(LATEST, "committed"));
+    return { start, end, heldBack: Math.max(0, highWatermark - end) };
+  }
+
+  async *read(of: Partition, from: number, to: number): AsyncGenerator<Chunk> {
+    const backoff = new Backoff(this.#signal);
+    for (let offset = from; offset < to;) {
+      const topic = this.#infoOf(of);
+      const leader = topic.partitions[of.partition]?.leader ?? -1;
+      const positions = new Map([[of.partition, { offset, epoch: -1 }]]);
+      const plan = { topic, positions, leader, waitMs: 500, bytes: FETCH_BYTES, isolation: "committed" } as const;
+      const outcome =
+        leader < 0
+          ? ({ ok: false, reason: "LEADER_NOT_AVAILABLE" } as const)
+          : await fetchFromLeader(this.#engine, plan);
+      const chunk = outcome.ok ? outcome.chunks[0] : undefined;
+      const error = outcome.ok ? (chunk?.error ?? "UNKNOWN_SERVER_ERROR") : outcome.reason;
+      if (error === "OFFSET_OUT_OF_RANGE") {
+        const { start } = await this.bounds(of);
+        if (start <= offset) throw new Error(`${nameOf(of)} was truncated: offset ${offset} no longer exists`);
+        offset = start;
+      } else if (chunk === undefined || error !== "NONE" || chunk.next.offset <= offset) {
+        const reason = error === "NONE" ? "the leader returns no records" : error;
+        if (!(await backoff.pause())) throw new Error(`cannot read ${nameOf(of)} at offset ${offset}: ${reason}`);
+      } else {
+        backoff.reset();
+        offset = chunk.next.offset;
+        const records = chunk.records.filter((record) => record.offset < to);
+        if (records.length > 0) yield { records, compression: chunk.compression };
+      }
+    }
+  }
+
+  /**
+   * Every run uses the same producer ID for a partition, and the expected offset as the sequence number. The leader
+   * therefore drops a retry, a late request of a killed run, and a write of a second move that runs at the same time.
+   */
+  async append(of: Partition, { records, compression }: Batch, offset: number): Promise<void> {
+    const { partition } = of;
+    const producerId = producerIdOf("vitrine-move", of.topic, of.topicId, String(partition));
+    const identity = { producerId, producerEpoch: 0, baseSequence: offset % SEQUENCES };
+    const delivery = { topic: this.#infoOf(of), partition, acks: "all", timeoutMs: WRITE_MS, compression } as const;
+    const outcome = await sendBatch(this.#engine, delivery, records, performance.now() + WRITE_MS, identity);
+    if (!outcome.ok && outcome.failure.error !== "OUT_OF_ORDER_SEQUENCE_NUMBER") fail(outcome.failure);
+    if (!outcome.ok || outcome.firstOffset !== offset)
+      throw new Error(`another producer or move is writing to ${nameOf(of)} at the target; stop it and run again`);
+  }
+
+  async deleteRecords(of: Partition, before: number): Promise<void> {
+    const topics = [{ name: of.topic, partitions: [{ partitionIndex: of.partition, offset: before }] }];
+    const request = newDeleteRecordsRequest({ topics, timeoutMs: ADMIN_MS });
+    await retrying(this.#signal, async () => {
+      const node = this.#infoOf(of).partitions[of.partition]?.leader ?? -1;
+      const response = await brokerCall(this.#engine, ApiKey.DeleteRecords, request, { node });
+      const code = response.topics[0]?.partitions[0]?.errorCode ?? -1;
+      check(code, null, `cannot delete the records of ${nameOf(of)} before offset ${before} at the target`);
+    });
+  }
+
+  /** Each broker lists only the groups that it coordinates, so the list is incomplete unless all respond. */
+  async groups(): Promise<readonly string[]> {
+    const backoff = new Backoff(this.#signal);
+    for (;;) {
+      const { groups, unavailable } = await listGroups(this.#engine);
+      if (unavailable.length === 0) return [...new Set(groups.map(({ group }) => group))];
+      if (!(await backoff.pause()))
+        throw new Error(
+          `group offsets were not copied: broker ${unavailable.join(", ")} of cluster ${this.id} does not list its ` +
+            "groups; run the move again when it is back",
+        );
+    }
+  }
+
+  offsets(group: string): Promise<readonly GroupOffset[]> {
+    return retrying(this.#signal, () => offsetsOnceStable(this.#engine, group));
+  }
+
+  async commit(group: string, offsets: readonly GroupOffset[]): Promise<void> {
+    const rows = offsets.map((row) => ({ ...row, leaderEpoch: -1 }));
+    await retrying(this.#signal, () => commitFromOutside(this.#engine, group, rows));
+  }
+
+  /** Called before every request about records, which makes it the point where an interrupted move stops. */
+  #infoOf({ topic, topicId }: Partition): TopicInfo {
+    this.#signal.throwIfAborted();
+    const info = this.#engine.topic(topic);
+    if (info?.topicId !== topicId) throw new Error(`topic ${topic} was deleted during the move`);
+    return info;
+  }
+
+  async #settings(topic: string, node?: number): Promise<Pick<Topic, "overrides" | "effective">> {
+    const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: topic, configurationKeys: null }];
+    const request = newDescribeConfigsRequest({ resources });
+    const backoff = new Backoff(this.#signal);
+    for (;;) {
+      const to = node === undefined ? anyBroker(this.#engine) : { node };
+      const response = await retrying(this.#signal, () =>
+        brokerCall(this.#engine, ApiKey.DescribeConfigs, request, to),
+      );
+      const { errorCode = -1, errorMessage = null, configs = [] } = response.results[0] ?? {};
+      // A broker may not know a new topic yet.
+      const isUnknown = errorFromCode(errorCode).name === "UNKNOWN_TOPIC_OR_PARTITION";
+      if (isUnknown && this.#engine.topic(topic) !== undefined && (await backoff.pause())) continue;
+      check(errorCode, errorMessage, `cannot read the settings of ${topic}`);
+      const valuesOf = (rows: typeof configs) =>
+        new Map(rows.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const])));
+      const own = configs.filter(({ configSource }) => configSource === DYNAMIC_TOPIC_CONFIG);
+      return { overrides: valuesOf(own), effective: valuesOf(configs) };
+    }
+  }
+}

@@ -1,0 +1,110 @@
+/** Applies to a copy what the source has deleted since it was copied, and detects records that the copy has lost. */
+import { hash } from "node:crypto";
+import type { LogRecord } from "@vitrine/kafka-client";
+import { boundsOf, firstRecords, nameOf, scan } from "./cluster.ts";
+import { type CopyWriter, type PartitionCopy, writeTombstones } from "./copy-partition.ts";
+import { fingerprintOf } from "./record-identity.ts";
+import { counted } from "./report.ts";
+import { START_OVER } from "./resume.ts";
+import { deletesOldRecords, hasSizeLimit, isCompacted, isExpired } from "./topic-settings.ts";
+import { translateOffset } from "./translate-offset.ts";
+
+/** Bounds memory: a larger partition is read several times, each time for a share of its keys. */
+const RECORDS_PER_PASS = 1_000_000;
+
+/**
+ * Makes the copy start at the same record as the source, and returns the number of offsets deleted. `isInUse` protects
+ * a target that has gone live from a source that was emptied afterwards.
+ */
+export async function reconcileStart(copy: PartitionCopy, isInUse: () => Promise<boolean>): Promise<number> {
+  const { from, to, settings } = copy;
+  // In this order, so that records that expire on both sides meanwhile do not appear to be lost.
+  const { start } = await boundsOf(to);
+  const source = await boundsOf(from);
+  if (!deletesOldRecords(settings)) return 0;
+  const wanted = await translateOffset(copy, source.start);
+  const isRetained = (record: LogRecord) => !hasSizeLimit(settings) && !isExpired(record, settings, Date.now());
+  let retained = 0;
+  if (start > wanted && !isCompacted(settings)) {
+    let missing = start - wanted;
+    await scan(from, source.start, source.end, (record) => {
+      if (isRetained(record)) retained += 1;
+      return (missing -= 1) > 0;
+    });
+    if (retained > 0)
+      throw new Error(
+        `the target has deleted ${counted(retained, "record")} of ${nameOf(to)} that the source retains; ${START_OVER}`,
+      );
+  }
+  if (start >= wanted || source.start === 0) return 0;
+  await scan(to, start, wanted, (record) => void (retained += isRetained(record) ? 1 : 0));
+  if (retained > 0 && (await isInUse()))
+    throw new Error(
+      `the source has deleted ${counted(retained, "record")} of ${nameOf(from)}, but the target keeps them because ` +
+        `consumers already use the topic there; to match the source, delete the records before offset ${wanted}`,
+    );
+  await to.cluster.deleteRecords(to, wanted);
+  return wanted - start;
+}
+
+/** Whether the first record at or after `offset` is past `retention.ms`, so that the target may delete it at once. */
+export async function isExpiredAt({ from, map, settings }: PartitionCopy, offset: number): Promise<boolean> {
+  if (!deletesOldRecords(settings)) return false;
+  const [record] = await firstRecords(from, offset, map.end.source, 1);
+  return record !== undefined && isExpired(record, settings, Date.now());
+}
+
+/**
+ * Compares the latest value of every key of a compacted partition. A key that only the copy has was deleted by a
+ * tombstone that the source removed before it could be copied, so it gets a new one. Returns the number of those keys.
+ */
+export async function reconcileKeys(copy: CopyWriter, recordsPerPass = RECORDS_PER_PASS): Promise<number> {
+  const { from, to, map, settings } = copy;
+  if (!isCompacted(settings)) return 0;
+  // A key can be absent because a record that is not copied yet has replaced it. The run is then reported as behind.
+  const hasNewRecords = async () => (await boundsOf(from)).end > map.end.source;
+  if (await hasNewRecords()) return 0;
+  const passes = Math.ceil((map.end.copy - (await boundsOf(to)).start) / recordsPerPass) || 1;
+  let deleted = 0;
+  for (let pass = 0; pass < passes; pass++) {
+    const isInPass = (key: Uint8Array) => passes === 1 || hash("sha1", key, "buffer").readUInt32BE() % passes === pass;
+    let keys = await compareKeys(copy, isInPass);
+    // A tombstone that is removed during the scan makes its key look alive.
+    if (keys.differing.length > 0) keys = await compareKeys(copy, isInPass);
+    if (await hasNewRecords()) break;
+    if (keys.differing.length > 0) {
+      const example = JSON.stringify(keys.differing[0]!.toString().slice(0, 100));
+      throw new Error(
+        `${nameOf(to)} lacks the latest value of ${counted(keys.differing.length, "key")} at the target, such as ` +
+          `${example}; ${START_OVER}`,
+      );
+    }
+    await writeTombstones(copy, keys.onlyInCopy);
+    deleted += keys.onlyInCopy.length;
+  }
+  return deleted;
+}
+
+async function compareKeys({ from, to, map, settings }: PartitionCopy, isWanted: (key: Uint8Array) => boolean) {
+  const keyOf = ({ key }: LogRecord) => (key !== null && isWanted(key) ? Buffer.from(key).toString("latin1") : null);
+  const inCopy = new Map<string, string>();
+  await scan(to, 0, map.end.copy, (record) => {
+    const key = keyOf(record);
+    if (key === null) return;
+    if (record.value === null) inCopy.delete(key);
+    else inCopy.set(key, fingerprintOf(record));
+  });
+  const [live, differing] = [new Set<string>(), new Set<string>()];
+  await scan(from, 0, map.end.source, (record) => {
+    const key = keyOf(record);
+    if (key === null) return;
+    differing.delete(key);
+    live.delete(key);
+    if (record.value === null) return;
+    live.add(key);
+    const mayBeDeleted = !inCopy.has(key) && (hasSizeLimit(settings) || isExpired(record, settings, Date.now()));
+    if (!mayBeDeleted && inCopy.get(key) !== fingerprintOf(record)) differing.add(key);
+  });
+  const asBytes = (keys: Iterable<string>) => Array.from(keys, (key) => Buffer.from(key, "latin1"));
+  return { differing: asBytes(differing), onlyInCopy: asBytes(inCopy.keys().filter((key) => !live.has(key))) };
+}
