@@ -294,9 +294,8 @@ describe("answers", () => {
   });
 
   test("the secret of the cluster and the token are in no answer", async () => {
-    const { secret = "no secret in cluster.json" } = JSON.parse(
-      readFileSync(join(cluster.dataDir, "cluster.json"), "utf8"),
-    ) as { secret?: string };
+    const { secret } = JSON.parse(readFileSync(join(cluster.dataDir, "cluster.json"), "utf8")) as { secret: string };
+    expect(secret).toMatch(/^.{16,}$/);
     for (const path of [
       "/",
       "/cluster",

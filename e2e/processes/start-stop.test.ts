@@ -59,10 +59,10 @@ test("a start prints the console's URL with a ticket, the token, the bootstrap a
     .filter((line) => line.startsWith("curl "));
   expect(curls.length).toBeGreaterThanOrEqual(3);
   for (const line of curls.slice(0, 3)) {
-    const run = spawnSync("bash", ["-c", line.replace(/^curl /, "curl -sS --max-time 5 --fail-with-body ")], {
+    const run = spawnSync("bash", ["-c", line.replace(/^curl /, "curl -sS --max-time 30 --fail-with-body ")], {
       encoding: "utf8",
     });
-    expect([0, 28], `${line}\n${run.stdout}${run.stderr}`).toContain(run.status);
+    expect(run.status, `${line}\n${run.stdout}${run.stderr}`).toBe(0);
   }
 });
 

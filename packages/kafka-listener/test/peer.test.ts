@@ -85,8 +85,16 @@ describe("requests to peers", () => {
     const quick = askPeer(net, 2, "control");
     (await handler.count(2))[1]!.reply(cluster("quick"));
     expect(await quick).toMatchObject({ ok: true });
+    const order: string[] = [];
+    const noted = [
+      parked.then(() => order.push("parked")),
+      askPeer(net, 2, "replication").then(() => order.push("behind")),
+    ];
+    (await handler.count(3))[2]!.reply(cluster("behind"));
     first!.reply(cluster("late"));
     expect(await parked).toMatchObject({ ok: true, body: { clusterId: "late" } });
+    await Promise.all(noted);
+    expect(order).toEqual(["parked", "behind"]);
   });
 
   test("polls have connections of their own, up to a bound; the rest waits and is served", async () => {

@@ -53,6 +53,7 @@ describe("bytes that lie", () => {
       Uint8Array.of(0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 0),
       Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x07, 0, 0, 0, 0, 0),
     ];
+    const reasons: string[] = [];
     const before = process.memoryUsage().arrayBuffers;
     for (const codec of codecs)
       for (const bytes of counts)
@@ -61,9 +62,12 @@ describe("bytes that lie", () => {
             decode(codec, bytes, v);
           } catch (error) {
             if (!(error instanceof ProtocolError)) throw error;
+            reasons.push(error.message);
           }
         }
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(16_000_000);
+    for (const count of [2 ** 31 - 1, 2 ** 31 - 2])
+      expect(reasons.join("\n")).toContain(`an array of ${count} elements does not fit`);
   });
 
   test("bytes after the message are an error", () => {

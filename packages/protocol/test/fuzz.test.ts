@@ -124,14 +124,17 @@ describe("request and response frames", () => {
 
   test("a varint of eleven bytes, a negative length and a count beyond the frame are told from each other and never read on", () => {
     const behind = (...bytes: number[]) => Buffer.from([0, 3, 0, 12, 0, 0, 0, 1, 0xff, 0xff, 0, ...bytes]);
-    for (const wrong of [
-      behind(...Array<number>(11).fill(0xff)),
-      behind(0xff, 0xff, 0xff, 0xff, 0x0f),
-      behind(0xff, 0xff, 0xff, 0xff, 0x7f),
-      behind(2, ...Array<number>(16).fill(0), 0xff, 0xff, 0x03),
-      behind(1, 1, 1, 1, 0xff, 0xff, 0xff, 0xff, 0x0f),
-    ])
+    for (const [wrong, reason] of [
+      [behind(...Array<number>(11).fill(0xff)), /is longer than 32 bits/],
+      [behind(0xff, 0xff, 0xff, 0xff, 0x0f), /an array of 4294967294 elements does not fit/],
+      [behind(0xff, 0xff, 0xff, 0xff, 0x7f), /is longer than 32 bits/],
+      [behind(2, ...Array<number>(16).fill(0), 0xff, 0xff, 0x03), /a string of 65534 bytes/],
+      [behind(1, 1, 1, 0xff, 0xff, 0xff, 0xff, 0x0f), /tags do not fit/],
+      [Buffer.from([0, 3, 0, 1, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 1, 0xff, 0xfb]), /a string of -5 bytes/],
+    ] as const) {
       expect(() => decodeRequest(wrong)).toThrow(ProtocolError);
+      expect(() => decodeRequest(wrong)).toThrow(reason);
+    }
   });
 
   test("tags that nobody knows are passed over, also those that only responses have; a string that is no UTF-8 is still a string", () => {
