@@ -158,7 +158,9 @@ describe("messages of ten megabytes", () => {
     const configs = { "max.message.bytes": "10000" };
     await party.createTopic(CLIENTS[0]!, { topic, partitions: 1, replication: 1, configs });
     const records = [{ partition: 0, key: "large", value: "x".repeat(20_000) }];
-    await expect(party.agent(client).call("produce", { topic, codec: "none", records })).rejects.toThrow();
+    await expect(party.agent(client).call("produce", { topic, codec: "none", records })).rejects.toThrow(
+      /too.?large|larger than/i,
+    );
     await admin().call("deleteTopic", { topic });
   });
 });
@@ -185,7 +187,9 @@ describe("administration", () => {
       },
       { what: "the new configuration at every broker" },
     );
-    await expect(agent.call("setTopicConfig", { topic, configs: { "segment.ms": "0" } })).rejects.toThrow();
+    await expect(agent.call("setTopicConfig", { topic, configs: { "segment.ms": "0" } })).rejects.toThrow(
+      /segment\.ms|invalid.?config|configuration is invalid/i,
+    );
     await agent.call("setTopicConfig", { topic, configs: { "retention.ms": "7200000", "cleanup.policy": "delete" } });
     // With keys: a leader that has not heard of the last change yet may still want them.
     const records = Array.from({ length: 10 }, (_, i) => ({ partition: 0, key: String(i), value: String(i) }));
@@ -201,7 +205,7 @@ describe("administration", () => {
       async () => (await agent.call("offsets", { topic })).map(({ partition }) => partition).join() === "0,1,2",
       { what: "three partitions" },
     );
-    await expect(agent.call("createPartitions", { topic, count: 2 })).rejects.toThrow();
+    await expect(agent.call("createPartitions", { topic, count: 2 })).rejects.toThrow(/partitions/i);
     await agent.call("deleteTopic", { topic });
     await waitFor(async () => !(await agent.call("topics", {})).includes(topic), { what: "the topic to be gone" });
   });

@@ -100,12 +100,12 @@ describe("requests and answers", () => {
     const client = await opened.client(port);
     const first = client.request(ApiKey.DescribeCluster, 0, ask);
     const second = client.request(ApiKey.DescribeCluster, 0, ask);
-    const refused = expect(second).rejects.toThrow("ended");
+    const refused = second.catch((error: Error) => error.message);
     const seen = await handler.count(2);
     seen[1]!.reply("close");
     seen[0]!.reply(cluster("first"));
     expect(await first).toMatchObject({ clusterId: "first" });
-    await refused;
+    expect(await refused).toContain("ended");
   });
 
   test("the handler learns where a request comes from", async () => {

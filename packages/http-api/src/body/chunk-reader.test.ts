@@ -32,9 +32,9 @@ test("silence counts only while somebody waits, and so does a break", async () =
   await read.next();
   await expect(read.next()).rejects.toThrow("silence");
   const broken = new PassThrough();
-  const waits = expect(reader(broken).next()).rejects.toThrow("cut off");
+  const waits = reader(broken).next();
   broken.destroy(new Error("cut off"));
-  await waits;
+  await expect(waits).rejects.toThrow("cut off");
   await expect(reader(broken).next()).rejects.toThrow("cut off");
 });
 

@@ -112,6 +112,7 @@ test("SR32 what counts as readable is read by another implementation, and nothin
       const theirs = Type.forSchema(reader.schema as never);
       const resolverOf = () => theirs.createResolver(Type.forSchema(writer.schema as never));
       if (!isReadable(reader.schema, writer.schema)) {
+        // oxlint-disable-next-line vitest/require-to-throw-message -- avsc rejects some pairs with a TypeError
         expect(resolverOf).toThrow();
         return;
       }
