@@ -62,7 +62,7 @@ test("discarding a failed start removes only what that start created", () => {
     writeFileSync(join(path, "logs", "broker-1.log"), "");
     directory.discard({ keepLogs });
     directory.release();
-    return existsSync(path) ? readdirSync(path, { recursive: true }).toSorted() : null;
+    return existsSync(path) ? readdirSync(path, { recursive: true, encoding: "utf8" }).toSorted() : null;
   };
   const [parent, empty, used, existing] = [fresh(), fresh(), fresh(), fresh()];
   expect([failedStart(join(parent, "below")), existsSync(parent)]).toEqual([null, false]);

@@ -107,7 +107,8 @@ export function readSettings(config: BrokerConfig): BrokerSettings {
     replicaFetchWaitMaxMs: number("replica.fetch.wait.max.ms", 500),
     replicaFetchBackoffMs: number("replica.fetch.backoff.ms", 1_000),
     replicaFetchMaxBytes: number("replica.fetch.max.bytes", 1_048_576),
-    replicaFetchResponseMaxBytes: number("replica.fetch.response.max.bytes", 10_485_760),
+    // 0 would mark a fetch as a progress report, which gets no records. The first batch is sent at any limit.
+    replicaFetchResponseMaxBytes: Math.max(1, number("replica.fetch.response.max.bytes", 10_485_760)),
     fetchMaxBytes: number("fetch.max.bytes", 57_671_680),
     telemetryMaxBytes: number("telemetry.max.bytes", 1_048_576),
     messageMaxBytes: number("message.max.bytes", 1_048_588),

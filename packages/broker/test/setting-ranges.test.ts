@@ -1,4 +1,4 @@
-/** Every numeric setting at both ends of its range. The cases come from the definitions, so new settings are covered. */
+/** Every numeric setting at both ends of its range. The cases come from the definitions, so new ones are covered. */
 import { errorFromCode } from "@vitrine/core";
 import {
   BROKER_CONFIGS,

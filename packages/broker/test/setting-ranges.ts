@@ -159,7 +159,11 @@ export function runWorkload(cluster: EncodingCluster, topicConfigs: Readonly<Rec
   };
   const write = firstError(
     create("t", { "cleanup.policy": "compact,delete", ...topicConfigs }),
-    ...[produce("a", "1"), produce("a", null), produce("b", "1"), produce("b", "2"), produce("c", "1")],
+    produce("a", "1"),
+    produce("a", null),
+    produce("b", "1"),
+    produce("b", "2"),
+    produce("c", "1"),
   );
   const group = new GroupClient(cluster, "g");
   const classicGroup = attempt(() => commitAsMember(group));

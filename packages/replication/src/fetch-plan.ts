@@ -335,8 +335,7 @@ export class FetchPlan {
       requestId,
       maxWaitMs: waitMs,
       minBytes: 1,
-      // 0 would mark the fetch as a progress report, which gets no records. The first batch is sent at any limit.
-      maxBytes: Math.max(1, this.#settings.replicaFetchResponseMaxBytes),
+      maxBytes: this.#settings.replicaFetchResponseMaxBytes,
       sessionId: this.#sessionId,
       sessionEpoch,
       partitions,
