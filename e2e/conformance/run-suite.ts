@@ -25,6 +25,8 @@ export interface SuiteOptions {
   readonly timeLimitMs: number;
   /** How often what failed is repeated before that counts. */
   readonly repeats: number;
+  /** librdkafka's CI mode, in which a step that is slower than expected is a warning. Default: it is a failure. */
+  readonly toleratesSlowSteps?: boolean;
   readonly say: (line: string) => void;
   readonly onResult: (result: SuiteResult) => void;
   /** Keeps what the runner printed, one file per test. */
@@ -192,7 +194,8 @@ function runOnce(options: SuiteOptions, cluster: TargetCluster, run: SuiteRun, w
     ...(run.part === null ? {} : { SUBTESTS: `do_test_${run.part}:` }),
     ...(WITHOUT_SCRIPTS.has(run.number) ? {} : { KAFKA_PATH: work }),
   };
-  delete env["CI"];
+  if (options.toleratesSlowSteps) env["CI"] = "true";
+  else delete env["CI"];
   const startedAtMs = performance.now();
   return new Promise((resolve) => {
     // A group of its own: the runner starts scripts, and all of it must end at the limit.
