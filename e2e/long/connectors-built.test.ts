@@ -51,8 +51,9 @@ afterAll(async () => {
   rmSync(files, { recursive: true, force: true });
 });
 
+const STRING_KEYS = { "key.converter": "org.apache.kafka.connect.storage.StringConverter" };
 const JSON_VALUES = {
-  "key.converter": "org.apache.kafka.connect.storage.StringConverter",
+  ...STRING_KEYS,
   "value.converter": "org.apache.kafka.connect.json.JsonConverter",
   "value.converter.schemas.enable": "false",
 };
@@ -110,7 +111,8 @@ test("every configuration of the manual carries records", async () => {
     const topic = { ...("topic" in configuration && { topic: `lines-${i}` }), ...(isSink && { topics: "orders" }) };
     // The groups here are those of sinks, which a mirror leaves out as a rule.
     const groups = "sync.group.offsets.enabled" in configuration ? { "groups.exclude": "none" } : {};
-    const config = { ...JSON_VALUES, ...Object.fromEntries(changed), ...topic, ...groups };
+    const converters = "value.converter" in configuration ? STRING_KEYS : JSON_VALUES;
+    const config = { ...converters, ...Object.fromEntries(changed), ...topic, ...groups };
     return { name: `c${i}-${configuration["connector.class"]}`, isSink, config };
   });
   const running = configurations.filter(({ config }) => {
