@@ -9,8 +9,8 @@ import { writeExample } from "../fixtures/testing-example.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
 import { ROOT, runCommand } from "../run-command.ts";
 
-/** Fetching and compiling a client for the first time takes a slow machine a minute. */
-const TIMEOUT_MS = 180_000;
+/** The first run downloads the clients and compiles Go's standard library, while other test files use the CPU. */
+const TIMEOUT_MS = 600_000;
 const JUNIT_VERSION = "6.1.3";
 const dir = mkdtempSync(join(tmpdir(), "vitrine-testing-"));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
