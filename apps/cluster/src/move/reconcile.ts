@@ -41,7 +41,8 @@ export async function reconcileStart(copy: PartitionCopy, isInUse: () => Promise
   if (retained > 0 && (await isInUse()))
     throw new Error(
       `the source has deleted ${counted(retained, "record")} of ${nameOf(from)}, but the target keeps them because ` +
-        `consumers already use the topic there; to match the source, delete the records before offset ${wanted}`,
+        `consumers may already use the topic there; to match the source, delete the records before offset ${wanted} ` +
+        "at the target and run again",
     );
   await to.cluster.deleteRecords(to, wanted);
   return wanted - start;

@@ -121,11 +121,11 @@ class Model {
     const isProtected = this.#hasDeletedRecords && this.#progress.size > 0;
     const unexplained = run.differences.filter(
       (text) =>
-        !(isProtected && text.includes("consumers already use the topic")) &&
+        !(isProtected && text.includes("consumers may already use the topic")) &&
         !(this.#options.kind === "expiring" && text.includes("may delete it unread")),
     );
     expect(unexplained).toEqual([]);
-    if (run.output.includes("consumers already use the topic")) await this.#deleteCopy();
+    if (run.output.includes("consumers may already use the topic")) await this.#deleteCopy();
     if (!run.matches) return false;
     this.#hasDiverged = false;
     await target.clean(topic);
