@@ -659,9 +659,6 @@ importers:
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
       '@vitrine/schema-registry':
         specifier: workspace:*
         version: link:../schema-registry
