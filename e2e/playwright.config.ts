@@ -9,14 +9,14 @@ const WITHOUT_RECORD_CHECKS = /\/(?:accessibility|clients|clusters|gateway|limit
 
 /** A real browser against real clusters: two files at a time, each with a cluster of its own, because tests wait more than they compute. */
 export default defineConfig({
-  testDir: "browser",
+  testDir: ".",
   workers: 2,
-  timeout: 90_000,
+  timeout: 180_000,
   projects: [
-    { name: "records", testIgnore: WITHOUT_RECORD_CHECKS },
+    { name: "records", testMatch: "*.spec.ts", testIgnore: WITHOUT_RECORD_CHECKS },
     { name: "pages", testMatch: WITHOUT_RECORD_CHECKS, retries: 1 },
   ],
-  expect: { timeout: 10_000 },
+  expect: { timeout: 30_000 },
   reporter: [["list"], ["./runner/playwright-reporter.ts"]],
   outputDir: "../.cache/playwright",
   use: {

@@ -22,6 +22,9 @@ const vitest = (args: readonly string[], echo: boolean) =>
 const processTests = (directories: readonly string[], echo: boolean) =>
   vitest(["--config", "e2e/vitest.processes.config.ts", ...directories], echo);
 
+const browserTests = (directory: string, echo: boolean) =>
+  runWithResults("playwright", ["test", "--config", "e2e/playwright.config.ts", directory], echo);
+
 async function preparedProcessTests(directories: readonly string[], echo: boolean): Promise<readonly TestResult[]> {
   const prepared = await runCommand("node", ["e2e/runner/prepare-long.ts"], { echo });
   if (prepared.exitCode !== 0) return [{ name: "preparing the long tests", status: "failed", detail: prepared.output }];
@@ -41,14 +44,15 @@ export const SUITES: ReadonlyMap<string, Suite> = new Map(
     browser: {
       description: "the console in Chromium",
       isDefault: true,
-      run: (echo) => runWithResults("playwright", ["test", "--config", "e2e/playwright.config.ts"], echo),
+      run: (echo) => browserTests("e2e/browser/", echo),
     },
     long: {
       description: "Apache Kafka, clients in other languages, connector servers, longer fault runs; includes native",
       isDefault: false,
       async run(echo) {
-        const tests = preparedProcessTests(["e2e/long/", "e2e/native/"], echo);
-        return (await Promise.all([tests, simulate(LAST_QUICK_SEED + 1, LAST_LONG_SEED)])).flat();
+        const simulated = simulate(LAST_QUICK_SEED + 1, LAST_LONG_SEED);
+        const ofProcesses = await preparedProcessTests(["e2e/long/", "e2e/native/"], echo);
+        return [...ofProcesses, ...(await browserTests("e2e/long/", echo)), ...(await simulated)];
       },
     },
     native: {
