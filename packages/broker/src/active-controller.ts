@@ -39,6 +39,8 @@ export class ActiveController {
   readonly #settings: ControllerSettings;
   readonly #onProbe: (nodes: readonly NodeId[]) => void;
   readonly #startedMs: number;
+  /** How long this node took to catch up; null while it has not. */
+  #startupMs: number | null = null;
   #controller: Controller | null = null;
   #epoch = -1;
   readonly #parked: ParkedReply[] = [];
@@ -122,13 +124,18 @@ export class ActiveController {
     });
   }
 
+  /** This node has caught up with the cluster metadata for the first time (B101). */
+  onCaughtUp(): void {
+    this.#startupMs = this.#runtime.nowMs - this.#startedMs;
+  }
+
   /**
-   * Where the whole cluster starts, the others have as much to read as this node had, and may need as long once more. To fence them meanwhile would
-   * rewrite every partition, twice.
+   * When the whole cluster starts, the other brokers have as much to load as this node had, and may need twice its
+   * time. Fencing them meanwhile would rewrite every partition, twice. After that time, silence is a failure.
    */
   #patienceMs(): number {
     const upMs = this.#runtime.nowMs - this.#startedMs;
-    return upMs <= START_MS_MAX ? upMs : 0;
+    return upMs <= START_MS_MAX ? Math.max(0, 2 * (this.#startupMs ?? upMs) - upMs) : 0;
   }
 
   #deactivate(): void {

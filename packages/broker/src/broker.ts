@@ -175,7 +175,10 @@ export class Broker {
       effectiveBrokerValue(image(), name, node),
     );
     this.connections.update(image().clientQuotas);
-    this.#startup = new StartupGate(parts, () => this.#leaders.tell());
+    this.#startup = new StartupGate(parts, () => {
+      this.#active?.onCaughtUp();
+      this.#leaders.tell();
+    });
     this.#partList = [
       this.#quorum,
       this.#active,

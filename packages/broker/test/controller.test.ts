@@ -128,8 +128,8 @@ describe("nodes that go and come back", () => {
     const assignments = [{ partitionIndex: 0, brokerIds: [victim, ...others] }];
     const topics = [{ name: "t", numPartitions: -1, replicationFactor: -1, assignments, configs: [] }];
     cluster.call(cluster.controllerId, ApiKey.CreateTopics, newCreateTopicsRequest({ topics, timeoutMs: 5_000 }), 7);
-    // A controller that has just started gives the other brokers extra time to start too.
-    cluster.pass(61_000);
+    // Within the first minute, but after the extra time that a controller gives brokers that start with it.
+    cluster.pass(10_000);
     const leaders = () => others.map((id) => cluster.broker(id).image.topicsByName.get("t")!.partitions.get(0)!.leader);
     expect(leaders()).toEqual([victim, victim]);
     cluster[action](victim);

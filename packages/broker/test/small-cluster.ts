@@ -206,11 +206,11 @@ export class SmallCluster {
         probe: (to) =>
           this.#at(
             HOP_MS,
-            () =>
-              this.nodes.get(to)?.frozen ??
-              this.nodes
-                .get(id)!
-                .peerListener({ type: this.nodes.get(to)?.alive ? "connected" : "refused", nodeId: to }),
+            () => {
+              const node = this.nodes.get(to);
+              if (!node?.frozen)
+                this.nodes.get(id)!.peerListener({ type: node?.alive ? "connected" : "refused", nodeId: to });
+            },
             id,
           ),
         request: (to, _lane, request, timeoutMs, onResult) => this.#request(id, to, request, timeoutMs, onResult),
