@@ -1,10 +1,12 @@
 /**
  * Writes under `Producer-Id`, `Producer-Epoch` and `Producer-Seq`. A leader rejects gaps only once it knows a producer:
  * from an unknown one it accepts any sequence, and then rejects all lower ones permanently. So a sequence above 0 is
- * sent only if the leader is known to have earlier records of that producer.
+ * sent only if the leader has earlier records of that producer, or may have had them before its state expired.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import { failureOf } from "../failure.ts";
 import { lookUpProducer, type ProducerLookup } from "./look-up-producer.ts";
+import { mayHaveExpiredProducers } from "./producer-expiry.ts";
 import type { Delivery, ProduceOutcome } from "./producer.ts";
 import { notSentInTime } from "./why.ts";
 import { type IdentifiedWrite, sequenceErrorOf, SEQUENCES, type WriteIdentity } from "./write-identity.ts";
@@ -13,6 +15,8 @@ import { type IdentifiedWrite, sequenceErrorOf, SEQUENCES, type WriteIdentity } 
 const CACHED_MAX = 10_000;
 /** For a lookup that only adds details to a rejection. */
 const DETAILS_MS = 2_000;
+/** Paid once by a producer whose state has expired. */
+const FIRST_REQUEST_WAIT_MS = 1_000;
 
 type Identity = WriteIdentity & { readonly kind: "producer" };
 
@@ -32,7 +36,13 @@ export class ProducerSequences {
     if (sequence > 0 && sequence < (this.#next.get(key) ?? Infinity)) {
       const state = await lookUpProducer(engine, delivery, producerId, deadline);
       if (state.kind === "timed-out") return { ok: false, failure: notSentInTime(engine, delivery) };
-      if (state.kind === "unknown") return gap(identity, delivery, state);
+      if (state.kind === "unknown") {
+        const mayHaveExpired = await mayHaveExpiredProducers(engine, delivery);
+        if (mayHaveExpired === null) return { ok: false, failure: notSentInTime(engine, delivery) };
+        if (!mayHaveExpired) return gap(identity, delivery, state);
+        // A producer that resumes cannot be told from one whose first request is late, so let that request arrive.
+        await sleep(Math.max(0, Math.min(FIRST_REQUEST_WAIT_MS, (deadline - performance.now()) / 2)));
+      }
     }
     const sending = write.send({ producerId, producerEpoch: epoch, baseSequence: sequence }).then((outcome) => {
       if (outcome.ok) this.#remember(key, (sequence + records.length) % SEQUENCES);
@@ -73,7 +83,7 @@ function gap(
   const expected = state.kind === "unknown" ? 0 : known;
   const why =
     state.kind === "unknown"
-      ? ". The partition has no state for this producer: it is new, or was idle for longer than producer.id.expiration.ms and must count from 0 again"
+      ? ". The partition has no records of this producer; send its first request, with sequence 0"
       : "";
   const message = `${topic.name}-${partition} expects ${expected === null ? "another sequence" : `sequence ${expected}`} from producer ${name}, not ${sequence}; nothing was written${why}`;
   const failure = failureOf("OUT_OF_ORDER_SEQUENCE_NUMBER", message, {
