@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { ConnectWorkerProcess } from "../fixtures/connect-worker.ts";
 import { withProgram } from "../fixtures/connector-servers.ts";
-import { freePorts } from "../fixtures/kafka-peer.ts";
+import { freePorts } from "../fixtures/free-ports.ts";
 import { type OtherServer, startPostgres } from "../fixtures/other-servers.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
 
