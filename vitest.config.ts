@@ -38,7 +38,7 @@ export default defineConfig({
     // Loading the modules anew for each of 200 files took longer than the tests; a file that watches modules resets them itself.
     isolate: false,
     // Many wait for a moment: more files than processors.
-    maxWorkers: "150%",
+    maxWorkers: "200%",
     // For what hangs, not for what is slow: the real disk of a machine that is busy with other things takes its time.
     testTimeout: 60_000,
     hookTimeout: 60_000,

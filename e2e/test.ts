@@ -1,4 +1,4 @@
-/** `pnpm test`: runs test suites one after the other. The last line of its output is `N passed, N failed, N skipped`. */
+/** `pnpm test`: runs test suites. The last line of its output is `N passed, N failed, N skipped`. */
 import { parseArgs } from "node:util";
 import { SUITES } from "./runner/suites.ts";
 import { applySkipPolicy, countResults, formatCounts, formatSummary, type TestResult } from "./runner/test-result.ts";
@@ -33,17 +33,22 @@ if (flags.help) {
   process.exit(0);
 }
 const print = flags.json ? () => {} : console.log;
-const results: TestResult[] = [];
-for (const name of positionals.length > 0 ? positionals : DEFAULT_SUITES) {
+
+async function runSuite(name: string): Promise<readonly TestResult[]> {
   print(`\n== ${name} ==`);
   const startedMs = performance.now();
   const reported = await SUITES.get(name)!.run(!flags.json);
   const ofSuite = reported.map((result) => applySkipPolicy(result, !flags["no-skips"]));
-  results.push(...ofSuite);
-  print(
-    `== ${name}: ${formatCounts(countResults(ofSuite))} in ${Math.round((performance.now() - startedMs) / 1000)} s`,
-  );
+  const seconds = Math.round((performance.now() - startedMs) / 1000);
+  print(`== ${name}: ${formatCounts(countResults(ofSuite))} in ${seconds} s`);
+  return ofSuite;
 }
+
+const { parallel = [], serial = [] } = Object.groupBy(positionals.length > 0 ? positionals : DEFAULT_SUITES, (name) =>
+  SUITES.get(name)!.runsInParallel ? "parallel" : "serial",
+);
+const results = (await Promise.all(parallel.map(runSuite))).flat();
+for (const name of serial) results.push(...(await runSuite(name)));
 const counts = countResults(results);
 console.log(flags.json ? JSON.stringify({ ...counts, results }) : formatSummary(results));
 process.exitCode = counts.failed === 0 ? 0 : 1;

@@ -33,7 +33,7 @@ function clientVersionTable(): string {
       .map(({ testFile }) => `\`${testFile}\``)
       .join(", "),
   ]);
-  return markdownTable(["Client", "Tests in `e2e/processes`"], rows);
+  return markdownTable(["Client", "Tests in `e2e/long`"], rows);
 }
 
 function clientTable(): string {

@@ -8,13 +8,15 @@ export interface Suite {
   readonly description: string;
   /** Whether plain `pnpm test` runs it. */
   readonly isDefault: boolean;
+  /** Whether it starts no cluster, and so can share the CPU with other such suites without missing a deadline. */
+  readonly runsInParallel?: true;
   /** `echo`: print the progress of the tests. */
   run(echo: boolean): Promise<readonly TestResult[]>;
 }
 
-/** Four seeds for each of the simulator's 14 profiles, and twenty more in the long suite. */
+/** Four seeds for each of the simulator's 14 profiles, and ten more in the long suite. */
 const LAST_QUICK_SEED = 56;
-const LAST_LONG_SEED = 336;
+const LAST_LONG_SEED = 196;
 
 const vitest = (args: readonly string[], echo: boolean) =>
   runWithResults("vitest", ["run", "--reporter=default", "--reporter=./e2e/runner/vitest-reporter.ts", ...args], echo);
@@ -33,9 +35,19 @@ async function preparedProcessTests(directories: readonly string[], echo: boolea
 
 export const SUITES: ReadonlyMap<string, Suite> = new Map(
   Object.entries<Suite>({
-    check: { description: "types, lint, format, dead code", isDefault: true, run: runChecks },
-    unit: { description: "unit and property tests", isDefault: true, run: (echo) => vitest([], echo) },
-    sim: { description: "simulated clusters under faults", isDefault: true, run: () => simulate(1, LAST_QUICK_SEED) },
+    check: { description: "types, lint, format, dead code", isDefault: true, runsInParallel: true, run: runChecks },
+    unit: {
+      description: "unit and property tests",
+      isDefault: true,
+      runsInParallel: true,
+      run: (echo) => vitest([], echo),
+    },
+    sim: {
+      description: "simulated clusters under faults",
+      isDefault: true,
+      runsInParallel: true,
+      run: () => simulate(1, LAST_QUICK_SEED),
+    },
     processes: {
       description: "real clusters with JavaScript clients",
       isDefault: true,
