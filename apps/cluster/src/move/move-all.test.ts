@@ -11,6 +11,7 @@ import { reconcileKeys } from "./reconcile.ts";
 import { RelaxedSettings } from "./relaxed-settings.ts";
 
 const COMPACTED = { "cleanup.policy": "compact" };
+const LARGE_LIMIT = { "retention.bytes": "1000000000000" };
 const NOTES = "vitrine-move-source";
 
 async function scene(settings: ModelSettings = {}, count = 10, timestampMs = Date.now()) {
@@ -55,11 +56,18 @@ describe("a copy that differs is reported and left unchanged", () => {
     await expectRejected(/do not match/);
   });
 
-  test("records that the target has deleted", async () => {
-    const { target, expectMoved, expectRejected } = await scene();
+  test.each([{}, LARGE_LIMIT])("records that the target has deleted, with %o", async (settings) => {
+    const { target, expectMoved, expectRejected } = await scene(settings);
     await expectMoved();
     await target.deleteRecords("t", 0, 4);
     await expectRejected(/the target has deleted 4 records of t-0/);
+  });
+
+  test("keys that the target has deleted far below its size limit", async () => {
+    const { target, expectMoved, expectRejected } = await scene({ "cleanup.policy": "compact,delete", ...LARGE_LIMIT });
+    await expectMoved();
+    await target.deleteRecords("t", 0, 4);
+    await expectRejected(/lacks the latest value of 4 keys/);
   });
 
   test("more partitions than the source", async () => {
@@ -83,12 +91,60 @@ describe("a copy that differs is reported and left unchanged", () => {
     await expectRejected(/t was deleted at the source/);
   });
 
-  test("a source that was emptied after consumers moved to the target", async () => {
-    const { source, target, expectMoved, expectRejected } = await scene();
+  test.each([{}, LARGE_LIMIT])("a source that was emptied after consumers moved, with %o", async (settings) => {
+    const { source, target, expectMoved, expectRejected } = await scene(settings);
     await expectMoved();
     await target.commit("billing", "t", 0, 3);
     await source.deleteRecords("t", 0, 10);
     await expectRejected(/the source has deleted 10 records of t-0, but the target keeps them/);
+  });
+
+  test("a compacted source that was emptied after consumers moved", async () => {
+    const { source, target, expectMoved, expectRejected } = await scene(COMPACTED);
+    await expectMoved();
+    await target.commit("billing", "t", 0, 3);
+    await source.configure("t", {});
+    await source.deleteRecords("t", 0, 10);
+    await source.configure("t", COMPACTED);
+    await expectRejected(/the source has deleted 10 keys of t-0, such as "k0", but the target keeps them/);
+  });
+
+  test.each([
+    ["source", "retention.ms", "1000"],
+    ["source", "retention.bytes", "1000"],
+    ["source", "cleanup.policy", "compact"],
+    ["target", "retention.ms", "-1"],
+    ["target", "retention.ms", String(30 * DAY_MS)],
+  ] as const)("a %s that got %s=%s after consumers moved", async (side, name, value) => {
+    const both = await scene({}, 10, Date.now() - DAY_MS);
+    await both.expectMoved();
+    await both.target.commit("billing", "t", 0, 3);
+    await both[side].configure("t", { [name]: value });
+    await both.expectRejected(new RegExp(`${name}=.* at the source.*consumers may already use`));
+  });
+});
+
+describe("retention", () => {
+  test.each(["delete", "compact,delete"])(
+    "a size limit excuses missing records only if reached: %s",
+    async (policy) => {
+      const { target, move, expectMoved } = await scene({ "cleanup.policy": policy, "retention.bytes": "500" }, 100);
+      await expectMoved();
+      await target.deleteRecords("t", 0, 10);
+      expect((await move()).matches).toBe(true);
+      await target.deleteRecords("t", 0, 99);
+      expect((await move()).differences).toEqual([expect.stringMatching(/99 (records|keys)/)]);
+    },
+  );
+
+  test("a shorter one is applied to an unused copy, and a longer one to a copy in use", async () => {
+    const { source, target, expectMoved } = await scene();
+    await expectMoved();
+    await source.configure("t", { "retention.ms": String(DAY_MS), ...LARGE_LIMIT });
+    await expectMoved();
+    await target.commit("billing", "t", 0, 3);
+    await source.configure("t", {});
+    await expectMoved();
   });
 });
 
@@ -136,6 +192,28 @@ describe("groups", () => {
     await target.commit("billing", "t", 0, 1);
     await expectRejected(/group billing: t-0 was reset to offset 1 at the target/);
     expect(await position()).toBe(1);
+  });
+
+  test.each([4, 2])("a reset to %i is reported after a run saw the group further ahead", async (offset) => {
+    const { source, target, move, expectMoved, expectRejected, position } = await scene();
+    await source.commit("billing", "t", 0, 2);
+    await expectMoved();
+    await source.commit("billing", "t", 0, 8);
+    await target.commit("billing", "t", 0, 9);
+    expect((await move()).matches).toBe(true);
+    await target.commit("billing", "t", 0, offset);
+    await expectRejected(new RegExp(`t-0 was reset to offset ${offset} at the target`));
+    expect(await position()).toBe(offset);
+  });
+
+  test.each([0, 3])("a consumer's offset %i that a run has kept still marks the topic as in use", async (offset) => {
+    const { source, target, move, expectMoved, expectRejected } = await scene();
+    await expectMoved();
+    await source.commit("billing", "t", 0, 0);
+    await target.commit("billing", "t", 0, offset);
+    expect((await move()).matches).toBe(true);
+    await source.deleteRecords("t", 0, 10);
+    await expectRejected(/consumers may already use/);
   });
 
   test("a group with members at the target fails the run only while it is behind the source", async () => {
@@ -275,6 +353,6 @@ test("keys are compared in several passes when there are too many for one", asyn
     notes,
     relaxed: new RelaxedSettings(to, notes, copy),
   };
-  expect(await reconcileKeys(partition, 7)).toBe(20);
+  expect(await reconcileKeys(partition, async () => false, 7)).toBe(20);
   await expectSame(source, target, "t");
 });

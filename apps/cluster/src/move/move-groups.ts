@@ -91,8 +91,8 @@ export class GroupMover {
           `its next record in ${name} is past retention.ms, so the target may delete it unread; let the group catch ` +
             "up, or raise retention.ms at the source",
         );
+      if (decision.note !== null) notes.set(key, decision.note);
       if (decision.kind === "keep") continue;
-      notes.set(key, decision.note);
       const hasOtherMetadata = decision.note.floor === 0 && now?.metadata !== row.metadata;
       if (now?.offset !== offset || hasOtherMetadata) commits.push({ ...row, offset });
     }

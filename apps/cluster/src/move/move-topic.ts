@@ -6,7 +6,7 @@ import { isExpiredAt, reconcileKeys, reconcileStart } from "./reconcile.ts";
 import { RelaxedSettings } from "./relaxed-settings.ts";
 import { counted, type Report, TopicProgress } from "./report.ts";
 import { resume, START_OVER } from "./resume.ts";
-import { isCompacted, portableOverrides, settingsToSync } from "./topic-settings.ts";
+import { isCompacted, mayDeleteRecords, portableOverrides, settingsToSync } from "./topic-settings.ts";
 
 const PARTITIONS_AT_ONCE = 4;
 
@@ -26,7 +26,7 @@ export interface CopiedPartition extends PartitionCopy {
 interface TopicOptions {
   /** null: as at the source, limited to the number of brokers. */
   readonly replication: number | null;
-  /** Whether a consumer has committed an offset for this partition at the target. */
+  /** Whether a consumer has committed an offset for any partition of this topic at the target. */
   readonly isInUse: (to: Log) => Promise<boolean>;
 }
 
@@ -53,7 +53,7 @@ export async function moveTopic(
   const there = sum(resumed.map(({ map }) => map.end.copy));
   if (there > 0 && isCompacted(found.effective) && !isCompacted(topic.effective))
     throw new Error(`${name} is compacted at the target but not at the source, so records may differ; ${START_OVER}`);
-  const copy = await syncSettings(context, topic, found);
+  const copy = await syncSettings(context, topic, found, () => isInUse(logsOf(0).to));
   if (found.partitions < topic.partitions) await target.addPartitions(name, topic.partitions);
   resumed.push(...(await resumeAll(found.partitions, topic.partitions)));
 
@@ -71,7 +71,7 @@ export async function moveTopic(
       const { to, bounds } = partition;
       digests[to.partition] = await copyRecords(partition, bounds.end, (count) => progress.add(count));
       const offsets = await reconcileStart(partition, () => isInUse(to));
-      const keys = await reconcileKeys(partition);
+      const keys = await reconcileKeys(partition, () => isInUse(to));
       deleted += offsets;
       tombstones += keys;
       return { ...partition, sourceStart: bounds.start, hasExpiredRecords: await isExpiredAt(partition, bounds.start) };
@@ -124,9 +124,23 @@ async function findOrCreateCopy(context: MoveContext, topic: Topic, replication:
   return copy;
 }
 
-async function syncSettings({ target, report }: MoveContext, topic: Topic, copy: Topic): Promise<Topic> {
+async function syncSettings(
+  { target, report }: MoveContext,
+  topic: Topic,
+  copy: Topic,
+  isInUse: () => Promise<boolean>,
+): Promise<Topic> {
   const changes = settingsToSync(topic, copy);
   if (changes.length === 0) return copy;
+  const destructive = changes.filter(([name, value]) => mayDeleteRecords(name, value, copy.effective));
+  if (destructive.length > 0 && (await isInUse())) {
+    const atSource = destructive.map(([name, value]) => `${name}=${value}`).join(", ");
+    const atTarget = destructive.map(([name]) => `${name}=${copy.effective.get(name)}`).join(", ");
+    throw new Error(
+      `${copy.name} has ${atSource} at the source, but the target keeps ${atTarget} because consumers may already ` +
+        "use the topic there; set the same values on both sides and run again, or stop moving this topic",
+    );
+  }
   await target.alterSettings(copy.name, changes);
   for (const [setting, value] of changes) {
     const previous = copy.effective.get(setting) ?? null;

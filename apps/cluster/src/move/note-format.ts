@@ -43,7 +43,7 @@ export function parseCopyNote(text: string): CopyNote | null {
   return { pairs, pending: decode(pending), ...batch };
 }
 
-/** What the move last committed for one group and partition. It tells the move's commits from those of consumers. */
+/** What the move last committed or kept for one group and partition. It reveals later commits by consumers. */
 export interface GroupNote {
   readonly offset: number;
   /** The offset that the commit replaces. It still applies if the move stopped before the commit. -1: none. */

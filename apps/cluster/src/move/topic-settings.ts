@@ -38,8 +38,19 @@ export function isExpired({ timestampMs }: NewRecord, effective: Settings, nowMs
   return deletesOldRecords(effective) && retentionMs >= 0 && timestampMs >= 0 && nowMs - timestampMs > retentionMs;
 }
 
-export const hasSizeLimit = (effective: Settings) =>
-  deletesOldRecords(effective) && Number(effective.get("retention.bytes") ?? -1) >= 0;
+/** A negative retention means no limit. */
+const limitOf = (value = "-1") => (Number(value) < 0 ? Infinity : Number(value));
+
+export const sizeLimitBytes = (effective: Settings) =>
+  deletesOldRecords(effective) ? limitOf(effective.get("retention.bytes")) : Infinity;
+
+/** Whether this change could make a broker delete records that it keeps now. */
+export function mayDeleteRecords(name: string, value: string, effective: Settings): boolean {
+  if (name === "retention.ms" || name === "retention.bytes") return limitOf(value) < limitOf(effective.get(name));
+  if (name !== POLICY) return false;
+  const changed = new Map([[POLICY, value]]);
+  return isCompacted(changed) !== isCompacted(effective) || deletesOldRecords(changed) !== deletesOldRecords(effective);
+}
 
 /** The source's overrides that apply to another cluster. Throttles name the source's brokers. */
 export function portableOverrides({ overrides }: Pick<Topic, "overrides">): Settings {

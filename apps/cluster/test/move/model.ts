@@ -118,14 +118,18 @@ class Model {
     }
     if (this.#endTransaction !== null) expect(run.matches).toBe(false);
     else expect(run.behind).toEqual([]);
-    const isProtected = this.#hasDeletedRecords && this.#progress.size > 0;
+    const mayHaveDeleted = this.#hasDeletedRecords || this.#options.kind.startsWith("compacted");
+    const isProtected = mayHaveDeleted && this.#progress.size > 0;
     const unexplained = run.differences.filter(
       (text) =>
         !(isProtected && text.includes("consumers may already use the topic")) &&
         !(this.#options.kind === "expiring" && text.includes("may delete it unread")),
     );
     expect(unexplained).toEqual([]);
-    if (run.output.includes("consumers may already use the topic")) await this.#deleteCopy();
+    if (run.output.includes("consumers may already use the topic")) {
+      await this.#deleteCopy();
+      return this.#fullRun();
+    }
     if (!run.matches) return false;
     this.#hasDiverged = false;
     await target.clean(topic);
