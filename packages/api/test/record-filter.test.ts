@@ -179,15 +179,35 @@ test.each([
   ["value.a = 1 xor value.b = 2", "xor is not an operator"],
   ["key like 'c%'", "like is not an operator"],
   ["partition in (1, 2)", "in is not an operator"],
-  ["value is null", "is is not an operator"],
-  ["value.total between 1 and 20", "value.total needs a comparison"],
+  ["value.a is null", "is is not an operator"],
+  ["value.a in (1, 2)", "in is not an operator"],
+  ["value.a like b", "like is not an operator"],
+  ["value.total between 1 and 20", "between is not an operator"],
   ["value.name not contains bob", "value.name needs a comparison"],
   ['value.name.startsWith("A")', "value.name.startsWith needs a comparison"],
-  ["value.paid && alice", "value.paid needs a comparison"],
-  ["value.total:12", "value.total:12 needs a comparison"],
-  ["value.a = value.b", "two fields cannot be compared"],
   ["value.a = 1, value.b = 2", "1, ends with a separator"],
   ["key = && alice", "what key is compared with is missing"],
   ["&& alice", "a field or a text is missing before &&"],
   ["alice ||", "something is missing at the end"],
 ])("FL5 %s is rejected instead of matching nothing", (text, fault) => expect(finds(text)).toContain(fault));
+
+test.each([
+  ["value.type = key.created", '{"type":"key.created"}'],
+  ["value.a = value.b", '{"a":"value.b","b":1}'],
+  ["key.pem", "cannot open key.pem"],
+  ["key.pem is missing", "key.pem is missing"],
+  ["value.total:12", "value.total:12"],
+  ["value in stock", "value in stock"],
+  ["key is missing", "the key is missing"],
+  ["value is null", "value is null"],
+  ["value contains hello,", "hello, world"],
+  ["value contains 1 - 2", "1 - 2"],
+  ["value contains !x", "a !x"],
+  ["value STARTSWITH !cmd", "!cmd"],
+  ["value endswith !", "hello!"],
+  ["value contains !~", "a !~ b"],
+  ["contains !zebra", "contains"],
+])("FL1 %s needs no quotes to match %s", (text, value) => {
+  expect(finds(text, { ...order, value: () => value })).toBe(true);
+  expect(finds(text, { ...order, value: () => "other" })).toBe(false);
+});

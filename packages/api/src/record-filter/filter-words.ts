@@ -9,6 +9,9 @@ export type FilterWord =
 export const FILTER_OPERATORS = ["===", "!==", "==", "!=", "<>", "<=", ">=", "<", ">", "="] as const;
 export type FilterOperator = (typeof FILTER_OPERATORS)[number];
 
+/** Text operators are words, so that they need no quotes: `value.name contains li`. */
+export const TEXT_OPERATORS = ["contains", "startswith", "endswith"] as const;
+
 export interface FilterFault {
   readonly ok: false;
   /** Where in the text it is. */
@@ -43,7 +46,8 @@ export function filterWords(text: string): readonly FilterWord[] | FilterFault {
     }
     const operator = FILTER_OPERATORS.find((known) => text.startsWith(known, at));
     const pair = text.slice(at, at + 2);
-    if (pair === "=~" || pair === "!~") return { ok: false, at, detail: unknownOperator(pair) };
+    if (pair === "=~" || (pair === "!~" && !expectsOperand(words)))
+      return { ok: false, at, detail: unknownOperator(pair) };
     if (letter === "(" || letter === ")") {
       words.push({ kind: letter === "(" ? "open" : "close", at, text: letter });
       at++;
@@ -53,7 +57,7 @@ export function filterWords(text: string): readonly FilterWord[] | FilterFault {
     } else if (pair === "&&" || pair === "||") {
       words.push({ kind: "logic", at, text: pair });
       at += 2;
-    } else if (letter === "!" && words.at(-1)?.kind !== "operator") {
+    } else if (letter === "!" && !expectsOperand(words)) {
       words.push({ kind: "logic", at, text: letter });
       at++;
     } else if (letter === '"' || letter === "'") {
@@ -73,6 +77,16 @@ export function filterWords(text: string): readonly FilterWord[] | FilterFault {
     }
   }
   return words;
+}
+
+export function isWord(word: FilterWord | undefined, text: string): boolean {
+  return word?.kind === "word" && !word.isQuoted && word.text.toLowerCase() === text;
+}
+
+function expectsOperand(words: readonly FilterWord[]): boolean {
+  const [field, last] = [words.at(-2), words.at(-1)];
+  if (last?.kind === "operator") return true;
+  return field?.kind === "word" && logicOf(field) === null && TEXT_OPERATORS.some((known) => isWord(last, known));
 }
 
 /** Ends at the mark with which it began. A backslash takes the next letter as it is. */

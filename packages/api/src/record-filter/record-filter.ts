@@ -9,7 +9,9 @@ import {
   type FilterOperator,
   type FilterWord,
   filterWords,
+  isWord,
   logicOf,
+  TEXT_OPERATORS,
   unknownOperator,
 } from "./filter-words.ts";
 
@@ -18,15 +20,13 @@ export type RecordFilter = (record: FilteredRecord) => boolean;
 export const FILTER_CHARS_MAX = 2_000;
 const DEPTH_MAX = 50;
 
-/** Text operators are words, so that they need no quotes: `value.name contains li`. */
-const TEXT_OPERATORS = ["contains", "startswith", "endswith"] as const;
 type TextOperator = (typeof TEXT_OPERATORS)[number];
 type Comparison = FilterOperator | TextOperator | "exists";
 
 /** Operators of other query languages. Searching for them as text would silently match nothing. */
 const FOREIGN_SYMBOL = /^[&|~^]+$/;
-const FOREIGN_AFTER_FIELD = /^(?:in|is|i?like|between|matches|regexp?|eq|ne|[gl][te])$/i;
-const FOREIGN_AFTER_OPERAND = /^(?:[-+*/%,;]+|xor)$/i;
+const FOREIGN_AFTER_MEMBER = /^(?:i?like|between|regexp?|eq|ne|[gl][te])$/i;
+const FOREIGN_AFTER_NUMBER = /^(?:[-+*/%,;]+|xor)$/i;
 
 /** The filter, or what is wrong with it and where. An empty one lets everything pass. */
 export function parseRecordFilter(text: string): { readonly ok: true; readonly matches: RecordFilter } | FilterFault {
@@ -99,19 +99,26 @@ class FilterParser {
     return this.#comparison(word, comparison);
   }
 
-  /** Rejects an unquoted search text that was meant as part of a condition. */
+  /** Rejects an unquoted word only where it cannot be a search text: `key.pem` and `value in stock` can. */
   #checkText({ text, at }: FilterWord): void {
-    const place = parsePath(text);
     if (FOREIGN_SYMBOL.test(text)) this.#wrong(unknownOperator(text), at);
-    else if (place?.path.length === 0) this.#rejectNext(FOREIGN_AFTER_FIELD);
-    else if (place !== null)
+    const place = parsePath(text);
+    const [next, after] = [this.#words[this.#next], this.#words[this.#next + 1]];
+    if (place === null || next === undefined) return;
+    const isList = isWord(next, "in") && after?.kind === "open";
+    const isPattern = isWord(next, "like") && after?.kind === "word" && after.isQuoted && after.text.includes("%");
+    if (isList || isPattern) this.#wrong(unknownOperator(next.text), next.at);
+    if (place.path.length === 0) return;
+    this.#rejectNext(isWord(after, "null") ? /^is$/i : FOREIGN_AFTER_MEMBER);
+    const isCall = next.kind === "open" && next.at === at + text.length;
+    if (isCall || (isWord(next, "not") && TEXT_OPERATORS.some((known) => isWord(after, known))))
       this.#wrong(`${text} needs a comparison, such as = 1, contains x or exists; quote it to search for the text`, at);
   }
 
+  /** Any word is a literal. Only a number that arithmetic or a list of conditions continues is rejected. */
   #checkOperand({ text, at }: FilterWord): void {
-    if ((parsePath(text)?.path.length ?? 0) > 0)
-      this.#wrong(`two fields cannot be compared; quote ${text} to compare with the text`, at);
-    else if (/[,;]$/.test(text))
+    if (isDecimal(text)) this.#rejectNext(FOREIGN_AFTER_NUMBER);
+    else if (/^\d+[,;]$/.test(text) && this.#words[this.#next + 1]?.kind === "operator")
       this.#wrong(`${text} ends with a separator; join conditions with and, or quote the text`, at);
   }
 
@@ -148,8 +155,7 @@ class FilterParser {
     const operand = this.#words[this.#next];
     if (operand?.kind !== "word") return this.#wrong(`what ${word.text} is compared with is missing`, this.#end);
     this.#next++;
-    if (!operand.isQuoted) this.#checkOperand(operand);
-    this.#rejectNext(FOREIGN_AFTER_OPERAND);
+    if (!operand.isQuoted && !TEXT_OPERATORS.some((known) => known === comparison)) this.#checkOperand(operand);
     const test = testOf(comparison, operand);
     return (record) => test(record.at(field, path));
   }
@@ -165,10 +171,6 @@ class FilterParser {
     this.#fault ??= { ok: false, at, detail };
     return () => false;
   }
-}
-
-function isWord(word: FilterWord | undefined, text: string): boolean {
-  return word?.kind === "word" && !word.isQuoted && word.text.toLowerCase() === text;
 }
 
 const STEP = /\.([^.[\]"]+)|\[(\d{1,9})\]|\["((?:[^"\\]|\\.)*)"\]/y;
