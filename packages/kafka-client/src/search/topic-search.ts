@@ -14,8 +14,13 @@ import { type FoundRecord, heldBytesOf, TimeMerge } from "./time-merge.ts";
 
 const FETCH_BYTES = 2 * 1024 * 1024;
 const PARTITION_BYTES_MIN = 64 * 1024;
-/** Matches that wait for the merge, shared by all partitions. A partition may exceed its share by one window. */
-const HELD_BYTES = 32 * 1024 * 1024;
+/**
+ * Matches that wait for the merge, shared by the unfinished partitions. A partition may exceed its share by one window.
+ * A batch whose matches exceed the share is fetched again for each window, so a smaller budget costs more reads.
+ */
+const HELD_BYTES = 128 * 1024 * 1024;
+/** The part of its share that a window aims to fill. A partition is read again when that much is free. */
+const WINDOW_FILL = 0.8;
 const PARTITION_HELD_BYTES_MAX = 2 * 1024 * 1024;
 /** How long a leader that does not answer is waited for. */
 const PATIENCE_MS = 10_000;
@@ -89,8 +94,8 @@ export class TopicSearch {
   readonly #windows: readonly SearchWindow[];
   readonly #newestKeys: NewestKeys | null;
   readonly #merge: TimeMerge;
-  /** Each partition's share of `HELD_BYTES`. */
-  readonly #shareBytes: number;
+  /** Each unfinished partition's share of `HELD_BYTES` in this step. */
+  #shareBytes = 0;
   #found = 0;
   #skipped = 0;
 
@@ -99,7 +104,6 @@ export class TopicSearch {
     this.#plan = plan;
     this.#newestKeys = plan.isLatestByKey ? new NewestKeys() : null;
     this.#merge = new TimeMerge(plan.ranges.keys(), plan.order);
-    this.#shareBytes = Math.min(PARTITION_HELD_BYTES_MAX, Math.max(PARTITION_BYTES_MIN, HELD_BYTES / plan.ranges.size));
     this.#windows = Array.from(plan.ranges, ([partition, range]) => new SearchWindow(partition, range, plan.order));
     for (const window of this.#windows) {
       const runs = plan.places?.get(window.partition);
@@ -153,7 +157,9 @@ export class TopicSearch {
     const patientUntilMs = performance.now() + PATIENCE_MS;
     const unknown = await this.#findPlaces(signal, patientUntilMs);
     if (unknown !== null) return { kind: "failed", ...unknown };
-    const withRoom = this.#windows.filter(({ partition }) => this.#merge.heldBytes(partition) < this.#shareBytes / 2);
+    this.#shareBytes = this.#share();
+    const refillBelowBytes = this.#shareBytes * (1 - WINDOW_FILL);
+    const withRoom = this.#windows.filter(({ partition }) => this.#merge.heldBytes(partition) < refillBelowBytes);
     const looks = withRoom.flatMap((window) =>
       window.next(this.#plan.limit - this.#found).map((range, index): Look => ({
         window,
@@ -185,6 +191,14 @@ export class TopicSearch {
     );
     this.#found += records.length;
     return { kind: "found", records };
+  }
+
+  /** A finished partition needs only what it still holds. */
+  #share(): number {
+    const finished = this.#windows.filter((window) => window.isDone);
+    const freeBytes = finished.reduce((bytes, { partition }) => bytes - this.#merge.heldBytes(partition), HELD_BYTES);
+    const shareBytes = freeBytes / Math.max(1, this.#windows.length - finished.length);
+    return Math.min(PARTITION_HELD_BYTES_MAX, Math.max(PARTITION_BYTES_MIN, shareBytes));
   }
 
   /** Of a key it is asked first where it lies. One question looks only so far, and there may be nothing: then the next step asks on. */
@@ -295,7 +309,7 @@ export class TopicSearch {
   #hold(looks: readonly Look[]): void {
     for (const { window, range, bytes, skipped, found, foundBytes, readToMs, cutAt } of looks) {
       const { partition } = window;
-      window.take(range, { bytes, fill: foundBytes / (this.#shareBytes / 2), cutAt });
+      window.take(range, { bytes, fill: foundBytes / (this.#shareBytes * WINDOW_FILL), cutAt });
       this.#skipped += skipped;
       const inOrder = this.#plan.order === "newest" ? found.toReversed() : found;
       const keys = this.#newestKeys;
