@@ -1,5 +1,5 @@
 import { seededRandom } from "@vitrine/core";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { serve } from "./harness.ts";
 
 const STREAMED = { "content-type": "application/x-ndjson" };
@@ -15,9 +15,9 @@ interface Line {
   readonly search?: { readonly state: string; readonly next: string; readonly end: string };
 }
 
-async function topicWith(records: readonly Written[]) {
+async function topicWith(records: readonly Written[], partitions = 3) {
   const { ask, engine } = await serve();
-  await ask("PUT", "/topics/t", { partitions: 3 });
+  await ask("PUT", "/topics/t", { partitions });
   const write = async (more: readonly Written[]) => {
     const batch = more[0]?.value.pad ? 10 : 200;
     for (let at = 0; at < more.length; at += batch)
@@ -100,4 +100,23 @@ test("with the end of a search, a download has what the search matched and nothi
 test("a preview cuts long values and reports their size", async () => {
   const { lines } = await topicWith(numbered(1, () => 2, "x".repeat(100)));
   expect((await lines("preview=6"))[0]).toMatchObject({ p: 2, v: '{"n":0', enc: "text", size: 116 });
+});
+
+test.each(["oldest", "newest"])("%s: the margin past until ends after 2 MiB of large records", async (order) => {
+  const records = numbered(60, () => 0, "x".repeat(90_000));
+  const { search } = await topicWith(records.with(35, { ...records[35]!, timestamp: 1 }));
+  const { found, last } = await search(`order=${order}&until=20&partitions=0`);
+  expect(found.toSorted((a, b) => a - b)).toEqual([...Array(20).keys(), 35]);
+  expect(last).toMatchObject({ state: "done", total: 20 + 24 });
+});
+
+test.each(["oldest", "newest"])("%s: empty partitions cause no additional fetches", async (order) => {
+  const fetchesWith = async (partitions: number) => {
+    const records = numbered(40, () => 0, "x".repeat(90_000));
+    const { engine, search } = await topicWith(records, partitions);
+    const call = vi.spyOn(engine, "call");
+    expect((await search(`order=${order}`)).found).toHaveLength(40);
+    return call.mock.calls.filter(([apiKey]) => apiKey === 1).length;
+  };
+  expect(await fetchesWith(300)).toBe(await fetchesWith(1));
 });

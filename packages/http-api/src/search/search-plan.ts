@@ -16,10 +16,9 @@ import { fail, startPositions, noPartition } from "@vitrine/kafka-client";
 import { durationMs, parameterProblem } from "../query.ts";
 import type { TailStart, OffsetRange, SearchOrder, SearchPlan } from "@vitrine/kafka-client";
 import { refuse } from "../problem-error.ts";
+import { withLateMargins } from "./late-margin.ts";
 
 const START_MS = 5_000;
-/** Producers set timestamps, so a record before `until` may follow a later one. This many more offsets are checked. */
-const LATE_OFFSETS = 10_000;
 
 /** Query parameters as they come. */
 export interface SearchTerms {
@@ -132,13 +131,12 @@ async function rangesOf(
     ask({ from: "latest" }),
     end.from === "timestamp" ? ask(end) : null,
   ]);
-  return new Map(
+  const ranges = new Map(
     wanted.map((partition): [number, OffsetRange] => {
       const runs = places?.get(partition);
       const from = Math.max(starts.get(partition)!.offset, runs?.[0]?.from ?? 0, lower?.get(partition)?.offset ?? 0);
       const until = Math.min(
         latest.get(partition)!.offset,
-        (atTime?.get(partition)?.offset ?? Infinity) + LATE_OFFSETS,
         runs?.at(-1)?.upTo ?? Infinity,
         // A partition that `end` does not name was added later.
         upper === null ? Infinity : (upper.get(partition)?.offset ?? 0),
@@ -151,6 +149,7 @@ async function rangesOf(
       ];
     }),
   );
+  return atTime === null ? ranges : withLateMargins(engine, { topic, ranges, atTime, deadline });
 }
 
 function partitionsOf(topic: TopicInfo, listed: string | undefined): readonly number[] {
