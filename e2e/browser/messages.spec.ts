@@ -269,6 +269,7 @@ test("records are selected by mouse and keyboard, saved, and sent again, as they
   await page.getByTestId("picked-send").click();
   await page.getByTestId("send-records-target").selectOption("once-more");
   await page.getByTestId("send-records-edit").click();
+  await expect(page.getByTestId("send-records-target")).toBeDisabled();
   const text = page.getByTestId("send-records-text");
   const lines = (await text.inputValue()).split("\n");
   expect(lines).toHaveLength(2);

@@ -136,7 +136,7 @@ export function SendRecordsDialog({
         <TargetTopic
           here={search.topic}
           value={target}
-          isFixed={isSending}
+          isFixed={isSending || text !== null}
           onChange={(topic) => {
             setTarget(topic);
             setRun(ready);
