@@ -83,13 +83,16 @@ test("a member is told of a damaged batch once there is nothing else for it", as
     await h.ask("POST", `/topics/torn/partitions/${partition}/values`, String(value));
   h.engine.damaged.set("torn-0", 1);
   await h.ask("POST", "/groups/g/members", { topics: ["torn"], member: "m" });
-  const poll = async () => (await h.ask("GET", "/groups/g/members/m/records?wait=30s&limit=1")).json;
+  const poll = async (wait = "30s") => (await h.ask("GET", `/groups/g/members/m/records?wait=${wait}&limit=1`)).json;
   expect(await poll()).toMatchObject({ records: [{ partition: 0 }] });
   expect(await poll()).toMatchObject({ records: [{ partition: 1 }] });
-  expect(await poll()).toMatchObject({
-    kafka_error: "CORRUPT_MESSAGE",
-    detail: expect.stringContaining("the batch at offset 1 of torn-0"),
-  });
+  // The error is reported only when a poll has waited in vain for other partitions.
+  await expect
+    .poll(() => poll("50ms"))
+    .toMatchObject({
+      kafka_error: "CORRUPT_MESSAGE",
+      detail: expect.stringContaining("the batch at offset 1 of torn-0"),
+    });
   await h.ask("POST", "/topics/torn/partitions/1/values", "more");
   expect(await poll()).toMatchObject({ records: [{ partition: 1, offset: 1 }] });
 });
