@@ -235,7 +235,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
             <div
               role="radiogroup"
               aria-label="Kind of value"
-              className="inline-flex w-fit rounded-md border border-line-strong p-0.5"
+              className="inline-flex w-fit flex-wrap rounded-md border border-line-strong p-0.5"
             >
               {kinds.map(({ id, format, label }) => (
                 <button
