@@ -10,6 +10,7 @@ const WITHOUT_RECORD_CHECKS = /\/(?:accessibility|clients|clusters|gateway|limit
 /** A real browser against real clusters: two files at a time, each with a cluster of its own, because tests wait more than they compute. */
 export default defineConfig({
   testDir: ".",
+  globalSetup: "./runner/build-console.ts",
   workers: 2,
   timeout: 180_000,
   projects: [
