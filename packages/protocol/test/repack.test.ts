@@ -1,3 +1,5 @@
+import { execFileSync } from "node:child_process";
+import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { BATCH_AT, BATCH_HEADER_BYTES, isBatchError, readBatchFacts } from "../src/batch.ts";
 import { buildBatch, type RecordToWrite } from "../src/records/build.ts";
@@ -135,10 +137,12 @@ describe("bombs", () => {
       const sent = repackBatch(buildBatch(records), new Uint8Array(MAX_DECOMPRESSED_BYTES + 1), compression);
       sealBatch(sent);
       expect(sent.length).toBeLessThan(MAX_DECOMPRESSED_BYTES / 20);
-      const before = process.memoryUsage().rss;
-      const check = validateProduceBatch(sent, { ...rules, maxMessageBytes: sent.length });
-      expect(check).toMatchObject({ ok: false, error: "MESSAGE_TOO_LARGE" });
-      expect(process.memoryUsage().rss - before).toBeLessThan(200 << 20);
+      const program = fileURLToPath(new URL("./validate-in-process.ts", import.meta.url));
+      const limits = JSON.stringify({ ...rules, timestampBeforeMaxMs: NOW_MS, maxMessageBytes: sent.length });
+      const printed = execFileSync(process.execPath, [program, limits], { input: sent, encoding: "utf8" });
+      const { error, grownBytes } = JSON.parse(printed) as { error: string | null; grownBytes: number };
+      expect(error).toBe("MESSAGE_TOO_LARGE");
+      expect(grownBytes).toBeLessThan(200 << 20);
     },
   );
 });

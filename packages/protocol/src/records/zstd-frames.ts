@@ -21,8 +21,8 @@ export function unpackZstd(bytes: Uint8Array, maxBytes: number, chunkSize: numbe
   do {
     if (parts.length === FRAMES_MAX)
       throw new ProtocolError(`the zstd payload has more than ${FRAMES_MAX} frames`, "CORRUPT_MESSAGE");
-    // Node takes no limit of 0, so one byte more is allowed here and looked for below.
-    const options = { maxOutputLength: maxBytes - size + 1, chunkSize, info: true };
+    // Node rejects a limit of 0; the check below covers that case.
+    const options = { maxOutputLength: Math.max(1, maxBytes - size), chunkSize, info: true };
     const { buffer, engine } = zlib.zstdDecompressSync(bytes.subarray(at), options) as unknown as Unpacked;
     parts.push(buffer);
     size += buffer.length;
