@@ -201,7 +201,8 @@ test("records do not run away from who points at them, and the pause of the top 
   await send("c", "d", "e");
   await expect(page.getByTestId("tail-new")).toHaveText("3 new");
   await expect(rows).toHaveCount(2);
-  await page.getByTestId("tail-new").click();
+  // Leaving the list releases the records and removes the button. The test of selected records clicks it.
+  await page.mouse.move(0, 0);
   await expect(rows).toHaveCount(5);
   await page.getByTestId("pause").click();
   await expect(page.getByTestId("tail-status")).toHaveText("paused");
