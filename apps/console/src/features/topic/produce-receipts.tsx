@@ -40,7 +40,7 @@ export function Receipts({ topic, receipts }: { topic: string; receipts: readonl
           <div className="min-w-0 flex-1">
             {receipt.outcome.ok ? (
               receipt.outcome.offset === null || receipt.outcome.partition === null ? (
-                <p>Sent; nobody was asked to acknowledge it.</p>
+                <p>Sent with acks=0; the broker does not acknowledge it.</p>
               ) : (
                 <p>
                   Written to partition <strong data-testid="receipt-partition">{receipt.outcome.partition}</strong> at
