@@ -15,8 +15,8 @@ export default defineConfig({
     // Loading the same clients anew for each file took a second of processor time; what a file keeps is its own.
     isolate: false,
     // For what hangs, not for what is slow.
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
     expect: { poll: { timeout: 30_000 } },
   },
 });

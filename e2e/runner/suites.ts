@@ -21,8 +21,8 @@ const LAST_LONG_SEED = 196;
 const vitest = (args: readonly string[], echo: boolean) =>
   runWithResults("vitest", ["run", "--reporter=default", "--reporter=./e2e/runner/vitest-reporter.ts", ...args], echo);
 
-const processTests = (directories: readonly string[], echo: boolean) =>
-  vitest(["--config", "e2e/vitest.processes.config.ts", ...directories], echo);
+const processTests = (args: readonly string[], echo: boolean) =>
+  vitest(["--config", "e2e/vitest.processes.config.ts", ...args], echo);
 
 const browserTests = (directory: string, echo: boolean) =>
   runWithResults("playwright", ["test", "--config", "e2e/playwright.config.ts", directory], echo);
@@ -30,7 +30,8 @@ const browserTests = (directory: string, echo: boolean) =>
 async function preparedProcessTests(directories: readonly string[], echo: boolean): Promise<readonly TestResult[]> {
   const prepared = await runCommand("node", ["e2e/runner/prepare-long.ts"], { echo });
   if (prepared.exitCode !== 0) return [{ name: "preparing the long tests", status: "failed", detail: prepared.output }];
-  return processTests(directories, echo);
+  // Several of these files run three JVMs each; a fourth file at once starves them on two cores.
+  return processTests(["--maxWorkers=3", ...directories], echo);
 }
 
 export const SUITES: ReadonlyMap<string, Suite> = new Map(
