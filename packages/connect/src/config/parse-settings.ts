@@ -15,21 +15,42 @@ export function parseSettings<Defs extends SettingDefs>(
   texts: ReadonlyMap<string, string>,
 ): ParsedSettings<Defs> {
   const faults = new Map<string, readonly string[]>();
-  const members = Object.entries(defs).map(([name, def]): [string, Typed] => {
-    const text = texts.get(name);
-    if (text === undefined && def.default !== undefined) return [name, def.default];
-    if (text === undefined || (text.trim() === "" && def.default === undefined)) {
-      faults.set(name, [`${name} must be given: ${def.doc}`]);
-      return [name, null];
-    }
-    const parsed = parseConfigValue(asConfigDef(name, def), text);
-    if (!parsed.ok) {
-      faults.set(name, [parsed.message]);
-      return [name, null];
-    }
-    return [name, typed(def, parsed.value)];
+  const valueOf = (name: string, def: SettingDef): Typed => {
+    const parsed = parseSetting(name, def, texts.get(name));
+    if (parsed.ok) return parsed.value;
+    faults.set(name, [parsed.message]);
+    return null;
+  };
+  const members = Object.entries(defs).map(([name, def]): [string, Typed | ReadonlyMap<string, Typed>] => {
+    const { namePattern } = def;
+    if (namePattern === undefined) return [name, valueOf(name, def)];
+    const given = [...texts.keys()].filter((one) => namePattern.test(one));
+    return [name, new Map(given.map((one) => [one, valueOf(one, def)]))];
   });
   return { config: objectOf(members) as ConfigOf<Defs>, faults };
+}
+
+type ParsedSetting = { readonly ok: true; readonly value: Typed } | { readonly ok: false; readonly message: string };
+
+function parseSetting(name: string, def: SettingDef, text: string | undefined): ParsedSetting {
+  if (text === undefined && def.default !== undefined) return { ok: true, value: def.default };
+  if (text === undefined || (def.default === undefined && (def.keepsWhiteSpace ? text : text.trim()) === ""))
+    return { ok: false, message: `${name} must be given: ${def.doc}` };
+  if (def.keepsWhiteSpace) {
+    const problem = def.check?.(text) ?? null;
+    if (problem === null) return { ok: true, value: text };
+    return { ok: false, message: `Invalid value ${JSON.stringify(text)} for configuration ${name}: ${problem}` };
+  }
+  const parsed = parseConfigValue(asConfigDef(name, def), withDefinedCase(def, text));
+  return parsed.ok ? { ok: true, value: typed(def, parsed.value) } : parsed;
+}
+
+/** `UPSERT` becomes `upsert`. An exact match wins, in case two valid values differ only in case. */
+function withDefinedCase({ oneOf, type }: SettingDef, text: string): string {
+  if (oneOf === undefined) return text;
+  const defined = (given: string) =>
+    oneOf.includes(given) ? given : (oneOf.find((valid) => valid.toLowerCase() === given.toLowerCase()) ?? given);
+  return (type === "list" ? text.split(",") : [text]).map((item) => defined(item.trim())).join(",");
 }
 
 /** As people write it; null: it has none. */

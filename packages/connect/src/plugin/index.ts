@@ -22,4 +22,5 @@ export type * from "./record.ts";
 export { DATE, DECIMAL, TIME, TIMESTAMP } from "./schema.ts";
 export type { ConnectValue, Schema, SchemaAndValue, SchemaField, SchemaType } from "./schema.ts";
 export type { ConfigOf, SettingDef, SettingDefs, SettingType } from "./setting.ts";
+export { unsupportedSetting } from "./setting.ts";
 export { type PredicatePlugin, type TransformPlugin, definePredicate, defineTransform } from "./transform.ts";

@@ -21,8 +21,17 @@ export interface SettingDef {
   /** Inclusive bounds of a number. */
   readonly min?: number;
   readonly max?: number;
-  /** The only legal words. */
+  /** The only valid values. They match in any case; the connector gets them as they are spelled here. */
   readonly oneOf?: readonly string[];
+  /** The value is not trimmed, because white space is data: a separator, for example. */
+  readonly keepsWhiteSpace?: boolean;
+  /**
+   * Defines a family of settings whose names carry parameters, such as `column.mask.with.12.chars`. The connector gets
+   * a map from each given name that matches to its value. Anchor the pattern, and give the setting `default: null`.
+   */
+  readonly namePattern?: RegExp;
+  /** Validated like any other setting, but not listed in forms and plugin descriptions. */
+  readonly hidden?: boolean;
   /** What else the value must be: the rest of a sentence that says what is wrong, or null. */
   readonly check?: (value: string) => string | null;
   /** What the form calls it; its name otherwise. */
@@ -38,7 +47,23 @@ export type SettingDefs = Readonly<Record<string, SettingDef>>;
 
 /** The settings as a connector's code gets them: parsed, checked, with defaults. */
 export type ConfigOf<Defs extends SettingDefs> = {
-  readonly [Name in keyof Defs]:
-    | TypedValue<Defs[Name]>
-    | (Defs[Name] extends { readonly default: null } ? null : never);
+  readonly [Name in keyof Defs]: Defs[Name] extends { readonly namePattern: RegExp }
+    ? ReadonlyMap<string, TypedValue<Defs[Name]>>
+    : TypedValue<Defs[Name]> | (Defs[Name] extends { readonly default: null } ? null : never);
 };
+
+/**
+ * Defines a setting of the original plugin that selects, hides or routes data and is not implemented. Ignoring it would
+ * deliver the wrong data, so a configuration that sets it is rejected with `fix`. An empty value is accepted, and so are
+ * the `accepted` values, which describe what the plugin does anyway.
+ */
+export function unsupportedSetting(fix: string, ...accepted: readonly string[]) {
+  const isAccepted = (value: string) => ["", ...accepted].some((one) => one.toLowerCase() === value.toLowerCase());
+  return {
+    type: "string",
+    doc: `Not supported: ${fix}.`,
+    default: null,
+    hidden: true,
+    check: (value: string) => (isAccepted(value) ? null : `not supported; ${fix}`),
+  } as const satisfies SettingDef;
+}

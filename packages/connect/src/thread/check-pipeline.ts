@@ -1,6 +1,7 @@
 /** What is wrong with the converters and transforms of a configuration, told before a record meets them, and which settings they go by. */
 import { parseSettings } from "../config/parse-settings.ts";
 import type { SettingFault } from "../plugin/connector.ts";
+import { definedNames, describeSettings } from "./describe-plugin.ts";
 import { NotedSettings } from "./noted-settings.ts";
 import { findPlugin } from "./load-plugins.ts";
 import type { PartUse, PipelineCheck, PipelineConfig } from "./thread-calls.ts";
@@ -31,7 +32,7 @@ export async function checkPipeline(pipeline: PipelineConfig): Promise<PipelineC
 async function checkStep({ within, plugin, settings }: PartUse): Promise<PipelineCheck> {
   const step = await findPlugin(plugin, "transformation", "predicate");
   const { config, faults } = parseSettings(step.config, settings);
-  const uses = ["type", ...Object.keys(step.config)].map((name) => `${within}.${name}`);
+  const uses = ["type", ...definedNames(describeSettings(step.config), settings)].map((name) => `${within}.${name}`);
   if (faults.size === 0) return { faults: thrownBy(() => step.create(config), within, `${within}.type`), uses };
   const told = [...faults].flatMap(([name, messages]) =>
     messages.map((message) => ({ setting: `${within}.${name}`, message: `${within}: ${message}` })),

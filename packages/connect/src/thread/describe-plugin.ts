@@ -38,6 +38,18 @@ export function describeSettings(defs: SettingDefs): SettingDescription[] {
   });
 }
 
+/** The names of these settings, and the given names that belong to one of their families. */
+export function definedNames(settings: readonly SettingDescription[], given: ReadonlyMap<string, string>): string[] {
+  return settings.flatMap(({ name, namePattern }) =>
+    namePattern === undefined ? [name] : [...given.keys()].filter((one) => namePattern.test(one)),
+  );
+}
+
+/** The settings that a form shows. A family of settings has no single name to fill in. */
+export function listedSettings(settings: readonly SettingDescription[]): SettingDescription[] {
+  return settings.filter(({ hidden, namePattern }) => hidden !== true && namePattern === undefined);
+}
+
 /** Whether `connector.class`, a converter or a transform of a configuration means this plugin. */
 export function isCalled(
   { name, aliases = [] }: { readonly name: string; readonly aliases?: readonly string[] },

@@ -19,7 +19,7 @@ import { endlessFaults, readFramework } from "../config/task-config.ts";
 import { settingsOf, validatedSettings, type ValidatedSetting } from "../config/validate-config.ts";
 import { unusedSettings } from "../config/unused-settings.ts";
 import type { SettingFault } from "../plugin/connector.ts";
-import type { SettingDescription } from "../thread/describe-plugin.ts";
+import { definedNames, listedSettings, type SettingDescription } from "../thread/describe-plugin.ts";
 import type { PipelineCheck } from "../thread/thread-calls.ts";
 import type { ConnectWorker } from "./connect-worker.ts";
 import type { KnownPlugin } from "./plugin-catalog.ts";
@@ -171,7 +171,8 @@ export class Connectors {
     const plugin = this.#worker.catalog.find(name, ...types);
     if (plugin === null) return refusal("unknown", `there is no plugin ${name} here`);
     const { type, settings } = plugin;
-    return { ok: true, value: type === "source" || type === "sink" ? settingsOf(type, settings) : settings };
+    const isConnector = type === "source" || type === "sink";
+    return { ok: true, value: listedSettings(isConnector ? settingsOf(type, settings) : settings) };
   }
 
   async validate(className: string, given: Settings): Promise<Answer<Validation>> {
@@ -211,13 +212,12 @@ export class Connectors {
       ];
     }
     const defined = settingsOf(type, plugin.settings);
-    const names = defined.map(({ name }) => name);
-    const unused = unusedSettings(given, names, ofPipeline?.uses ?? null);
+    const unused = unusedSettings(given, definedNames(defined, given), ofPipeline?.uses ?? null);
     return {
       ok: true,
       value: {
         plugin,
-        settings: validatedSettings(defined, given, [...missing, ...faults, ...own], unused),
+        settings: validatedSettings(listedSettings(defined), given, [...missing, ...faults, ...own], unused),
         warnings: unused.map(({ message }) => message),
       },
     };
