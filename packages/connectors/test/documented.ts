@@ -1,14 +1,15 @@
 /** The configurations of the manual, so that tests run what people copy. */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 
-const PAGE = new URL("../../../apps/docs/connectors.md", import.meta.url);
+const MANUAL = new URL("../../../apps/docs/", import.meta.url);
 
 export type Configuration = Readonly<Record<string, string>>;
 
-/** Each ```json block that names a `connector.class`, in the order of the page. */
+/** Each ```json block that names a `connector.class`, from the connectors' pages, in the order of each page. */
 export function documentedConfigurations(): Configuration[] {
-  const page = readFileSync(PAGE, "utf8");
-  return [...page.matchAll(/```json\n([\s\S]*?)```/g)]
+  const pages = readdirSync(MANUAL).filter((name) => /^connector-.*\.md$/.test(name));
+  const text = pages.toSorted().map((name) => readFileSync(new URL(name, MANUAL), "utf8"));
+  return [...text.join("\n").matchAll(/```json\n([\s\S]*?)```/g)]
     .map(([, block]) => JSON.parse(block!) as Configuration)
     .filter((configuration) => "connector.class" in configuration);
 }
@@ -20,8 +21,7 @@ const OF_CONNECT =
 /** The connector's own settings of the first configuration in the manual with this class, with others in their place. */
 export function documented(connectorClass: string, others: Configuration = {}): Configuration {
   const found = documentedConfigurations().find((configuration) => configuration["connector.class"] === connectorClass);
-  if (found === undefined)
-    throw new Error(`the manual's page connectors.md has no configuration for ${connectorClass}`);
+  if (found === undefined) throw new Error(`the manual has no configuration for ${connectorClass}`);
   return { ...ownSettings(found), ...others };
 }
 
