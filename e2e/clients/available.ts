@@ -1,9 +1,9 @@
 /** The clients that can run on this machine, and why the others cannot. What has to be fetched comes through package registries and stays in `.cache/`. */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { nodeBinding } from "../native/node-binding.ts";
-import { kafkaJars, KAFKA_VERSION } from "../fixtures/kafka-jars.ts";
+import { debeziumJars, kafkaJars, KAFKA_VERSION } from "../fixtures/kafka-jars.ts";
 import { ROOT } from "../run-command.ts";
 import { AgentProcess, type ClientAgent, type Codec, CODECS } from "./agent.ts";
 import { Kcat } from "./kcat.ts";
@@ -126,13 +126,13 @@ export const JAVA_FLAGS: readonly string[] = [
   "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
 ];
 
-/** The class path with our Java program of that name compiled into it, or why there is none. */
+/** The class path with this Java program compiled into it. Programs in `debezium/` get Debezium's jars. */
 export function javaProgram(source: string): { ok: true; classPath: string } | { ok: false; reason: string } {
-  const jars = kafkaJars();
+  const jars = dirname(source) === "debezium" ? debeziumJars() : kafkaJars();
   if (!jars.ok) return jars;
   const file = join(HERE, source);
-  const classes = join(ROOT, ".cache", `kafka-${KAFKA_VERSION}`, "classes");
-  const compiled = join(classes, source.replace(".java", ".class"));
+  const classes = join(jars.classPath, "..", "..", "classes");
+  const compiled = join(classes, `${basename(source, ".java")}.class`);
   const classPath = `${classes}:${jars.classPath}`;
   if (!existsSync(compiled) || statSync(compiled).mtimeMs < statSync(file).mtimeMs) {
     mkdirSync(classes, { recursive: true });

@@ -12,5 +12,6 @@ import { ROOT } from "../run-command.ts";
 process.env[MAY_COMPILE] = "yes";
 console.log("Preparing Kafka clients, Apache Kafka and connector servers in .cache/; the first time takes minutes.");
 await findClients();
-for (const source of readdirSync(join(ROOT, "e2e/clients"))) if (source.endsWith(".java")) javaProgram(source);
+for (const source of readdirSync(join(ROOT, "e2e/clients"), { recursive: true, encoding: "utf8" }))
+  if (source.endsWith(".java")) javaProgram(source);
 for (const server of SERVER_PACKAGES.keys()) findProgram(server);
