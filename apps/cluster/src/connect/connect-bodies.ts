@@ -27,7 +27,9 @@ export function taskBody(status: UnitStatus, id: number) {
   return { id, ...unitBody(status) };
 }
 
-function unitBody({ state, workerId, trace, version }: UnitStatus) {
+function unitBody({ state, workerId, trace: failure, version, progress }: UnitStatus) {
+  // Kafka has no state for a task that is retrying. It stays RUNNING, with the reason where existing tools show one.
+  const trace = failure ?? (state === "RUNNING" ? (progress?.connectionError ?? null) : null);
   return {
     state,
     worker_id: workerId,
@@ -51,6 +53,7 @@ export function progressBody({ tasks }: ConnectorStatus) {
           retries: progress.retries,
           lag: progress.lag,
           last_error: progress.lastError,
+          connection_error: progress.connectionError ?? null,
         },
   );
 }

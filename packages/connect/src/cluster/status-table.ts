@@ -29,6 +29,8 @@ export interface Progress {
   /** Records of the log that a sink has not read yet; null: a source, or a sink that does not read now. */
   readonly lag: number | null;
   readonly lastError: string | null;
+  /** Why the task cannot reach its source or target now (CN44). Absent in statuses of earlier releases. */
+  readonly connectionError?: string | null;
 }
 
 const STATES: ReadonlySet<string> = new Set([

@@ -55,7 +55,7 @@ export const COMMON = {
   },
   "errors.retry.timeout": {
     type: "long",
-    doc: "Milliseconds for which a conversion or transform is tried again where that may help; -1: for ever.",
+    doc: "Milliseconds for which a transient error of a converter or transform is retried before the task fails; 0 or -1: no limit. The record is never skipped.",
     default: 0,
     min: -1,
     group: "Error Handling",

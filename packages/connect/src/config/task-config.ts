@@ -89,7 +89,7 @@ export function readFramework(
       transforms,
       errors: {
         tolerate: common.config["errors.tolerance"] === "all",
-        retryTimeoutMs: retryTimeoutMs === -1 ? Infinity : retryTimeoutMs,
+        retryTimeoutMs: retryTimeoutMs <= 0 ? Infinity : retryTimeoutMs,
         retryDelayMaxMs: common.config["errors.retry.delay.max.ms"],
         log: common.config["errors.log.enable"],
       },

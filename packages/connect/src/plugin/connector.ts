@@ -2,7 +2,7 @@
  * What a connector is: a plain object that a module exports by `default` (or several, as an array). Nothing of it runs outside threads of its own.
  *
  * An error that a task throws fails it, in words that people read in its status: say what happened, to what, and what to do. After an error with
- * `retriable: true` the same call is made again until it goes well, or nobody waits for it any more.
+ * `retriable: true` the same call is made again until it succeeds or the task stops; a task whose `start` failed is replaced by a new one.
  */
 import type { Position, SinkRecord, SourceRecord, TopicOffset, TopicPartition } from "./record.ts";
 import type { ConfigOf, SettingDefs } from "./setting.ts";
@@ -63,6 +63,11 @@ export interface TaskContext {
   readonly signal: AbortSignal;
   /** A line in the worker's log. */
   readonly log: (level: "info" | "warn" | "error", message: string) => void;
+  /**
+   * Shows in the task's status why its source or target is unreachable; null clears it. For tasks that reconnect in the
+   * background: a retriable error that a call throws is shown until a call succeeds, without this.
+   */
+  readonly reportConnection: (problem: string | null) => void;
 }
 
 export interface SourceContext extends TaskContext {

@@ -50,4 +50,9 @@ export interface TopicPartition {
 
 export interface TopicOffset extends TopicPartition {
   readonly offset: number;
+  /**
+   * On what a sink gets: the id of the topic. A topic that is deleted and recreated starts again at offset 0 with a new
+   * id. Absent where the cluster has no topic ids (Kafka before 2.8).
+   */
+  readonly topicId?: string;
 }

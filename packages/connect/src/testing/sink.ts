@@ -14,6 +14,9 @@ export interface TestRecord {
   readonly value: SchemaAndValue;
   readonly key?: SchemaAndValue;
   readonly topic?: string;
+  readonly topicId?: string;
+  /** The topic name after a routing transform; `original` keeps `topic`. */
+  readonly routedTo?: string;
   readonly partition?: number;
   readonly offset?: number;
   readonly headers?: readonly ConnectHeader[];
@@ -26,6 +29,8 @@ export interface TestedSink {
   commit(): Promise<readonly TopicOffset[]>;
   /** Those that the task could not write. */
   readonly reported: readonly { readonly record: SinkRecord; readonly error: Error }[];
+  /** What the task last passed to `reportConnection`. */
+  readonly connectionProblem: string | null;
   stop(): Promise<void>;
 }
 
@@ -39,23 +44,34 @@ export async function startSink<Defs extends SettingDefs>(
   const reported: { readonly record: SinkRecord; readonly error: Error }[] = [];
   const next = new Map<string, TopicOffset>();
   const task = connector.task(configOf(connector.config, settings), options.own ?? {});
+  let connectionProblem: string | null = null;
   await task.start?.({
     connector: connector.name,
     task: 0,
     signal: ending.signal,
     log: () => undefined,
+    reportConnection: (problem) => void (connectionProblem = problem),
     report: async (record, error) => void reported.push({ record, error }),
   });
   return {
     reported,
+    get connectionProblem() {
+      return connectionProblem;
+    },
     async put(given) {
       const opened: TopicPartition[] = [];
       const records = given.map((record): SinkRecord => {
         const { topic = "test", partition = 0, value, key = { value: null }, headers = [], timestampMs = 0 } = record;
         const offset = record.offset ?? next.get(`${topic}-${partition}`)?.offset ?? 0;
         if (!next.has(`${topic}-${partition}`)) opened.push({ topic, partition });
-        next.set(`${topic}-${partition}`, { topic, partition, offset: offset + 1 });
-        return { topic, partition, key, value, headers, timestampMs, original: { topic, partition, offset } };
+        const original = {
+          topic,
+          partition,
+          offset,
+          ...(record.topicId === undefined ? {} : { topicId: record.topicId }),
+        };
+        next.set(`${topic}-${partition}`, { ...original, offset: offset + 1 });
+        return { topic: record.routedTo ?? topic, partition, key, value, headers, timestampMs, original };
       });
       if (opened.length > 0) await task.open?.(opened);
       await task.put(records);

@@ -16,6 +16,8 @@ export interface TestedSource {
   next(count: number): Promise<SourceRecord[]>;
   /** How far it has come, by source partition. */
   readonly offsets: ReadonlyMap<string, Position>;
+  /** What the task last passed to `reportConnection`. */
+  readonly connectionProblem: string | null;
   stop(): Promise<void>;
 }
 
@@ -28,16 +30,21 @@ export async function startSource<Defs extends SettingDefs>(
   const offsets = new Map(options.offsets);
   const ending = new AbortController();
   const task = connector.task(configOf(connector.config, settings), options.own ?? {});
+  let connectionProblem: string | null = null;
   await task.start?.({
     connector: connector.name,
     task: 0,
     signal: ending.signal,
     log: () => undefined,
+    reportConnection: (problem) => void (connectionProblem = problem),
     offsets: async (partitions) => partitions.map((partition) => offsets.get(offsetKey(partition)) ?? null),
   });
   let written = 0;
   return {
     offsets,
+    get connectionProblem() {
+      return connectionProblem;
+    },
     async next(count) {
       const records: SourceRecord[] = [];
       while (records.length < count) {

@@ -9,10 +9,14 @@ import { findPlugin, pluginsOf } from "./load-plugins.ts";
 import { checkPipeline } from "./check-pipeline.ts";
 import { SinkSide } from "./sink-side.ts";
 import { SourceSide } from "./source-side.ts";
-import type { PlannedTasks, PluginUse, ThreadCalls, WorkerCalls } from "./thread-calls.ts";
+import type { TaskThread } from "./start-task.ts";
+import { TaskHealth } from "./task-health.ts";
+import type { PlannedTasks, PluginUse, TaskStart, ThreadCalls, WorkerCalls } from "./thread-calls.ts";
 
 let source: SourceSide | null = null;
 let sink: SinkSide | null = null;
+const stopping = new AbortController();
+const ending = new AbortController();
 
 const calls: ThreadCalls = {
   describe: async (module) => (await pluginsOf(module)).map(describePlugin),
@@ -26,22 +30,31 @@ const calls: ThreadCalls = {
   validatePipeline: checkPipeline,
   plan: (connector, use, maxTasks) => plan(connector, use, maxTasks),
   async startSource(start) {
-    source = await SourceSide.start(worker, start);
+    source = await SourceSide.start(taskThread(start), start);
     return source.hearsPlaces;
   },
   poll: () => source!.poll() as unknown as ReturnType<ThreadCalls["poll"]>,
-  interrupt: () => (source ?? sink)?.interrupt(),
+  interrupt: () => source?.interrupt(),
+  stopRetrying: () => stopping.abort(),
   written: (places) => source!.written(places),
   committed: () => source!.committed(),
-  startSink: async (start) => void (sink = await SinkSide.start(worker, start)),
+  startSink: async (start) => void (sink = await SinkSide.start(taskThread(start), start)),
   open: (partitions) => sink!.open(partitions),
-  put: (pack) => sink!.put(pack),
+  put: (pack, topicIds) => sink!.put(pack, topicIds),
   commit: (offsets) => sink!.commit(offsets),
   close: (partitions) => sink!.close(partitions),
-  stop: async () => (source ?? sink)?.stop(),
+  async stop() {
+    ending.abort();
+    await (source ?? sink)?.stop();
+  },
 };
 
 const worker = new CallPort<WorkerCalls>(parentPort!, calls as unknown as Calls);
+
+function taskThread({ pipeline }: TaskStart): TaskThread {
+  const health = new TaskHealth(worker, pipeline.errors.retryDelayMaxMs);
+  return { worker, health, stopping: stopping.signal, ending: ending.signal };
+}
 
 async function plan(name: string, { plugin, settings }: PluginUse, maxTasks: number): Promise<PlannedTasks> {
   const connector = await findPlugin(plugin, "source", "sink");

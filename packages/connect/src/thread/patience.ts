@@ -17,7 +17,7 @@ export async function patiently<Result>(
   { delayMaxMs, forMs, signal, onRetry }: Patience,
 ): Promise<Result> {
   const deadline = performance.now() + forMs;
-  for (let delayMs = FIRST_DELAY_MS; ; delayMs = Math.min(delayMaxMs, 2 * delayMs)) {
+  for (let delayMs = Math.min(delayMaxMs, FIRST_DELAY_MS); ; delayMs = Math.min(delayMaxMs, 2 * delayMs)) {
     try {
       return await act();
     } catch (error) {

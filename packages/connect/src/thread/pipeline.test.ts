@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import type { Converter } from "../plugin/converter.ts";
 import type { CallPort } from "./call-port.ts";
 import { Pipeline } from "./pipeline.ts";
-import type { WorkerCalls } from "./thread-calls.ts";
+import { TaskHealth } from "./task-health.ts";
+import type { ErrorPolicy, WorkerCalls } from "./thread-calls.ts";
 
 const plain: Converter = {
   toConnect: (_topic, bytes) => ({ value: bytes }),
@@ -24,14 +25,19 @@ const broken: Converter = {
   },
 };
 
-function pipeline(key: Converter, value: Converter): Pipeline {
+/** The pipeline, and the calls that it makes to its worker. */
+function open(key: Converter, value: Converter, errors: Partial<ErrorPolicy> = {}, stopping = new AbortController()) {
   const named = (name: string, part: Converter) => ({ name, part });
-  const policy = { tolerate: false, retryTimeoutMs: 0, retryDelayMaxMs: 1, log: false };
-  // Nothing is asked of the worker where nothing is skipped.
-  const worker = {} as CallPort<WorkerCalls>;
+  const policy = { tolerate: false, retryTimeoutMs: Infinity, retryDelayMaxMs: 1, log: false, ...errors };
+  const calls: unknown[][] = [];
+  const call = async (name: string, args: readonly unknown[]) => void calls.push([name, ...args]);
+  const worker = { call } as unknown as CallPort<WorkerCalls>;
   const converters = { key: named("K", key), value: named("V", value), header: named("H", plain) };
-  return new Pipeline(converters, [], policy, worker, new AbortController().signal);
+  const thread = { worker, health: new TaskHealth(worker, 1), stopping: stopping.signal, ending: stopping.signal };
+  return { pipeline: new Pipeline(converters, [], policy, thread), calls };
 }
+
+const pipeline = (key: Converter, value: Converter) => open(key, value).pipeline;
 
 const record = { topic: "t", value: { value: null }, sourcePartition: {}, sourceOffset: {} };
 
@@ -39,4 +45,36 @@ test("CN33 a converter that fails later is at fault itself, and leaves no failur
   await expect(pipeline(away("key"), plain).toLog([record])).rejects.toThrow(/the key .*converting its key/);
   await expect(pipeline(away("key"), away("value")).toLog([record])).rejects.toThrow("no schema for the key");
   await expect(pipeline(away("key"), broken).toLog([record])).rejects.toThrow(/no value .*converting its value/);
+});
+
+/** Fails with a transient error so many times. */
+function unreachable(failures: number): Converter {
+  const attempt = () => {
+    if (failures-- > 0) throw Object.assign(new Error("the registry is unreachable"), { retriable: true });
+  };
+  return { ...plain, toConnect: async (_topic, bytes) => (attempt(), { value: bytes }) };
+}
+
+const raw = { topic: "t", partition: 0, offset: 7, timestampMs: 0, key: null, value: null, headers: [] };
+
+test("CN33 CN44 a transient error is retried under errors.tolerance=all, and shown until it is over", async () => {
+  const { pipeline: tolerant, calls } = open(plain, unreachable(3), { tolerate: true });
+  const records = await tolerant.toSink([raw], new Map([["t", "id"]]));
+  expect(records.map(({ original }) => original)).toEqual([{ topic: "t", partition: 0, offset: 7, topicId: "id" }]);
+  expect(calls.filter(([name]) => name !== "count")).toEqual([
+    ["connection", "the registry is unreachable"],
+    ["connection", null],
+  ]);
+});
+
+test("CN33 a record is not skipped when retries end with errors.retry.timeout or with the task", async () => {
+  const stopped = new AbortController();
+  stopped.abort();
+  for (const { pipeline: tolerant, calls } of [
+    open(plain, unreachable(Infinity), { tolerate: true, retryTimeoutMs: 3 }),
+    open(plain, unreachable(Infinity), { tolerate: true }, stopped),
+  ]) {
+    await expect(tolerant.toSink([raw], new Map())).rejects.toThrow("the registry is unreachable");
+    expect(JSON.stringify(calls)).not.toMatch(/deadLetter|skipped/);
+  }
 });

@@ -3,12 +3,12 @@ import type { Converter } from "../plugin/converter.ts";
 import type { ConnectHeader, ConnectRecord, SinkRecord, SourceRecord } from "../plugin/record.ts";
 import type { SchemaAndValue } from "../plugin/schema.ts";
 import { type Transformation, openTransforms } from "../transforms/open-transforms.ts";
-import { type CallPort, carry } from "./call-port.ts";
+import { carry, isRetriable } from "./call-port.ts";
 import { DeliveredRecord } from "./delivered-record.ts";
 import { findPlugin } from "./load-plugins.ts";
-import { patiently } from "./patience.ts";
 import type { RawHeader, RawRecord } from "./record-pack.ts";
-import type { ErrorPolicy, PipelineConfig, PluginUse, Stage, Trouble, WorkerCalls } from "./thread-calls.ts";
+import type { TaskThread } from "./start-task.ts";
+import type { ErrorPolicy, PipelineConfig, PluginUse, Stage, TopicIds, Trouble } from "./thread-calls.ts";
 
 interface Converters {
   readonly key: Named<Converter>;
@@ -23,11 +23,7 @@ interface Named<Part> {
 
 const NOTHING: SchemaAndValue = { schema: null, value: null };
 
-export async function openPipeline(
-  config: PipelineConfig,
-  worker: CallPort<WorkerCalls>,
-  signal: AbortSignal,
-): Promise<Pipeline> {
+export async function openPipeline(config: PipelineConfig, thread: TaskThread): Promise<Pipeline> {
   const open = async ({ plugin, settings }: PluginUse, of: "key" | "value" | "header") => {
     const found = await findPlugin(plugin, "converter");
     return { name: found.name, part: found.create(settings, of) };
@@ -37,32 +33,24 @@ export async function openPipeline(
     value: await open(config.value, "value"),
     header: await open(config.header, "header"),
   };
-  return new Pipeline(converters, await openTransforms(config.transforms), config.errors, worker, signal);
+  return new Pipeline(converters, await openTransforms(config.transforms), config.errors, thread);
 }
 
 export class Pipeline {
   readonly #converters: Converters;
   readonly #transforms: readonly Transformation[];
   readonly #policy: ErrorPolicy;
-  readonly #worker: CallPort<WorkerCalls>;
-  readonly #signal: AbortSignal;
+  readonly #thread: TaskThread;
   /** What is being done, for the words when it fails. */
   #stage: Stage = "VALUE_CONVERTER";
   #className = "";
   #filtered = 0;
 
-  constructor(
-    converters: Converters,
-    transforms: readonly Transformation[],
-    policy: ErrorPolicy,
-    worker: CallPort<WorkerCalls>,
-    signal: AbortSignal,
-  ) {
+  constructor(converters: Converters, transforms: readonly Transformation[], policy: ErrorPolicy, thread: TaskThread) {
     this.#converters = converters;
     this.#transforms = transforms;
     this.#policy = policy;
-    this.#worker = worker;
-    this.#signal = signal;
+    this.#thread = thread;
   }
 
   /** What a source gave, as bytes. */
@@ -71,10 +59,10 @@ export class Pipeline {
   }
 
   /** What the log gave, as a sink reads it. */
-  async toSink(records: readonly RawRecord[]): Promise<readonly SinkRecord[]> {
+  async toSink(records: readonly RawRecord[], topicIds: TopicIds): Promise<readonly SinkRecord[]> {
     const { results } = await this.#each(
       records,
-      (record) => this.#read(record),
+      (record) => this.#read(record, topicIds.get(record.topic)),
       (record) => record,
     );
     return results;
@@ -87,21 +75,14 @@ export class Pipeline {
     if (!this.#policy.tolerate)
       // Where it was thrown is where the plugin did it, not here.
       throw Object.assign(new Error(`${what}; errors.tolerance=all would skip it`), { stack: trouble.stack });
-    if (this.#policy.log) void this.#worker.call("log", ["warn", `skipped ${what}`]);
-    void this.#worker.call("count", [{ skipped: 1, lastError: what }]);
-    if (record === null) return;
-    const own = withOwnBytes(record);
-    // What is not there yet would be lost with the offset that passes it.
-    await patiently(() => this.#worker.call("deadLetter", [own, trouble]), {
-      delayMaxMs: this.#policy.retryDelayMaxMs,
-      forMs: Infinity,
-      signal: this.#signal,
-      onRetry: (error) => this.#countRetry(error),
-    });
-  }
-
-  #countRetry(error: unknown): void {
-    void this.#worker.call("count", [{ retries: 1, lastError: carry(error).message }]);
+    const { worker, health, stopping } = this.#thread;
+    if (record !== null) {
+      const own = withOwnBytes(record);
+      // A record that is not in the dead letter queue yet would be lost with the offset that passes it.
+      await health.retrying(() => worker.call("deadLetter", [own, trouble]), stopping);
+    }
+    if (this.#policy.log) void worker.call("log", ["warn", `skipped ${what}`]);
+    void worker.call("count", [{ skipped: 1, lastError: what }]);
   }
 
   async #each<In, Out>(
@@ -128,7 +109,7 @@ export class Pipeline {
       results.push(result);
       kept?.push(item);
     }
-    if (this.#filtered > 0) void this.#worker.call("count", [{ filtered: this.#filtered }]);
+    if (this.#filtered > 0) void this.#thread.worker.call("count", [{ filtered: this.#filtered }]);
     this.#filtered = 0;
     return { results, kept: kept ?? items };
   }
@@ -139,7 +120,7 @@ export class Pipeline {
     rawOf: ((item: In) => RawRecord) | null,
     thrown: unknown,
   ): Promise<Out | null> {
-    const { retryTimeoutMs, retryDelayMaxMs } = this.#policy;
+    const { health, stopping } = this.#thread;
     let isFirst = true;
     const act = () => {
       if (!isFirst) return step(item);
@@ -147,13 +128,10 @@ export class Pipeline {
       throw thrown;
     };
     try {
-      return await patiently(act, {
-        delayMaxMs: retryDelayMaxMs,
-        forMs: retryTimeoutMs,
-        signal: this.#signal,
-        onRetry: (again) => this.#countRetry(again),
-      });
+      return await health.retrying(act, stopping, this.#policy.retryTimeoutMs);
     } catch (error) {
+      // The task is stopping or out of time. The record is not at fault, and is delivered again after the next start (CN33).
+      if (isRetriable(error)) throw error;
       await this.giveUp(rawOf?.(item) ?? null, troubleOf(this.#stage, this.#className, error));
       return null;
     }
@@ -232,9 +210,10 @@ export class Pipeline {
     }));
   }
 
-  #read(raw: RawRecord): SinkRecord | null | Promise<SinkRecord | null> {
+  #read(raw: RawRecord, topicId: string | undefined): SinkRecord | null | Promise<SinkRecord | null> {
     const { topic, offset, headers } = raw;
-    const original = { topic, partition: raw.partition ?? 0, offset };
+    const partition = raw.partition ?? 0;
+    const original = topicId === undefined ? { topic, partition, offset } : { topic, partition, offset, topicId };
     const { key: ofKey, value: ofValue, header } = this.#converters;
     this.#at("KEY_CONVERTER", ofKey.name);
     const key = heard(ofKey.part.toConnect(topic, raw.key));

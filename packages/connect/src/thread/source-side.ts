@@ -3,69 +3,53 @@ import { parseSettings } from "../config/parse-settings.ts";
 import { offsetKey } from "../data/offset-key.ts";
 import type { SourceTask } from "../plugin/connector.ts";
 import type { Position, SourceRecord } from "../plugin/record.ts";
-import { type CallPort, isRetriable, Moved } from "./call-port.ts";
+import { isRetriable, Moved } from "./call-port.ts";
 import { findPlugin } from "./load-plugins.ts";
-import { patiently } from "./patience.ts";
 import { openPipeline, type Pipeline } from "./pipeline.ts";
 import { packRecords, transferOf } from "./record-pack.ts";
-import type { Places, SourceBatch, TaskStart, WorkerCalls } from "./thread-calls.ts";
+import { startTask, type TaskThread } from "./start-task.ts";
+import type { Places, SourceBatch, TaskStart } from "./thread-calls.ts";
 
 export class SourceSide {
-  readonly #worker: CallPort<WorkerCalls>;
+  readonly #thread: TaskThread;
   readonly #task: SourceTask;
   readonly #pipeline: Pipeline;
-  readonly #ending: AbortController;
-  readonly #delayMaxMs: number;
   /** Batches whose places have not been told yet, oldest first; without the records that were left out. None where the task does not ask. */
   readonly #unplaced: (readonly SourceRecord[])[] = [];
   #waiting = new AbortController();
 
-  private constructor(
-    worker: CallPort<WorkerCalls>,
-    task: SourceTask,
-    pipeline: Pipeline,
-    ending: AbortController,
-    delayMaxMs: number,
-  ) {
-    this.#worker = worker;
+  private constructor(thread: TaskThread, task: SourceTask, pipeline: Pipeline) {
+    this.#thread = thread;
     this.#task = task;
     this.#pipeline = pipeline;
-    this.#ending = ending;
-    this.#delayMaxMs = delayMaxMs;
   }
 
-  static async start(worker: CallPort<WorkerCalls>, start: TaskStart): Promise<SourceSide> {
+  static async start(thread: TaskThread, start: TaskStart): Promise<SourceSide> {
     const plugin = await findPlugin(start.plugin, "source");
-    const ending = new AbortController();
-    const task = plugin.task(parseSettings(plugin.config, start.settings).config, start.own);
-    const pipeline = await openPipeline(start.pipeline, worker, ending.signal);
-    await task.start?.({
-      connector: start.connector,
-      task: start.task,
-      signal: ending.signal,
-      log: (level, message) => void worker.call("log", [level, message]),
-      offsets: (partitions) => worker.call("offsets", [start.connector, partitions]),
-    });
-    return new SourceSide(worker, task, pipeline, ending, start.pipeline.errors.retryDelayMaxMs);
+    const { config } = parseSettings(plugin.config, start.settings);
+    const pipeline = await openPipeline(start.pipeline, thread);
+    const offsets = (partitions: readonly Position[]) => thread.worker.call("offsets", [start.connector, partitions]);
+    const task = await startTask(
+      thread,
+      start,
+      () => plugin.task(config, start.own),
+      (created, context) => created.start?.({ ...context, offsets }),
+    );
+    return new SourceSide(thread, task, pipeline);
   }
 
   async poll(): Promise<Moved<SourceBatch> | null> {
     this.#waiting = new AbortController();
     const { signal } = this.#waiting;
-    if (this.#ending.signal.aborted) this.#waiting.abort();
-    const records = await patiently(() => this.#task.poll(signal), {
-      delayMaxMs: this.#delayMaxMs,
-      forMs: Infinity,
-      signal,
-      onRetry: (error) =>
-        void this.#worker.call("count", [
-          { retries: 1, lastError: error instanceof Error ? error.message : String(error) },
-        ]),
-    }).catch((error: unknown) => {
-      // Nobody waits for what is away any more: that is a pause or the end, and no failure.
-      if (signal.aborted && isRetriable(error)) return [];
-      throw error;
-    });
+    const { health, ending } = this.#thread;
+    if (ending.aborted) this.#waiting.abort();
+    const records = await health
+      .retrying(() => this.#task.poll(signal), signal)
+      .catch((error: unknown) => {
+        // Nobody waits for what is away any more: that is a pause or the end, and no failure.
+        if (signal.aborted && isRetriable(error)) return [];
+        throw error;
+      });
     if (records === undefined || records.length === 0) return null;
     const { results, kept } = await this.#pipeline.toLog(records);
     // The task may use its list again for the next poll.
@@ -103,7 +87,6 @@ export class SourceSide {
   }
 
   async stop(): Promise<void> {
-    this.#ending.abort();
     this.#waiting.abort();
     await this.#task.stop?.();
   }

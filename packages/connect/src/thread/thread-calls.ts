@@ -40,6 +40,7 @@ export interface PipelineConfig {
 
 export interface ErrorPolicy {
   readonly tolerate: boolean;
+  /** How long a conversion or transform is retried before the task fails. */
   readonly retryTimeoutMs: number;
   readonly retryDelayMaxMs: number;
   /** Each goes into the log of the worker, with the record's place. */
@@ -80,6 +81,9 @@ export interface PipelineCheck {
   readonly uses: readonly string[];
 }
 
+/** Topic name to topic id. Topics of clusters without topic ids are absent. */
+export type TopicIds = ReadonlyMap<string, string>;
+
 /** What the thread answers. */
 export type ThreadCalls = {
   describe(module: string): Promise<readonly PluginDescription[]>;
@@ -90,14 +94,16 @@ export type ThreadCalls = {
   startSource(start: TaskStart): Promise<boolean>;
   /** null: the wait was ended. */
   poll(): Promise<SourceBatch | null>;
-  /** Ends the wait of a poll; a sink tries no longer what does not go well. */
+  /** Ends the wait of a poll. */
   interrupt(): void;
+  /** The task is about to stop: calls that are being retried fail with their last error. */
+  stopRetrying(): void;
   /** Of the oldest batches that it has not heard of. */
   written(places: readonly Places[]): Promise<void>;
   committed(): Promise<void>;
   startSink(start: TaskStart): Promise<void>;
   open(partitions: readonly TopicPartition[]): Promise<void>;
-  put(pack: RecordPack): Promise<void>;
+  put(pack: RecordPack, topicIds: TopicIds): Promise<void>;
   /** Offsets that may be committed. */
   commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]>;
   close(partitions: readonly TopicPartition[]): Promise<void>;
@@ -130,6 +136,8 @@ export type WorkerCalls = {
   offsets(connector: string, partitions: readonly Position[]): Promise<readonly (Position | null)[]>;
   log(level: "info" | "warn" | "error", message: string): void;
   count(counts: Counts): void;
+  /** Why the task cannot reach its source or target; null: it can again. */
+  connection(problem: string | null): void;
   /** Resolves when the record is in the dead-letter topic, or there is none. */
   deadLetter(record: RawRecord, trouble: Trouble): Promise<void>;
 };

@@ -56,6 +56,7 @@ export class PluginDesk {
       offsets,
       log,
       count: () => undefined,
+      connection: () => undefined,
       deadLetter: () => Promise.resolve(),
     });
     void thread.ended.then(() => {

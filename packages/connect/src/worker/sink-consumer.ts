@@ -3,6 +3,7 @@
  * place at once, and the one before can commit nothing any more.
  */
 import type { Position } from "@vitrine/api";
+import { ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
 import {
@@ -15,6 +16,7 @@ import {
   within,
 } from "@vitrine/kafka-client";
 import type { TopicOffset } from "../plugin/record.ts";
+import type { TopicIds } from "../thread/thread-calls.ts";
 
 export interface SinkConsumerOptions {
   readonly engine: Engine;
@@ -28,6 +30,7 @@ export interface SinkConsumerOptions {
 
 export interface ReadRecords {
   readonly records: readonly DeliveredRecord[];
+  readonly topicIds: TopicIds;
   readonly lag: number;
 }
 
@@ -146,14 +149,17 @@ export class SinkConsumer {
     });
     // A rebalance has begun: they are read again by whoever has them afterwards.
     if (interrupt.signal.aborted) return null;
+    const topicIds = new Map<string, string>();
     for (const position of positions) {
       const id = partitionId(position);
+      const topicId = position.next.topic ?? ZERO_UUID;
+      if (topicId !== ZERO_UUID) topicIds.set(position.topic, topicId);
       // Who gave something waits behind the others: an answer has only so much room.
       if (this.#positions.get(id)?.next.offset !== position.next.offset) this.#positions.delete(id);
       this.#positions.set(id, position);
     }
     this.#fault = fault?.message ?? null;
-    return fault !== null && records.length === 0 ? null : { records, lag };
+    return fault !== null && records.length === 0 ? null : { records, topicIds, lag };
   }
 
   /** What was read last, as far as it is this task's still: the rest is given by whoever has it now. */

@@ -4,6 +4,7 @@ import { namePattern } from "../config/name-pattern.ts";
 import type { TopicPartition } from "../plugin/record.ts";
 import { pause } from "../thread/patience.ts";
 import { packRecords, type RawRecord, transferOf } from "../thread/record-pack.ts";
+import type { TopicIds } from "../thread/thread-calls.ts";
 import { type ReadRecords, SinkConsumer } from "./sink-consumer.ts";
 import { StartOver } from "./start-over.ts";
 import type { TaskRoom } from "./task-host.ts";
@@ -35,6 +36,8 @@ class SinkLoop {
   #committedMs = performance.now();
   /** Read, and not given to the task yet. */
   #waiting: readonly DeliveredRecord[] = [];
+  /** Of the topics that those records were read from. */
+  #topicIds: TopicIds = new Map();
   /** Records that are not even read. */
   #unread = 0;
   /** When the last read came to something. */
@@ -63,11 +66,7 @@ class SinkLoop {
   async run(): Promise<void> {
     const { thread, start, stopping, isPaused, nextChange, host } = this.#room;
     await thread.calls.call("startSink", [start]);
-    const interrupt = () => {
-      this.#consumer.interrupt();
-      thread.calls.call("interrupt", []).catch(() => undefined);
-    };
-    stopping.addEventListener("abort", interrupt, { once: true });
+    stopping.addEventListener("abort", () => this.#consumer.interrupt(), { once: true });
     while (!stopping.aborted) {
       await this.#handOver();
       if (isPaused()) {
@@ -97,6 +96,7 @@ class SinkLoop {
     if (read === null) return false;
     this.#unread = read.lag;
     this.#waiting = read.records;
+    this.#topicIds = read.topicIds;
     if (read.records.length > 0) this.#readMs = performance.now();
     return true;
   }
@@ -116,7 +116,7 @@ class SinkLoop {
     for (const topic of pack.topics) host.sawTopic(spec.connector, topic, spec.task);
     counters.read += given.length;
     const skipped = counters.skipped + counters.filtered;
-    await thread.calls.call("put", [pack], transferOf(pack));
+    await thread.calls.call("put", [pack, this.#topicIds], transferOf(pack));
     counters.written += given.length - (counters.skipped + counters.filtered - skipped);
     this.#consumer.put(given);
   }

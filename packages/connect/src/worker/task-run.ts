@@ -33,6 +33,7 @@ export function startTask(
     retries: 0,
     lag: null,
     lastError: null,
+    connectionError: null,
   };
   const stopping = new AbortController();
   let isPaused = target === "PAUSED";
@@ -63,6 +64,12 @@ export function startTask(
       offsets: host.offsets,
       log: (level, message) => host.log(level, `${label}: ${message}`),
       count: (counts) => count(counters, counts),
+      connection(problem) {
+        if (problem !== null && counters.connectionError === null) host.log("warn", `${label} is retrying: ${problem}`);
+        if (problem === null) host.log("info", `${label} has recovered`);
+        counters.connectionError = problem;
+        counters.lastError = problem ?? counters.lastError;
+      },
       deadLetter: (record, trouble) =>
         type === "source"
           ? Promise.resolve()
@@ -91,6 +98,7 @@ export function startTask(
       await thread.calls.call("stop", []);
     } finally {
       await thread.end();
+      counters.connectionError = null;
     }
   };
   const run = async () => {
@@ -136,6 +144,7 @@ export function startTask(
       if (!hasFailed) tell({ state: isPaused ? "PAUSED" : "RUNNING", trace: null });
     },
     async stop() {
+      thread?.calls.call("stopRetrying", []).catch(() => undefined);
       stopping.abort();
       changed();
       const timer = setTimeout(() => {

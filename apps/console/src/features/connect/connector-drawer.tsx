@@ -120,6 +120,7 @@ function Tasks({ row: { name, type, connector } }: { row: ConnectorRow }) {
               <div className="flex flex-wrap items-center gap-x-3">
                 <span className="num w-6 text-ink-3">{task.id}</span>
                 <ConnectorState state={task.state} testId={`connector-task-${task.id}-state`} />
+                {task.state === "RUNNING" && task.trace !== undefined && <Tag tone="warn">Retrying</Tag>}
                 <span className="num text-ink-2">
                   {`${formatInteger(progress?.read)} read, ${formatInteger(progress?.written)} written${lag}`}
                 </span>

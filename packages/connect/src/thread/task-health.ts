@@ -1,0 +1,46 @@
+/** Whether a task can reach its source or target, as its status shows it, and the retries that affect that (CN44). */
+import { type CallPort, carry } from "./call-port.ts";
+import { patiently } from "./patience.ts";
+import type { WorkerCalls } from "./thread-calls.ts";
+
+/** The status is written to a topic and returned by every status request. */
+const PROBLEM_LENGTH_MAX = 1_000;
+
+export class TaskHealth {
+  readonly #worker: Pick<CallPort<WorkerCalls>, "call">;
+  readonly #delayMaxMs: number;
+  #problem: string | null = null;
+  /** The problem is an error that was thrown, so a call that succeeds clears it. A task clears its own reports. */
+  #isThrown = false;
+
+  constructor(worker: Pick<CallPort<WorkerCalls>, "call">, delayMaxMs: number) {
+    this.#worker = worker;
+    this.#delayMaxMs = delayMaxMs;
+  }
+
+  /** `TaskContext.reportConnection` */
+  readonly report = (problem: string | null): void => {
+    const text = problem === null ? null : String(problem).slice(0, PROBLEM_LENGTH_MAX);
+    this.#isThrown = false;
+    if (text === this.#problem) return;
+    this.#problem = text;
+    void this.#worker.call("connection", [text]);
+  };
+
+  /** Retries `act` after retriable errors until it succeeds. Rejects once the signal fires or the time is over. */
+  async retrying<Result>(act: () => Promise<Result> | Result, signal: AbortSignal, forMs = Infinity): Promise<Result> {
+    const result = await patiently(act, {
+      delayMaxMs: this.#delayMaxMs,
+      forMs,
+      signal,
+      onRetry: (error) => {
+        const { message } = carry(error);
+        void this.#worker.call("count", [{ retries: 1, lastError: message }]);
+        this.report(message);
+        this.#isThrown = true;
+      },
+    });
+    if (this.#isThrown) this.report(null);
+    return result;
+  }
+}
