@@ -23,12 +23,12 @@ test("versions stand side by side, the next one is checked before it is register
   await expect(page.getByTestId("schema-register")).toBeDisabled();
   await draft.fill(order("id", "more"));
   await page.getByTestId("schema-check").click();
-  await expect(page.getByTestId("schema-verdict")).toHaveText("It may not follow");
+  await expect(page.getByTestId("schema-verdict")).toHaveText("Incompatible");
   await expect(page.getByTestId("schema-reasons")).toContainText("the reader needs the field more");
   await expect(page.getByTestId("schema-register")).toBeDisabled();
   await draft.fill(order("id").replace('"string"', '"string","doc":"a name"'));
   await page.getByTestId("schema-check").click();
-  await expect(page.getByTestId("schema-verdict")).toHaveText("It may follow");
+  await expect(page.getByTestId("schema-verdict")).toHaveText("Compatible");
   await page.getByTestId("schema-register").click();
   await expect(page.getByTestId("schema-versions")).toHaveText("3");
 

@@ -6,12 +6,18 @@ const registry = "/services/schema_registry";
 
 export type SchemaType = "AVRO" | "JSON" | "PROTOBUF";
 
+export interface SchemaReference {
+  readonly name: string;
+  readonly subject: string;
+  readonly version: number;
+}
+
 /** What is sent to be checked or registered. */
 export interface SchemaBody {
   readonly schema: string;
   /** Absent: Avro. */
   readonly schemaType?: SchemaType;
-  readonly references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
+  readonly references?: readonly SchemaReference[];
 }
 
 export interface SchemaVersion extends SchemaBody {

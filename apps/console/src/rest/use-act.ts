@@ -8,11 +8,14 @@ export function useAct<T>({
   act,
   done,
   onDone,
+  showsErrorInline = false,
 }: {
   refresh?: readonly unknown[];
   act: () => Promise<T>;
   done: (result: T) => string;
   onDone: (result: T) => void;
+  /** The form shows the error next to its field, so there is no toast that could cover its buttons. */
+  showsErrorInline?: boolean;
 }) {
   const queries = useQueryClient();
   return useMutation({
@@ -23,6 +26,7 @@ export function useAct<T>({
       onDone(result);
     },
     onError: (error) => {
+      if (showsErrorInline) return;
       const { title, text } = explain(error);
       toast.error(title, { description: text });
     },

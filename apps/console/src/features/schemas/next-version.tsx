@@ -1,5 +1,5 @@
 import { useMutation } from "@tanstack/react-query";
-import { useState } from "react";
+import { useEffect, useState } from "react";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { checkSchema, registerPath, registerSchema, type SchemaVersion } from "../../rest/schemas.ts";
@@ -11,24 +11,27 @@ import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 import { schemaText } from "./schema-words.ts";
 
-/** A draft of the next version: whether it may follow, before anybody is bound by it. */
+/** A draft of the next version: checked for compatibility before it is registered. */
 export function NextVersion({ latest, level }: { latest: SchemaVersion; level: string }) {
   const [draft, setDraft] = useState(() => schemaText(latest));
   const { subject, schemaType, references } = latest;
   const body = { schema: draft, ...(schemaType && { schemaType }), ...(references && { references }) };
   const check = useMutation({ mutationFn: () => checkSchema(subject, body) });
+  // A result holds only for the level that it was checked at.
+  const { reset } = check;
+  useEffect(() => reset(), [level, reset]);
   const register = useAct({
     refresh: ["schemas"],
     act: () => registerSchema(subject, body),
-    done: ({ id }) => `Registered with the id ${id}`,
+    done: ({ id }) => `Registered with schema id ${id}`,
     onDone: () => check.reset(),
   });
   const isUnchanged = draft.trim() === schemaText(latest).trim();
-  const unchanged = isUnchanged ? `It is version ${latest.version} as it stands.` : null;
+  const unchanged = isUnchanged ? `The schema is the same as version ${latest.version}.` : null;
   return (
     <Panel title="Next version" aside={level} testId="next-version">
       <div className="flex flex-col gap-3">
-        <Field label="Schema" help="Change it, and see whether it may follow the versions that there are.">
+        <Field label="Schema" help="Edit the schema, then check its compatibility with the registered versions.">
           {(aria) => (
             <textarea
               {...aria}
@@ -46,7 +49,7 @@ export function NextVersion({ latest, level }: { latest: SchemaVersion; level: s
         </Field>
         <div className="flex flex-wrap items-center gap-2">
           <Button
-            disabledReason={unchanged ?? (check.isPending ? "It is being checked." : null)}
+            disabledReason={unchanged ?? (check.isPending ? "Checking." : null)}
             onClick={() => check.mutate()}
             data-testid="schema-check"
           >
@@ -61,7 +64,7 @@ export function NextVersion({ latest, level }: { latest: SchemaVersion; level: s
                 ? "Check it first."
                 : check.data.is_compatible
                   ? null
-                  : "It does not fit the versions that there are.")
+                  : "The schema is incompatible.")
             }
             onClick={() => register.mutate()}
             data-testid="schema-register"
@@ -71,7 +74,7 @@ export function NextVersion({ latest, level }: { latest: SchemaVersion; level: s
           <span role="status" data-testid="schema-verdict">
             {check.data !== undefined && (
               <Status tone={check.data.is_compatible ? "good" : "bad"}>
-                {check.data.is_compatible ? "It may follow" : "It may not follow"}
+                {check.data.is_compatible ? "Compatible" : "Incompatible"}
               </Status>
             )}
           </span>

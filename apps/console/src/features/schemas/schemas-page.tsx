@@ -1,19 +1,22 @@
 import { useQuery } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
-import { FileCode2 } from "lucide-react";
-import { useDeferredValue, useMemo } from "react";
+import { FileCode2, Plus } from "lucide-react";
+import { useDeferredValue, useMemo, useState } from "react";
 import { shownOf } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { readSubjects, registerPath, type SchemaVersion } from "../../rest/schemas.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
+import { Button } from "../../ui/button.tsx";
 import type { Column } from "../../ui/data-table.tsx";
 import { DataTable } from "../../ui/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
+import { CompatibilityDialog, useOwnConfig } from "./compatibility-dialog.tsx";
+import { CreateSchemaDialog } from "./create-schema-dialog.tsx";
 import { schemaText, typeWords } from "./schema-words.ts";
 
 const readAgainMs = 5_000;
@@ -28,6 +31,9 @@ export function SchemasPage() {
     queryFn: ({ signal }) => readSubjects(signal),
     refetchInterval: readAgainMs,
   });
+  const defaultLevel = useOwnConfig(null).data?.compatibilityLevel;
+  const [dialog, setDialog] = useState<"create" | "compatibility" | null>(null);
+  const closeDialog = () => setDialog(null);
   const wanted = useDeferredValue(search["q"] ?? "");
   const all = useMemo(() => read.data ?? [], [read.data]);
   const rows = useMemo(
@@ -41,7 +47,25 @@ export function SchemasPage() {
       title="Schemas"
       documentTitle="Schemas"
       meta={<span data-testid="schema-count">{shownOf(keys.length, read.data?.length ?? null, "subject")}</span>}
+      actions={
+        <>
+          <Button act onClick={() => setDialog("compatibility")} data-testid="schema-default-compatibility">
+            Default compatibility{defaultLevel === undefined ? "" : `: ${defaultLevel}`}
+          </Button>
+          <Button
+            act
+            tone="primary"
+            icon={<Plus aria-hidden size={16} />}
+            onClick={() => setDialog("create")}
+            data-testid="schema-create"
+          >
+            Create schema
+          </Button>
+        </>
+      }
     >
+      {dialog === "create" && <CreateSchemaDialog subjects={all} onClose={closeDialog} />}
+      {dialog === "compatibility" && <CompatibilityDialog subject={null} onClose={closeDialog} />}
       <FilterBar onClear={wanted === "" ? null : () => change({ q: undefined })}>
         <FilterSearch
           label="Subject"
@@ -57,12 +81,12 @@ export function SchemasPage() {
             testId="no-schemas"
             title={
               read.isError
-                ? "The Schema Registry does not answer"
+                ? "The Schema Registry is not responding"
                 : read.isPending
-                  ? "Asking the Schema Registry"
+                  ? "Loading schemas"
                   : all.length === 0
                     ? "No schema is registered yet"
-                    : "No subject is called so"
+                    : "No subject matches"
             }
             {...(read.data === undefined
               ? {}
@@ -72,7 +96,7 @@ export function SchemasPage() {
           >
             {read.isError
               ? explain(read.error).text
-              : "Serializers register the schemas of what they write here, and consumers read it by them."}
+              : "Serializers register their schemas here automatically. You can also create one."}
           </EmptyState>
         ) : (
           <DataTable

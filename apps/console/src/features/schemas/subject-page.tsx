@@ -1,14 +1,18 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link, useParams } from "@tanstack/react-router";
-import { ChevronRight, FileCode2 } from "lucide-react";
+import { ChevronRight, FileCode2, Trash2 } from "lucide-react";
+import { useState } from "react";
 import { explain } from "../../rest/problem-error.ts";
 import { readLevel, readVersions, type SchemaVersion } from "../../rest/schemas.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
+import { Button } from "../../ui/button.tsx";
 import { CopyButton } from "../../ui/command-line.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Fact, Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
+import { CompatibilityDialog } from "./compatibility-dialog.tsx";
+import { DeleteSchemaDialog } from "./delete-schema-dialog.tsx";
 import { NextVersion } from "./next-version.tsx";
 import { SchemaDiff } from "./schema-diff.tsx";
 import { schemaText, topicOf, typeWords } from "./schema-words.ts";
@@ -25,8 +29,33 @@ export function SubjectPage() {
     queryFn: ({ signal }) => readLevel(subject, signal),
   });
   const latest = versions.data?.at(-1);
+  const [dialog, setDialog] = useState<"compatibility" | "delete" | null>(null);
+  const closeDialog = () => setDialog(null);
+  const actions = (
+    <>
+      <Button act onClick={() => setDialog("compatibility")} data-testid="schema-compatibility">
+        Change compatibility
+      </Button>
+      <Button
+        act
+        icon={<Trash2 aria-hidden size={16} />}
+        onClick={() => setDialog("delete")}
+        data-testid="schema-delete"
+      >
+        Delete
+      </Button>
+    </>
+  );
   return (
-    <Page documentTitle={subject} title={<Crumbs subject={subject} />}>
+    <Page documentTitle={subject} title={<Crumbs subject={subject} />} actions={latest && actions}>
+      {dialog === "compatibility" && <CompatibilityDialog subject={subject} onClose={closeDialog} />}
+      {dialog === "delete" && (
+        <DeleteSchemaDialog
+          subject={subject}
+          versions={versions.data?.map(({ version }) => version) ?? []}
+          onClose={closeDialog}
+        />
+      )}
       {latest === undefined ? (
         <Panel>
           <EmptyState
@@ -34,9 +63,9 @@ export function SubjectPage() {
             testId="no-subject"
             title={
               versions.isError
-                ? "The Schema Registry does not answer"
+                ? "The Schema Registry is not responding"
                 : versions.isPending
-                  ? "Asking the Schema Registry"
+                  ? "Loading the subject"
                   : `There is no subject ${subject}`
             }
           >
@@ -51,7 +80,7 @@ export function SubjectPage() {
               <Fact label="Versions" testId="schema-versions">
                 {versions.data!.length}
               </Fact>
-              <Fact label="Newest id">{latest.id}</Fact>
+              <Fact label="Latest id">{latest.id}</Fact>
               <Fact label="Compatibility" testId="schema-level">
                 {level.data ?? "\u2013"}
               </Fact>

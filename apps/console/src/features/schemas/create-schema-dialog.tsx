@@ -1,0 +1,156 @@
+import { useNavigate } from "@tanstack/react-router";
+import { type FormEvent, useState } from "react";
+import { curl } from "../../rest/curl.ts";
+import { explain } from "../../rest/problem-error.ts";
+import {
+  registerPath,
+  registerSchema,
+  type SchemaReference,
+  type SchemaType,
+  type SchemaVersion,
+} from "../../rest/schemas.ts";
+import { useAct } from "../../rest/use-act.ts";
+import { useClusterId } from "../../shell/cluster-id.ts";
+import { Button } from "../../ui/button.tsx";
+import { CommandLine } from "../../ui/command-line.tsx";
+import { Dialog } from "../../ui/dialog.tsx";
+import { Field } from "../../ui/field.tsx";
+import { ReferenceFields } from "./reference-fields.tsx";
+import { typeWords } from "./schema-words.ts";
+
+const formats: Readonly<Record<SchemaType, { readonly example: string; readonly referenceName: string }>> = {
+  AVRO: {
+    example: '{\n  "type": "record",\n  "name": "Order",\n  "fields": [\n    {"name": "id", "type": "string"}\n  ]\n}',
+    referenceName: "Full type name",
+  },
+  JSON: {
+    example: '{\n  "type": "object",\n  "properties": {\n    "id": {"type": "string"}\n  },\n  "required": ["id"]\n}',
+    referenceName: "URL in $ref",
+  },
+  PROTOBUF: { example: 'syntax = "proto3";\n\nmessage Order {\n  string id = 1;\n}', referenceName: "Import path" },
+};
+
+const formId = "create-schema-form";
+
+/** Registers the first version of a new subject. `subjects` are the existing ones, each with its latest version. */
+export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly SchemaVersion[]; onClose: () => void }) {
+  const id = useClusterId();
+  const navigate = useNavigate();
+  const [typedSubject, setTypedSubject] = useState("");
+  const [schemaType, setSchemaType] = useState<SchemaType>("AVRO");
+  // Null until the user edits the text, so that changing the format replaces only an untouched example.
+  const [draft, setDraft] = useState<string | null>(null);
+  const [references, setReferences] = useState<readonly SchemaReference[]>([]);
+  const subject = typedSubject.trim();
+  const schema = draft ?? formats[schemaType].example;
+  const body = { schema, schemaType, ...(references.length > 0 && { references }) };
+  const create = useAct({
+    refresh: ["schemas"],
+    act: () => registerSchema(subject, body),
+    done: (registered) => `Registered ${subject} with schema id ${registered.id}`,
+    onDone: () => void navigate({ to: "/c/$id/schemas/$subject", params: { id, subject } }),
+    showsErrorInline: true,
+  });
+  const subjectError = subjectProblem(subject, subjects);
+  const blocked = subject === "" ? "Enter a subject." : (subjectError ?? (create.isPending ? "Registering." : null));
+  const submit = (event: FormEvent) => {
+    event.preventDefault();
+    if (blocked === null) create.mutate();
+  };
+  return (
+    <Dialog
+      open
+      onClose={onClose}
+      title="Create schema"
+      width="wide"
+      testId="schema-create-dialog"
+      footer={
+        <>
+          <Button onClick={onClose}>Cancel</Button>
+          <Button
+            tone="primary"
+            type="submit"
+            form={formId}
+            disabledReason={blocked}
+            data-testid="schema-create-confirm"
+          >
+            Create
+          </Button>
+        </>
+      }
+    >
+      <form id={formId} onSubmit={submit} className="flex flex-col gap-4">
+        <div className="grid gap-4 sm:grid-cols-[1fr_12rem]">
+          <Field label="Subject" help="Serializers look for TOPIC-value and TOPIC-key by default." error={subjectError}>
+            {(aria) => (
+              <input
+                {...aria}
+                autoFocus
+                autoComplete="off"
+                spellCheck={false}
+                placeholder="orders-value"
+                className="field"
+                value={typedSubject}
+                onChange={(event) => setTypedSubject(event.target.value)}
+                data-testid="schema-create-subject"
+              />
+            )}
+          </Field>
+          <Field label="Format">
+            {(aria) => (
+              <select
+                {...aria}
+                className="field"
+                value={schemaType}
+                onChange={(event) => {
+                  setSchemaType(event.target.value as SchemaType);
+                  setReferences([]);
+                  create.reset();
+                }}
+                data-testid="schema-create-type"
+              >
+                {Object.entries(typeWords).map(([type, label]) => (
+                  <option key={type} value={type}>
+                    {label}
+                  </option>
+                ))}
+              </select>
+            )}
+          </Field>
+        </div>
+        <Field label="Schema" error={create.isError ? explain(create.error).text : null}>
+          {(aria) => (
+            <textarea
+              {...aria}
+              spellCheck={false}
+              rows={12}
+              className="field mono h-auto w-full py-2 text-xs leading-5"
+              value={schema}
+              onChange={(event) => {
+                setDraft(event.target.value);
+                create.reset();
+              }}
+              data-testid="schema-create-text"
+            />
+          )}
+        </Field>
+        <ReferenceFields
+          references={references}
+          subjects={subjects.filter((one) => (one.schemaType ?? "AVRO") === schemaType)}
+          nameLabel={formats[schemaType].referenceName}
+          onChange={(changed) => {
+            setReferences(changed);
+            create.reset();
+          }}
+        />
+        <CommandLine command={curl({ method: "POST", path: registerPath(subject || "SUBJECT"), json: body })} />
+      </form>
+    </Dialog>
+  );
+}
+
+function subjectProblem(name: string, subjects: readonly SchemaVersion[]): string | null {
+  // Browsers resolve these as path segments, even when they are percent-encoded.
+  if (name === "." || name === "..") return `"${name}" cannot be part of a URL. Choose another name.`;
+  return subjects.some(({ subject }) => subject === name) ? `${name} exists. Open it to add a version.` : null;
+}

@@ -1,0 +1,81 @@
+import { useNavigate } from "@tanstack/react-router";
+import { useState } from "react";
+import { curl } from "../../rest/curl.ts";
+import { deletionRequests, sendInOrder } from "../../rest/subject-admin.ts";
+import { useAct } from "../../rest/use-act.ts";
+import { useClusterId } from "../../shell/cluster-id.ts";
+import { Field } from "../../ui/field.tsx";
+import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
+
+const allVersions = "all";
+
+interface DeleteSchemaDialogProps {
+  subject: string;
+  versions: readonly number[];
+  onClose: () => void;
+}
+
+/** Deletes a subject or one of its versions; a soft delete unless the user asks for a permanent one. */
+export function DeleteSchemaDialog({ subject, versions, onClose }: DeleteSchemaDialogProps) {
+  const id = useClusterId();
+  const navigate = useNavigate();
+  const [version, setVersion] = useState<number | null>(null);
+  const [isPermanent, setPermanent] = useState(false);
+  const requests = deletionRequests(subject, version, isPermanent);
+  const target = version === null ? subject : `version ${version} of ${subject}`;
+  const remove = useAct({
+    refresh: ["schemas"],
+    act: () => sendInOrder(requests),
+    done: () => `Deleted ${target}`,
+    onDone: () => {
+      onClose();
+      if (version === null || versions.length === 1) void navigate({ to: "/c/$id/schemas", params: { id } });
+    },
+  });
+  return (
+    <TypedConfirmDialog
+      name={subject}
+      noun="subject"
+      title={`Delete ${target}?`}
+      description={
+        isPermanent
+          ? "Records written with it can no longer be decoded, unless another subject has the same schema."
+          : "A soft delete: it is no longer listed or checked against, but existing records can still be decoded."
+      }
+      confirm={isPermanent ? "Delete permanently" : "Delete"}
+      act={remove}
+      command={requests.map((request) => curl(request)).join(" && ")}
+      testId="schema-delete"
+      autoFocus={false}
+      onClose={onClose}
+    >
+      <Field label="Versions">
+        {(aria) => (
+          <select
+            {...aria}
+            className="field"
+            value={version ?? allVersions}
+            onChange={({ target: { value } }) => setVersion(value === allVersions ? null : Number(value))}
+            data-testid="schema-delete-version"
+          >
+            <option value={allVersions}>All versions</option>
+            {versions.map((one) => (
+              <option key={one} value={one}>
+                Version {one}
+              </option>
+            ))}
+          </select>
+        )}
+      </Field>
+      <label className="flex min-h-6 items-center gap-2 text-sm">
+        <input
+          type="checkbox"
+          checked={isPermanent}
+          onChange={(event) => setPermanent(event.target.checked)}
+          data-testid="schema-delete-permanent"
+        />
+        Delete permanently
+      </label>
+    </TypedConfirmDialog>
+  );
+}

@@ -1,0 +1,86 @@
+import { Plus, X } from "lucide-react";
+import type { SchemaReference, SchemaVersion } from "../../rest/schemas.ts";
+import { Button } from "../../ui/button.tsx";
+import { Field } from "../../ui/field.tsx";
+
+interface ReferenceFieldsProps {
+  references: readonly SchemaReference[];
+  /** The latest version of each subject that can be referenced. */
+  subjects: readonly SchemaVersion[];
+  /** What a reference's name is in this format. */
+  nameLabel: string;
+  onChange: (references: readonly SchemaReference[]) => void;
+}
+
+/** The registered schemas that a new schema imports. */
+export function ReferenceFields({ references, subjects, nameLabel, onChange }: ReferenceFieldsProps) {
+  const [first] = subjects;
+  const edit = (at: number, change: Partial<SchemaReference>) =>
+    onChange(references.with(at, { ...references[at]!, ...change }));
+  const latestVersion = (name: string) => subjects.find(({ subject }) => subject === name)?.version ?? 1;
+  return (
+    <div className="flex flex-col items-start gap-2">
+      {references.map(({ name, subject, version }, at) => (
+        <div key={at} className="grid w-full grid-cols-[1fr_1fr_5rem_auto] items-end gap-2">
+          <Field label={nameLabel}>
+            {(aria) => (
+              <input
+                {...aria}
+                className="field"
+                spellCheck={false}
+                value={name}
+                onChange={(event) => edit(at, { name: event.target.value })}
+                data-testid={`schema-reference-${at}-name`}
+              />
+            )}
+          </Field>
+          <Field label="Referenced subject">
+            {(aria) => (
+              <select
+                {...aria}
+                className="field"
+                value={subject}
+                onChange={({ target: { value } }) => edit(at, { subject: value, version: latestVersion(value) })}
+                data-testid={`schema-reference-${at}-subject`}
+              >
+                {subjects.map((one) => (
+                  <option key={one.subject} value={one.subject}>
+                    {one.subject}
+                  </option>
+                ))}
+              </select>
+            )}
+          </Field>
+          <Field label="Version">
+            {(aria) => (
+              <input
+                {...aria}
+                type="number"
+                min={1}
+                className="field"
+                value={version === 0 ? "" : version}
+                onChange={(event) => edit(at, { version: Number(event.target.value) })}
+              />
+            )}
+          </Field>
+          <Button
+            tone="ghost"
+            aria-label={`Remove reference ${at + 1}`}
+            icon={<X aria-hidden size={16} />}
+            onClick={() => onChange(references.toSpliced(at, 1))}
+          />
+        </div>
+      ))}
+      {first !== undefined && (
+        <Button
+          size="small"
+          icon={<Plus aria-hidden size={14} />}
+          onClick={() => onChange([...references, { name: "", subject: first.subject, version: first.version }])}
+          data-testid="schema-add-reference"
+        >
+          Add reference
+        </Button>
+      )}
+    </div>
+  );
+}
