@@ -21,6 +21,12 @@ catalogs:
     '@confluentinc/schemaregistry':
       specifier: 1.10.1
       version: 1.10.1
+    '@date-fns/tz':
+      specifier: 1.5.0
+      version: 1.5.0
+    '@date-fns/utc':
+      specifier: 2.1.1
+      version: 2.1.1
     '@fastify/swagger':
       specifier: 9.9.3
       version: 9.9.3
@@ -111,6 +117,9 @@ catalogs:
     csv-parse:
       specifier: 7.0.3
       version: 7.0.3
+    date-fns:
+      specifier: 4.4.0
+      version: 4.4.0
     fast-check:
       specifier: 4.10.2
       version: 4.10.2
@@ -610,6 +619,12 @@ importers:
 
   packages/connect:
     dependencies:
+      '@date-fns/tz':
+        specifier: 'catalog:'
+        version: 1.5.0
+      '@date-fns/utc':
+        specifier: 'catalog:'
+        version: 2.1.1
       '@vitrine/api':
         specifier: workspace:*
         version: link:../api
@@ -628,6 +643,12 @@ importers:
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
+      date-fns:
+        specifier: 'catalog:'
+        version: 4.4.0
+      re2js:
+        specifier: 'catalog:'
+        version: 2.10.0
     devDependencies:
       '@vitrine/broker':
         specifier: workspace:*
@@ -1291,6 +1312,12 @@ packages:
   '@criteria/json-schema@0.10.0':
     resolution: {integrity: sha512-Y+gLIVPdgflQ3zeayUcfYjHOf+KJOp8dx5LWpLfy3XJ0P61JxU5srk2cGpVZYPJNTnixm8tBwb8T26DCMjw+hw==}
     engines: {node: '>=18.12.1'}
+
+  '@date-fns/tz@1.5.0':
+    resolution: {integrity: sha512-lwYN/vDPeNRULcepoE/LO2Pgx+7/RV+S9ARfbc9lr2DtGkOD7pAiruHvbR1RX3Qyf6ja47EWJDMsNK5vK08DJg==}
+
+  '@date-fns/utc@2.1.1':
+    resolution: {integrity: sha512-SlJDfG6RPeEX8wEVv6ZB3kak4MmbtyiI2qX/5zuKdordbrhB/iaJ58GVMZgJ6P1sJaM1gMgENFYYeg1JWrCFrA==}
 
   '@emnapi/core@1.11.2':
     resolution: {integrity: sha512-TC8MkTuZUtcTSiFeuC0ksCh9QIJ5+F21MvZ4Wn4ORfYaFJ/0dsiudv5tVkejgwZlwQ39jL9WWDe2lz8x0WglOA==}
@@ -3762,6 +3789,9 @@ packages:
     resolution: {integrity: sha512-1Il1aliroVSErrv5aulRBxAY+7+DnaoLIWGd1C6SsBTWDeobWiP/V69vwb8vT6abR1kKwaNe1196pmaQ1fK90A==}
     engines: {node: '>=12'}
 
+  date-fns@4.4.0:
+    resolution: {integrity: sha512-+1UMbeh68lH1SegH83CGWwpb6OHHbpSgr3+s5Eww5M4CAgswBpoWS0AjTOfEJ33HiYKz1hdj/KTFprzXHmq/6w==}
+
   debug@4.4.3:
     resolution: {integrity: sha512-RGwwWnwQvkVfavKVt22FGLw+xYSdzARwm0ru6DhTVA3umU5hZc28V3kO4stgYryrTlLpuvgI9GiijltAjNbcqA==}
     engines: {node: '>=6.0'}
@@ -5278,6 +5308,10 @@ snapshots:
     dependencies:
       '@criteria/json-pointer': 0.2.1
       toad-uri-js: 5.0.1
+
+  '@date-fns/tz@1.5.0': {}
+
+  '@date-fns/utc@2.1.1': {}
 
   '@emnapi/core@1.11.2':
     dependencies:
@@ -7316,6 +7350,8 @@ snapshots:
       d3-array: 3.2.5
 
   d3-timer@3.0.2: {}
+
+  date-fns@4.4.0: {}
 
   debug@4.4.3:
     dependencies:

@@ -6,6 +6,8 @@ catalog:
   "@bufbuild/protobuf": 2.17.0
   "@confluentinc/kafka-javascript": 1.10.1
   "@confluentinc/schemaregistry": 1.10.1
+  "@date-fns/tz": 1.5.0
+  "@date-fns/utc": 2.1.1
   "@fastify/swagger": 9.9.3
   "@fastify/websocket": 11.3.8
   "@kafkajs/confluent-schema-registry": 4.1.0
@@ -36,6 +38,7 @@ catalog:
   commander: 15.1.0
   cross-spawn: 8.0.0
   csv-parse: 7.0.3
+  date-fns: 4.4.0
   fast-check: 4.10.2
   fastify: 5.12.8
   hdr-histogram-js: 3.0.1

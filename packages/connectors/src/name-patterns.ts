@@ -1,18 +1,14 @@
-/** Regular expressions of whole names, as lists of settings have them: of tables, topics, groups. */
+/** Settings that list Java regular expressions for whole names: tables, topics, groups. */
+import { javaPattern, javaPatternError } from "@vitrine/connect/plugin";
 
-/** Whether a whole name matches one of them. */
+/** Whether a whole name matches one of the patterns. */
 export function matcher(patterns: readonly string[]): (name: string) => boolean {
-  const whole = patterns.map((pattern) => new RegExp(`^(?:${pattern})$`));
-  return (name) => whole.some((pattern) => pattern.test(name));
+  const compiled = patterns.map((pattern) => javaPattern(pattern));
+  return (name) => compiled.some(({ matches }) => matches(name));
 }
 
-/** What is wrong with a list of them, or null. */
+/** The error of the first invalid pattern in a comma-separated list, or null. */
 export function patternsFault(list: string): string | null {
-  try {
-    // By itself: what closes a bracket that it has not opened is no expression.
-    for (const pattern of list.split(",")) new RegExp(pattern);
-    return null;
-  } catch (error) {
-    return (error as Error).message;
-  }
+  const errors = list.split(",").map((pattern) => javaPatternError(pattern.trim()));
+  return errors.find((error) => error !== null) ?? null;
 }

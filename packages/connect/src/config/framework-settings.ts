@@ -1,6 +1,6 @@
 /** Settings that every connector has, by Kafka's names; `config/validate`, the form and the manual show them. */
 import type { SettingDefs } from "../plugin/setting.ts";
-import { namePatternFault } from "./name-pattern.ts";
+import { javaPatternError } from "../java/pattern.ts";
 
 export const COMMON = {
   name: { type: "string", doc: "Name of the connector.", importance: "high", group: "Common" },
@@ -116,7 +116,7 @@ export const SINK = {
     type: "string",
     doc: "Or all topics whose whole name fits this pattern.",
     default: "",
-    check: namePatternFault,
+    check: javaPatternError,
     importance: "high",
     group: "Common",
   },

@@ -4,7 +4,7 @@ import type { SettingFault } from "../plugin/connector.ts";
 import type { ConfigOf } from "../plugin/setting.ts";
 import type { PartUse, PipelineConfig, PluginRef, TransformUse } from "../thread/thread-calls.ts";
 import { COMMON, SINK, SOURCE } from "./framework-settings.ts";
-import { namePattern } from "./name-pattern.ts";
+import { javaPattern } from "../java/pattern.ts";
 import { parseSettings } from "./parse-settings.ts";
 
 /** Finds a plugin by what a configuration calls it; null: there is none. */
@@ -102,7 +102,7 @@ export function endlessFaults({ sink, faults }: FrameworkConfig): readonly Setti
   if (faults.length > 0) return [];
   const setting = "errors.deadletterqueue.topic.name";
   const { topics, "topics.regex": pattern, [setting]: deadLetters } = sink;
-  const isRead = topics.includes(deadLetters) || (pattern !== "" && namePattern(pattern).test(deadLetters));
+  const isRead = topics.includes(deadLetters) || (pattern !== "" && javaPattern(pattern).matches(deadLetters));
   if (deadLetters === "" || !isRead) return [];
   const message = `the sink reads ${deadLetters} itself: what it skips would come again without end; name another topic`;
   return [{ setting, message }];

@@ -18,6 +18,8 @@ export {
 export type { Converter, ConverterPlugin } from "./converter.ts";
 export { isMembers, jsonOf, parseJson } from "../data/json-value.ts";
 export { checked, schemaOf } from "../data/typed-value.ts";
+export { type JavaDateFormat, type JavaDateOptions, javaDateFormat, javaDateFormatError } from "../java/date-format.ts";
+export { type JavaPattern, javaPattern, javaPatternError } from "../java/pattern.ts";
 export type * from "./record.ts";
 export { DATE, DECIMAL, TIME, TIMESTAMP } from "./schema.ts";
 export type { ConnectValue, Schema, SchemaAndValue, SchemaField, SchemaType } from "./schema.ts";

@@ -1,4 +1,4 @@
-import { namePattern, namePatternFault } from "../config/name-pattern.ts";
+import { javaPattern, javaPatternError } from "../java/pattern.ts";
 import { definePredicate, type PredicatePlugin } from "../plugin/transform.ts";
 import { PACKAGE } from "./key-and-value.ts";
 
@@ -28,10 +28,10 @@ const recordIsTombstone = definePredicate({
 const topicNameMatches = definePredicate({
   ...named("TopicNameMatches"),
   doc: "The whole name of the topic fits a pattern.",
-  config: { pattern: { type: "string", doc: "the pattern", check: namePatternFault } },
+  config: { pattern: { type: "string", doc: "the pattern", check: javaPatternError } },
   create({ pattern }) {
-    const regex = namePattern(pattern);
-    return ({ topic }) => regex.test(topic);
+    const regex = javaPattern(pattern);
+    return ({ topic }) => regex.matches(topic);
   },
 });
 

@@ -1,6 +1,6 @@
 /** Transforms that look at the whole record: its place and time, its headers, what goes from the value into the key. */
 import { objectOf, ownValue } from "@vitrine/core";
-import { namePattern, namePatternFault } from "../config/name-pattern.ts";
+import { javaPattern, javaPatternError } from "../java/pattern.ts";
 import { parseJson } from "../data/json-value.ts";
 import { schemaOf } from "../data/typed-value.ts";
 import type { ConnectHeader, ConnectRecord } from "../plugin/record.ts";
@@ -153,13 +153,12 @@ export const regexRouter = defineTransform({
   ...named("RegexRouter"),
   doc: "Sends records to a topic with another name, where the whole name fits a pattern.",
   config: {
-    regex: { type: "string", doc: "the pattern", check: namePatternFault },
+    regex: { type: "string", doc: "the pattern", check: javaPatternError },
     replacement: { type: "string", doc: "the new name; `$1` is what the first group found" },
   },
   create({ regex, replacement }) {
-    const pattern = namePattern(regex);
-    const text = replacement.replaceAll(/\$\{(\w+)\}/g, "$<$1>");
+    const pattern = javaPattern(regex);
     return (record) =>
-      pattern.test(record.topic) ? { ...record, topic: record.topic.replace(pattern, text) } : record;
+      pattern.matches(record.topic) ? { ...record, topic: pattern.replaceFirst(record.topic, replacement) } : record;
   },
 });

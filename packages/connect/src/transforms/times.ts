@@ -3,7 +3,7 @@ import { objectOf, ownValue } from "@vitrine/core";
 import { kindOf } from "../data/typed-value.ts";
 import { type ConnectValue, DATE, type Schema, TIME, TIMESTAMP } from "../plugin/schema.ts";
 import { defineTransform } from "../plugin/transform.ts";
-import { type DateFormat, dateFormat } from "./date-format.ts";
+import { type JavaDateFormat, javaDateFormat } from "../java/date-format.ts";
 import { forKeyAndValue, PACKAGE } from "./key-and-value.ts";
 import { derivedSchema, fieldSchema, membersOf, withFields } from "./members.ts";
 
@@ -30,7 +30,7 @@ export const timestampRouter = defineTransform({
     },
   },
   create(config) {
-    const format = dateFormat(config["timestamp.format"]);
+    const format = javaDateFormat(config["timestamp.format"]);
     return (record) => {
       if (record.timestampMs === null) throw new Error("the record has no time to put into the name of its topic");
       const time = format.format(record.timestampMs);
@@ -42,7 +42,7 @@ export const timestampRouter = defineTransform({
 
 function patternFault(pattern: string): string | null {
   try {
-    dateFormat(pattern);
+    javaDateFormat(pattern);
     return null;
   } catch (error) {
     return (error as Error).message;
@@ -72,7 +72,7 @@ export const timestampConverter = forKeyAndValue({
   create({ field, "target.type": target, format: pattern, "unix.precision": precision }) {
     if (target === "string" && pattern === "")
       throw new Error("TimestampConverter writes text by `format`, which is empty");
-    const format = pattern === "" ? null : dateFormat(pattern);
+    const format = pattern === "" ? null : javaDateFormat(pattern);
     const perUnit = PRECISIONS[precision];
     const schemaFor = derivedSchema((schema) =>
       field === ""
@@ -101,7 +101,7 @@ function schemaOfForm(form: Form, { optional = false }: Schema): Schema {
   return { type: form === "Timestamp" ? "int64" : "int32", name: names[form], ...more };
 }
 
-function readTime(schema: Schema | null, value: ConnectValue, format: DateFormat | null, perUnit: number): number {
+function readTime(schema: Schema | null, value: ConnectValue, format: JavaDateFormat | null, perUnit: number): number {
   if (typeof value === "string") {
     const timeMs = format === null ? Date.parse(value) : format.parse(value);
     if (Number.isNaN(timeMs))
@@ -117,7 +117,7 @@ function readTime(schema: Schema | null, value: ConnectValue, format: DateFormat
   return Number(whole / BigInt(Math.round(1 / perUnit)));
 }
 
-function write(form: Form, timeMs: number, format: DateFormat | null, perUnit: number): ConnectValue {
+function write(form: Form, timeMs: number, format: JavaDateFormat | null, perUnit: number): ConnectValue {
   switch (form) {
     case "string":
       return format!.format(timeMs);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { ConnectRecord, SchemaAndValue } from "../plugin/index.ts";
-import { dateFormat } from "./date-format.ts";
+import { javaDateFormat } from "../java/date-format.ts";
 import { openTransforms } from "./open-transforms.ts";
 
 const record = (value: SchemaAndValue, more: Partial<ConnectRecord> = {}): ConnectRecord => ({
@@ -95,11 +95,11 @@ test("times take every form", async () => {
   const micros = record({ value: { at: 1_767_225_600_123_456 } });
   const precise = { field: "at", "target.type": "Timestamp", "unix.precision": "microseconds" };
   expect((await apply("TimestampConverter$Value", precise, micros))!.value.value).toEqual({ at: 1_767_225_600_123 });
-  const format = dateFormat("EEE, dd MMM yyyy 'at' HH:mm:ss.SSS XXX");
+  const format = javaDateFormat("EEE, dd MMM yyyy 'at' HH:mm:ss.SSS XXX");
   const timeMs = Date.UTC(2024, 1, 29, 13, 5, 9, 7);
   expect(format.format(timeMs)).toBe("Thu, 29 Feb 2024 at 13:05:09.007 Z");
   expect(format.parse("Thu, 29 Feb 2024 at 14:05:09.007 +01:00")).toBe(timeMs);
-  expect(format.parse("yesterday")).toBeNaN();
+  expect(() => format.parse("yesterday")).toThrow("is not a valid date");
 });
 
 test("a predicate decides which records a transform sees", async () => {

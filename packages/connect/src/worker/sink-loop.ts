@@ -1,6 +1,6 @@
 /** A sink's task: what its member of the group reads goes to the thread, and offsets are committed as far as the task allows (CN32). */
 import type { DeliveredRecord } from "@vitrine/kafka-client";
-import { namePattern } from "../config/name-pattern.ts";
+import { type JavaPattern, javaPattern } from "../java/pattern.ts";
 import type { TopicPartition } from "../plugin/record.ts";
 import { pause } from "../thread/patience.ts";
 import { packRecords, type RawRecord, transferOf } from "../thread/record-pack.ts";
@@ -29,7 +29,7 @@ export async function runSink(room: TaskRoom): Promise<void> {
 
 class SinkLoop {
   readonly #room: TaskRoom;
-  readonly #pattern: RegExp | null;
+  readonly #pattern: JavaPattern | null;
   readonly #consumer: SinkConsumer;
   readonly #stopMetadata: () => void;
   #topics: readonly string[];
@@ -50,7 +50,7 @@ class SinkLoop {
     this.#room = room;
     const { host, spec } = room;
     const { topics, "topics.regex": regex, "consumer.override.auto.offset.reset": from } = spec.framework.sink;
-    this.#pattern = regex === "" ? null : namePattern(regex);
+    this.#pattern = regex === "" ? null : javaPattern(regex);
     this.#topics = this.#pattern === null ? topics : this.#matching();
     this.#consumer = new SinkConsumer({
       engine: host.engine,
@@ -162,7 +162,7 @@ class SinkLoop {
   #matching(): readonly string[] {
     const { engine } = this.#room.host;
     return Array.from(engine.topics())
-      .filter(({ name, internal }) => !internal && this.#pattern!.test(name))
+      .filter(({ name, internal }) => !internal && this.#pattern!.matches(name))
       .map(({ name }) => name)
       .toSorted();
   }
