@@ -87,12 +87,14 @@ describe("record subscriptions", () => {
       Promise.resolve({
         decodeForEdit: () => Promise.resolve([]),
         writerFor: () => Promise.reject(new Error("nobody writes")),
-        reader: () =>
-          Promise.resolve((value: Uint8Array) => {
-            asked.push(value.length);
-            if (value[0] !== 0) return null;
-            return value[1] === 0x32 ? { fault: "why" } : { schema, json: `{"read":"${"x".repeat(20)}"}` };
-          }),
+        decode: (_topic: string, values: readonly Uint8Array[]) =>
+          Promise.resolve(
+            values.map((value) => {
+              asked.push(value.length);
+              if (value[0] !== 0) return null;
+              return value[1] === 0x32 ? { fault: "why" } : { schema, json: `{"read":"${"x".repeat(20)}"}` };
+            }),
+          ),
       });
     const decoding = await liveServer(engine, { schemas });
     engine.create("framed", 1);
@@ -107,10 +109,10 @@ describe("record subscriptions", () => {
       { v: '{"read":"xxxxxxx', enc: "text", size: 31, schema },
     ]);
     asked.length = 0;
-    line.send({ ...sub, id: 2, credit: { records: 1, bytes: 1_000 } });
-    await take(line, 1);
+    line.send({ ...sub, id: 2, credit: { records: 2, bytes: 1_000 } });
+    await take(line, 2);
     await roundTrip(line);
-    expect(asked).toEqual([1]);
+    expect(asked).toEqual([2]);
     line.close();
     await decoding.close();
   });

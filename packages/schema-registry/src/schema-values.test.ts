@@ -16,28 +16,26 @@ test("SR24 values are framed with the id of their schema, and read back with its
   for (const said of ["latest", "2", "orders-value:1", "orders-value:latest"]) {
     const writer = await values.writerFor("orders", said);
     if (writer instanceof Refusal) throw new Error(writer.message);
-    expect(writer.encode('{"id":9007199254740993}')).toEqual({
-      bytes: Buffer.from([0, 0, 0, 0, 2, 0x82, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x20]),
-    });
-    expect(writer.encode('{"id":"x"}')).toEqual({ fault: '/id: "x" is not long' });
-    expect(writer.encode("hello")).toHaveProperty("fault");
+    expect(await writer.encode(['{"id":9007199254740993}', '{"id":"x"}', "hello"])).toEqual([
+      { bytes: Buffer.from([0, 0, 0, 0, 2, 0x82, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x20]) },
+      { fault: '/id: "x" is not long' },
+      { fault: expect.any(String) as string },
+    ]);
   }
   const [seven, text] = [Buffer.from([0, 0, 0, 0, 2, 14]), Buffer.from("hello")];
-  const read = await values.reader("orders", [seven, text, null]);
-  expect(read(seven)).toEqual({
-    json: '{"id":7}',
-    schema: { id: 2, type: "AVRO", subject: "orders-value", version: 1, name: "Order" },
-  });
-  expect(read(text)).toBeNull();
+  expect(await values.decode("orders", [seven, text])).toEqual([
+    { json: '{"id":7}', schema: { id: 2, type: "AVRO", subject: "orders-value", version: 1, name: "Order" } },
+    null,
+  ]);
   // As a serializer of longs writes 7.
   const long = Buffer.from([0, 0, 0, 0, 0, 0, 0, 7]);
-  expect((await values.reader("orders", [long]))(long)).toBeNull();
+  expect(await values.decode("orders", [long])).toEqual([null]);
 });
 
 test("SR24 what cannot be read says why", async () => {
   const values = await opened();
   const bad = [Buffer.from([0, 0, 0, 0, 9, 14]), Buffer.from([0, 0, 0, 0, 2])];
-  expect(bad.map(await values.reader("orders", bad))).toEqual([
+  expect(await values.decode("orders", bad)).toEqual([
     { fault: expect.stringContaining("schema 9") as string },
     { fault: expect.stringContaining("no value of its schema 2") as string },
   ]);
@@ -53,7 +51,7 @@ async function edited(body: object, hex: string, edit = (text: string) => text) 
   const [read] = await values.decodeForEdit("orders", [Buffer.from(`0000000001${hex}`, "hex")]);
   const writer = await values.writerFor("orders", "1");
   if (!read || "fault" in read || writer instanceof Refusal) return read;
-  const again = writer.encodeEdited({ ...read, text: edit(read.text) });
+  const again = (await writer.encodeEdited([{ ...read, text: edit(read.text) }]))[0]!;
   const result = "bytes" in again ? { hex: Buffer.from(again.bytes).toString("hex", 5) } : again;
   return { text: read.text, message: read.message, exact: read.exact, ...result };
 }

@@ -1,13 +1,14 @@
 /** Values of a topic with its schemas: written as serializers write them, and read back as JSON. */
-import { parseExact } from "@vitrine/core";
-import { formatExact } from "./value-json.ts";
 import { FRAME_BYTES, framed, idIn } from "./frame.ts";
 import { contextOf, DEFAULT_CONTEXT } from "./qualified-subject.ts";
 import { Refusal, refusals } from "./refusal.ts";
 import { type RegistryAccess, versionOf } from "./rest/exchange.ts";
 import type { Registry } from "./state/registry.ts";
 import type { SchemaVersion } from "./state/registry-state.ts";
-import { type EditableValue, type ParsedSchema, ValueFault } from "./words.ts";
+import type { EditableValue } from "./words.ts";
+import type { SchemaSource } from "./work/schema-source.ts";
+import { type Outcome, schemaWork } from "./work/schema-work.ts";
+import type { Unfinished } from "./work/time-limit.ts";
 
 /** Which schema a value has, for people. */
 export interface SchemaOfValue {
@@ -27,14 +28,20 @@ export type ReadValue = { readonly schema: SchemaOfValue; readonly json: string 
 /** `exact`: encoding the text gives the same bytes. */
 type EditValue = (EditableValue & { readonly schema: SchemaOfValue; readonly exact: boolean }) | Unreadable;
 
-export type ReadsValue = (value: Uint8Array) => ReadValue | null;
+/** `unfinished`: the value was not checked, and may be valid. */
+export type Encoded =
+  | { readonly bytes: Uint8Array }
+  | { readonly fault: string; readonly unfinished?: Unfinished["unfinished"] };
 
 export interface ValueWriter {
-  /** From the text of a JSON value to framed bytes; or a sentence that says what does not fit. */
-  encode(json: string): { readonly bytes: Uint8Array } | { readonly fault: string };
+  /** From JSON texts to framed bytes, one result for each. */
+  encode(jsons: readonly string[]): Promise<readonly Encoded[]>;
   /** The inverse of `decodeForEdit`. */
-  encodeEdited(edited: EditableValue): ReturnType<ValueWriter["encode"]>;
+  encodeEdited(edited: readonly EditableValue[]): Promise<readonly Encoded[]>;
 }
+
+type DecodeTask = "decode" | "decodeForEdit";
+type Decoded<Task extends DecodeTask> = Exclude<Outcome<Task>, Unreadable | Unfinished>;
 
 export class SchemaValues {
   readonly #registry: RegistryAccess;
@@ -48,14 +55,18 @@ export class SchemaValues {
     const found = await this.#registry.read((registry) => {
       const row = choose(registry, subjectOf(topic), said);
       if (row instanceof Refusal) return row;
-      const schema = registry.parsed(contextOf(row.subject), registry.contentOf(row));
+      const schema = registry.sourceOf(contextOf(row.subject), registry.contentOf(row));
       return typeof schema === "string" ? refusals.invalidSchema(schema) : { id: row.id, schema };
     });
     if (found instanceof Refusal) return found;
     const { id, schema } = found;
+    const work = { owner: schema.digest, schema };
+    const refusal = await unusable(schema);
+    if (refusal !== null) return refusal;
+    const frame = (outcomes: readonly Outcome<"encode">[]) => outcomes.map((outcome) => encoded(id, outcome));
     return {
-      encode: (json) => encode(id, json, (value) => schema.encode(value)),
-      encodeEdited: (edited) => encodeEdited(id, schema, edited),
+      encode: (jsons) => schemaWork.run({ ...work, task: "encode" }, jsons).then(frame),
+      encodeEdited: (edited) => schemaWork.run({ ...work, task: "encodeEdited" }, edited).then(frame),
     };
   }
 
@@ -69,35 +80,67 @@ export class SchemaValues {
     return found.length === 0 ? found : this.#registry.read(missing);
   }
 
-  /** Makes sure that the schemas of these values are at hand, and gives what reads them: null for a value that names none. */
-  reader(topic: string, values: readonly (Uint8Array | null)[]): Promise<ReadsValue> {
-    return this.#decoder(topic, values, decode);
+  /** One result for each value: null if it names no schema. */
+  decode(topic: string, values: readonly Uint8Array[]): Promise<(ReadValue | null)[]> {
+    return this.#decode("decode", topic, values, ({ json }, schema) => ({ schema, json }));
   }
 
   /** SR27. null for a value that names no schema. */
-  async decodeForEdit(topic: string, values: readonly Uint8Array[]): Promise<(EditValue | null)[]> {
-    return values.map(await this.#decoder(topic, values, decodeForEdit));
+  decodeForEdit(topic: string, values: readonly Uint8Array[]): Promise<(EditValue | null)[]> {
+    return this.#decode("decodeForEdit", topic, values, ({ text, message, exact }, schema) => ({
+      text,
+      message,
+      schema,
+      exact,
+    }));
   }
 
-  async #decoder<Read>(
+  async #decode<Task extends DecodeTask, Read>(
+    task: Task,
     topic: string,
-    values: readonly (Uint8Array | null)[],
-    read: (schema: ParsedSchema, about: SchemaOfValue, value: Uint8Array) => Read,
-  ): Promise<(value: Uint8Array) => Read | Unreadable | null> {
-    const ids = values.map((value) => (value === null ? null : idIn(value)));
-    const isKnown = (registry: Registry) =>
-      ids.every((id) => id === null || registry.state.schema(DEFAULT_CONTEXT, id) !== undefined);
-    if (!isKnown(this.#registry.known)) {
+    values: readonly Uint8Array[],
+    toRead: (decoded: Decoded<Task>, schema: SchemaOfValue) => Read,
+  ): Promise<(Read | Unreadable | null)[]> {
+    const ids = values.map((value) => idIn(value));
+    if (ids.some((id) => id !== null && this.#registry.known.state.schema(DEFAULT_CONTEXT, id) === undefined)) {
       const refusal = await this.#registry.read(() => null);
-      if (refusal instanceof Refusal) return (value) => (idIn(value) === null ? null : { fault: refusal.message });
+      if (refusal instanceof Refusal) return ids.map((id) => (id === null ? null : { fault: refusal.message }));
     }
-    return (value) => {
-      const id = idIn(value);
-      if (id === null) return null;
-      const found = schemaById(this.#registry.known, topic, id);
-      return "fault" in found ? found : read(found.schema, found.about, value);
+    const results: (Read | Unreadable | null)[] = values.map(() => null);
+    const decodeGroup = async (id: number, indexes: readonly number[]) => {
+      const found = await schemaById(this.#registry.known, topic, id);
+      if ("fault" in found) return indexes.forEach((index) => (results[index] = found));
+      const { schema, about } = found;
+      const payloads = indexes.map((index) => values[index]!.subarray(FRAME_BYTES));
+      const outcomes = await schemaWork.run<DecodeTask>({ owner: schema.digest, task, schema }, payloads);
+      for (const [at, outcome] of outcomes.entries())
+        results[indexes[at]!] =
+          "unfinished" in outcome
+            ? { fault: `it was not decoded with schema ${id}: ${outcome.message}` }
+            : "fault" in outcome
+              ? { fault: `${CANNOT[task]} ${id}: ${outcome.fault}` }
+              : toRead(outcome as Decoded<Task>, { ...about, name: outcome.name });
     };
+    const groups = Map.groupBy(ids.keys(), (index) => ids[index]!);
+    await Promise.all([...groups].flatMap(([id, indexes]) => (id === null ? [] : [decodeGroup(id, indexes)])));
+    return results;
   }
+}
+
+const CANNOT = { decode: "it is no value of its schema", decodeForEdit: "it cannot be edited with schema" };
+
+/** Schemas that are known to parse. */
+const parseable = new WeakSet<SchemaSource>();
+
+/** Checked first, so that an unusable schema is not reported as an invalid value, and spends its budget only once. */
+async function unusable(schema: SchemaSource): Promise<Refusal | null> {
+  if (parseable.has(schema)) return null;
+  const outcome = (await schemaWork.run({ owner: schema.digest, task: "describe", schema }, [null]))[0]!;
+  if ("fault" in outcome) return refusals.invalidSchema(outcome.fault);
+  if ("unfinished" in outcome)
+    return (outcome.unfinished === "busy" ? refusals.timedOut : refusals.invalidSchema)(outcome.message);
+  parseable.add(schema);
+  return null;
 }
 
 /** As serializers call it, unless they are told otherwise. */
@@ -121,44 +164,23 @@ function versionIn(versions: Iterable<SchemaVersion>, subject: string): SchemaVe
   return rows.find((row) => row.subject === subject) ?? rows[0]!;
 }
 
-function encode(id: number, json: string, toBytes: ParsedSchema["encode"]): ReturnType<ValueWriter["encode"]> {
-  let value: unknown;
-  try {
-    value = parseExact(json);
-  } catch {
-    return { fault: "a value with a schema has to come as JSON" };
-  }
-  const bytes = toBytes(value);
-  return bytes instanceof ValueFault ? { fault: bytes.detail } : { bytes: framed(id, bytes) };
+function encoded(id: number, outcome: Outcome<"encode">): Encoded {
+  if ("unfinished" in outcome) return { fault: outcome.message, unfinished: outcome.unfinished };
+  return "fault" in outcome ? outcome : { bytes: framed(id, outcome.bytes) };
 }
 
-function encodeEdited(id: number, schema: ParsedSchema, edited: EditableValue): ReturnType<ValueWriter["encode"]> {
-  return encode(id, edited.text, (value) => schema.encodeEdited(value, edited));
-}
-
-function schemaById(
+async function schemaById(
   registry: Registry,
   topic: string,
   id: number,
-): { readonly schema: ParsedSchema; readonly about: SchemaOfValue } | Unreadable {
+): Promise<{ readonly schema: SchemaSource; readonly about: Omit<SchemaOfValue, "name"> } | Unreadable> {
   const known = registry.state.schema(DEFAULT_CONTEXT, id);
   if (known === undefined)
     return { fault: `it begins like a value with the schema ${id}, which this cluster's registry does not have` };
-  const schema = registry.parsed(DEFAULT_CONTEXT, known.content);
-  if (typeof schema === "string") return { fault: `its schema ${id} cannot be read: ${schema}` };
   const { subject, version } = versionIn(known.versions, subjectOf(topic));
-  return { schema, about: { id, type: schema.type, subject, version, name: schema.name } };
-}
-
-function decode(schema: ParsedSchema, about: SchemaOfValue, value: Uint8Array): ReadValue {
-  const read = schema.decode(value.subarray(FRAME_BYTES));
-  if (read instanceof ValueFault) return { fault: `it is no value of its schema ${about.id}: ${read.detail}` };
-  return { schema: about, json: formatExact(read.value) };
-}
-
-function decodeForEdit(schema: ParsedSchema, about: SchemaOfValue, value: Uint8Array): EditValue {
-  const read = schema.decodeForEdit(value.subarray(FRAME_BYTES));
-  if (read instanceof ValueFault) return { fault: `it cannot be edited with schema ${about.id}: ${read.detail}` };
-  const again = encodeEdited(about.id, schema, read);
-  return { ...read, schema: about, exact: "bytes" in again && Buffer.compare(again.bytes, value) === 0 };
+  const schema = registry.sourceOf(DEFAULT_CONTEXT, known.content);
+  if (typeof schema === "string") return { fault: `its schema ${id} cannot be read: ${schema}` };
+  const refusal = await unusable(schema);
+  if (refusal !== null) return { fault: `its schema ${id} cannot be read: ${refusal.message}` };
+  return { schema, about: { id, type: schema.type, subject, version } };
 }

@@ -134,8 +134,13 @@ async function produceStreamed<Piece>(
     );
   const { params, query } = exchange.request;
   const topic = await services.topics.topicFor(params.topic, options.timeoutMs, exchange.request);
-  const encoding = encodeEach(source, await withSchemaOf(context, topic.name, query.schema));
-  return produceStream(context, services.producer, exchange, { topic, options, source: encoding });
+  const withSchema = await withSchemaOf(context, topic.name, query.schema);
+  if (withSchema === null) return produceStream(context, services.producer, exchange, { topic, options, source });
+  return produceStream(context, services.producer, exchange, {
+    topic,
+    options,
+    source: encodeEach(source, withSchema),
+  });
 }
 
 async function produceValues(
@@ -166,7 +171,7 @@ async function produceValues(
   }));
   if (records.length === 0) refuse(noRecords());
   const topic = await services.topics.topicFor(request.params.topic, options.timeoutMs, request);
-  const encoded = encodeAll(records, await withSchemaOf(context, topic.name, request.query.schema));
+  const encoded = await encodeAll(records, await withSchemaOf(context, topic.name, request.query.schema));
   return produceWhole(services.producer, reply, { topic, options, records: encoded, identity });
 }
 
@@ -240,6 +245,6 @@ async function produceRecords(
   const records = parseRecordsBody(toUtf8(body, type.charset), Date.now()).map(withKey);
   if (records.length === 0) refuse(noRecords());
   const topic = await services.topics.topicFor(request.params.topic, options.timeoutMs, request);
-  const encoded = encodeAll(records, await withSchemaOf(context, topic.name, request.query.schema));
+  const encoded = await encodeAll(records, await withSchemaOf(context, topic.name, request.query.schema));
   return produceWhole(services.producer, reply, { topic, options, records: encoded, identity });
 }

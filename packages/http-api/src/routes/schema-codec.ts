@@ -4,8 +4,8 @@ import type { FastifyInstance } from "fastify";
 import type { Static } from "typebox";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
-import type { ValueWriter } from "../schemas/schema-values.ts";
-import { registryOf, writerOf } from "../schemas/write-with-schema.ts";
+import { refuse } from "../problem-error.ts";
+import { encodingProblem, registryOf, writerOf } from "../schemas/write-with-schema.ts";
 import { bodies, replies, TopicParams } from "./schemas.ts";
 
 const PROBLEMS = [400, 404, 413, 415, 422, 501, 503];
@@ -44,16 +44,17 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
     },
     async (request): Promise<EncodeReply> => {
       const { items } = await readJson(request.raw, EncodeBody, limits);
-      const writers = new Map<string, ValueWriter>();
-      for (const { schema } of items)
-        if (!writers.has(schema))
-          writers.set(schema, await writerOf(context.schemas, request.params.topic, schema, `schema ${schema}`));
-      return {
-        items: items.map(({ schema, text, message = null }) => {
-          const encoded = writers.get(schema)!.encodeEdited({ text, message });
-          return "bytes" in encoded ? { base64: Buffer.from(encoded.bytes).toString("base64") } : encoded;
-        }),
-      };
+      const results: EncodeReply["items"] = [];
+      for (const [schema, group] of Map.groupBy(items.entries(), ([, item]) => item.schema)) {
+        const writer = await writerOf(context.schemas, request.params.topic, schema, `schema ${schema}`);
+        const encoded = await writer.encodeEdited(group.map(([, { text, message = null }]) => ({ text, message })));
+        for (const [at, one] of encoded.entries()) {
+          if ("fault" in one && one.unfinished === "busy") refuse(encodingProblem(one));
+          results[group[at]![0]] =
+            "bytes" in one ? { base64: Buffer.from(one.bytes).toString("base64") } : { fault: one.fault };
+        }
+      }
+      return { items: results };
     },
   );
 }

@@ -8,9 +8,9 @@ test("records of several topics are read by their schemas with one question for 
   const context = {
     schemas: () =>
       Promise.resolve({
-        reader(topic: string, values: readonly Uint8Array[]) {
+        decode(topic: string, values: readonly Uint8Array[]) {
           asked.push([topic, values.length]);
-          return Promise.resolve((value: Uint8Array) => ({ fault: `${topic} ${value[1]}` }));
+          return Promise.resolve(values.map((value) => ({ fault: `${topic} ${value[1]}` })));
         },
       }),
   } as unknown as HttpContext;

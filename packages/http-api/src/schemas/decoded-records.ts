@@ -15,20 +15,24 @@ export interface DecodedRecord extends LogRecord {
 export class RecordDecoder implements ValueDecoder {
   readonly #schemas: HttpContext["schemas"];
   readonly #topic: string;
-  #read: (value: Uint8Array) => ReadValue | null = () => null;
+  readonly #read = new WeakMap<LogRecord, ReadValue | null>();
 
   constructor({ schemas }: Pick<HttpContext, "schemas">, topic: string) {
     this.#schemas = schemas;
     this.#topic = topic;
   }
 
+  /** Does the decoding, in one batch; `decode` only looks up the result. */
   async learn(records: readonly LogRecord[]): Promise<void> {
-    const values = records.flatMap(({ value }) => (value?.[0] === 0 ? value : []));
-    if (values.length > 0) this.#read = await (await registryOf(this.#schemas)).reader(this.#topic, values);
+    const framed = records.filter((record) => record.value?.[0] === 0 && !this.#read.has(record));
+    if (framed.length === 0) return;
+    const values = framed.map(({ value }) => value!);
+    const results = await (await registryOf(this.#schemas)).decode(this.#topic, values);
+    for (const [at, record] of framed.entries()) this.#read.set(record, results[at] ?? null);
   }
 
   decode(record: LogRecord): DecodedRecord {
-    const read = record.value === null ? null : this.#read(record.value);
+    const read = this.#read.get(record) ?? null;
     if (read === null) return record;
     return "fault" in read
       ? { ...record, schemaFault: read.fault }

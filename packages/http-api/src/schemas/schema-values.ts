@@ -13,11 +13,21 @@ export interface SchemaOfValue {
 /** `fault`: why a value that names a schema cannot be read. */
 export type ReadValue = { readonly schema: SchemaOfValue; readonly json: string } | { readonly fault: string };
 
+/**
+ * `fault`: what does not fit the schema, with its path in the value. With `unfinished`, the value was not checked:
+ * it needs more than the time budget, or the server is busy.
+ */
+export type Encoded =
+  | { readonly bytes: Uint8Array }
+  | { readonly fault: string; readonly unfinished?: "budget" | "busy" };
+
+/** One result for each input. A call costs about as much as a hundred values, so pass all that are at hand. */
 export interface ValueWriter {
-  /** `fault`: what does not fit the schema, with its place in the value. */
-  encode(json: string): { readonly bytes: Uint8Array } | { readonly fault: string };
+  encode(jsons: readonly string[]): Promise<readonly Encoded[]>;
   /** The inverse of `decodeForEdit`. */
-  encodeEdited(edited: { readonly text: string; readonly message: string | null }): ReturnType<ValueWriter["encode"]>;
+  encodeEdited(
+    edited: readonly { readonly text: string; readonly message: string | null }[],
+  ): Promise<readonly Encoded[]>;
 }
 
 export interface SchemaValues {
@@ -25,6 +35,6 @@ export interface SchemaValues {
   decodeForEdit(topic: string, values: readonly Uint8Array[]): Promise<DecodeReply["items"]>;
   /** `said`: `latest` of the topic's own subject, an id, or `SUBJECT:VERSION`. A refusal has the registry's code, whose first three digits are a status. */
   writerFor(topic: string, said: string): Promise<ValueWriter | { readonly code: number; readonly message: string }>;
-  /** What reads these values: null for one that names no schema. */
-  reader(topic: string, values: readonly (Uint8Array | null)[]): Promise<(value: Uint8Array) => ReadValue | null>;
+  /** One result for each value: null if it names no schema. */
+  decode(topic: string, values: readonly Uint8Array[]): Promise<readonly (ReadValue | null)[]>;
 }

@@ -8,7 +8,7 @@ const answering = (code: number, message: string) =>
       Promise.resolve({
         decodeForEdit: () => Promise.resolve([]),
         writerFor: () => Promise.resolve({ code, message }),
-        reader: () => Promise.resolve(() => null),
+        decode: () => Promise.resolve([]),
       }),
   }) as unknown as HttpContext;
 

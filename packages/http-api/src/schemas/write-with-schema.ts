@@ -1,14 +1,14 @@
 /** `?schema=`: what comes as JSON is checked and written in the form of the schema. */
-import { httpProblem } from "@vitrine/api";
+import { httpProblem, type Problem } from "@vitrine/api";
 import type { NewRecord } from "@vitrine/kafka-client";
 import type { Envelope } from "../body/envelope.ts";
 import type { HttpContext } from "../options.ts";
 import { ProblemError, refuse } from "../problem-error.ts";
 import type { StreamSource } from "../produce/stream.ts";
-import type { SchemaValues, ValueWriter } from "./schema-values.ts";
+import type { Encoded, SchemaValues, ValueWriter } from "./schema-values.ts";
 
-/** Throws a ProblemError for a value that does not fit. A tombstone stays one. */
-export type WithSchema = (record: NewRecord, pointer: string) => NewRecord;
+/** One result for each record. A tombstone stays one. */
+export type WithSchema = (records: readonly NewRecord[]) => Promise<readonly (NewRecord | ProblemError)[]>;
 
 /** null: no schema was asked for. */
 export async function withSchemaOf(
@@ -18,19 +18,37 @@ export async function withSchemaOf(
 ): Promise<WithSchema | null> {
   if (said === undefined) return null;
   const writer = await writerOf(schemas, topic, said, `?schema=${said}`);
-  return (record, pointer) => {
-    if (record.value === null) return record;
-    const encoded = writer.encode(Buffer.from(record.value).toString());
-    if ("bytes" in encoded) return { ...record, value: encoded.bytes };
-    throw new ProblemError(
-      httpProblem({
-        status: 422,
-        slug: "schema-mismatch",
-        title: "The value does not fit its schema",
-        detail: `${pointer}${encoded.fault}`,
-      }),
-    );
+  return async (records) => {
+    const jsons = records.flatMap(({ value }) => (value === null ? [] : Buffer.from(value).toString()));
+    const results = (await writer.encode(jsons)).values();
+    return records.map((record) => {
+      if (record.value === null) return record;
+      const encoded = results.next().value!;
+      return "bytes" in encoded ? { ...record, value: encoded.bytes } : new ProblemError(encodingProblem(encoded));
+    });
   };
+}
+
+export function encodingProblem({ fault: detail, unfinished }: Extract<Encoded, { fault: string }>): Problem {
+  switch (unfinished ?? "invalid") {
+    case "invalid":
+      return httpProblem({ status: 422, slug: "schema-mismatch", title: "The value does not fit its schema", detail });
+    case "budget":
+      return httpProblem({
+        status: 422,
+        slug: "schema-budget-exceeded",
+        title: "The value is too expensive to validate",
+        detail,
+      });
+    case "busy":
+      return httpProblem({
+        status: 503,
+        slug: "schema-busy",
+        title: "The value could not be validated in time",
+        detail,
+        retriable: true,
+      });
+  }
 }
 
 /** Throws a ProblemError that begins with `label` if the schema cannot be found or used. */
@@ -68,22 +86,56 @@ export async function writerOf(
 }
 
 /** Every record or none: what does not fit is named by its place in the body. */
-export function encodeAll(records: readonly Envelope[], withSchema: WithSchema | null): readonly Envelope[] {
+export async function encodeAll(
+  records: readonly Envelope[],
+  withSchema: WithSchema | null,
+): Promise<readonly Envelope[]> {
   if (withSchema === null) return records;
-  return records.map((one) => ({
-    ...one,
-    record: withSchema(one.record, records.length === 1 ? "" : `${one.pointer}: `),
-  }));
+  const results = await withSchema(records.map(({ record }) => record));
+  return records.map((one, at) => {
+    const record = results[at]!;
+    if (!(record instanceof ProblemError)) return { ...one, record };
+    const { problem } = record;
+    return refuse(records.length === 1 ? problem : { ...problem, detail: `${one.pointer}: ${problem.detail}` });
+  });
 }
 
-/** Each record by itself. */
-export function encodeEach<Piece>(source: StreamSource<Piece>, withSchema: WithSchema | null): StreamSource<Piece> {
-  if (withSchema === null) return source;
+type Parsed = ReturnType<StreamSource<unknown>["parse"]>;
+
+/** Each record succeeds or fails alone. Those of one chunk are encoded together, as soon as they are cut. */
+export function encodeEach<Piece>(source: StreamSource<Piece>, withSchema: WithSchema): StreamSource<Parsed | Error> {
+  const { cutter } = source;
+  const encode = async (pieces: readonly Piece[]) => {
+    const nowMs = Date.now();
+    const parsed = pieces.map((piece) => {
+      try {
+        return source.parse(piece, nowMs);
+      } catch (error) {
+        return error as Error;
+      }
+    });
+    const records = parsed.flatMap((one) => (one === null || one instanceof Error ? [] : one.record));
+    const results = (await withSchema(records)).values();
+    return parsed.map((one) => {
+      if (one === null || one instanceof Error) return one;
+      const record = results.next().value!;
+      return record instanceof ProblemError ? record : { ...one, record };
+    });
+  };
   return {
-    cutter: source.cutter,
-    parse(piece, nowMs) {
-      const parsed = source.parse(piece, nowMs);
-      return parsed === null ? null : { ...parsed, record: withSchema(parsed.record, "") };
+    cutter: {
+      push: async (chunk) => encode(await cutter.push(chunk)),
+      end: async () => encode(await cutter.end()),
+      get overflow() {
+        return cutter.overflow;
+      },
+      get remark() {
+        return cutter.remark ?? null;
+      },
+    },
+    parse(piece) {
+      if (piece instanceof Error) throw piece;
+      return piece;
     },
   };
 }

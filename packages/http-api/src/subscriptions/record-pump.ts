@@ -41,6 +41,17 @@ export interface PumpHost {
 /** Text of one message at most, so that a socket never holds much more than its limit. */
 const MESSAGE_CHARS = 128 * 1024;
 
+/** Indexes into a batch. */
+interface Selection {
+  readonly indexes: readonly number[];
+  /** The first record that the sampler left out; Infinity: none. */
+  readonly skippedAt: number;
+  readonly until: number;
+}
+
+/** A record on the wire has at least this much besides its value. */
+const FRAMING_CHARS = 20;
+
 /**
  * Carries one topic's tail to a subscription: takes a batch only when there is room for it, cuts it to the window, and holds at most one batch.
  * While there is no room the tail reads one fetch per leader ahead and no more: a subscriber that never reads costs that, one batch and the socket's limit.
@@ -125,13 +136,7 @@ export class RecordPump {
     if (this.#closed || this.#seek !== null) return false;
     this.#held = event;
     this.#heldAt = 0;
-    await this.#learnSchemas();
-    return this.#held !== null;
-  }
-
-  /** Only what is sent is decoded, so that a sample of a busy topic costs no more than itself. */
-  async #learnSchemas(): Promise<void> {
-    if (this.#held?.type === "records") await this.#host.decoder?.learn(this.#held.records);
+    return true;
   }
 
   async #sendHeld(): Promise<void> {
@@ -151,15 +156,19 @@ export class RecordPump {
         this.#sendOther(event);
         return;
       }
-      const cut = this.#cut(event, this.#host.room() - records, charsMax - chars);
-      if (cut === null) break;
+      const room = this.#host.room() - records;
+      if (room <= 0 || chars >= charsMax) break;
+      const selection = this.#select(event, room, charsMax - chars);
+      if (this.#host.decoder !== null) {
+        // Only what is sent is decoded, so that a sample of a busy topic costs no more than itself.
+        await this.#host.decoder.learn(selection.indexes.map((index) => event.records[index]!));
+        if (this.#held !== event) break;
+      }
+      const cut = this.#cut(event, selection, charsMax - chars);
       if (cut.frame !== null) frames.push(cut.frame);
       records += cut.records;
       chars += cut.frame?.length ?? 0;
-      if (this.#held === null) {
-        this.#held = this.#tail.poll();
-        if (this.#host.decoder !== null) await this.#learnSchemas();
-      }
+      this.#held ??= this.#tail.poll();
     }
     if (frames.length === 0) return;
     this.#lastSentMs = performance.now();
@@ -167,25 +176,39 @@ export class RecordPump {
     this.#host.send(frames, records);
   }
 
-  /** Takes records off the held batch as far as the room goes; null where there is none. */
-  #cut(event: RecordsEvent, room: number, chars: number): { frame: string | null; records: number } | null {
-    if (room <= 0 || chars <= 0) return null;
-    const texts: string[] = [];
-    let used = 0;
-    let at = this.#heldAt;
-    const from = at;
-    let skippedFrom = -1;
-    for (; at < event.records.length && texts.length < room && used < chars; at++) {
-      const record = event.records[at]!;
+  /** The next records of the held batch that pass the filter and the sampler, as far as the room may go. */
+  #select({ records }: RecordsEvent, room: number, chars: number): Selection {
+    const indexes: number[] = [];
+    let [at, used, skippedAt] = [this.#heldAt, 0, Infinity];
+    for (; at < records.length && indexes.length < room && used < chars; at++) {
+      const record = records[at]!;
       if (this.#host.filter !== null && !this.#host.filter(record)) continue;
       if (this.#sampler !== null && !this.#sampler.take(performance.now())) {
-        if (skippedFrom < 0) skippedFrom = record.offset;
+        skippedAt = Math.min(skippedAt, at);
         continue;
       }
+      indexes.push(at);
+      used += FRAMING_CHARS + Math.min(record.value?.length ?? 0, this.#host.previewBytes);
+    }
+    return { indexes, skippedAt, until: at };
+  }
+
+  /** Takes the selected records off the held batch, as far as `chars` goes. */
+  #cut(event: RecordsEvent, selection: Selection, chars: number): { frame: string | null; records: number } {
+    const texts: string[] = [];
+    const from = this.#heldAt;
+    let [at, used] = [selection.until, 0];
+    for (const index of selection.indexes) {
+      if (used >= chars) {
+        at = index;
+        break;
+      }
+      const record = event.records[index]!;
       const text = wireRecord(this.#host.decoder?.decode(record) ?? record, this.#host.previewBytes);
       texts.push(text);
       used += text.length;
     }
+    const skippedFrom = selection.skippedAt < at ? event.records[selection.skippedAt]!.offset : -1;
     const done = at >= event.records.length;
     const next = done ? event.next : this.#positionAfter(event, at);
     if (skippedFrom >= 0) this.#sendSampledGap(event.partition, skippedFrom, next);

@@ -1,6 +1,7 @@
 /** Confluent's REST API as one function: which path is which question. */
 import { KafkaError } from "@vitrine/kafka-client";
 import { Refusal } from "../refusal.ts";
+import { budgeted } from "../work/budgeted-registry.ts";
 import {
   type Call,
   PlainText,
@@ -72,7 +73,7 @@ export async function answerRegistry(
     return refused(new Refusal(405, `${request.path} takes ${Object.keys(found.verbs).join(", ")}`));
   const { query, acceptsUnknownProperties, body } = request;
   const call: Call = {
-    registry,
+    registry: budgeted(registry, `subject ${found.names?.get("subject") ?? ""}`),
     clusterId,
     query,
     acceptsUnknownProperties,

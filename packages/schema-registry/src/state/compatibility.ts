@@ -1,6 +1,8 @@
 /** Whether a schema may become the next version, by the level in effect, with a sentence for each hindrance. */
-import type { CompatibilityLevel, Difference, ParsedSchema, RegistrySettings } from "../words.ts";
+import type { CompatibilityLevel, Difference, RegistrySettings } from "../words.ts";
+import { DIFFERENCES_MAX } from "../error-size.ts";
 import { contextOf } from "../qualified-subject.ts";
+import type { InspectedSchema } from "./inspected-schema.ts";
 import type { Registry } from "./registry.ts";
 import type { SchemaVersion } from "./registry-state.ts";
 
@@ -17,7 +19,7 @@ const DIRECTIONS: Readonly<Record<CompatibilityLevel, { reads: boolean; isRead: 
 /** `versions`: ascending; of levels that are not transitive only the last one counts. */
 export function hindrances(
   registry: Registry,
-  schema: ParsedSchema,
+  schema: InspectedSchema,
   versions: readonly SchemaVersion[],
   settings: RegistrySettings,
 ): readonly string[] {
@@ -26,6 +28,7 @@ export function hindrances(
   if (!reads && !isRead) return [];
   const reasons: string[] = [];
   for (const row of all ? versions.toReversed() : versions.slice(-1)) {
+    if (reasons.length >= DIFFERENCES_MAX) break;
     const content = registry.contentOf(row);
     if (content.type !== schema.type) {
       reasons.push(`${level}: version ${row.version} is ${content.type}, this schema is ${schema.type}`);
@@ -51,5 +54,5 @@ export function hindrances(
           .map(tell(`version ${row.version} cannot read all that this schema writes`)),
       );
   }
-  return reasons;
+  return reasons.slice(0, DIFFERENCES_MAX);
 }

@@ -1,9 +1,10 @@
 /** A schema becomes a version of a subject, or is one already. */
 import { checkSubject, contextOf, DEFAULT_CONTEXT, subjectIn } from "../qualified-subject.ts";
 import { Refusal, refusals } from "../refusal.ts";
-import type { ParsedSchema, SchemaContent, SchemaReference } from "../words.ts";
+import type { SchemaContent, SchemaReference } from "../words.ts";
 import { hindrances } from "./compatibility.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
+import type { InspectedSchema } from "./inspected-schema.ts";
 import { formatSchema } from "./record-value.ts";
 import type { Registry } from "./registry.ts";
 import type { SchemaVersion } from "./registry-state.ts";
@@ -69,7 +70,7 @@ export function readSchema(
   registry: Registry,
   subject: string,
   { content: sent, normalize }: Pick<Registration, "content" | "normalize">,
-): { readonly schema: ParsedSchema; readonly content: SchemaContent } | Refusal {
+): { readonly schema: InspectedSchema; readonly content: SchemaContent } | Refusal {
   const context = contextOf(subject);
   const references: SchemaReference[] = [];
   for (const reference of sent.references) {
@@ -89,7 +90,7 @@ export function readSchema(
 export function findVersion(
   registry: Registry,
   versions: readonly SchemaVersion[],
-  schema: ParsedSchema,
+  schema: InspectedSchema,
   content: SchemaContent,
 ): SchemaVersion | undefined {
   const newestFirst = versions.toReversed();

@@ -1,15 +1,10 @@
 /** The state with its schemas understood, and the settings in effect: what decisions and answers are made from. */
-import { parseSchemaText } from "../formats.ts";
 import { contextOf, GLOBAL_CONTEXT, subjectIn, wholeContext } from "../qualified-subject.ts";
-import type {
-  Mode,
-  ParsedSchema,
-  RegistrySettings,
-  ResolvedReference,
-  SchemaContent,
-  SchemaReference,
-} from "../words.ts";
+import type { Mode, RegistrySettings, ResolvedReference, SchemaContent, SchemaReference } from "../words.ts";
+import { runUnbounded } from "../work/run-steps.ts";
+import { type SchemaSource, schemaSource } from "../work/schema-source.ts";
 import { guidOf } from "./guid.ts";
+import { inspect, type InspectedSchema, type RunTask } from "./inspected-schema.ts";
 import { type IdentifiedSchema, RegistryState, type SchemaVersion } from "./registry-state.ts";
 
 const PARSED_MAX = 2_000;
@@ -30,19 +25,44 @@ interface FoundSchema {
 export class Registry {
   readonly state = new RegistryState();
   /** By content, which never changes: the oldest goes first. */
-  readonly #parsed = new Map<SchemaContent, ParsedSchema | string>();
+  readonly #parsed = new Map<SchemaContent, InspectedSchema | string>();
+  readonly #sources = new WeakMap<SchemaContent, SchemaSource>();
+  #runTask: RunTask = runUnbounded;
 
   /** Made when somebody asks for one that is not in it. */
   #byGuid: ReadonlyMap<string, FoundSchema> = new Map();
 
-  /** The schema, or a sentence. `context`: where its references are looked up. */
-  parse(context: string, { type, text, references }: SchemaContent): ParsedSchema | string {
+  /** Runs `decide` with `runTask` doing its schema work. Servers always do, to give that work a time budget. */
+  runningTasksWith<Result>(runTask: RunTask, decide: (registry: Registry) => Result): Result {
+    const before = this.#runTask;
+    this.#runTask = runTask;
+    try {
+      return decide(this);
+    } finally {
+      this.#runTask = before;
+    }
+  }
+
+  /** The schema with its references, unparsed; or which reference is missing. `context`: where they are looked up. */
+  sourceOf(context: string, content: SchemaContent): SchemaSource | string {
+    const known = this.#sources.get(content);
+    if (known !== undefined) return known;
     const found: ResolvedReference[] = [];
-    return this.#collect(context, references, found, new Set()) ?? parseSchemaText(type, text, found);
+    const missing = this.#collect(context, content.references, found, new Set());
+    if (missing !== null) return missing;
+    const source = schemaSource(content.type, content.text, found);
+    this.#sources.set(content, source);
+    return source;
+  }
+
+  /** The schema, or why it is invalid. */
+  parse(context: string, content: SchemaContent): InspectedSchema | string {
+    const source = this.sourceOf(context, content);
+    return typeof source === "string" ? source : inspect(source, (work, input) => this.#runTask(work, input));
   }
 
   /** The same for one that is registered, remembered. */
-  parsed(context: string, content: SchemaContent): ParsedSchema | string {
+  parsed(context: string, content: SchemaContent): InspectedSchema | string {
     const known = this.#parsed.get(content);
     if (known !== undefined) return known;
     const parsed = this.parse(context, content);

@@ -1,0 +1,44 @@
+/** What the registry's decisions know of a schema. Each question is a task, so that it has a time budget. */
+import type { SchemaSource } from "../work/schema-source.ts";
+import type { Work } from "../work/schema-work.ts";
+import type { TaskInput, TaskName, TaskOutput } from "../work/tasks.ts";
+import type { Difference, RegistrySettings, SchemaType } from "../words.ts";
+
+/** May throw to abandon the decision. */
+export type RunTask = <Name extends TaskName>(
+  work: Omit<Work<Name>, "owner">,
+  input: TaskInput<Name>,
+) => TaskOutput<Name>;
+
+/** See `ParsedSchema`. */
+export interface InspectedSchema {
+  readonly source: SchemaSource;
+  readonly type: SchemaType;
+  readonly text: string;
+  normalized(): string;
+  differencesFrom(writer: InspectedSchema, settings: RegistrySettings): readonly Difference[];
+  formatted(format: string): string | null;
+}
+
+/** The schema, or why it is invalid. */
+export function inspect(source: SchemaSource, run: RunTask): InspectedSchema | string {
+  const described = run({ task: "describe", schema: source }, null);
+  if ("fault" in described) return described.fault;
+  return {
+    source,
+    type: source.type,
+    text: described.text,
+    normalized() {
+      const normal = run({ task: "normalize", schema: source }, null);
+      return "fault" in normal ? described.text : normal.text;
+    },
+    differencesFrom(writer, { compatibilityPolicy = "STRICT" }) {
+      const found = run({ task: "compare", schema: source, other: writer.source }, { compatibilityPolicy });
+      return "fault" in found ? [{ rule: "NOT_COMPARABLE", path: "", detail: found.fault }] : found.differences;
+    },
+    formatted(format) {
+      const found = run({ task: "format", schema: source }, format);
+      return "fault" in found ? null : found.text;
+    },
+  };
+}

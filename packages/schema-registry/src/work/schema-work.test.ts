@@ -1,0 +1,43 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { expect, test } from "vitest";
+import { schemaSource } from "./schema-source.ts";
+import { schemaWork } from "./schema-work.ts";
+import { BUDGET_MS, BUSY, interruptAfter, OVER_BUDGET, withinBudget } from "./time-limit.ts";
+
+const work = (owner: string, type: "AVRO" | "JSON", schema: unknown) =>
+  ({ owner, task: "encode", schema: schemaSource(type, JSON.stringify(schema), []) }) as const;
+
+test("SR60 an endless loop and a backtracking pattern are interrupted", () => {
+  expect(interruptAfter(60_000, () => {})).toBeNull();
+  expect(interruptAfter(5, () => void /^(a+)+$/.test(`${"a".repeat(60)}b`))).not.toBeNull();
+  expect(() => interruptAfter(60_000, () => void JSON.parse("{"))).toThrow(SyntaxError);
+});
+
+test("SR61 a timeout counts against the input only if the input had its CPU time", () => {
+  const after = (...usedMs: (number | null)[]) => withinBudget(() => usedMs.shift() ?? null);
+  expect(after(null)).toBeNull();
+  expect(after(BUDGET_MS)).toBe(OVER_BUDGET);
+  expect(after(BUDGET_MS / 10, null)).toBeNull();
+  expect(after(BUDGET_MS / 10, BUDGET_MS)).toBe(OVER_BUDGET);
+  expect(after(BUDGET_MS / 10, BUDGET_MS / 2)).toBe(BUSY);
+});
+
+test("SR60 a long job yields to the event loop and to other jobs, and keeps its order", async () => {
+  const numbers = Array.from({ length: 5_000 }, (_, at) => String(at));
+  const finished: string[] = [];
+  const long = schemaWork.run(work("a", "JSON", { type: "integer" }), numbers).finally(() => finished.push("long"));
+  await Promise.all([
+    schemaWork.run(work("a", "JSON", { type: "integer" }), ["1"]).then(() => finished.push("same owner")),
+    nextTurn().then(() => finished.push("event loop")),
+  ]);
+  expect((await long).map((outcome) => ("bytes" in outcome ? String(outcome.bytes) : outcome))).toEqual(numbers);
+  expect(finished.at(-1)).toBe("long");
+});
+
+test("SR60 SR62 a large value gets the same results from a thread, and its error is short", async () => {
+  const text = "x".repeat(3_000_000);
+  const schema = { type: "record", name: "R", fields: [{ name: "a", type: "string", default: "" }] };
+  const [good, bad] = await schemaWork.run(work("b", "AVRO", schema), [`{"a":"${text}"}`, `{"${text}":1}`]);
+  expect(good !== undefined && "bytes" in good && good.bytes.length).toBe(text.length + 4);
+  expect(bad !== undefined && "fault" in bad && bad.fault.length).toBeLessThan(1_100);
+});

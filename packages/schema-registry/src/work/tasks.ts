@@ -1,0 +1,75 @@
+/**
+ * Everything that a server does with a parsed schema. A task may run in another thread, so its input and output are
+ * plain data. It may be interrupted and run again, so it changes no state outside the schema object.
+ */
+import { parseExact } from "@vitrine/core";
+import { DIFFERENCES_MAX, truncated } from "../error-size.ts";
+import { formatExact } from "../value-json.ts";
+import { type Difference, type EditableValue, type ParsedSchema, type RegistrySettings, ValueFault } from "../words.ts";
+
+/** The schema or the value is invalid. */
+export interface Invalid {
+  readonly fault: string;
+}
+
+type Encoded = { readonly bytes: Uint8Array } | Invalid;
+
+/** The bytes in these tasks have no frame. */
+export const TASKS = {
+  describe: ({ name, text }: ParsedSchema, _input: null) => ({ name, text }),
+  normalize: (schema: ParsedSchema, _input: null) => ({ text: schema.normalized() }),
+  format: (schema: ParsedSchema, format: string) => ({ text: schema.formatted(format) }),
+  compare,
+  encode: (schema: ParsedSchema, json: string): Encoded => encode(json, (value) => schema.encode(value)),
+  encodeEdited,
+  decode,
+  decodeForEdit,
+};
+
+export type TaskName = keyof typeof TASKS;
+export type TaskInput<Name extends TaskName> = Parameters<(typeof TASKS)[Name]>[1];
+export type TaskOutput<Name extends TaskName> = ReturnType<(typeof TASKS)[Name]> | Invalid;
+
+function compare(
+  reader: ParsedSchema,
+  settings: Pick<RegistrySettings, "compatibilityPolicy">,
+  writer: ParsedSchema,
+): { readonly differences: readonly Difference[] } {
+  const found = reader.differencesFrom(writer, settings).slice(0, DIFFERENCES_MAX);
+  return { differences: found.map((one) => ({ ...one, path: truncated(one.path), detail: truncated(one.detail) })) };
+}
+
+function encode(json: string, toBytes: ParsedSchema["encode"]): Encoded {
+  let value: unknown;
+  try {
+    value = parseExact(json);
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    return { fault: "a value with a schema has to come as JSON" };
+  }
+  const bytes = toBytes(value);
+  return bytes instanceof ValueFault ? { fault: bytes.detail } : { bytes };
+}
+
+function encodeEdited(schema: ParsedSchema, edited: EditableValue): Encoded {
+  return encode(edited.text, (value) => schema.encodeEdited(value, edited));
+}
+
+function decode(
+  schema: ParsedSchema,
+  bytes: Uint8Array,
+): { readonly json: string; readonly name: string | null } | Invalid {
+  const read = schema.decode(bytes);
+  return read instanceof ValueFault ? { fault: read.detail } : { json: formatExact(read.value), name: schema.name };
+}
+
+/** `exact`: encoding the text gives the same bytes. */
+function decodeForEdit(
+  schema: ParsedSchema,
+  bytes: Uint8Array,
+): (EditableValue & { readonly exact: boolean; readonly name: string | null }) | Invalid {
+  const read = schema.decodeForEdit(bytes);
+  if (read instanceof ValueFault) return { fault: read.detail };
+  const again = encodeEdited(schema, read);
+  return { ...read, name: schema.name, exact: "bytes" in again && Buffer.compare(again.bytes, bytes) === 0 };
+}

@@ -1,0 +1,63 @@
+/** Interrupts synchronous code at a time limit, also inside a regular expression. */
+import { type Context, createContext, Script } from "node:vm";
+
+/** CPU time for one value, or for parsing or comparing one schema. */
+export const BUDGET_MS = 3_000;
+/** The timer measures elapsed time, so a busy machine gets a second, longer attempt to use the CPU budget. */
+const ATTEMPTS_MS = [BUDGET_MS * 1.25, BUDGET_MS * 5];
+
+/** Work that gave no result. It says nothing about whether a value is valid. */
+export interface Unfinished {
+  /** `budget`: the input needs too much time or memory. `busy`: a retry may succeed. */
+  readonly unfinished: "budget" | "busy";
+  readonly message: string;
+}
+
+export const OVER_BUDGET: Unfinished = {
+  unfinished: "budget",
+  message: `schema processing exceeded its budget of ${BUDGET_MS / 1_000} s of CPU time; simplify the schema or the value`,
+};
+export const BUSY: Unfinished = {
+  unfinished: "busy",
+  message: "schema processing did not finish in time because the server is busy; retry later",
+};
+
+let caller: { readonly script: Script; readonly context: Context } | null = null;
+
+/**
+ * Returns null if `work` finished, else the CPU milliseconds that it used. Interrupted code runs no `finally` block,
+ * so whatever it was changing must be discarded. A call costs about 0.1 ms.
+ */
+export function interruptAfter(limitMs: number, work: () => void): number | null {
+  const { script, context } = (caller ??= { script: new Script("work()"), context: createContext({}) });
+  const startMs = cpuMs();
+  let isDone = false;
+  context["work"] = () => {
+    work();
+    isDone = true;
+  };
+  try {
+    script.runInContext(context, { timeout: Math.ceil(limitMs), displayErrors: false });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException | null)?.code !== "ERR_SCRIPT_EXECUTION_TIMEOUT") throw error;
+  } finally {
+    context["work"] = null;
+  }
+  return isDone ? null : cpuMs() - startMs;
+}
+
+/** `attempt` is a call of `interruptAfter`. Returns null if it finished. */
+export function withinBudget(attempt: (limitMs: number) => number | null): Unfinished | null {
+  for (const limitMs of ATTEMPTS_MS) {
+    const usedMs = attempt(limitMs);
+    if (usedMs === null) return null;
+    if (usedMs >= BUDGET_MS) return OVER_BUDGET;
+  }
+  return BUSY;
+}
+
+/** Of this thread. Before Node 22.19, only the whole process can be measured. */
+export function cpuMs(): number {
+  const { user, system } = typeof process.threadCpuUsage === "function" ? process.threadCpuUsage() : process.cpuUsage();
+  return (user + system) / 1_000;
+}
