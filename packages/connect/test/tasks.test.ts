@@ -18,6 +18,13 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
+const CONSUMER = {
+  from: "earliest",
+  isolation: "committed",
+  store: { offsets: async () => [null], keepOffsets: async () => undefined },
+  wake: () => undefined,
+} as const;
+
 test("CN31 offsets that cannot be kept for a while are kept later, and the task goes on", async () => {
   const { engine } = cluster;
   const kept: Position[] = [];
@@ -41,7 +48,7 @@ test("CN31 offsets that cannot be kept for a while are kept later, and the task 
       },
       untilOffsetsRead: () => Promise.resolve(),
       transactions: null,
-      topicOf: (name) => ensureTopic(engine, { name, partitions: 1, replicationFactor: 1, configs: {} }),
+      topicOf: (spec) => ensureTopic(engine, spec),
       sawTopic: () => undefined,
       deadLetter: () => Promise.resolve(),
       log: () => undefined,
@@ -134,7 +141,7 @@ test("CN12 what was read ahead is dropped where its partition has gone to anothe
   const record = { topic: "shared", offset: -1, timestampMs: -1, key: null, value: Buffer.from("1"), headers: [] };
   await writer.write([0, 1].map((partition): RawRecord => ({ ...record, partition })));
   const open = (task: number) =>
-    new SinkConsumer({ engine, connector: "two", task, topics: ["shared"], from: "earliest", wake: () => undefined });
+    new SinkConsumer({ ...CONSUMER, engine, connector: "two", groupId: "two", task, topics: ["shared"] });
   const first = open(0);
   let read = await until(() => first.read(100));
   while (read.records.length < 2) {
@@ -165,18 +172,18 @@ test("CN32 an offset that a task allows again and again is committed once", asyn
   });
   await cluster.write("held", [{ value: 1 }, { value: 2 }, { value: 3 }]);
   const consumer = new SinkConsumer({
+    ...CONSUMER,
     engine,
+    groupId: "holds",
     connector: "holds",
     task: 0,
     topics: ["held"],
-    from: "earliest",
-    wake: () => undefined,
   });
   const read = await until(async () => {
     const some = await consumer.read(100);
     return some?.records.length === 3 ? some : null;
   });
-  consumer.put(read.records);
+  consumer.put(read.records, read.topicIds);
   for (const offset of [1, 1, 1, 3])
     expect(await consumer.commit([{ topic: "held", partition: 0, offset }])).toBeNull();
   expect(commits).toBe(2);

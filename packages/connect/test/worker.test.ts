@@ -228,7 +228,7 @@ test("CN27 wrong configurations are refused with every fault, and nothing is cre
     message: "the configuration of wrong is not right: file must be a whole path",
   });
   expect(await one.connectors.configure("wrong", new Map(), options)).toMatchObject({
-    message: 'there is no connector "" here; there are Counting, Appending',
+    message: 'there is no connector "" here; there are Counting, Appending, Holding',
   });
   const endless = new Map([
     ["connector.class", "Appending"],

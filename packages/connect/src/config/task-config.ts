@@ -6,6 +6,7 @@ import type { PartUse, PipelineConfig, PluginRef, TransformUse } from "../thread
 import { COMMON, SINK, SOURCE } from "./framework-settings.ts";
 import { javaPattern } from "../java/pattern.ts";
 import { parseSettings } from "./parse-settings.ts";
+import { readTopicCreation, type TopicCreation } from "./topic-creation.ts";
 
 /** Finds a plugin by what a configuration calls it; null: there is none. */
 export type FindPlugin = (name: string, type: "converter" | "transformation" | "predicate") => PluginRef | null;
@@ -14,11 +15,12 @@ export interface FrameworkConfig {
   readonly common: ConfigOf<typeof COMMON>;
   readonly source: ConfigOf<typeof SOURCE>;
   readonly sink: ConfigOf<typeof SINK>;
+  readonly topicCreation: TopicCreation;
   readonly pipeline: PipelineConfig;
   readonly faults: readonly SettingFault[];
 }
 
-/** `defaults` are the worker's: its converters, with their settings, and the registry of those that name none. */
+/** `defaults` are the worker's: its converters with their settings, its schema registry, and its consumer settings. */
 export function readFramework(
   type: "source" | "sink",
   settings: Settings,
@@ -27,10 +29,15 @@ export function readFramework(
 ): FrameworkConfig {
   const common = parseSettings(COMMON, settings);
   const source = parseSettings(SOURCE, type === "source" ? settings : new Map());
-  const sink = parseSettings(SINK, type === "sink" ? settings : new Map());
+  const sink = parseSettings(SINK, type === "sink" ? new Map([...defaults, ...settings]) : new Map());
   const faults: SettingFault[] = [...common.faults, ...source.faults, ...sink.faults].flatMap(([setting, messages]) =>
     messages.map((message) => ({ setting, message })),
   );
+  const topicCreation = readTopicCreation(
+    source.config["topic.creation.groups"],
+    type === "source" ? settings : new Map(),
+  );
+  faults.push(...topicCreation.faults);
   const use = (setting: string, name: string, kind: Parameters<FindPlugin>[1], from: Settings): PartUse => {
     const plugin = find(name, kind);
     if (plugin === null && name !== "") {
@@ -63,7 +70,7 @@ export function readFramework(
   const transforms = (common.config.transforms ?? []).map((name): TransformUse => {
     const setting = `transforms.${name}.type`;
     const made = use(setting, typeOf(setting), "transformation", settings);
-    const condition = settings.get(`transforms.${name}.predicate`);
+    const condition = settings.get(`transforms.${name}.predicate`)?.trim() || undefined;
     const predicate = condition === undefined ? undefined : predicates.get(condition);
     if (condition !== undefined && predicate === undefined)
       faults.push({ setting: `transforms.${name}.predicate`, message: `predicates names no ${condition}` });
@@ -81,6 +88,7 @@ export function readFramework(
     common: common.config,
     source: source.config,
     sink: sink.config,
+    topicCreation,
     faults,
     pipeline: {
       key: converter("key.converter"),
@@ -95,6 +103,23 @@ export function readFramework(
       },
     },
   };
+}
+
+/** The consumer group of a sink. */
+export function sinkGroup(connector: string, settings: Settings): string {
+  return settings.get("consumer.override.group.id")?.trim() || `connect-${connector}`;
+}
+
+/** A `negate` that would be ignored applies the transform to the wrong records. Running connectors continue. */
+export function negateFaults({ common }: FrameworkConfig, settings: Settings): readonly SettingFault[] {
+  return common.transforms.flatMap((name) => {
+    const setting = `transforms.${name}.negate`;
+    const value = settings.get(setting)?.trim().toLowerCase() || "false";
+    if (value === "false") return [];
+    if (value !== "true") return [{ setting, message: `${setting} must be true or false, not ${value}` }];
+    const hasPredicate = (settings.get(`transforms.${name}.predicate`)?.trim() ?? "") !== "";
+    return hasPredicate ? [] : [{ setting, message: `${setting} needs transforms.${name}.predicate` }];
+  });
 }
 
 /** What a sink skips, and reads again from where it was put. Connectors that run already go on. */

@@ -4,7 +4,7 @@
  * An error that a task throws fails it, in words that people read in its status: say what happened, to what, and what to do. After an error with
  * `retriable: true` the same call is made again until it succeeds or the task stops; a task whose `start` failed is replaced by a new one.
  */
-import type { Position, SinkRecord, SourceRecord, TopicOffset, TopicPartition } from "./record.ts";
+import type { ClosedPartition, Position, SinkRecord, SourceRecord, TopicOffset, TopicPartition } from "./record.ts";
 import type { ConfigOf, SettingDefs } from "./setting.ts";
 
 /** What one task has to do, as `plan` says; kept in the log, so texts alone. */
@@ -110,8 +110,11 @@ export interface SinkTask {
    * never given again.
    */
   commit?(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[] | void> | readonly TopicOffset[] | void;
-  /** They go to another task; `commit` was called before, unless they are lost already. */
-  close?(partitions: readonly TopicPartition[]): Promise<void> | void;
+  /**
+   * They go to another task, or their topic was deleted. `commit` was called before, unless they are lost already. The
+   * partitions of a recreated topic are opened again, and start at offset 0.
+   */
+  close?(partitions: readonly ClosedPartition[]): Promise<void> | void;
   stop?(): Promise<void> | void;
 }
 

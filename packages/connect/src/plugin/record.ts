@@ -48,6 +48,11 @@ export interface TopicPartition {
   readonly partition: number;
 }
 
+export interface ClosedPartition extends TopicPartition {
+  /** Its topic was deleted, so no task gets these records again: write what is held back. */
+  readonly deleted?: boolean;
+}
+
 export interface TopicOffset extends TopicPartition {
   readonly offset: number;
   /**

@@ -27,6 +27,8 @@ export interface TestedSink {
   put(records: readonly TestRecord[]): Promise<void>;
   /** Asks for the offsets to commit, as before a rebalance; gives what the task allows. */
   commit(): Promise<readonly TopicOffset[]>;
+  /** Closes the partitions of a topic as the worker does when the topic is deleted. */
+  deleteTopic(topic: string): Promise<void>;
   /** Those that the task could not write. */
   readonly reported: readonly { readonly record: SinkRecord; readonly error: Error }[];
   /** What the task last passed to `reportConnection`. */
@@ -79,6 +81,12 @@ export async function startSink<Defs extends SettingDefs>(
     async commit() {
       const offsets = [...next.values()];
       return (await task.commit?.(offsets)) ?? offsets;
+    },
+    async deleteTopic(name) {
+      const gone = [...next.values()].filter(({ topic }) => topic === name);
+      await task.commit?.(gone);
+      await task.close?.(gone.map(({ topic, partition }) => ({ topic, partition, deleted: true })));
+      for (const { topic, partition } of gone) next.delete(`${topic}-${partition}`);
     },
     async stop() {
       const partitions: TopicPartition[] = [...next.values()].map(({ topic, partition }) => ({ topic, partition }));

@@ -131,7 +131,8 @@ export class Pipeline {
       return await health.retrying(act, stopping, this.#policy.retryTimeoutMs);
     } catch (error) {
       // The task is stopping or out of time. The record is not at fault, and is delivered again after the next start (CN33).
-      if (isRetriable(error)) throw error;
+      if (isRetriable(error))
+        throw new Error(`${carry(error).message} (${WORDS[this.#stage]}); see errors.retry.timeout`, { cause: error });
       await this.giveUp(rawOf?.(item) ?? null, troubleOf(this.#stage, this.#className, error));
       return null;
     }

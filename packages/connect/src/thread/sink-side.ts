@@ -1,7 +1,7 @@
 /** A sink's task in its thread: converts what the log has, and puts it. */
 import { parseSettings } from "../config/parse-settings.ts";
 import type { SinkTask } from "../plugin/connector.ts";
-import type { SinkRecord, TopicOffset, TopicPartition } from "../plugin/record.ts";
+import type { ClosedPartition, SinkRecord, TopicOffset, TopicPartition } from "../plugin/record.ts";
 import { isRetriable } from "./call-port.ts";
 import { DeliveredRecord } from "./delivered-record.ts";
 import { findPlugin } from "./load-plugins.ts";
@@ -56,7 +56,7 @@ export class SinkSide {
     return (await this.#retrying(() => this.#task.commit?.(offsets))) ?? offsets;
   }
 
-  async close(partitions: readonly TopicPartition[]): Promise<void> {
+  async close(partitions: readonly ClosedPartition[]): Promise<void> {
     await this.#retrying(() => this.#task.close?.(partitions));
   }
 

@@ -1,6 +1,6 @@
 /** What a worker asks of the thread of a connector, and the thread of the worker. Everything here is copied or moved between them. */
 import type { SettingFault, TaskConfig } from "../plugin/connector.ts";
-import type { Position, TopicOffset, TopicPartition } from "../plugin/record.ts";
+import type { ClosedPartition, Position, TopicOffset, TopicPartition } from "../plugin/record.ts";
 import type { PluginDescription } from "./describe-plugin.ts";
 import type { RawRecord, RecordPack } from "./record-pack.ts";
 
@@ -106,7 +106,7 @@ export type ThreadCalls = {
   put(pack: RecordPack, topicIds: TopicIds): Promise<void>;
   /** Offsets that may be committed. */
   commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]>;
-  close(partitions: readonly TopicPartition[]): Promise<void>;
+  close(partitions: readonly ClosedPartition[]): Promise<void>;
   stop(): Promise<void>;
 };
 

@@ -115,8 +115,7 @@ export class ConnectWorker {
               dealtOffsets: (connector, all) => this.state.dealtOffsets(connector, all),
             }
           : null,
-      topicOf: (name, partitions, replicationFactor) =>
-        ensureTopic(engine, { name, partitions, replicationFactor, configs: {} }),
+      topicOf: (spec) => ensureTopic(engine, spec),
       sawTopic: (connector, topic, task) => this.#sawTopic(connector, topic, task),
       deadLetter: (letter) =>
         writeDeadLetter({ engine, producer: this.#producer, signal: this.#closing.signal }, letter),

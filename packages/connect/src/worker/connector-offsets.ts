@@ -3,6 +3,8 @@ import { commitFromOutside, committedOffsets, deleteOffsets } from "@vitrine/kaf
 import { objectOf } from "@vitrine/core";
 import { refusal, unknownConnector } from "../cluster/commands.ts";
 import type { ConnectorRow } from "../cluster/connector-table.ts";
+import { resolveSettings } from "../config/config-providers.ts";
+import { sinkGroup } from "../config/task-config.ts";
 import type { Position } from "../plugin/record.ts";
 import type { ConnectWorker } from "./connect-worker.ts";
 import type { Answer } from "./connectors.ts";
@@ -24,7 +26,7 @@ export class ConnectorOffsets {
     const row = this.#worker.state.connectors.row(name);
     if (row === undefined) return unknownConnector(name);
     if (!this.#isSink(row)) return { ok: true, value: this.#worker.state.offsets.of(name) };
-    const committed = await committedOffsets(this.#worker.engine, `connect-${name}`);
+    const committed = await committedOffsets(this.#worker.engine, this.#groupOf(row));
     return {
       ok: true,
       value: committed.map(({ topic, partition, offset }) => ({
@@ -38,7 +40,7 @@ export class ConnectorOffsets {
     const row = this.#stopped(name);
     if (!row.ok) return row;
     if (edits.length === 0) return refusal("invalid", "no offset is given: name partitions, each with its offset");
-    if (this.#isSink(row.value)) return this.#alterSink(name, edits);
+    if (this.#isSink(row.value)) return this.#alterSink(this.#groupOf(row.value), edits);
     await this.#worker.state.writeOffsets(
       name,
       edits.map(({ partition, offset }) => [partition, offset] as const),
@@ -58,7 +60,7 @@ export class ConnectorOffsets {
     );
   }
 
-  async #alterSink(name: string, edits: readonly OffsetEdit[]): Promise<Answer<null>> {
+  async #alterSink(group: string, edits: readonly OffsetEdit[]): Promise<Answer<null>> {
     const offsets = edits.map(({ partition, offset }) => ({
       topic: typeof partition["kafka_topic"] === "string" ? partition["kafka_topic"] : "",
       partition: Number(partition["kafka_partition"] ?? NaN),
@@ -74,7 +76,6 @@ export class ConnectorOffsets {
         `offsets of a sink look like {"partition":{"kafka_topic":"orders","kafka_partition":0},"offset":{"kafka_offset":12}}, and number ${odd + 1} does not`,
       );
     const { engine } = this.#worker;
-    const group = `connect-${name}`;
     const forgotten = Map.groupBy(
       offsets.filter(({ offset }) => offset === null),
       ({ topic }) => topic,
@@ -101,6 +102,10 @@ export class ConnectorOffsets {
     const busy = row.tasks.keys().find((task) => statuses.of({ connector: name, task }) !== undefined);
     if (busy !== undefined) return refusal("state", `task ${busy} of ${name} is ending still; ask again in a moment`);
     return { ok: true, value: row };
+  }
+
+  #groupOf({ name, config }: ConnectorRow): string {
+    return sinkGroup(name, resolveSettings(config, this.#worker.config["config.providers"]).settings);
   }
 
   #isSink({ config }: ConnectorRow): boolean {

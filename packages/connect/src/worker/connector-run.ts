@@ -3,6 +3,7 @@ import { planRecords } from "../cluster/commands.ts";
 import { type ConnectorRow, isPlanned, type Settings, type TargetState } from "../cluster/connector-table.ts";
 import type { StateRecord } from "../cluster/state-record.ts";
 import type { UnitStatus } from "../cluster/status-table.ts";
+import { carry } from "../thread/call-port.ts";
 import type { PluginCatalog } from "./plugin-catalog.ts";
 import type { PluginDesk } from "./plugin-desk.ts";
 import { traceOf } from "./task-run.ts";
@@ -20,6 +21,8 @@ export interface ConnectorRunOptions {
 
 /** It may be the cluster that did not answer, and not the plan that is wrong. */
 const PLAN_AGAIN_MS = 60_000;
+/** After an error that is known to be transient. */
+const RETRY_MS = 5_000;
 
 export class ConnectorRun implements UnitRun {
   readonly #options: ConnectorRunOptions;
@@ -28,6 +31,7 @@ export class ConnectorRun implements UnitRun {
   #planning: Promise<void> = Promise.resolve();
   #isOver = false;
   #hasFailed = false;
+  #isRetrying = false;
 
   constructor(options: ConnectorRunOptions, target: TargetState) {
     this.#options = options;
@@ -84,13 +88,18 @@ export class ConnectorRun implements UnitRun {
       // Somebody has changed it meanwhile: that is planned next.
       if (this.#isOver || this.#options.row()?.configAt !== row.configAt) return;
       if (!isPlanned(row) || textOf(tasks) !== textOf(row.tasks)) await write(planRecords(row.name, tasks));
-      if (this.#hasFailed) this.#tell();
+      if (this.#hasFailed || this.#isRetrying) this.#tell();
       this.#hasFailed = false;
+      this.#isRetrying = false;
       if (planned.againAfterMs !== null) again(planned.againAfterMs);
     } catch (error) {
-      this.#hasFailed = true;
-      this.#options.tell({ state: "FAILED", trace: traceOf(error) });
-      again(PLAN_AGAIN_MS);
+      const { message, retriable } = carry(error);
+      this.#hasFailed = !retriable;
+      this.#isRetrying = retriable;
+      this.#options.tell(
+        retriable ? { state: this.#target, trace: message } : { state: "FAILED", trace: traceOf(error) },
+      );
+      again(retriable ? RETRY_MS : PLAN_AGAIN_MS);
     }
   }
 }

@@ -14,8 +14,9 @@ import {
 } from "../cluster/commands.ts";
 import type { ConnectorRow, Settings, TargetState } from "../cluster/connector-table.ts";
 import type { UnitStatus } from "../cluster/status-table.ts";
+import { overrideFaults } from "../config/client-overrides.ts";
 import { resolveSettings } from "../config/config-providers.ts";
-import { endlessFaults, readFramework } from "../config/task-config.ts";
+import { endlessFaults, negateFaults, readFramework } from "../config/task-config.ts";
 import { settingsOf, validatedSettings, type ValidatedSetting } from "../config/validate-config.ts";
 import { unusedSettings } from "../config/unused-settings.ts";
 import type { SettingFault } from "../plugin/connector.ts";
@@ -176,7 +177,7 @@ export class Connectors {
   }
 
   async validate(className: string, given: Settings): Promise<Answer<Validation>> {
-    const { catalog, config, desk, converters } = this.#worker;
+    const { catalog, config, desk, converters, engine } = this.#worker;
     await catalog.look();
     const plugin = catalog.find(className, "source", "sink");
     if (plugin === null) {
@@ -188,7 +189,13 @@ export class Connectors {
     const { settings, faults: unread } = resolveSettings(given, config["config.providers"]);
     let missing = unread;
     const framework = readFramework(type, settings, converters, (name, kind) => catalog.ref(name, kind));
-    const faults = [...framework.faults, ...endlessFaults(framework)];
+    const unsupported = overrideFaults(settings, engine.brokers());
+    const faults = [
+      ...framework.faults,
+      ...endlessFaults(framework),
+      ...negateFaults(framework, settings),
+      ...unsupported,
+    ];
     if (settings.get("exactly.once.support") === "required" && config["exactly.once.source.support"] !== "enabled")
       missing = [
         ...missing,
@@ -212,7 +219,12 @@ export class Connectors {
       ];
     }
     const defined = settingsOf(type, plugin.settings);
-    const unused = unusedSettings(given, definedNames(defined, given), ofPipeline?.uses ?? null);
+    const known = [
+      ...definedNames(defined, given),
+      ...framework.topicCreation.uses,
+      ...unsupported.map(({ setting }) => setting),
+    ];
+    const unused = unusedSettings(given, known, ofPipeline?.uses ?? null);
     return {
       ok: true,
       value: {

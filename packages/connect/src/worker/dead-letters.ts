@@ -4,7 +4,7 @@ import { ensureTopic, type NewRecord, type Producer } from "@vitrine/kafka-clien
 import { partitionOfKey } from "@vitrine/protocol";
 import type { RawHeader } from "../thread/record-pack.ts";
 import type { DeadLetter } from "./task-host.ts";
-import { mayPass, writePatiently } from "./write-patiently.ts";
+import { isTransient, writePatiently } from "./write-patiently.ts";
 
 /** A header is no place for more. */
 const TRACE_MAX = 10_000;
@@ -22,7 +22,7 @@ export async function writeDeadLetter(sender: Sender, letter: DeadLetter): Promi
   } catch (error) {
     const name = letter.config["errors.deadletterqueue.topic.name"];
     const message = `the dead-letter topic ${name} cannot be written: ${(error as Error).message}`;
-    throw Object.assign(new Error(message, { cause: error }), { retriable: mayPass(error) });
+    throw Object.assign(new Error(message, { cause: error }), { retriable: isTransient(error) });
   }
 }
 

@@ -1,6 +1,6 @@
 /** Records of a source by the partition that each goes to, in their order. */
 import type { TopicInfo } from "@vitrine/engine";
-import { type NewRecord, recordBytesMax } from "@vitrine/kafka-client";
+import { type Failure, KafkaError, type NewRecord, recordBytesMax } from "@vitrine/kafka-client";
 import { type Compression, partitionOfKey } from "@vitrine/protocol";
 import type { RawRecord } from "../thread/record-pack.ts";
 
@@ -8,8 +8,8 @@ import type { RawRecord } from "../thread/record-pack.ts";
 export interface WriterOptions {
   /** Of batches. */
   readonly compression: Compression;
-  /** Makes the topic where there is none. */
-  readonly topicOf: (name: string) => Promise<TopicInfo>;
+  /** Creates the topic if it is missing. Waits briefly for `partition` if the topic does not have it yet. */
+  readonly topicOf: (name: string, partition?: number) => Promise<TopicInfo>;
   /** It is tried again; the sentence says why. */
   readonly onRetry: (sentence: string) => void;
   /** No leader takes this record. Throws where that is the end of the task. */
@@ -39,11 +39,16 @@ export async function dealRecords(
   { topicOf, refused }: WriterOptions,
 ): Promise<readonly Dealt[]> {
   const nowMs = Date.now();
-  const topics = new Map<string, { readonly topic: TopicInfo; readonly parts: Map<number, Dealt> }>();
+  const topics = new Map<string, { topic: TopicInfo; readonly parts: Map<number, Dealt> }>();
+  const refreshed = new Set<string>();
   for (const [at, record] of records.entries()) {
     let known = topics.get(record.topic);
     if (known === undefined)
       topics.set(record.topic, (known = { topic: await topicOf(record.topic), parts: new Map() }));
+    if ((record.partition ?? 0) >= known.topic.partitions.length && !refreshed.has(record.topic)) {
+      refreshed.add(record.topic);
+      known.topic = await topicOf(record.topic, record.partition!);
+    }
     const { topic, parts } = known;
     const count = topic.partitions.length;
     const partition = record.partition ?? (record.key === null ? turn % count : partitionOfKey(record.key, count));
@@ -57,6 +62,19 @@ export async function dealRecords(
     else part.records.push({ record, at, made });
   }
   return Array.from(topics.values()).flatMap(({ parts }) => [...parts.values()]);
+}
+
+const RECORD_ERRORS: ReadonlySet<string> = new Set([
+  "MESSAGE_TOO_LARGE",
+  "RECORD_LIST_TOO_LARGE",
+  "INVALID_RECORD",
+  "INVALID_TIMESTAMP",
+  "CORRUPT_MESSAGE",
+]);
+
+/** Throws unless a record caused the rejection. Missing permissions, for example, would skip every record (CN33). */
+export function checkRecordIsAtFault(failure: Failure): void {
+  if (!RECORD_ERRORS.has(failure.error)) throw new KafkaError(failure);
 }
 
 /** As many as one batch has room for. */

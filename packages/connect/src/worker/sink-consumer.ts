@@ -1,5 +1,5 @@
 /**
- * Reads for a sink's task as a member of the group `connect-NAME`. It has a name of its own in the group: whoever takes the task over takes the member's
+ * Reads for a sink's task as a member of its consumer group. It has a name of its own in the group: whoever takes the task over takes the member's
  * place at once, and the one before can commit nothing any more.
  */
 import type { Position } from "@vitrine/api";
@@ -17,13 +17,20 @@ import {
 } from "@vitrine/kafka-client";
 import type { TopicOffset } from "../plugin/record.ts";
 import type { TopicIds } from "../thread/thread-calls.ts";
+import { adoptOffsets } from "./adopt-offsets.ts";
+import type { TaskHost } from "./task-host.ts";
+import { isTransient } from "./write-patiently.ts";
 
 export interface SinkConsumerOptions {
   readonly engine: Engine;
   readonly connector: string;
   readonly task: number;
   readonly topics: readonly string[];
+  readonly groupId: string;
   readonly from: "earliest" | "latest";
+  readonly isolation: "committed" | "uncommitted";
+  /** The worker's offset store. */
+  readonly store: Pick<TaskHost, "offsets" | "keepOffsets">;
   /** Something is to be done: partitions came, are to go, or are lost. */
   readonly wake: () => void;
 }
@@ -41,6 +48,8 @@ const ALIVE_MS = 1_000;
 /** From each leader at once. */
 const FETCH_BYTES = 2 * 1024 * 1024;
 const PLACE_MS = 1_000;
+/** Commit metadata: the topic that an offset belongs to. A commit can race with the recreation of its topic. */
+const TOPIC_ID = "topic.id=";
 
 export class SinkConsumer {
   readonly #options: SinkConsumerOptions;
@@ -66,8 +75,7 @@ export class SinkConsumer {
 
   constructor(options: SinkConsumerOptions) {
     this.#options = options;
-    const { engine, connector, task, topics, from } = options;
-    const groupId = `connect-${connector}`;
+    const { engine, connector, task, topics, groupId, from, isolation } = options;
     const settings = {
       groupId,
       instanceId: `connector-consumer-${connector}-${task}`,
@@ -86,7 +94,11 @@ export class SinkConsumer {
     this.#beginning = new MemberBeginning(engine, {
       groupId,
       from,
-      isolation: "committed",
+      isolation,
+      isReplaced: async (at, topicId, commit) => {
+        const before = commit === undefined ? await this.#startedIn(at) : topicIdOf(commit.metadata);
+        return before !== null && before !== topicId;
+      },
       commit: (offsets) => this.#driver.commit(offsets),
     });
     this.#beginning.subscribe(topics);
@@ -131,8 +143,14 @@ export class SinkConsumer {
   /** What is there, or the first that comes; null: nothing did, or something else is to be done first. */
   async read(waitMs: number): Promise<ReadRecords | null> {
     this.#gone.clear();
-    await this.#place();
-    const { engine, from } = this.#options;
+    this.#fault = await this.#place().then(
+      () => null,
+      (error: unknown) => {
+        if (!isTransient(error)) throw error;
+        return (error as Error).message;
+      },
+    );
+    const { engine, from, isolation } = this.#options;
     const interrupt = this.#interrupt;
     const before = [...this.#positions.values()];
     if (before.length === 0) return null;
@@ -144,7 +162,7 @@ export class SinkConsumer {
       besideWrites: true,
       waitMs,
       from,
-      isolation: "committed",
+      isolation,
       signal: interrupt.signal,
     });
     // A rebalance has begun: they are read again by whoever has them afterwards.
@@ -158,7 +176,7 @@ export class SinkConsumer {
       if (this.#positions.get(id)?.next.offset !== position.next.offset) this.#positions.delete(id);
       this.#positions.set(id, position);
     }
-    this.#fault = fault?.message ?? null;
+    this.#fault = fault?.message ?? this.#fault;
     return fault !== null && records.length === 0 ? null : { records, topicIds, lag };
   }
 
@@ -172,15 +190,24 @@ export class SinkConsumer {
     this.#wake(() => undefined);
   }
 
-  /** These went to the task: their offsets may be committed. */
-  put(records: readonly DeliveredRecord[]): void {
-    for (const [index, { topic, partition, record }] of records.entries()) {
-      const next = records[index + 1];
-      // Those of a partition lie together, and the last of them says how far it is.
-      if (next?.partition === partition && next.topic === topic) continue;
+  /** The task has got each partition up to these records: their offsets may be committed. */
+  put(records: readonly DeliveredRecord[], topicIds: TopicIds): void {
+    for (const { topic, partition, record } of records) {
       const id = partitionId({ topic, partition });
-      const at = this.#positions.get(id);
-      if (at !== undefined) this.#put.set(id, { topic, partition, next: { ...at.next, offset: record.offset + 1 } });
+      const at = this.#positions.get(id)?.next;
+      if (at === undefined) continue;
+      // A read ahead may already be in the next topic of this name.
+      const topicId = topicIds.get(topic) ?? ZERO_UUID;
+      const next = { offset: record.offset + 1, epoch: at.topic === topicId ? at.epoch : -1, topic: topicId };
+      this.#put.set(id, { topic, partition, next });
+    }
+  }
+
+  /** Their topic was deleted: there is nothing left to commit. */
+  forgetProgress(partitions: readonly TopicPartition[]): void {
+    for (const id of partitions.map(partitionId)) {
+      this.#put.delete(id);
+      this.#committed.delete(id);
     }
   }
 
@@ -188,7 +215,9 @@ export class SinkConsumer {
   uncommitted(of: readonly TopicPartition[] | null): readonly TopicOffset[] {
     const ids = of && new Set(of.map(partitionId));
     return [...this.#put].flatMap(([id, { topic, partition, next }]) =>
-      ids === null || ids.has(id) ? [{ topic, partition, offset: next.offset }] : [],
+      ids === null || ids.has(id)
+        ? [{ topic, partition, offset: next.offset, ...(next.topic === ZERO_UUID ? {} : { topicId: next.topic! }) }]
+        : [],
     );
   }
 
@@ -199,7 +228,13 @@ export class SinkConsumer {
       if (at === undefined || this.#committed.get(partitionId({ topic, partition })) === offset) return [];
       return [{ topic, partition, next: { ...at.next, offset } satisfies Position }];
     });
-    const result = await this.#driver.commit(offsetsToCommit(this.#options.engine, positions));
+    const commits = positions.flatMap((position) =>
+      offsetsToCommit(this.#options.engine, [position]).map((at) => ({
+        ...at,
+        metadata: TOPIC_ID + position.next.topic,
+      })),
+    );
+    const result = await this.#driver.commit(commits);
     if (!result.ok) return result.error;
     for (const position of positions) {
       const id = partitionId(position);
@@ -226,10 +261,32 @@ export class SinkConsumer {
   async #place(): Promise<void> {
     const wanted = this.#unplaced;
     if (wanted.length === 0) return;
+    await adoptOffsets(this.#options, this.#driver, wanted);
     const placed = await this.#beginning.positionsOf(wanted, within(PLACE_MS));
-    if (placed === null || wanted !== this.#unplaced) return;
+    if (placed === null) return;
+    await this.#rememberTopics(placed);
+    if (wanted !== this.#unplaced) return;
     this.#unplaced = [];
     for (const position of placed) this.#positions.set(partitionId(position), position);
+  }
+
+  /**
+   * Brokers delete the offsets of a deleted topic. With `latest`, the sink would then skip what the next topic of that
+   * name already holds, so the topic that each partition was read from is stored apart from the group (CN46).
+   */
+  async #rememberTopics(placed: readonly MemberPosition[]): Promise<void> {
+    const { from, store, connector } = this.#options;
+    if (from !== "latest" || placed.length === 0) return;
+    await store.keepOffsets(
+      connector,
+      placed.map((at) => [storeKey(at), { topic_id: at.next.topic ?? null }] as const),
+    );
+  }
+
+  async #startedIn(at: TopicPartition): Promise<string | null> {
+    const [stored] = await this.#options.store.offsets(this.#options.connector, [storeKey(at)]);
+    const topicId = stored?.["topic_id"];
+    return typeof topicId === "string" && topicId !== ZERO_UUID ? topicId : null;
   }
 
   #assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): void {
@@ -262,4 +319,14 @@ export class SinkConsumer {
     this.#interrupt.abort();
     this.#options.wake();
   }
+}
+
+function storeKey({ topic, partition }: TopicPartition) {
+  return { kafka_topic: topic, kafka_partition: partition };
+}
+
+/** null: the commit does not name its topic. */
+function topicIdOf(metadata: string | null): string | null {
+  const topicId = metadata?.startsWith(TOPIC_ID) === true ? metadata.slice(TOPIC_ID.length) : ZERO_UUID;
+  return topicId === ZERO_UUID ? null : topicId;
 }

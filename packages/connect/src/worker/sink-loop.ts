@@ -1,17 +1,17 @@
 /** A sink's task: what its member of the group reads goes to the thread, and offsets are committed as far as the task allows (CN32). */
 import type { DeliveredRecord } from "@vitrine/kafka-client";
+import { sinkGroup } from "../config/task-config.ts";
 import { type JavaPattern, javaPattern } from "../java/pattern.ts";
 import type { TopicPartition } from "../plugin/record.ts";
 import { pause } from "../thread/patience.ts";
 import { packRecords, type RawRecord, transferOf } from "../thread/record-pack.ts";
 import type { TopicIds } from "../thread/thread-calls.ts";
+import { OpenPartitions } from "./open-partitions.ts";
 import { type ReadRecords, SinkConsumer } from "./sink-consumer.ts";
 import { StartOver } from "./start-over.ts";
 import type { TaskRoom } from "./task-host.ts";
 
 const READ_MS = 1_000;
-/** Put at once: between two calls the task may be paused, or lose a partition. */
-const RECORDS_MAX = 5_000;
 const IDLE_PAUSE_MS = 200;
 /** So far apart reads begin where all was read: many small answers cost brokers more than the records in them. */
 const GATHER_MS = 50;
@@ -31,6 +31,7 @@ class SinkLoop {
   readonly #room: TaskRoom;
   readonly #pattern: JavaPattern | null;
   readonly #consumer: SinkConsumer;
+  readonly #open = new OpenPartitions();
   readonly #stopMetadata: () => void;
   #topics: readonly string[];
   #committedMs = performance.now();
@@ -44,6 +45,8 @@ class SinkLoop {
   #readMs = Number.NEGATIVE_INFINITY;
   /** Read while the task is busy with the last of what came before. */
   #ahead: Promise<ReadRecords | null> | null = null;
+  /** Why a partition could not be read, as the status shows it. */
+  #fault: string | null = null;
   #woken = Promise.withResolvers<void>();
 
   constructor(room: TaskRoom) {
@@ -57,7 +60,11 @@ class SinkLoop {
       connector: spec.connector,
       task: spec.task,
       topics: this.#topics,
+      groupId: sinkGroup(spec.connector, spec.settings),
       from,
+      isolation:
+        spec.framework.sink["consumer.override.isolation.level"] === "read_committed" ? "committed" : "uncommitted",
+      store: host,
       wake: () => this.#wake(),
     });
     this.#stopMetadata = host.engine.onMetadata(() => this.#follow());
@@ -83,6 +90,7 @@ class SinkLoop {
       await this.#put();
       if (performance.now() - this.#committedMs >= host.flushEveryMs) await this.#commit(null);
     }
+    await this.#closeDeleted();
     await this.#commit(null);
   }
 
@@ -92,7 +100,10 @@ class SinkLoop {
     const read = await (this.#ahead ?? this.#read(READ_MS));
     this.#ahead = null;
     const { fault } = this.#consumer;
-    if (fault !== null) this.#room.counters.lastError = fault;
+    const { counters } = this.#room;
+    if (fault !== null) counters.lastError = counters.connectionError = fault;
+    else if (counters.connectionError === this.#fault) counters.connectionError = null;
+    this.#fault = fault;
     if (read === null) return false;
     this.#unread = read.lag;
     this.#waiting = read.records;
@@ -104,10 +115,18 @@ class SinkLoop {
   async #put(): Promise<void> {
     const { thread, host, spec, counters } = this.#room;
     const waiting = this.#consumer.withoutGone(this.#waiting);
-    const given = waiting.slice(0, RECORDS_MAX);
-    this.#waiting = waiting.slice(RECORDS_MAX);
+    // Between two calls the task may be paused, or lose a partition.
+    const recordsMax = spec.framework.sink["consumer.override.max.poll.records"];
+    const given = waiting.slice(0, recordsMax);
+    this.#waiting = waiting.slice(recordsMax);
     counters.lag = this.#unread + this.#waiting.length;
     if (given.length === 0) return;
+    const topicIds = this.#topicIds;
+    const lasts = given.filter(
+      ({ topic, partition }, at) => given[at + 1]?.partition !== partition || given[at + 1]?.topic !== topic,
+    );
+    await this.#closeDeleted((topic, topicId) => (topicIds.get(topic) ?? topicId) !== topicId);
+    await this.#openInTask(lasts, topicIds);
     if (this.#waiting.length === 0 && this.#unread > 0) {
       this.#ahead = this.#read(0);
       this.#ahead.catch(() => undefined);
@@ -116,9 +135,9 @@ class SinkLoop {
     for (const topic of pack.topics) host.sawTopic(spec.connector, topic, spec.task);
     counters.read += given.length;
     const skipped = counters.skipped + counters.filtered;
-    await thread.calls.call("put", [pack, this.#topicIds], transferOf(pack));
+    await thread.calls.call("put", [pack, topicIds], transferOf(pack));
     counters.written += given.length - (counters.skipped + counters.filtered - skipped);
-    this.#consumer.put(given);
+    this.#consumer.put(lasts, topicIds);
   }
 
   async close(): Promise<void> {
@@ -136,17 +155,36 @@ class SinkLoop {
   /** Partitions that came, that go, and that are gone. */
   async #handOver(): Promise<void> {
     this.#woken = Promise.withResolvers<void>();
-    const { calls } = this.#room.thread;
-    const lost = this.#consumer.takeLost();
-    if (lost.length > 0) await calls.call("close", [placesOf(lost)]);
+    await this.#closeDeleted();
+    await this.#closeInTask(this.#consumer.takeLost());
     const { going } = this.#consumer;
     if (going.length > 0) {
       await this.#commit(going);
-      await calls.call("close", [placesOf(going)]);
+      await this.#closeInTask(going);
       this.#consumer.gaveUp();
     }
-    const opened = this.#consumer.takeOpened();
-    if (opened.length > 0) await calls.call("open", [placesOf(opened)]);
+    await this.#openInTask(this.#consumer.takeOpened());
+  }
+
+  async #openInTask(partitions: readonly TopicPartition[], topicIds?: TopicIds): Promise<void> {
+    const added = this.#open.add(partitions, topicIds);
+    if (added.length > 0) await this.#room.thread.calls.call("open", [added]);
+  }
+
+  async #closeInTask(partitions: readonly TopicPartition[], deleted = false): Promise<void> {
+    const closed = this.#open.remove(partitions).map((at) => (deleted ? { ...at, deleted } : at));
+    if (closed.length > 0) await this.#room.thread.calls.call("close", [closed]);
+  }
+
+  /** The task may hold back records that can never be read again, and offsets that the next topic reuses (CN46). */
+  async #closeDeleted(
+    isGone = (topic: string, topicId: string) => this.#room.host.engine.topic(topic)?.topicId !== topicId,
+  ): Promise<void> {
+    const deleted = this.#open.ofTopics(isGone);
+    if (deleted.length === 0) return;
+    await this.#commit(deleted);
+    await this.#closeInTask(deleted, true);
+    this.#consumer.forgetProgress(deleted);
   }
 
   async #commit(of: readonly TopicPartition[] | null): Promise<void> {
@@ -184,8 +222,4 @@ class SinkLoop {
 function rawOf({ topic, partition, record }: DeliveredRecord): RawRecord {
   const { offset, timestampMs, key, value, headers } = record;
   return { topic, partition, offset, timestampMs, key, value, headers };
-}
-
-function placesOf(partitions: readonly TopicPartition[]): TopicPartition[] {
-  return partitions.map(({ topic, partition }) => ({ topic, partition }));
 }

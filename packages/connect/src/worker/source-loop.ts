@@ -1,5 +1,5 @@
 /** A source's task from poll to poll: what comes while others are written goes together, offsets are kept after what they stand for (CN31). */
-import { KafkaError } from "@vitrine/kafka-client";
+import { KafkaError, untilMetadata } from "@vitrine/kafka-client";
 import type { Position } from "../plugin/record.ts";
 import { offsetKey } from "../data/offset-key.ts";
 import { pause } from "../thread/patience.ts";
@@ -15,6 +15,8 @@ import { mayPass } from "./write-patiently.ts";
 const EMPTY_PAUSE_MS = 100;
 /** Until it is asked again how far it came. */
 const AGAIN_MS = 1_000;
+/** How long a partition that was just added may take to appear in this worker's metadata. */
+const NEW_PARTITION_MS = 2_000;
 const WAITING_MAX = 1_000;
 /** So far apart writes begin while there is always more: a small batch costs every replica more than the records in it. */
 const GATHER_MS = 50;
@@ -50,8 +52,6 @@ class SourceLoop {
     this.#room = room;
     const { host, spec, counters, thread, stopping } = room;
     const { framework, connector, task } = spec;
-    const { "topic.creation.default.partitions": partitions, "topic.creation.default.replication.factor": replicas } =
-      framework.source;
     const force = new AbortController();
     void thread.ended.then(() => force.abort());
     stopping.addEventListener("abort", () => setTimeout(() => force.abort(), host.graceMs).unref(), { once: true });
@@ -59,9 +59,12 @@ class SourceLoop {
       engine: host.engine,
       signal: force.signal,
       compression: framework.source["producer.override.compression.type"],
-      async topicOf(name) {
+      async topicOf(name, partition = 0) {
+        const { engine } = host;
         host.sawTopic(connector, name, task);
-        return host.engine.topic(name) ?? host.topicOf(name, partitions, replicas);
+        const isMissing = () => (engine.topic(name)?.partitions.length ?? Infinity) <= partition;
+        if (isMissing()) await untilMetadata(engine, () => !isMissing(), performance.now() + NEW_PARTITION_MS);
+        return engine.topic(name) ?? host.topicOf(framework.topicCreation.specOf(name));
       },
       onRetry(sentence) {
         counters.retries++;

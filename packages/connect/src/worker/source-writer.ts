@@ -8,7 +8,7 @@ import { ApiKey, newInitProducerIdRequest } from "@vitrine/protocol/types";
 import { pause } from "../thread/patience.ts";
 import type { RawRecord } from "../thread/record-pack.ts";
 import type { Places } from "../thread/thread-calls.ts";
-import { batchesOf, dealRecords, type Indexed, type WriterOptions } from "./deal-records.ts";
+import { batchesOf, checkRecordIsAtFault, dealRecords, type Indexed, type WriterOptions } from "./deal-records.ts";
 import { checkTopicIsThere } from "./start-over.ts";
 
 export interface SourceWriterOptions extends WriterOptions {
@@ -100,6 +100,7 @@ export class SourceWriter {
       checkTopicIsThere(failure);
       if (FORGOTTEN.has(failure.error)) this.#producer = null;
       else if (!failure.retriable && failure.sideEffects === "none") {
+        checkRecordIsAtFault(failure);
         if (batch.length === 1) return refused(batch[0]!.record!, failure.message);
         // Some of them are at fault; the others go without them, in their order.
         const middle = batch.length >> 1;

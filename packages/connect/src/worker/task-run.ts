@@ -2,6 +2,7 @@
 import type { TargetState } from "../cluster/connector-table.ts";
 import type { Progress, UnitStatus } from "../cluster/status-table.ts";
 import { objectOf } from "@vitrine/core";
+import { isRetriable } from "../thread/call-port.ts";
 import { openPluginThread, type PluginThread } from "../thread/plugin-thread.ts";
 import { pause } from "../thread/patience.ts";
 import type { Counts } from "../thread/thread-calls.ts";
@@ -10,6 +11,10 @@ import { runSource } from "./source-loop.ts";
 import { StartOver } from "./start-over.ts";
 import type { Counters, TaskHost, TaskRoom, TaskSpec } from "./task-host.ts";
 import type { UnitRun } from "./units.ts";
+import { isTransient } from "./write-patiently.ts";
+
+/** After a transient error that no call could retry in place. */
+const RESTART_MS = 2_000;
 
 export interface TaskRun extends UnitRun {
   readonly progress: Progress;
@@ -111,10 +116,11 @@ export function startTask(
           host.log("warn", `${label} did not end in order: ${(error as Error).message}`);
           return;
         }
-        if (error instanceof StartOver) {
-          counters.lastError = error.message;
-          host.log("warn", `${label} begins again: ${error.message}`);
-          await pause(error.afterMs, stopping.signal);
+        if (error instanceof StartOver || isTransient(error) || isRetriable(error)) {
+          const { message } = error as Error;
+          counters.lastError = message;
+          host.log("warn", `${label} restarts: ${message}`);
+          await pause(error instanceof StartOver ? error.afterMs : RESTART_MS, stopping.signal);
           if (stopping.signal.aborted) return;
           continue;
         }

@@ -13,7 +13,14 @@ import {
 import { pause } from "../thread/patience.ts";
 import type { RawRecord } from "../thread/record-pack.ts";
 import type { Places } from "../thread/thread-calls.ts";
-import { batchesOf, type Dealt, dealRecords, type Indexed, type WriterOptions } from "./deal-records.ts";
+import {
+  batchesOf,
+  checkRecordIsAtFault,
+  type Dealt,
+  dealRecords,
+  type Indexed,
+  type WriterOptions,
+} from "./deal-records.ts";
 import { checkTopicIsThere, StartOver } from "./start-over.ts";
 
 export interface TransactionalWriterOptions extends WriterOptions {
@@ -75,6 +82,7 @@ export class TransactionalWriter {
       else {
         const [{ record }] = batch as readonly [Indexed];
         if (record === null) throw new Error(`the offset cannot be kept: ${failure.message}`);
+        checkRecordIsAtFault(failure);
         await refused(record, failure.message);
         parts = parts.map((part) => ({ ...part, records: part.records.filter((one) => one.record !== record) }));
         isSearching = false;

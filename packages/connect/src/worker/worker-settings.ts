@@ -84,5 +84,9 @@ export function readWorkerSettings(settings: ReadonlyMap<string, string>): {
   const kept = [...CONVERTERS].filter(([name]) => !settings.has(name.split(".", 2).join(".")));
   const { "schema.registry.url": registry } = config;
   const shared = registry === null ? [] : [["schema.registry.url", registry] as const];
-  return { config, converters: new Map([...kept, ...own, ...shared]) };
+  const ofConsumers = ["auto.offset.reset", "isolation.level"].flatMap((name) => {
+    const value = settings.get(`consumer.${name}`);
+    return value === undefined ? [] : [[`consumer.override.${name}`, value] as const];
+  });
+  return { config, converters: new Map([...kept, ...own, ...shared, ...ofConsumers]) };
 }

@@ -12,6 +12,11 @@ export function mayPass(error: unknown): boolean {
   return error instanceof KafkaError && (error.failure.retriable || error.failure.sideEffects !== "none");
 }
 
+/** The same, for a topic that is created on demand or may come back: it can be missing for a while. */
+export function isTransient(error: unknown): boolean {
+  return mayPass(error) || (error instanceof KafkaError && error.failure.error === "UNKNOWN_TOPIC_OR_PARTITION");
+}
+
 /** As one batch; gives the offset of its first. Fails with a KafkaError where they are refused for good, or after half a minute. */
 export async function writePatiently(
   producer: Producer,

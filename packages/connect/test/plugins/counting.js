@@ -96,4 +96,42 @@ const appending = {
   },
 };
 
-export default [counting, appending];
+const holding = {
+  name: "Holding",
+  version: "1.0",
+  type: "sink",
+  doc: "Holds records back until it has `size` of them, and ignores offsets that it has seen.",
+  config: {
+    file: { type: "string", doc: "the file" },
+    size: { type: "int", doc: "records of one write", default: 1 },
+    away: { type: "string", doc: "while this file exists, the task cannot start", default: null },
+  },
+  task({ file, size, away }) {
+    let held = [];
+    let next = 0;
+    const write = () => {
+      appendFileSync(file, held.map(({ value }) => `${value.value}\n`).join(""));
+      held = [];
+    };
+    return {
+      start() {
+        if (away !== null && existsSync(away)) throw Object.assign(new Error("the file is away"), { retriable: true });
+      },
+      open: () => void (next = 0),
+      async put(records) {
+        for (const record of records.filter(({ original }) => original.offset >= next)) {
+          held.push(record);
+          next = record.original.offset + 1;
+          if (held.length === size) write();
+        }
+      },
+      commit: (offsets) => offsets.map((at) => ({ ...at, offset: held[0]?.original.offset ?? at.offset })),
+      close(partitions) {
+        if (partitions.some(({ deleted }) => deleted)) write();
+        held = [];
+      },
+    };
+  },
+};
+
+export default [counting, appending, holding];

@@ -9,7 +9,7 @@ import { startPositions } from "../read/start-position.ts";
 import { findTopic } from "../topic-lookup.ts";
 import type { OffsetToCommit } from "./commit-offsets.ts";
 import { groupFailure } from "./coordinator-call.ts";
-import { byTopic, stableOffsets } from "./group-reads.ts";
+import { byTopic, type Committed, stableOffsets } from "./group-reads.ts";
 import type { CommitResult } from "./member-driver.ts";
 
 export interface MemberPosition extends TopicPartition {
@@ -30,6 +30,8 @@ export interface BeginningOptions {
   readonly groupId: string;
   readonly from: "earliest" | "latest";
   readonly isolation: "committed" | "uncommitted";
+  /** Whether the member last read an earlier topic of this name. The partition then starts at its first record. */
+  readonly isReplaced?: (at: TopicPartition, topicId: string, commit: Committed | undefined) => Promise<boolean>;
   /** Commits as the member. */
   readonly commit: (offsets: readonly OffsetToCommit[]) => Promise<CommitResult>;
 }
@@ -73,7 +75,7 @@ export class MemberBeginning {
    */
   async positionsOf(partitions: readonly TopicPartition[], isWanted: () => boolean): Promise<MemberPosition[] | null> {
     if (partitions.length === 0) return [];
-    const { groupId, from } = this.#options;
+    const { groupId, from, isReplaced } = this.#options;
     const commits = await stableOffsets(this.#engine, groupId, { only: byTopic(partitions), isWanted });
     if (commits === null) return null;
     const committed = new Map(commits.map((row) => [partitionId(row), row]));
@@ -84,7 +86,10 @@ export class MemberBeginning {
       const positions = new Map<number, Position>();
       for (const at of rows) {
         const commit = committed.get(partitionId(at));
-        if (commit !== undefined) positions.set(at.partition, { offset: commit.offset, epoch: commit.leaderEpoch });
+        if (isReplaced !== undefined && (await isReplaced(at, topic.topicId, commit)))
+          positions.set(at.partition, { offset: 0, epoch: -1 });
+        else if (commit !== undefined)
+          positions.set(at.partition, { offset: commit.offset, epoch: commit.leaderEpoch });
       }
       const fresh = rows.map((at) => at.partition).filter((partition) => !positions.has(partition));
       for (const [partition, offset] of await this.#firstOf(topic, fresh)) positions.set(partition, offset);

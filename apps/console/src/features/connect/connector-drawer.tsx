@@ -134,7 +134,9 @@ function Tasks({ row: { name, type, connector } }: { row: ConnectorRow }) {
           );
         })}
       </ul>
-      {type === "sink" && <GroupLink group={`connect-${name}`} />}
+      {type === "sink" && (
+        <GroupLink group={connector.info.config["consumer.override.group.id"]?.trim() || `connect-${name}`} />
+      )}
     </section>
   );
 }

@@ -1,0 +1,66 @@
+/** `topic.creation.*` (KIP-158): how a source connector's missing topics are created (CN45). */
+import { objectOf } from "@vitrine/core";
+import type { TopicWish } from "@vitrine/kafka-client";
+import type { Settings } from "../cluster/connector-table.ts";
+import { javaPattern, javaPatternError } from "../java/pattern.ts";
+import type { SettingFault } from "../plugin/connector.ts";
+import type { SettingDef } from "../plugin/setting.ts";
+import { parseSettings } from "./parse-settings.ts";
+
+export interface TopicCreation {
+  readonly specOf: (topic: string) => TopicWish;
+  /** The given settings that belong to one of the groups. */
+  readonly uses: readonly string[];
+  readonly faults: readonly SettingFault[];
+}
+
+const COUNT = { type: "int", doc: "", default: null, min: -1 } as const satisfies SettingDef;
+const PATTERNS = {
+  type: "list",
+  doc: "",
+  default: [],
+  check: (list) =>
+    list
+      .split(",")
+      .map((pattern) => javaPatternError(pattern.trim()))
+      .find((error) => error !== null) ?? null,
+} as const satisfies SettingDef;
+
+const GROUP = { include: PATTERNS, exclude: PATTERNS, partitions: COUNT, "replication.factor": COUNT } as const;
+
+export function readTopicCreation(names: readonly string[], settings: Settings): TopicCreation {
+  const fallback = readGroup("default", settings);
+  const groups = names.filter((name) => name !== "default").map((name) => readGroup(name, settings));
+  return {
+    specOf(name) {
+      const group = groups.find(({ matches }) => matches(name)) ?? fallback;
+      return {
+        name,
+        partitions: group.partitions ?? fallback.partitions ?? -1,
+        replicationFactor: group.replicationFactor ?? fallback.replicationFactor ?? -1,
+        configs: { ...fallback.configs, ...group.configs },
+      };
+    },
+    uses: [fallback, ...groups].flatMap(({ uses }) => uses),
+    faults: [fallback, ...groups].flatMap(({ faults }) => faults),
+  };
+}
+
+function readGroup(name: string, settings: Settings) {
+  const prefix = `topic.creation.${name}.`;
+  const uses = [...settings.keys()].filter((setting) => setting.startsWith(prefix));
+  const own = new Map(uses.map((setting) => [setting.slice(prefix.length), settings.get(setting)!]));
+  const { config, faults } = parseSettings(GROUP, own);
+  const anyOf = (patterns: readonly string[], topic: string) => patterns.some((one) => javaPattern(one).matches(topic));
+  return {
+    uses,
+    faults: [...faults].map(([setting, [message]]): SettingFault => ({
+      setting: prefix + setting,
+      message: message!.replace(`configuration ${setting}`, `configuration ${prefix}${setting}`),
+    })),
+    matches: (topic: string) => anyOf(config.include, topic) && !anyOf(config.exclude, topic),
+    partitions: config.partitions,
+    replicationFactor: config["replication.factor"],
+    configs: objectOf([...own].flatMap(([key, text]) => (Object.hasOwn(GROUP, key) ? [] : [[key, text.trim()]]))),
+  };
+}
