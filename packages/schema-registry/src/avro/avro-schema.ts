@@ -10,9 +10,10 @@ import {
 import { AvroBytesFault, decodeAvro } from "./decode-value.ts";
 import { avroDifferences } from "./differences.ts";
 import { AvroValueFault, encodeAvro } from "./encode-value.ts";
+import type { AvroInput } from "./input.ts";
 import { AvroFault, type AvroNames, parseAvro } from "./parse.ts";
 import { printAvro } from "./print.ts";
-import { type AvroType, isNamed, type Json } from "./types.ts";
+import { type AvroType, isNamed } from "./types.ts";
 
 export class AvroSchema implements ParsedSchema {
   readonly type = "AVRO";
@@ -38,7 +39,7 @@ export class AvroSchema implements ParsedSchema {
 
   encode(value: unknown, unions: "plain" | "named" = "plain"): Uint8Array | ValueFault {
     try {
-      return encodeAvro(this.root, value as Json, unions);
+      return encodeAvro(this.root, value as AvroInput, unions);
     } catch (error) {
       if (error instanceof AvroValueFault) return new ValueFault(error.message);
       throw error;

@@ -189,7 +189,7 @@ test("SR34 what is nested deeper than can be read is not written", () => {
 test("SR33 numbers that JSON does not have are texts there", () => {
   const schema = parse({ type: "array", items: ["null", "double"] });
   const bytes = schema.encode(["NaN", "-Infinity", 1]) as Uint8Array;
-  expect(schema.decode(bytes)).toEqual({ value: [Number.NaN, -Infinity, 1] });
+  expect(schema.decode(bytes)).toEqual({ value: ["NaN", "-Infinity", 1] });
   expect(formatExact([Number.NaN, -Infinity, 1])).toBe('["NaN","-Infinity",1]');
   expect(parse(["double", "string"]).encode("NaN")).toEqual(Buffer.from([2, 6, 78, 97, 78]));
 });

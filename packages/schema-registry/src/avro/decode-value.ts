@@ -1,31 +1,41 @@
-/** From Avro's binary form to JSON values. A union is its value, and says which branch it is only to those who ask. */
+/** From Avro's binary form to JSON values that encode to the same value again (SR33). */
+import { isUtf8 } from "node:buffer";
 import { objectOf } from "@vitrine/core";
-import { type AvroType, type Json, branchName, branchesWithValue } from "./types.ts";
+import { DECIMAL_BYTES_MAX, decimalTypeOf, formatDecimal, SCALE_MAX, unscaledOf } from "./decimal.ts";
+import { type AvroType, type AvroUnion, branchesWithValue, branchName, DEPTH_MAX, type Json } from "./types.ts";
+import { BranchChooser } from "./union-branch.ts";
 
-/** Bytes that are no value of the schema. */
+/** Bytes that are not a value of the schema. */
 export class AvroBytesFault extends Error {}
 
-/** Of values; what is written is not nested deeper either. */
-export const DEPTH_MAX = 500;
-/** An array of nulls takes no bytes, however long it says that it is. */
+/**
+ * `plain`: a union is its value, and `{"long": 7}` only where the value alone would mean another branch.
+ * `named`: every union with several branches besides null names its branch.
+ * `raw`: as `named`, for programs: decimals stay bytes, and NaN and the infinities stay numbers.
+ */
+export type AvroForm = "plain" | "named" | "raw";
+
+/** An array of nulls takes no bytes, however long it claims to be. */
 const EMPTY_ITEMS_MAX = 10_000;
 
-/** Throws an AvroBytesFault. `named`: where a union has several branches besides null, its value is `{"long": 7}`. */
-export function decodeAvro(type: AvroType, bytes: Uint8Array, unions: "plain" | "named" = "plain"): Json {
-  const decoder = new Decoder(bytes, unions === "named");
-  const value = decoder.read(type, 0);
+/** Throws an AvroBytesFault. */
+export function decodeAvro(type: AvroType, bytes: Uint8Array, form: AvroForm = "plain"): Json {
+  const decoder = new Decoder(bytes, form);
+  // SR37
+  const value = type.kind === "bytes" ? decoder.binary(type, bytes.length) : decoder.read(type, 0);
   decoder.end();
   return value;
 }
 
 class Decoder {
   readonly #bytes: Buffer;
-  readonly #namesBranches: boolean;
+  readonly #form: AvroForm;
+  #chooser: BranchChooser | null = null;
   #at = 0;
   #items = 0;
 
-  constructor(bytes: Uint8Array, namesBranches: boolean) {
-    this.#namesBranches = namesBranches;
+  constructor(bytes: Uint8Array, form: AvroForm) {
+    this.#form = form;
     this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
@@ -41,27 +51,27 @@ class Decoder {
         return null;
       case "boolean":
         return this.#take(1)[0] !== 0;
-      case "int":
+      case "int": {
+        const int = this.#long();
+        if (int < -(2 ** 31) || int >= 2 ** 31) throw new AvroBytesFault(`byte ${this.#at}: ${int} is not an int`);
+        return int;
+      }
       case "long":
         return this.#long();
       case "float":
-        return this.#take(4).readFloatLE();
+        return this.#floatingPoint(this.#take(4).readFloatLE());
       case "double":
-        return this.#take(8).readDoubleLE();
+        return this.#floatingPoint(this.#take(8).readDoubleLE());
       case "string":
-        return this.#take(this.#size()).toString("utf8");
+        return this.#string();
       case "bytes":
-        return this.#take(this.#size()).toString("latin1");
+        return this.binary(type, this.#size());
       case "fixed":
-        return this.#take(type.sizeBytes).toString("latin1");
+        return this.binary(type, type.sizeBytes);
       case "enum":
         return type.symbols[this.#index(type.symbols.length, `symbols of ${type.name}`)]!;
-      case "union": {
-        const branch = type.branches[this.#index(type.branches.length, "branches of a union")]!;
-        const value = this.read(branch, depth + 1);
-        if (!this.#namesBranches || branch.kind === "null" || branchesWithValue(type) === 1) return value;
-        return objectOf([[branchName(branch), value]]);
-      }
+      case "union":
+        return this.#union(type, depth);
       case "array": {
         const items: Json[] = [];
         this.#blocks(() => items.push(this.read(type.items, depth + 1)));
@@ -69,15 +79,52 @@ class Decoder {
       }
       case "map": {
         const members: [string, Json][] = [];
-        this.#blocks(() => {
-          const name = this.#take(this.#size()).toString("utf8");
-          members.push([name, this.read(type.values, depth + 1)]);
-        });
+        this.#blocks(() => members.push([this.#string(), this.read(type.values, depth + 1)]));
         return objectOf(members);
       }
       case "record":
         return objectOf(type.fields.map((field) => [field.name, this.read(field.type, depth + 1)]));
     }
+  }
+
+  /** Bytes or a fixed: one character for each byte, or the digits of a decimal. */
+  binary(type: AvroType, sizeBytes: number): string {
+    const bytes = this.#take(sizeBytes);
+    const decimal = this.#form === "raw" ? null : decimalTypeOf(type);
+    if (decimal === null) return bytes.toString("latin1");
+    if (sizeBytes > DECIMAL_BYTES_MAX)
+      throw new AvroBytesFault(`byte ${this.#at}: a decimal has more than ${DECIMAL_BYTES_MAX} bytes`);
+    if (decimal.scale !== null) return formatDecimal({ unscaled: unscaledOf(bytes), scale: decimal.scale });
+    const inner = new Decoder(bytes, this.#form);
+    const [unscaled, scale] = [unscaledOf(inner.#take(inner.#size())), inner.#size()];
+    inner.end();
+    if (Math.abs(scale) > SCALE_MAX) throw new AvroBytesFault(`byte ${this.#at}: a decimal has the scale ${scale}`);
+    return formatDecimal({ unscaled, scale });
+  }
+
+  #union(type: AvroUnion, depth: number): Json {
+    const index = this.#index(type.branches.length, "branches of a union");
+    const branch = type.branches[index]!;
+    const value = this.read(branch, depth + 1);
+    if (branch.kind === "null" || branchesWithValue(type) === 1) return value;
+    const isImplied =
+      this.#form === "plain" && (this.#chooser ??= new BranchChooser(false)).isImplied(type, index, value, depth);
+    return isImplied ? value : objectOf([[branchName(branch), value]]);
+  }
+
+  /** As it comes back from its JSON text, so that the choice of a union branch sees what the encoder will see. */
+  #floatingPoint(value: number): Json {
+    if (this.#form === "raw" || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;
+    if (!Number.isFinite(value)) return String(value);
+    return Math.abs(value) < 1e21 ? BigInt(String(value)) : value;
+  }
+
+  #string(): string {
+    const bytes = this.#take(this.#size());
+    const text = bytes.toString("utf8");
+    if (text.includes("\uFFFD") && !isUtf8(bytes))
+      throw new AvroBytesFault(`byte ${this.#at}: a string is not valid UTF-8`);
+    return text;
   }
 
   /** Runs once for each item. A block with a negative count says its size in bytes too. */

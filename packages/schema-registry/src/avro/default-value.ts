@@ -2,6 +2,9 @@
 import { shortJson } from "../value-json.ts";
 import { type AvroType, describeType, type Json } from "./types.ts";
 
+/** Numbers that JSON cannot express are strings. */
+export const NON_FINITE: ReadonlySet<unknown> = new Set(["NaN", "Infinity", "-Infinity"]);
+
 /** What does not fit, or null. */
 export function invalidDefault(type: AvroType, value: Json): string | null {
   const no = () => `${shortJson(value)} is not ${describeType(type)}`;
@@ -18,7 +21,7 @@ export function invalidDefault(type: AvroType, value: Json): string | null {
       return isLong(value) ? null : no();
     case "float":
     case "double":
-      return typeof value === "number" || typeof value === "bigint" ? null : no();
+      return typeof value === "number" || typeof value === "bigint" || NON_FINITE.has(value) ? null : no();
     case "string":
       return typeof value === "string" ? null : no();
     case "bytes":

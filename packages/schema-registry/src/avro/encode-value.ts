@@ -1,38 +1,52 @@
-/** From JSON values to Avro's binary form. A union takes the first branch that fits; a field that is absent takes its default. */
-import { shortJson } from "../value-json.ts";
-import { DEPTH_MAX } from "./decode-value.ts";
-import { isBytes, isLong } from "./default-value.ts";
+/** From JSON values to Avro's binary form, as Confluent's serializers write it (SR33). */
+import { ownValue } from "@vitrine/core";
+import { type Decimal, twosComplement } from "./decimal.ts";
+import { invalidDefault } from "./default-value.ts";
+import { type AvroInput, type AvroMembers, isMembers } from "./input.ts";
+import { type AvroScalar, Mismatch, OTHER_TYPE, scalarValue, type ScalarValue } from "./scalar.ts";
 import {
   type AvroRecord,
   type AvroType,
   type AvroUnion,
   branchesWithValue,
-  branchName,
+  DEPTH_MAX,
   describeType,
   type Json,
 } from "./types.ts";
+import { BranchChooser, namedBranch } from "./union-branch.ts";
 
-/** A value that does not fit, with the place. */
+/** A value that does not fit its type; the message has the path. */
 export class AvroValueFault extends Error {}
 
-/** Branches are found by trying: a value over this many tries fits nothing in reasonable time. */
-const STEPS_MAX = 2_000_000;
-
-/** Numbers that JSON has no way to write come and go as texts. */
-const NOT_IN_JSON: ReadonlySet<unknown> = new Set(["NaN", "Infinity", "-Infinity"]);
-
-/** Throws an AvroValueFault. `named`: where a union has several branches besides null, `{"long": 7}` first of all means that branch. */
-export function encodeAvro(type: AvroType, value: Json, unions: "plain" | "named" = "plain"): Uint8Array {
+/** Throws an AvroValueFault. `named`: in a union with several branches besides null, `{"long": 7}` always names one. */
+export function encodeAvro(type: AvroType, value: AvroInput, unions: "plain" | "named" = "plain"): Uint8Array {
   const encoder = new Encoder(unions === "named");
-  encoder.write(type, value, "", 0);
+  // SR37
+  if (type.kind === "bytes") return bytesOf(encoder.convert(type, value));
+  encoder.write(type, value, 0);
   return encoder.bytes();
 }
+
+/** A `big-decimal` holds the unscaled value as Avro bytes, then the scale as an int. */
+function bytesOf(value: ScalarValue): Uint8Array {
+  if (value instanceof Uint8Array) return value;
+  const { unscaled, scale } = value as Decimal;
+  const encoder = new Encoder(false);
+  encoder.write({ kind: "bytes", properties: new Map() }, twosComplement(unscaled), 0);
+  encoder.write({ kind: "int", properties: new Map() }, scale, 0);
+  return encoder.bytes();
+}
+
+const PATH_CHARS_MAX = 500;
 
 class Encoder {
   #buffer = Buffer.allocUnsafe(256);
   #length = 0;
-  #steps = 0;
+  readonly #path: (string | number)[] = [];
   readonly #namesFirst: boolean;
+  #chooser: BranchChooser | null = null;
+  /** A default is being written: bytes, decimals too, are Latin-1 text, and a union takes the first branch that fits. */
+  #isDefault = false;
 
   constructor(namesFirst: boolean) {
     this.#namesFirst = namesFirst;
@@ -42,137 +56,138 @@ class Encoder {
     return this.#buffer.subarray(0, this.#length);
   }
 
-  write(type: AvroType, value: Json, path: string, depth: number): void {
-    if (depth > DEPTH_MAX) throw new AvroValueFault(`the value is nested deeper than ${DEPTH_MAX}`);
-    if (++this.#steps > STEPS_MAX) throw new AvroValueFault(`${path}: the value is too ambiguous for its unions`);
-    const refuse = (): never => {
-      throw new AvroValueFault(`${path || "the value"}: ${shortJson(value)} is not ${describeType(type)}`);
-    };
+  write(type: AvroType, value: AvroInput, depth: number): void {
+    if (depth > DEPTH_MAX) throw tooDeep();
     switch (type.kind) {
-      case "null":
-        if (value !== null) refuse();
-        return;
-      case "boolean":
-        if (typeof value !== "boolean") refuse();
-        this.#byte(value === true ? 1 : 0);
-        return;
-      case "int":
-        if (typeof value !== "number" || (value | 0) !== value) return refuse();
-        this.#long(value);
-        return;
-      case "long":
-        if (!isLong(value)) return refuse();
-        this.#long(value);
-        return;
-      case "float":
-      case "double": {
-        const isNumber = typeof value === "number" || typeof value === "bigint";
-        if (!isNumber && !NOT_IN_JSON.has(value)) return refuse();
-        const size = type.kind === "float" ? 4 : 8;
-        this.#reserve(size);
-        if (size === 4) this.#buffer.writeFloatLE(Number(value), this.#length);
-        else this.#buffer.writeDoubleLE(Number(value), this.#length);
-        this.#length += size;
-        return;
+      case "array": {
+        if (!Array.isArray(value)) throw this.#mismatch(type, value);
+        const items = value as readonly AvroInput[];
+        if (items.length > 0) this.#long(items.length);
+        for (let at = 0; at < items.length; at++) this.#part(at, type.items, items[at]!, depth);
+        return this.#long(0);
       }
-      case "string":
-        if (typeof value !== "string") return refuse();
-        this.#long(Buffer.byteLength(value));
-        this.#text(value, "utf8");
-        return;
-      case "bytes":
-        if (!isBytes(value)) return refuse();
-        this.#long(value.length);
-        this.#text(value, "latin1");
-        return;
-      case "fixed":
-        if (!isBytes(value) || value.length !== type.sizeBytes) return refuse();
-        this.#text(value, "latin1");
-        return;
-      case "enum": {
-        const at = typeof value === "string" ? type.symbols.indexOf(value) : -1;
-        if (at === -1)
-          throw new AvroValueFault(
-            `${path || "the value"}: ${shortJson(value)} is no symbol of ${type.name}, which has ${type.symbols.join(", ").slice(0, 300)}`,
-          );
-        this.#long(at);
-        return;
-      }
-      case "array":
-        if (!Array.isArray(value)) return refuse();
-        if (value.length > 0) this.#long(value.length);
-        for (const [at, item] of (value as readonly Json[]).entries())
-          this.write(type.items, item, `${path}/${at}`, depth + 1);
-        this.#long(0);
-        return;
       case "map": {
-        if (!isObject(value)) return refuse();
+        if (!isMembers(value)) throw this.#mismatch(type, value);
         const entries = Object.entries(value);
         if (entries.length > 0) this.#long(entries.length);
         for (const [name, item] of entries) {
-          this.#long(Buffer.byteLength(name));
-          this.#text(name, "utf8");
-          this.write(type.values, item, `${path}/${name}`, depth + 1);
+          if (!name.isWellFormed()) throw this.#fault("a key has an unpaired surrogate, which UTF-8 cannot encode");
+          this.#string(name);
+          this.#part(name, type.values, item, depth);
         }
-        this.#long(0);
-        return;
+        return this.#long(0);
       }
       case "union":
-        return this.#union(type, value, path, depth + 1);
+        return this.#union(type, value, depth);
       case "record":
-        if (!isObject(value)) return refuse();
-        return this.#record(type, value, path, depth + 1);
+        if (!isMembers(value)) throw this.#mismatch(type, value);
+        return this.#record(type, value, depth);
+      default:
+        return this.#scalar(type, this.convert(type, value));
     }
   }
 
-  #record(type: AvroRecord, value: { readonly [name: string]: Json }, path: string, depth: number): void {
-    const members = new Map(Object.entries(value));
-    for (const field of type.fields) {
-      const member = members.get(field.name) ?? (members.has(field.name) ? null : field.defaultValue);
-      members.delete(field.name);
-      if (member === undefined)
-        throw new AvroValueFault(
-          `${path}/${field.name} is missing: ${type.name} needs it, as ${describeType(field.type)}`,
-        );
-      this.write(field.type, member, `${path}/${field.name}`, depth);
-    }
-    const [strange] = members.keys();
-    if (strange !== undefined) throw new AvroValueFault(`${path}/${strange}: ${type.name} has no field of this name`);
+  convert(type: AvroScalar, value: AvroInput): ScalarValue {
+    if (this.#isDefault && (type.kind === "bytes" || type.kind === "fixed"))
+      return Buffer.from(value as string, "latin1");
+    if (this.#isDefault && (type.kind === "float" || type.kind === "double")) return Number(value);
+    const converted = scalarValue(type, value);
+    if (converted instanceof Mismatch) throw this.#mismatch(type, value, converted);
+    return converted;
   }
 
-  #union(type: AvroUnion, value: Json, path: string, depth: number): void {
-    let fault: AvroValueFault | null = null;
-    const tryBranch = (branch: AvroType, part: Json, at: number): boolean => {
-      const length = this.#length;
-      try {
-        this.#long(at);
-        this.write(branch, part, path, depth);
-        return true;
-      } catch (error) {
-        if (!(error instanceof AvroValueFault) || this.#steps > STEPS_MAX) throw error;
-        this.#length = length;
-        fault ??= error;
-        return false;
+  #scalar({ kind }: AvroScalar, value: ScalarValue): void {
+    switch (kind) {
+      case "null":
+        return;
+      case "boolean":
+        return this.#byte(Number(value));
+      case "int":
+      case "long":
+      case "enum":
+        return this.#long(value as number | bigint);
+      case "float":
+        this.#reserve(4);
+        this.#length = this.#buffer.writeFloatLE(value as number, this.#length);
+        return;
+      case "double":
+        this.#reserve(8);
+        this.#length = this.#buffer.writeDoubleLE(value as number, this.#length);
+        return;
+      case "string":
+        return this.#string(value as string);
+      case "bytes":
+      case "fixed": {
+        const bytes = bytesOf(value);
+        if (kind === "bytes") this.#long(bytes.length);
+        return this.#raw(bytes);
       }
-    };
-    // Avro's own JSON names the branch: {"long": 7}.
-    const tryNamed = (): boolean => {
-      const [[name, inner] = [], second] = isObject(value) ? Object.entries(value) : [];
-      const at = type.branches.findIndex((branch) => branchName(branch) === name);
-      return at !== -1 && inner !== undefined && second === undefined && tryBranch(type.branches[at]!, inner, at);
-    };
-    const namesFirst = this.#namesFirst && branchesWithValue(type) > 1;
-    if (namesFirst && tryNamed()) return;
-    // A text is a text wherever it may be one, also where it says NaN.
-    const isText = typeof value === "string" && type.branches.some(({ kind }) => kind === "string");
-    for (const [at, branch] of type.branches.entries())
-      if (mayBe(branch, value, isText) && tryBranch(branch, value, at)) return;
-    if (!namesFirst && tryNamed()) return;
-    // With one thing besides null it is clear what was meant.
-    const others = type.branches.filter((branch) => branch.kind !== "null");
-    if (others.length === 1 && value !== null && fault !== null) throw fault;
-    const meant = others.length === 1 && value !== null ? others[0]! : type;
-    throw new AvroValueFault(`${path || "the value"}: ${shortJson(value)} is not ${describeType(meant)}`);
+    }
+  }
+
+  #part(name: string | number, type: AvroType, value: AvroInput, depth: number): void {
+    this.#path.push(name);
+    this.write(type, value, depth + 1);
+    this.#path.pop();
+  }
+
+  #record(type: AvroRecord, value: AvroMembers, depth: number): void {
+    let given = 0;
+    for (const { name, type: fieldType, defaultValue } of type.fields) {
+      const member = ownValue(value, name);
+      if (member !== undefined) {
+        given++;
+        this.#part(name, fieldType, member, depth);
+        continue;
+      }
+      if (defaultValue === undefined)
+        throw new AvroValueFault(
+          `${this.#pathTo(name)} is missing: ${type.name} needs it, as ${describeType(fieldType)}`,
+        );
+      const wasDefault = this.#isDefault;
+      this.#isDefault = true;
+      this.#part(name, fieldType, defaultValue, depth);
+      this.#isDefault = wasDefault;
+    }
+    const names = Object.keys(value);
+    if (given === names.length || this.#isDefault) return;
+    const known = new Set(type.fields.map(({ name }) => name));
+    const unknown = names.find((name) => !known.has(name))!;
+    throw new AvroValueFault(`${this.#pathTo(unknown)}: ${type.name} has no field of this name`);
+  }
+
+  #union(type: AvroUnion, value: AvroInput, depth: number): void {
+    const { index, value: inner } = this.#branch(type, value, depth);
+    if (index === -1) throw this.#mismatch(type, value);
+    this.#long(index);
+    this.write(type.branches[index]!, inner, depth + 1);
+  }
+
+  /** Where no branch fits but it is clear which was meant, that one: writing it reports the precise error. */
+  #branch(type: AvroUnion, value: AvroInput, depth: number): { readonly index: number; readonly value: AvroInput } {
+    const { branches } = type;
+    if (value === null) return { index: branches.findIndex(({ kind }) => kind === "null"), value };
+    if (this.#isDefault) return { index: branches.findIndex((one) => !invalidDefault(one, value as Json)), value };
+    const only = branchesWithValue(type) === 1 ? branches.findIndex(({ kind }) => kind !== "null") : -1;
+    const named = namedBranch(type, value);
+    if (only !== -1 && named === null) return { index: only, value };
+    this.#chooser ??= new BranchChooser(this.#namesFirst);
+    const choice = this.#chooser.choose(type, value, depth);
+    if (choice === null && this.#chooser.isTooDeep) throw tooDeep();
+    return choice ?? named ?? { index: -1, value };
+  }
+
+  #mismatch(type: AvroType, value: AvroInput, mismatch = OTHER_TYPE): AvroValueFault {
+    return this.#fault(mismatch.describe(type, value));
+  }
+
+  #fault(reason: string): AvroValueFault {
+    return new AvroValueFault(`${this.#pathTo() || "the value"}: ${reason}`);
+  }
+
+  #pathTo(...last: readonly string[]): string {
+    const parts = [...this.#path, ...last].map((part) => `/${part}`);
+    return parts.join("").slice(0, PATH_CHARS_MAX);
   }
 
   #byte(value: number): void {
@@ -195,9 +210,17 @@ class Encoder {
     this.#buffer[this.#length++] = Number(left);
   }
 
-  #text(text: string, encoding: "utf8" | "latin1"): void {
-    this.#reserve(encoding === "utf8" ? text.length * 3 : text.length);
-    this.#length += this.#buffer.write(text, this.#length, encoding);
+  #string(text: string): void {
+    const sizeBytes = Buffer.byteLength(text);
+    this.#long(sizeBytes);
+    this.#reserve(sizeBytes);
+    this.#length += this.#buffer.write(text, this.#length);
+  }
+
+  #raw(bytes: Uint8Array): void {
+    this.#reserve(bytes.length);
+    this.#buffer.set(bytes, this.#length);
+    this.#length += bytes.length;
   }
 
   #reserve(bytes: number): void {
@@ -208,31 +231,6 @@ class Encoder {
   }
 }
 
-/** Whether it is worth a try: of most unions that leaves one branch. */
-function mayBe({ kind }: AvroType, value: Json, isText: boolean): boolean {
-  switch (kind) {
-    case "null":
-      return value === null;
-    case "boolean":
-      return typeof value === "boolean";
-    case "int":
-    case "long":
-      return typeof value === "number" || typeof value === "bigint";
-    case "float":
-    case "double":
-      return typeof value === "number" || typeof value === "bigint" || (!isText && NOT_IN_JSON.has(value));
-    case "array":
-      return Array.isArray(value);
-    case "map":
-    case "record":
-      return isObject(value);
-    case "union":
-      return true;
-    default:
-      return typeof value === "string";
-  }
-}
-
-function isObject(value: Json): value is { readonly [name: string]: Json } {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
+function tooDeep(): AvroValueFault {
+  return new AvroValueFault(`the value is nested deeper than ${DEPTH_MAX}`);
 }

@@ -3,6 +3,9 @@
 export const PRIMITIVES = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"] as const;
 export type PrimitiveName = (typeof PRIMITIVES)[number];
 
+/** Of values, when they are read and when they are written. */
+export const DEPTH_MAX = 500;
+
 export type Json = null | boolean | number | bigint | string | readonly Json[] | { readonly [name: string]: Json };
 
 /** Members that Avro itself gives no meaning to, logical types among them. */

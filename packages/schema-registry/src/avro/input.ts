@@ -1,0 +1,59 @@
+/** What the Avro encoder accepts: JSON, plus forms for values that a JavaScript number or string would change. */
+import { parseExact } from "@vitrine/core";
+
+/** A JSON number with more digits, or a larger exponent, than a double holds. */
+export class Numeral {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+
+  /** For error messages. */
+  toJSON(): string {
+    return this.text;
+  }
+}
+
+/** A decimal as Connect holds it. It is rescaled if the Avro type has another scale. */
+export class ScaledBytes {
+  readonly bytes: Uint8Array;
+  readonly scale: number;
+
+  constructor(bytes: Uint8Array, scale: number) {
+    this.bytes = bytes;
+    this.scale = scale;
+  }
+}
+
+export type AvroInput =
+  | null
+  | boolean
+  | number
+  | bigint
+  | string
+  | Uint8Array
+  | Numeral
+  | ScaledBytes
+  | readonly AvroInput[]
+  | AvroMembers;
+
+export type AvroMembers = { readonly [name: string]: AvroInput };
+
+export function isMembers(value: AvroInput): value is AvroMembers {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return false;
+  return !(value instanceof Uint8Array || value instanceof Numeral || value instanceof ScaledBytes);
+}
+
+const MAY_BE_ROUNDED = /[\d.]{16}|\d[eE][+-]?\d{3}/;
+
+/** Throws SyntaxError as `JSON.parse` does. */
+export function parseAvroInput(json: string): AvroInput {
+  if (!MAY_BE_ROUNDED.test(json)) return parseExact(json) as AvroInput;
+  return JSON.parse(json, (_name, value: unknown, context?: { readonly source?: string }) => {
+    const source = context?.source;
+    if (typeof value !== "number" || source === undefined || !MAY_BE_ROUNDED.test(source)) return value;
+    if (!/^-?\d+$/.test(source)) return String(value) === source ? value : new Numeral(source);
+    return Number.isSafeInteger(value) ? value : BigInt(source);
+  }) as AvroInput;
+}
