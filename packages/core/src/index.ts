@@ -18,3 +18,4 @@ export { parseProperties } from "./properties.ts";
 export * from "./random.ts";
 export * from "./topic-name.ts";
 export * from "./write-parts.ts";
+export { SCHEMA_ID_HEADERS, schemaIdHeader } from "./schema-id-header.ts";

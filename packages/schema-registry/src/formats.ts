@@ -6,13 +6,15 @@ import type { ParsedSchema, ResolvedReference, SchemaType } from "./words.ts";
 
 export { AvroSchema } from "./avro/avro-schema.ts";
 export { decodeAvro } from "./avro/decode-value.ts";
+export { invalidDefault } from "./avro/default-value.ts";
 export { encodeAvro } from "./avro/encode-value.ts";
+export { type AvroInput, ScaledBytes } from "./avro/input.ts";
 export type * from "./avro/types.ts";
 export type { Documents, JsonSchema, Located } from "./json-schema/documents.ts";
 export type { JsonSchemaText } from "./json-schema/json-schema.ts";
 export type { ProtobufSchema } from "./protobuf/protobuf-schema.ts";
 export { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
-export { FRAME_BYTES, framed, idIn } from "./frame.ts";
+export { framed, frameOf } from "./frame.ts";
 export {
   type ParsedSchema,
   type ResolvedReference,

@@ -1,18 +1,51 @@
-/** How a value names its schema: a zero, the id in four bytes, then the value itself. */
+/**
+ * How a key or value names its schema (SR24): a prefix of 0 and a 4-byte id, or of 1 and a 16-byte GUID. The same bytes
+ * may be in a record header instead; Protobuf's message indexes then follow them there.
+ */
 
-const MAGIC = 0;
-export const FRAME_BYTES = 5;
+const MAGIC_ID = 0;
+const MAGIC_GUID = 1;
+const ID_BYTES = 5;
+const GUID_BYTES = 17;
 
-/** null: the bytes do not begin like a framed value. Ids begin at 1: five zeros are the beginning of a number. */
+export type RecordPart = "key" | "value";
+
+export interface Frame {
+  /** An id, or a GUID. */
+  readonly schema: number | string;
+  /** What the format decodes: Protobuf's message indexes, if any, and the data. */
+  readonly payload: Uint8Array;
+}
+
+/**
+ * null: neither names a schema. The header wins, as in Confluent's deserializers. Ids begin at 1: five zeros are the
+ * beginning of a number.
+ */
+export function frameOf(bytes: Uint8Array, header: Uint8Array | null): Frame | null {
+  if (header !== null) {
+    const frame = frameOf(header, null);
+    if (frame === null) return null;
+    return { ...frame, payload: frame.payload.length === 0 ? bytes : Buffer.concat([frame.payload, bytes]) };
+  }
+  if (bytes[0] === MAGIC_GUID && bytes.length >= GUID_BYTES) {
+    const hex = Buffer.from(bytes.subarray(1, GUID_BYTES)).toString("hex");
+    return { schema: hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-"), payload: bytes.subarray(GUID_BYTES) };
+  }
+  const id = idIn(bytes);
+  return id === null ? null : { schema: id, payload: bytes.subarray(ID_BYTES) };
+}
+
 export function idIn(bytes: Uint8Array): number | null {
-  if (bytes.length < FRAME_BYTES || bytes[0] !== MAGIC) return null;
+  if (bytes.length < ID_BYTES || bytes[0] !== MAGIC_ID) return null;
   return new DataView(bytes.buffer, bytes.byteOffset).getUint32(1) || null;
 }
 
+export const FRAME_BYTES = ID_BYTES;
+
 export function framed(id: number, value: Uint8Array): Uint8Array {
-  const bytes = Buffer.allocUnsafe(FRAME_BYTES + value.length);
-  bytes[0] = MAGIC;
+  const bytes = Buffer.allocUnsafe(ID_BYTES + value.length);
+  bytes[0] = MAGIC_ID;
   bytes.writeUInt32BE(id, 1);
-  bytes.set(value, FRAME_BYTES);
+  bytes.set(value, ID_BYTES);
   return bytes;
 }

@@ -2,8 +2,15 @@
 import type { SchemaAndValue } from "./schema.ts";
 
 export interface Converter {
-  /** `null` bytes: the record has no value (a tombstone), or no key. Throws where they are something else than this format. */
-  toConnect(topic: string, bytes: Uint8Array | null): SchemaAndValue | Promise<SchemaAndValue>;
+  /**
+   * `null` bytes: the record has no value (a tombstone), or no key. Throws if they are not in this format.
+   * Key and value converters also get the record's headers, which may name the schema.
+   */
+  toConnect(
+    topic: string,
+    bytes: Uint8Array | null,
+    headers?: readonly { readonly key: string; readonly value: Uint8Array | null }[],
+  ): SchemaAndValue | Promise<SchemaAndValue>;
   fromConnect(topic: string, data: SchemaAndValue): Uint8Array | null | Promise<Uint8Array | null>;
 }
 

@@ -217,11 +217,11 @@ export class Pipeline {
     const original = topicId === undefined ? { topic, partition, offset } : { topic, partition, offset, topicId };
     const { key: ofKey, value: ofValue, header } = this.#converters;
     this.#at("KEY_CONVERTER", ofKey.name);
-    const key = heard(ofKey.part.toConnect(topic, raw.key));
+    const key = heard(ofKey.part.toConnect(topic, raw.key, headers));
     this.#at("HEADER_CONVERTER", header.name);
     const headerData = mapped(headers, (one) => heard(header.part.toConnect(topic, one.value)));
     this.#at("VALUE_CONVERTER", ofValue.name);
-    const value = heard(ofValue.part.toConnect(topic, raw.value));
+    const value = heard(ofValue.part.toConnect(topic, raw.value, headers));
     return this.#joined({ key, value, headers: headerData }, (keyData, valueData, readyHeaders) => {
       const record = this.#transform({
         topic,

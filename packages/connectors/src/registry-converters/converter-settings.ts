@@ -12,27 +12,72 @@ export interface ConverterSettings {
   readonly registry: RegistryAddress;
   readonly registers: boolean;
   readonly usesLatest: boolean;
+  /** How long the latest version is used before it is looked up again. */
+  readonly latestTtlMs: number;
+  /** `use.schema.id`; null: not set. */
+  readonly schemaId: number | null;
+  /** Whether a record header may name the schema. */
+  readonly readsHeader: boolean;
   readonly normalizes: boolean;
   /** `name` is what the schema calls its value; null: nothing. */
   readonly subjectOf: (topic: string, name: string | null) => string;
 }
 
 const TIMEOUT_MS = 60_000;
+const ID_READERS = ["DualSchemaIdDeserializer", "PrefixSchemaIdDeserializer"];
 
-/** Throws a sentence about the setting that is wrong. */
+/** Settings that select a schema or change the data, with what to do instead. */
+const UNSUPPORTED: ReadonlyMap<string, string> = new Map([
+  ["use.schema.guid", "set use.schema.id"],
+  ["use.latest.with.metadata", "set use.schema.id or use.latest.version"],
+  ["rule.executors", "schema rules are not executed, so remove it"],
+  ["rule.actions", "schema rules are not executed, so remove it"],
+]);
+
+/** Throws if a setting is invalid or not supported. */
 export function readConverterSettings(settings: ReadonlyMap<string, string>, of: "key" | "value"): ConverterSettings {
-  const isOn = (name: string, otherwise: boolean) => {
-    const text = settings.get(name)?.trim().toLowerCase() ?? String(otherwise);
-    if (text !== "true" && text !== "false") throw new Error(`${name} is true or false, not ${text}`);
-    return text === "true";
-  };
+  const isOn = (name: string, otherwise: boolean) => flagOf(settings, name, otherwise);
+  for (const [name, fix] of UNSUPPORTED)
+    if ((settings.get(name)?.trim() ?? "") !== "") throw new Error(`${name} is not supported; ${fix}`);
+  classOf(settings, "context.name.strategy", ["NullContextNameStrategy"], "end schema.registry.url in /contexts/.NAME");
+  classOf(settings, `${of}.schema.id.serializer`, ["PrefixSchemaIdSerializer"], "the id is written as a prefix");
+  const idReader = classOf(settings, `${of}.schema.id.deserializer`, ID_READERS, `use ${ID_READERS.join(" or ")}`);
   return {
     registry: { urls: urlsOf(settings), headers: accountOf(settings), timeoutMs: timeoutOf(settings) },
     registers: isOn("auto.register.schemas", true),
     usesLatest: isOn("use.latest.version", false),
+    latestTtlMs: (naturalOf(settings, "latest.cache.ttl.sec") ?? Infinity) * 1_000,
+    schemaId: naturalOf(settings, "use.schema.id"),
+    readsHeader: idReader === ID_READERS[0],
     normalizes: isOn("normalize.schemas", false),
     subjectOf: strategyOf(settings, of),
   };
+}
+
+export function flagOf(settings: ReadonlyMap<string, string>, name: string, otherwise: boolean): boolean {
+  const text = settings.get(name)?.trim().toLowerCase() ?? String(otherwise);
+  if (text !== "true" && text !== "false") throw new Error(`${name} is true or false, not ${text}`);
+  return text === "true";
+}
+
+/** null: absent, or Confluent's default of -1. */
+function naturalOf(settings: ReadonlyMap<string, string>, name: string): number | null {
+  const text = settings.get(name)?.trim() ?? "-1";
+  if (!/^(?:-1|\d{1,10})$/.test(text)) throw new Error(`${name} must be a non-negative integer or -1, not ${text}`);
+  return text === "-1" ? null : Number(text);
+}
+
+/** The Java class without its package; the first supported one is the default. */
+function classOf(
+  settings: ReadonlyMap<string, string>,
+  name: string,
+  supported: readonly string[],
+  fix: string,
+): string {
+  const text = settings.get(name)?.trim() ?? supported[0]!;
+  const simpleName = text.slice(text.lastIndexOf(".") + 1);
+  if (!supported.includes(simpleName)) throw new Error(`${name}=${text} is not supported; ${fix}`);
+  return simpleName;
 }
 
 function urlsOf(settings: ReadonlyMap<string, string>): readonly string[] {

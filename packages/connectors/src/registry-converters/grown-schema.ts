@@ -4,7 +4,16 @@ import { ownValue } from "@vitrine/core";
 
 /** What a value without a schema is written by: every field may be missing. */
 export function firstSchemaOf(value: ConnectValue): Schema {
-  return isMembers(value) ? (grown({ type: "struct", fields: [] }, value) ?? schemaOf(value)) : schemaOf(value);
+  if (isMembers(value)) return grown({ type: "struct", fields: [] }, value)!;
+  if (!Array.isArray(value)) return schemaOf(value);
+  // Every item counts: a later one may have fields or fractions that the first does not.
+  const items = value as readonly ConnectValue[];
+  const first = items.find((item) => item !== null && !(Array.isArray(item) && item.length === 0)) ?? items[0] ?? null;
+  const schema = grown({ type: "array", items: { ...firstSchemaOf(first), optional: true } }, value);
+  if (schema !== null) return schema;
+  throw new Error(
+    "the items of an array have different types, so no schema can be derived; register one that fits, and set use.latest.version=true",
+  );
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Converters whose schemas are in a schema registry. Formats are loaded with the first record. */
 import type { ConverterPlugin } from "@vitrine/connect/plugin";
+import { readAvroOptions } from "./avro/avro-options.ts";
 import { registryConverter } from "./registry-converter.ts";
 
 const converters: readonly ConverterPlugin[] = [
@@ -7,19 +8,22 @@ const converters: readonly ConverterPlugin[] = [
     name: "io.confluent.connect.avro.AvroConverter",
     aliases: ["AvroConverter", "Avro"],
     doc: "Avro, with the schema in a schema registry.",
-    load: async () => (await import("./avro/avro-format.ts")).avroFormat,
+    configure(settings) {
+      const options = readAvroOptions(settings);
+      return async () => (await import("./avro/avro-format.ts")).avroFormat(options);
+    },
   }),
   registryConverter({
     name: "io.confluent.connect.json.JsonSchemaConverter",
     aliases: ["JsonSchemaConverter", "JsonSchema"],
     doc: "JSON, with the schema in a schema registry.",
-    load: async () => (await import("./json/json-format.ts")).jsonFormat,
+    configure: () => async () => (await import("./json/json-format.ts")).jsonFormat,
   }),
   registryConverter({
     name: "io.confluent.connect.protobuf.ProtobufConverter",
     aliases: ["ProtobufConverter", "Protobuf"],
     doc: "Protobuf, with the schema in a schema registry.",
-    load: async () => (await import("./protobuf/protobuf-format.ts")).protobufFormat,
+    configure: () => async () => (await import("./protobuf/protobuf-format.ts")).protobufFormat,
   }),
 ];
 export default converters;

@@ -42,13 +42,15 @@ export class RegistryClient {
     this.#address = address;
   }
 
-  async byId(id: number): Promise<RegisteredSchema> {
+  /** By id or GUID; a schema that is found by GUID has the id 0. */
+  async byId(id: number | string): Promise<RegisteredSchema> {
+    const [path, known] = typeof id === "number" ? [`/schemas/ids/${id}`, id] : [`/schemas/guids/${id}`, 0];
     try {
-      return await this.#resolved(id, await this.#ask<SchemaBody>("GET", `/schemas/ids/${id}`));
+      return await this.#resolved(known, await this.#ask<SchemaBody>("GET", path));
     } catch (error) {
       if (!(error instanceof Refused) || error.status !== 404) throw error;
       throw new Error(
-        `${error.message}; look whether this is the registry that the record was written with, or register the schema under that id again, in mode IMPORT`,
+        `${error.message}; check that this is the registry that the record was written with, or register the schema under that id again, in mode IMPORT`,
         { cause: error },
       );
     }
@@ -101,7 +103,7 @@ export class RegistryClient {
     }
   }
 
-  /** Throws what the registry says, and a retriable error where none of its addresses answers. */
+  /** Throws Refused if the registry rejects the request, and a retriable error if no address can serve it. */
   async #ask<Answer>(method: string, path: string, body?: unknown): Promise<Answer> {
     const { urls, headers, timeoutMs } = this.#address;
     let failure: unknown;
@@ -116,8 +118,7 @@ export class RegistryClient {
           answerBytesMax: ANSWER_BYTES_MAX,
           signal: this.#signal,
         });
-        if (answer.status === 200) return JSON.parse(answer.text) as Answer;
-        throw new Refused(answer.status, `the schema registry at ${url} ${outcomeOf(answer)}`);
+        return bodyOf(url, answer) as Answer;
       } catch (error) {
         if (!(error instanceof RetriableError)) throw error;
         failure = error;
@@ -126,13 +127,29 @@ export class RegistryClient {
   }
 }
 
-/** Registries say why in their own words: `{"error_code": 409, "message": "..."}`. */
-function outcomeOf(answer: HttpAnswer): string {
+/** The subject or the whole registry is read-only for now. */
+const OPERATION_NOT_PERMITTED = 42205;
+
+/**
+ * Only a registry's own rejection can be the record's fault. Rejected credentials, or a response from a proxy or the
+ * wrong server, would skip every record under `errors.tolerance=all` (IO100).
+ */
+function bodyOf(url: string, answer: HttpAnswer): unknown {
+  const { status, text } = answer;
+  const { id, schema, message, error_code: code } = jsonOf(text);
+  if (status === 200 && (typeof id === "number" || typeof schema === "string")) return jsonOf(text);
+  if (typeof code !== "number" || typeof message !== "string")
+    throw new RetriableError(`${url} ${outcome(answer)}, which is not a schema registry's response`);
+  const error = `the schema registry at ${url} responded ${status}: ${message.slice(0, SHOWN_MAX)}`;
+  // A plain 404 is an unknown path, not an unknown subject or schema.
+  const isAboutRecord = [404, 409, 413, 422].includes(status) && code !== 404 && code !== OPERATION_NOT_PERMITTED;
+  throw isAboutRecord ? new Refused(status, error) : new RetriableError(error);
+}
+
+function jsonOf(text: string): Partial<Record<"id" | "schema" | "message" | "error_code", unknown>> {
   try {
-    const { message } = JSON.parse(answer.text) as { readonly message?: unknown };
-    if (typeof message === "string") return `answered ${answer.status}: ${message.slice(0, SHOWN_MAX)}`;
+    return (JSON.parse(text) as object | null) ?? {};
   } catch {
-    // It is none, or something stands before it.
+    return {};
   }
-  return outcome(answer);
 }

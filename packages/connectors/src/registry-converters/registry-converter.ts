@@ -6,6 +6,7 @@ import {
   type Schema,
   type SchemaAndValue,
 } from "@vitrine/connect/plugin";
+import { schemaIdHeader } from "@vitrine/core";
 import type { ParsedSchema } from "@vitrine/schema-registry/formats";
 import { RetriableError } from "../retriable-error.ts";
 import { type ConverterSettings, readConverterSettings } from "./converter-settings.ts";
@@ -26,6 +27,8 @@ interface Loaded {
 interface Writer {
   readonly id: number;
   readonly write: WritesValue;
+  /** On the clock of `performance.now()`; null: never. */
+  readonly expiresMs: number | null;
 }
 
 interface GrownWriter {
@@ -34,49 +37,57 @@ interface GrownWriter {
 }
 
 export function registryConverter(
-  options: Pick<ConverterPlugin, "name" | "aliases" | "doc"> & { readonly load: () => Promise<RegistryFormat> },
+  options: Pick<ConverterPlugin, "name" | "aliases" | "doc"> & {
+    /** Reads the format's own settings and throws if one is invalid. The format is loaded with the first record. */
+    readonly configure: (settings: ReadonlyMap<string, string>) => () => Promise<RegistryFormat>;
+  },
 ): ConverterPlugin {
-  const { load, ...plugin } = options;
+  const { configure, ...plugin } = options;
   return {
     type: "converter",
     version: "1.0",
     ...plugin,
     create(settings, of) {
       if (of === "header") throw new Error(`${plugin.name} converts keys and values, not headers`);
-      return new RegistryConverter(readConverterSettings(settings, of), load);
+      return new RegistryConverter(readConverterSettings(settings, of), of, configure(settings));
     },
   };
 }
 
 class RegistryConverter implements Converter {
   readonly #settings: ConverterSettings;
+  readonly #part: "key" | "value";
   readonly #registry: RegistryClient;
   readonly #load: () => Promise<RegistryFormat>;
   #loaded: Loaded | null = null;
-  readonly #readers = new Map<number, ReadsValue>();
+  readonly #readers = new Map<number | string, ReadsValue>();
   readonly #writers = new Map<string, Writer>();
   /** By subject, the newest first: for values that come without a schema. */
   readonly #grown = new Map<string, readonly GrownWriter[]>();
   readonly #texts = new WeakMap<Schema, string>();
 
-  constructor(settings: ConverterSettings, load: () => Promise<RegistryFormat>) {
+  constructor(settings: ConverterSettings, part: "key" | "value", load: () => Promise<RegistryFormat>) {
+    this.#part = part;
     this.#settings = settings;
     this.#registry = new RegistryClient(settings.registry);
     this.#load = load;
   }
 
-  toConnect(topic: string, bytes: Uint8Array | null): SchemaAndValue | Promise<SchemaAndValue> {
+  toConnect(
+    ...[topic, bytes, headers = []]: Parameters<Converter["toConnect"]>
+  ): SchemaAndValue | Promise<SchemaAndValue> {
     if (bytes === null) return { schema: null, value: null };
-    if (this.#loaded === null) return this.#begin().then(() => this.toConnect(topic, bytes));
-    const { idIn, FRAME_BYTES } = this.#loaded.formats;
-    const id = idIn(bytes);
-    if (id === null)
+    if (this.#loaded === null) return this.#begin().then(() => this.toConnect(topic, bytes, headers));
+    const header = this.#settings.readsHeader ? schemaIdHeader(headers, this.#part) : null;
+    const frame = this.#loaded.formats.frameOf(bytes, header);
+    if (frame === null)
       throw new Error(`a record of ${topic} does not begin with the id of a schema; choose the converter that fits`);
+    const { schema: id, payload } = frame;
     const read = (reader: ReadsValue) => {
       try {
-        return reader(bytes.subarray(FRAME_BYTES));
+        return reader(payload);
       } catch (error) {
-        throw new Error(`a record of ${topic} is no value of its schema ${id}: ${(error as Error).message}`, {
+        throw new Error(`a record of ${topic} does not match its schema ${id}: ${(error as Error).message}`, {
           cause: error,
         });
       }
@@ -89,14 +100,16 @@ class RegistryConverter implements Converter {
     const { value } = data;
     if (value === null) return null;
     if (this.#loaded === null) return this.#begin().then(() => this.fromConnect(topic, data));
-    const { usesLatest, subjectOf } = this.#settings;
+    const { usesLatest, schemaId, subjectOf } = this.#settings;
+    const isChosen = usesLatest || schemaId !== null;
     const { schema = null } = data;
-    if (schema === null && !usesLatest) return this.#fromPlain(this.#loaded, subjectOf(topic, null), value);
+    if (schema === null && !isChosen) return this.#fromPlain(this.#loaded, subjectOf(topic, null), value);
     const subject = subjectOf(topic, schema?.name ?? null);
-    const text = usesLatest || schema === null ? null : this.#textOf(this.#loaded.format, schema);
+    const text = isChosen || schema === null ? null : this.#textOf(this.#loaded.format, schema);
     const key = `${subject}\0${text ?? ""}`;
     const writer = this.#writers.get(key);
-    if (writer !== undefined) return this.#write(writer, subject, schema, value);
+    if (writer !== undefined && (writer.expiresMs === null || performance.now() < writer.expiresMs))
+      return this.#write(writer, subject, schema, value);
     return this.#writerOf(this.#loaded, subject, text).then((found) => {
       keep(this.#writers, key, found);
       return this.#write(found, subject, schema, value);
@@ -161,20 +174,22 @@ class RegistryConverter implements Converter {
     }
   }
 
-  /** `text` null: whatever the subject has. */
+  /** `text` null: the schema that the settings select. */
   async #writerOf(loaded: Loaded, subject: string, text: string | null): Promise<Writer> {
     const { format } = loaded;
     if (text === null) {
-      const latest = await this.#registry.latest(subject);
-      return { id: latest.id, write: format.writer(parsed(loaded, latest)) };
+      const { schemaId, latestTtlMs } = this.#settings;
+      const found = await (schemaId === null ? this.#registry.latest(subject) : this.#registry.byId(schemaId));
+      const expiresMs = schemaId === null && latestTtlMs !== Infinity ? performance.now() + latestTtlMs : null;
+      return { id: found.id, write: format.writer(parsed(loaded, found)), expiresMs };
     }
     const own = { id: 0, type: format.type, text, references: [] };
     // What is no schema of the format is told here, with the place, before anybody is asked.
     const write = format.writer(parsed(loaded, own));
-    return { id: await this.#registry.idOf(subject, own, this.#settings), write };
+    return { id: await this.#registry.idOf(subject, own, this.#settings), write, expiresMs: null };
   }
 
-  async #readerOf(loaded: Loaded, id: number): Promise<ReadsValue> {
+  async #readerOf(loaded: Loaded, id: number | string): Promise<ReadsValue> {
     const reader = loaded.format.reader(parsed(loaded, await this.#registry.byId(id)));
     keep(this.#readers, id, reader);
     return reader;

@@ -1,22 +1,35 @@
 /** Avro as converters need it. */
-import { checked, jsonOf } from "@vitrine/connect/plugin";
+import { checked, jsonOf, type Schema } from "@vitrine/connect/plugin";
 import { type AvroSchema, decodeAvro, encodeAvro } from "@vitrine/schema-registry/formats";
 import type { RegistryFormat } from "../registry-format.ts";
-import { connectSchemaOf, connectValue } from "./avro-to-connect.ts";
+import type { AvroOptions } from "./avro-options.ts";
+import { ConnectReader } from "./avro-to-connect.ts";
 import { avroSchemaOf } from "./connect-to-avro.ts";
-import { avroValue } from "./value-to-avro.ts";
+import { checkTimeUnits } from "./time-units.ts";
+import { avroValue, withoutOptionalDefaults } from "./value-to-avro.ts";
 
-export const avroFormat: RegistryFormat = {
-  type: "AVRO",
-  textOf: (schema) => jsonOf(avroSchemaOf(schema)),
-  writer(registered) {
-    const { root } = registered as AvroSchema;
-    return (schema, value) =>
-      encodeAvro(root, avroValue(schema, schema === null ? value : checked(schema, value)), "named");
-  },
-  reader(registered) {
-    const { root } = registered as AvroSchema;
-    const schema = connectSchemaOf(root);
-    return (bytes) => ({ schema, value: connectValue(root, decodeAvro(root, bytes, "named")) });
-  },
-};
+export function avroFormat(options: AvroOptions): RegistryFormat {
+  return {
+    type: "AVRO",
+    textOf: (schema) => jsonOf(avroSchemaOf(schema, options)),
+    writer(registered) {
+      const { root } = registered as AvroSchema;
+      const prepared = new WeakMap<Schema, Schema>();
+      return (schema, value) => {
+        if (schema === null) return encodeAvro(root, avroValue(null, value, options), "named");
+        let target = prepared.get(schema);
+        if (target === undefined) {
+          checkTimeUnits(schema, root);
+          prepared.set(schema, (target = options.keepsNulls ? withoutOptionalDefaults(schema) : schema));
+        }
+        return encodeAvro(root, avroValue(schema, checked(target, value), options), "named");
+      };
+    },
+    reader(registered) {
+      const { root } = registered as AvroSchema;
+      const reader = new ConnectReader(options);
+      const schema = reader.schema(root);
+      return (bytes) => ({ schema, value: reader.value(root, decodeAvro(root, bytes, "raw")) });
+    },
+  };
+}

@@ -10,8 +10,16 @@ import {
   TIMESTAMP,
 } from "@vitrine/connect/plugin";
 import { objectOf, ownValue } from "@vitrine/core";
-import type { AvroRecord, AvroType, AvroUnion, Json, Properties } from "@vitrine/schema-registry/formats";
-import { ENUM, FIXED_SIZE, PRECISION, PRECISION_UNLESS_SAID, UNION, UNNAMED } from "./names.ts";
+import {
+  type AvroRecord,
+  type AvroType,
+  type AvroUnion,
+  invalidDefault,
+  type Json,
+  type Properties,
+} from "@vitrine/schema-registry/formats";
+import type { AvroOptions } from "./avro-options.ts";
+import { ENUM, FIXED_NAME, FIXED_SIZE, PRECISION, PRECISION_UNLESS_SAID, UNION, UNNAMED } from "./names.ts";
 
 const PLAIN: Readonly<Partial<Record<AvroType["kind"], SchemaType>>> = {
   int: "int32",
@@ -29,13 +37,14 @@ const LOGICAL: ReadonlyMap<string, string> = new Map([
   ["long timestamp-millis", TIMESTAMP],
 ]);
 
-export function connectSchemaOf(type: AvroType): Schema {
-  return new ConnectReader().schema(type);
-}
-
-class ConnectReader {
+export class ConnectReader {
   /** A record may have itself in it. */
   readonly #records = new Map<AvroRecord, Schema>();
+  readonly #options: AvroOptions;
+
+  constructor(options: AvroOptions) {
+    this.#options = options;
+  }
 
   schema(type: AvroType): Schema {
     switch (type.kind) {
@@ -51,8 +60,8 @@ class ConnectReader {
                 type: "struct" as const,
                 name: UNION,
                 fields: branches.map((branch) => ({
-                  field: fieldOf(type, branch),
-                  schema: { ...this.schema(branch), optional: true },
+                  field: this.#fieldOf(type, branch),
+                  schema: { ...this.#branch(branch), optional: true },
                 })),
               };
         return isOptional ? { ...schema, optional: true } : schema;
@@ -111,13 +120,70 @@ class ConnectReader {
         schema: {
           ...(doc === null ? {} : { doc }),
           ...found,
-          ...((defaultValue ?? null) === null ? {} : { default: connectValue(of, defaultValue!, true) }),
+          ...((defaultValue ?? null) === null ? {} : { default: this.value(of, defaultValue!, true) }),
         },
       });
     }
     return schema;
   }
+
+  #branch(type: AvroType): Schema {
+    const schema = this.schema(type);
+    if (type.kind !== "fixed" || schema.name !== DECIMAL) return schema;
+    const parameters = { ...schema.parameters, [FIXED_NAME]: type.name, [FIXED_SIZE]: String(type.sizeBytes) };
+    return { ...schema, parameters };
+  }
+
+  /** Without its namespace, unless another branch has the same name. */
+  #fieldOf(union: AvroUnion, branch: AvroType): string {
+    const short = (type: AvroType) => nameOf(type).slice(nameOf(type).lastIndexOf(".") + 1);
+    const isUnique = union.branches.every((other) => other === branch || short(other) !== short(branch));
+    return isUnique && !this.#options.qualifiesBranches ? short(branch) : nameOf(branch);
+  }
+
+  /** `json` as the decoder's raw form has it, where a union names its branch. In a default it does not. */
+  value(type: AvroType, json: Json, isDefault = false): ConnectValue {
+    if (json === null) return null;
+    switch (type.kind) {
+      case "float":
+      case "double":
+        return Number(json);
+      case "bytes":
+      case "fixed":
+        return Buffer.from(json as string, "latin1");
+      case "array":
+        return (json as readonly Json[]).map((item) => this.value(type.items, item, isDefault));
+      case "map":
+        return objectOf(
+          Object.entries(json as Members).map(([name, item]) => [name, this.value(type.values, item, isDefault)]),
+        );
+      case "record":
+        return objectOf(
+          type.fields.map(({ name, type: of, defaultValue = null }) => {
+            const member = ownValue(json as Members, name);
+            return [name, this.value(of, member === undefined ? defaultValue : member, isDefault)];
+          }),
+        );
+      case "union": {
+        const branches = valuesOf(type);
+        if (branches.length === 1) return this.value(branches[0]!, json, isDefault);
+        const [name, value] = isDefault
+          ? [nameOf(branches.find((branch) => invalidDefault(branch, json) === null)!), json]
+          : Object.entries(json as Members)[0]!;
+        return objectOf(
+          branches.map((branch) => [
+            this.#fieldOf(type, branch),
+            nameOf(branch) === name ? this.value(branch, value, isDefault) : null,
+          ]),
+        );
+      }
+      default:
+        return json as ConnectValue;
+    }
+  }
 }
+
+type Members = { readonly [name: string]: Json };
 
 /** What Connect's own converters have written beside the type. */
 function noted(properties: Properties): Partial<Schema> {
@@ -159,53 +225,4 @@ function valuesOf({ branches }: AvroUnion): readonly AvroType[] {
 
 function nameOf(type: AvroType): string {
   return "name" in type ? type.name : type.kind;
-}
-
-/** Without its namespace, unless another branch is called the same. */
-function fieldOf(union: AvroUnion, branch: AvroType): string {
-  const short = (type: AvroType) => nameOf(type).replace(/^.*\./, "");
-  return union.branches.filter((other) => short(other) === short(branch)).length === 1 ? short(branch) : nameOf(branch);
-}
-
-/** `json` as the decoder gives it, with unions that name their branch; a default has the value of the first, without its name. */
-export function connectValue(type: AvroType, json: Json, isDefault = false): ConnectValue {
-  if (json === null) return null;
-  switch (type.kind) {
-    case "bytes":
-    case "fixed":
-      return Buffer.from(json as string, "latin1");
-    case "array":
-      return (json as readonly Json[]).map((item) => connectValue(type.items, item, isDefault));
-    case "map":
-      return objectOf(
-        Object.entries(json as { readonly [name: string]: Json }).map(([name, item]) => [
-          name,
-          connectValue(type.values, item, isDefault),
-        ]),
-      );
-    case "record": {
-      const members = json as { readonly [name: string]: Json };
-      return objectOf(
-        type.fields.map(({ name, type: of, defaultValue = null }) => {
-          const member = ownValue(members, name);
-          return [name, connectValue(of, member === undefined ? defaultValue : member, isDefault)];
-        }),
-      );
-    }
-    case "union": {
-      const branches = valuesOf(type);
-      if (branches.length === 1) return connectValue(branches[0]!, json, isDefault);
-      const [[said, value] = ["", null]] = isDefault
-        ? [[nameOf(branches[0]!), json] as const]
-        : Object.entries(json as { readonly [name: string]: Json });
-      return objectOf(
-        branches.map((branch) => [
-          fieldOf(type, branch),
-          nameOf(branch) === said ? connectValue(branch, value, isDefault) : null,
-        ]),
-      );
-    }
-    default:
-      return json as ConnectValue;
-  }
 }

@@ -1,11 +1,22 @@
 /** Schemas of Connect as Avro's. */
 import { isDeepStrictEqual } from "node:util";
-import { type ConnectValue, DATE, DECIMAL, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
-import { ownValue } from "@vitrine/core";
+import { checked, type ConnectValue, DATE, DECIMAL, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
+import { objectOf, ownValue } from "@vitrine/core";
 import type { Json } from "@vitrine/schema-registry/formats";
 import { identifier } from "../identifier.ts";
-import { ENUM, FIXED_SIZE, PRECISION, PRECISION_UNLESS_SAID, UNION, UNNAMED } from "./names.ts";
-import { avroValue } from "./value-to-avro.ts";
+import type { AvroOptions } from "./avro-options.ts";
+import {
+  ENUM,
+  FIXED_NAME,
+  FIXED_SIZE,
+  PRECISION,
+  PRECISION_UNLESS_SAID,
+  scrubbed,
+  scrubbedFullName,
+  UNION,
+  UNNAMED,
+} from "./names.ts";
+import { scaleOf } from "./value-to-avro.ts";
 
 const PLAIN = {
   int8: "int",
@@ -26,13 +37,18 @@ const LOGICAL: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Throws where Avro has nothing like it. */
-export function avroSchemaOf(schema: Schema): Json {
-  return new AvroWriter().type(schema, "");
+export function avroSchemaOf(schema: Schema, options: AvroOptions): Json {
+  return new AvroWriter(options).type(schema, "");
 }
 
 class AvroWriter {
   readonly #defined = new Map<string, Schema>();
   #unnamed = 0;
+  readonly #options: AvroOptions;
+
+  constructor(options: AvroOptions) {
+    this.#options = options;
+  }
 
   type(schema: Schema, place: string): Json {
     const type = this.#bare(schema, place);
@@ -52,67 +68,88 @@ class AvroWriter {
       case "array":
         if (schema.items === undefined)
           throw new Error(`${place || "the schema"}: an array has to say what its items are`);
-        return { type: "array", items: this.type(schema.items, `${place}/items`), ...notes(schema) };
+        return { type: "array", items: this.type(schema.items, `${place}/items`), ...this.#notes(schema) };
       case "map":
         if (schema.values === undefined)
           throw new Error(`${place || "the schema"}: a map has to say what its values are`);
         if ((schema.keys?.type ?? "string") !== "string")
           throw new Error(`${place || "the schema"}: keys of a map are text in Avro, not ${schema.keys!.type}`);
-        return { type: "map", values: this.type(schema.values, `${place}/values`), ...notes(schema) };
+        return { type: "map", values: this.type(schema.values, `${place}/values`), ...this.#notes(schema) };
       default:
     }
     const symbols = type === "string" ? ownValue(parameters, ENUM) : undefined;
     if (symbols !== undefined)
-      return this.#named(symbols, schema, place, () => ({
+      return this.#named(symbols, schema, place, (fullName) => ({
         type: "enum",
-        name: symbols,
+        name: fullName,
         symbols: Object.entries(parameters).flatMap(([key, symbol]) => (key.startsWith(`${ENUM}.`) ? [symbol] : [])),
       }));
     const size = type === "bytes" ? ownValue(parameters, FIXED_SIZE) : undefined;
-    if (size !== undefined && name !== undefined && name !== DECIMAL)
-      return this.#named(name, schema, place, () => ({ type: "fixed", name, size: Number(size) }));
-    const properties = { ...notes(schema), ...logical(schema, place) };
+    const fixedName = name === DECIMAL ? ownValue(parameters, FIXED_NAME) : name;
+    if (size !== undefined && fixedName !== undefined)
+      return this.#named(fixedName, schema, place, (fullName) => ({
+        type: "fixed",
+        name: fullName,
+        size: Number(size),
+        ...logical(schema, place),
+      }));
+    const properties = { ...this.#notes(schema), ...logical(schema, place) };
     const plain = PLAIN[type];
-    const narrow = type === "int8" || type === "int16" ? { "connect.type": type } : {};
+    const narrow =
+      (type === "int8" || type === "int16") && this.#options.writesMetadata ? { "connect.type": type } : {};
     const all = { ...narrow, ...properties };
     return Object.keys(all).length === 0 ? plain : { type: plain, ...all };
   }
 
   #struct(schema: Schema, place: string): Json {
     const name = schema.name ?? `${UNNAMED}${++this.#unnamed === 1 ? "" : this.#unnamed}`;
-    return this.#named(name, schema, place, () => ({
+    return this.#named(name, schema, place, (fullName) => ({
       type: "record",
-      name,
+      name: fullName,
       ...(schema.doc === undefined ? {} : { doc: schema.doc }),
       fields: (schema.fields ?? []).map(({ field, schema: of }) => {
         const value = of.default ?? (of.optional === true ? null : undefined);
         return {
-          name: identifier(field, `${place}/${field}`, "Avro"),
+          name: this.#options.scrubsNames ? scrubbed(field) : identifier(field, `${place}/${field}`, "Avro"),
           type: this.type(of, `${place}/${field}`),
-          ...(value === undefined ? {} : { default: avroDefault(of, value) }),
+          ...(value === undefined ? {} : { default: this.#default(of, value === null ? null : checked(of, value)) }),
         };
       }),
-      ...notes({ ...schema, doc: "" }),
+      ...this.#notes({ ...schema, doc: "" }),
     }));
   }
 
   /** Avro defines a name once, and says only the name from then on. */
-  #named(name: string, schema: Schema, place: string, define: () => Json): Json {
+  #named(name: string, schema: Schema, place: string, define: (fullName: string) => Json): Json {
+    const fullName = this.#options.scrubsNames ? scrubbedFullName(name) : name;
     const known = this.#defined.get(name);
     if (known === undefined) {
       this.#defined.set(name, schema);
-      return define();
+      return define(fullName);
     }
-    if (known.fields === schema.fields && schema.fields !== undefined) return name;
-    if (isDeepStrictEqual([known.fields, known.parameters], [schema.fields, schema.parameters])) return name;
+    if (known.fields === schema.fields && schema.fields !== undefined) return fullName;
+    if (isDeepStrictEqual([known.fields, known.parameters], [schema.fields, schema.parameters])) return fullName;
     throw new Error(`${place || "the schema"}: ${name} is already the name of another type; each needs its own`);
   }
-}
 
-/** Of a union the default is a value of the first branch, without its name. */
-function avroDefault(schema: Schema, value: ConnectValue): Json {
-  const json = avroValue(schema, value);
-  return schema.name === UNION && json !== null ? Object.values(json)[0]! : json;
+  #notes(schema: Schema): Notes {
+    return this.#options.writesMetadata ? notes(schema) : {};
+  }
+
+  /** In a default, bytes are Latin-1 text, and a union is the value of its branch without the name. */
+  #default(schema: Schema | undefined, value: ConnectValue): Json {
+    if (typeof value === "number" && !Number.isFinite(value)) return String(value);
+    if (value === null || typeof value !== "object") return value;
+    if (value instanceof Uint8Array) return Buffer.from(value).toString("latin1");
+    if (Array.isArray(value))
+      return (value as readonly ConnectValue[]).map((item) => this.#default(schema?.items, item));
+    const members = Object.entries(value).map(([name, member]) => {
+      const field = schema?.fields?.find((one) => one.field === name);
+      const json = this.#default(field?.schema ?? schema?.values, member);
+      return [field !== undefined && this.#options.scrubsNames ? scrubbed(name) : name, json] as const;
+    });
+    return schema?.name === UNION ? (members.find(([, json]) => json !== null)?.[1] ?? null) : objectOf(members);
+  }
 }
 
 type Notes = { readonly [name: string]: Json };
@@ -129,13 +166,14 @@ function notes({ name, version, doc = "", parameters }: Schema): Notes {
   };
 }
 
-function logical({ name, parameters = {} }: Schema, place: string): Notes {
-  if (name === undefined) return {};
-  const word = LOGICAL.get(name);
-  if (word !== undefined) return { logicalType: word };
+function logical(schema: Schema, place: string): Notes {
+  const { name = "", parameters = {} } = schema;
+  const logicalType = LOGICAL.get(name);
+  if (logicalType !== undefined) return { logicalType };
   if (name !== DECIMAL) return {};
-  const scale = Number(ownValue(parameters, "scale") ?? Number.NaN);
-  if (!Number.isInteger(scale)) throw new Error(`${place || "the schema"}: a Decimal needs the parameter scale`);
-  const precision = Number(ownValue(parameters, PRECISION) ?? PRECISION_UNLESS_SAID);
+  // Avro readers reject a negative scale, or one above the precision. PostgreSQL allows both.
+  const scale = scaleOf(schema, place);
+  if (scale < 0) return {};
+  const precision = Math.max(scale, Number(ownValue(parameters, PRECISION) ?? PRECISION_UNLESS_SAID));
   return { logicalType: "decimal", precision, scale };
 }

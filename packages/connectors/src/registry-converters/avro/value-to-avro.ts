@@ -1,27 +1,64 @@
-/** Values of Connect as the JSON that Avro's encoder takes: bytes are text of one letter each, a union names its branch. */
-import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
+/** Connect's values as input for Avro's encoder: a decimal has its scale, and a union names its branch. */
+import { type ConnectValue, DECIMAL, type Schema, type SchemaField } from "@vitrine/connect/plugin";
 import { objectOf, ownValue } from "@vitrine/core";
-import type { Json } from "@vitrine/schema-registry/formats";
-import { ENUM, UNION } from "./names.ts";
+import { type AvroInput, ScaledBytes } from "@vitrine/schema-registry/formats";
+import type { AvroOptions } from "./avro-options.ts";
+import { ENUM, FIXED_NAME, FIXED_SIZE, scrubbed, scrubbedFullName, UNION } from "./names.ts";
 
 type Members = { readonly [name: string]: ConnectValue };
 
-/** `schema` null: the value came without, and the encoder says what does not fit. */
-export function avroValue(schema: Schema | null, value: ConnectValue): Json {
+/** `schema` null: the value has none, and the encoder reports what does not fit. */
+export function avroValue(schema: Schema | null, value: ConnectValue, options: AvroOptions): AvroInput {
   if (value === null || typeof value !== "object") return value;
-  if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString("latin1");
+  if (value instanceof Uint8Array)
+    return schema?.name === DECIMAL ? new ScaledBytes(value, scaleOf(schema, "")) : value;
   if (Array.isArray(value))
-    return (value as readonly ConnectValue[]).map((item) => avroValue(schema?.items ?? null, item));
+    return (value as readonly ConnectValue[]).map((item) => avroValue(schema?.items ?? null, item, options));
   const members = value as Members;
   if (schema === null || schema.type !== "struct")
-    return objectOf(Object.entries(members).map(([name, item]) => [name, avroValue(schema?.values ?? null, item)]));
+    return objectOf(
+      Object.entries(members).map(([name, item]) => [name, avroValue(schema?.values ?? null, item, options)]),
+    );
   const fields = schema.fields ?? [];
   if (schema.name !== UNION)
-    return objectOf(fields.map(({ field, schema: of }) => [field, avroValue(of, ownValue(members, field) ?? null)]));
-  const said = fields.find(({ field }) => (ownValue(members, field) ?? null) !== null);
-  return said === undefined
-    ? null
-    : objectOf([[branchOf(said.schema), avroValue(said.schema, ownValue(members, said.field)!)]]);
+    return objectOf(
+      fields.map(({ field, schema: of }) => [
+        options.scrubsNames ? scrubbed(field) : field,
+        avroValue(of, ownValue(members, field) ?? null, options),
+      ]),
+    );
+  const [set, second] = fields.filter(({ field }) => (ownValue(members, field) ?? null) !== null);
+  if (set === undefined) return null;
+  if (second !== undefined) throw new Error(`a union has values for both ${set.field} and ${second.field}`);
+  const branch = branchOf(set.schema);
+  const inner = avroValue(set.schema, ownValue(members, set.field)!, options);
+  return objectOf([[options.scrubsNames ? scrubbedFullName(branch) : branch, inner]]);
+}
+
+export function scaleOf({ parameters = {} }: Schema, path: string): number {
+  const scale = Number(ownValue(parameters, "scale") ?? Number.NaN);
+  if (!Number.isInteger(scale)) throw new Error(`${path || "the schema"}: a Decimal needs the parameter scale`);
+  return scale;
+}
+
+/** Checking a value against this schema does not replace null with a default. A struct may contain itself. */
+export function withoutOptionalDefaults(
+  schema: Schema,
+  copies = new Map<readonly SchemaField[], readonly SchemaField[]>(),
+): Schema {
+  const { default: _default, ...withoutDefault } = schema;
+  const { fields, items, values } = schema;
+  if (fields !== undefined && !copies.has(fields)) {
+    const copy: SchemaField[] = [];
+    copies.set(fields, copy);
+    for (const { field, schema: of } of fields) copy.push({ field, schema: withoutOptionalDefaults(of, copies) });
+  }
+  return {
+    ...(schema.optional === true ? withoutDefault : schema),
+    ...(fields && { fields: copies.get(fields)! }),
+    ...(items && { items: withoutOptionalDefaults(items, copies) }),
+    ...(values && { values: withoutOptionalDefaults(values, copies) }),
+  };
 }
 
 const KINDS: Readonly<Partial<Record<Schema["type"], string>>> = {
@@ -35,6 +72,7 @@ const KINDS: Readonly<Partial<Record<Schema["type"], string>>> = {
 
 function branchOf({ type, name, parameters = {} }: Schema): string {
   if (type === "struct" && name !== undefined) return name;
-  if (type === "bytes" && name !== undefined && ownValue(parameters, "connect.fixed.size") !== undefined) return name;
+  if (type === "bytes" && name !== undefined && ownValue(parameters, FIXED_SIZE) !== undefined)
+    return ownValue(parameters, FIXED_NAME) ?? name;
   return (type === "string" ? ownValue(parameters, ENUM) : undefined) ?? KINDS[type] ?? type;
 }

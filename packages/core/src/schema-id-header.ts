@@ -1,0 +1,13 @@
+/** Confluent's serializers can put the schema's GUID or id into a record header instead of a prefix. */
+
+export const SCHEMA_ID_HEADERS = { key: "__key_schema_id", value: "__value_schema_id" } as const;
+
+/** The last one counts, as in Confluent's Java deserializers. */
+export function schemaIdHeader(
+  headers: readonly { readonly key: string; readonly value: Uint8Array | null }[],
+  part: "key" | "value",
+): Uint8Array | null {
+  if (headers.length === 0) return null;
+  const name = part === "key" ? SCHEMA_ID_HEADERS.key : SCHEMA_ID_HEADERS.value;
+  return headers.findLast(({ key }) => key === name)?.value ?? null;
+}
