@@ -29,7 +29,8 @@ export const RecordFilter = Type.Object(
 );
 
 export const ValueFormat = Type.Literal("schema", {
-  description: "values that name a schema are read by it: they come as JSON, and `schema` names it",
+  description:
+    "keys and values that name a schema are decoded: v is then JSON, the key comes as k_json, and a filter also matches the decoded key",
 });
 
 export const Cursors = Type.Union([Type.String(), Type.Record(Type.String(), Type.String())], {

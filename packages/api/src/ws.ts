@@ -6,6 +6,7 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import type { LiveEvent } from "./events.ts";
 import type { Problem } from "./problem.ts";
+import { DECODED_KEY, DECODED_VALUE } from "./decoded-fields.ts";
 import { OffsetSchema, PartitionSchema, ProblemSchema } from "./rest/common.ts";
 import { Credit, Cursors, From, RecordFilter, strict, SubId, TopicIds, ValueFormat } from "./ws-fields.ts";
 import { AckFrame, AckedFrame, AssignedFrame, RevokedFrame, RevokingFrame, SubGroupFrame } from "./ws-groups.ts";
@@ -169,6 +170,9 @@ export const WireRecord = Type.Object({
     Type.Union([Type.String(), Type.Null()], { description: "key as text; absent: see k_b64; null: no key" }),
   ),
   k_b64: Type.Optional(Type.String({ description: "a key that is not UTF-8" })),
+  k_json: DECODED_KEY.json,
+  k_schema: DECODED_KEY.schema,
+  k_schema_fault: DECODED_KEY.fault,
   h: Type.Optional(Type.Array(Type.Array(Type.Union([Type.String(), Type.Null()])))),
   v: Type.Unknown({
     description: "JSON as it was produced (parse losslessly), text or base64 as enc says; null with tomb",
@@ -176,6 +180,7 @@ export const WireRecord = Type.Object({
   enc: Type.Optional(Type.Union([Type.Literal("text"), Type.Literal("base64")], { description: "absent: v is JSON" })),
   tomb: Type.Optional(Type.Boolean({ description: "a record without a value" })),
   size: Type.Optional(Type.Integer({ description: "bytes of the whole value, where v is cut to the preview" })),
+  ...DECODED_VALUE,
 });
 export type WireRecord = Static<typeof WireRecord>;
 

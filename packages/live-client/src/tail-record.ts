@@ -9,6 +9,8 @@ export interface TailRecord {
   /** null: no key. Bytes that are no UTF-8 are base64, see `keyBase64`. */
   readonly key: string | null;
   readonly keyBase64: boolean;
+  /** JSON text of the key, if it was decoded with a schema. */
+  readonly keyJson?: string;
   readonly headers: readonly (readonly [name: string, value: string | null])[];
   /** JSON as it was produced, else the text, else base64; null: a tombstone. */
   readonly value: string | null;
@@ -52,11 +54,13 @@ function parseRecord(text: string): TailRecord {
   const raw = members.get("v") ?? "null";
   const tombstone = field("tomb") === true;
   const keyBase64 = members.has("k_b64");
+  const keyJson = members.get("k_json");
   return {
     offset: field("o") as number,
     timestampMs: field("ts") as number,
     key: field(keyBase64 ? "k_b64" : "k") as string | null,
     keyBase64,
+    ...(keyJson === undefined ? {} : { keyJson }),
     headers: (field("h") as [string, string | null][] | null) ?? [],
     value: tombstone ? null : encoding === "json" ? raw : (JSON.parse(raw) as string),
     encoding,

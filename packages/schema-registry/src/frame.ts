@@ -2,6 +2,7 @@
  * How a key or value names its schema (SR24): a prefix of 0 and a 4-byte id, or of 1 and a 16-byte GUID. The same bytes
  * may be in a record header instead; Protobuf's message indexes then follow them there.
  */
+import type { SchemaType } from "./words.ts";
 
 const MAGIC_ID = 0;
 const MAGIC_GUID = 1;
@@ -35,17 +36,43 @@ export function frameOf(bytes: Uint8Array, header: Uint8Array | null): Frame | n
   return id === null ? null : { schema: id, payload: bytes.subarray(ID_BYTES) };
 }
 
-export function idIn(bytes: Uint8Array): number | null {
+function idIn(bytes: Uint8Array): number | null {
   if (bytes.length < ID_BYTES || bytes[0] !== MAGIC_ID) return null;
   return new DataView(bytes.buffer, bytes.byteOffset).getUint32(1) || null;
 }
 
-export const FRAME_BYTES = ID_BYTES;
-
-export function framed(id: number, value: Uint8Array): Uint8Array {
+/** `schema`: an id, or a GUID. */
+export function framed(schema: number | string, value: Uint8Array): Uint8Array {
+  if (typeof schema === "string")
+    return Buffer.concat([Uint8Array.of(MAGIC_GUID), Buffer.from(schema.replaceAll("-", ""), "hex"), value]);
   const bytes = Buffer.allocUnsafe(ID_BYTES + value.length);
   bytes[0] = MAGIC_ID;
-  bytes.writeUInt32BE(id, 1);
+  bytes.writeUInt32BE(schema, 1);
   bytes.set(value, ID_BYTES);
   return bytes;
+}
+
+/** Moves the prefix of framed bytes into a header, as a GUID. */
+export function withHeader(
+  bytes: Uint8Array,
+  guid: string,
+  type: SchemaType,
+): { readonly header: Uint8Array; readonly bytes: Uint8Array } {
+  const { payload } = frameOf(bytes, null)!;
+  const at = type === "PROTOBUF" ? indexesEnd(payload) : 0;
+  return { header: framed(guid, payload.subarray(0, at)), bytes: payload.subarray(at) };
+}
+
+/** Message indexes are a count and that many numbers, all zigzag varints. */
+function indexesEnd(payload: Uint8Array): number {
+  let at = 0;
+  const next = () => {
+    let value = 0;
+    for (let shift = 0; ; shift += 7) {
+      value |= (payload[at]! & 0x7f) << shift;
+      if (payload[at++]! < 0x80) return value >>> 1;
+    }
+  };
+  for (let left = next(); left > 0; left--) next();
+  return at;
 }

@@ -1,10 +1,11 @@
-/** Values of a topic with its schemas: written as serializers write them, and read back as JSON. */
-import { FRAME_BYTES, framed, idIn } from "./frame.ts";
-import { contextOf, DEFAULT_CONTEXT } from "./qualified-subject.ts";
+/** A topic's keys and values with their schemas: written as serializers write them, and read back as JSON. */
+import { type Frame, framed, frameOf, type RecordPart, withHeader } from "./frame.ts";
+import { contextOf, nameOf } from "./qualified-subject.ts";
 import { Refusal, refusals } from "./refusal.ts";
-import { type RegistryAccess, versionOf } from "./rest/exchange.ts";
+import type { RegistryAccess } from "./rest/exchange.ts";
+import { type Candidate, candidatesOf, candidatesOfGuids, chooseVersion, isShadowed } from "./schema-lookup.ts";
+import { guidOf } from "./state/guid.ts";
 import type { Registry } from "./state/registry.ts";
-import type { SchemaVersion } from "./state/registry-state.ts";
 import type { EditableValue } from "./words.ts";
 import type { SchemaSource } from "./work/schema-source.ts";
 import { type Outcome, schemaWork } from "./work/schema-work.ts";
@@ -38,56 +39,114 @@ export interface ValueWriter {
   encode(jsons: readonly string[]): Promise<readonly Encoded[]>;
   /** The inverse of `decodeForEdit`. */
   encodeEdited(edited: readonly EditableValue[]): Promise<readonly Encoded[]>;
+  /** From CSV rows or key cells, as JSON whose members are all strings; the schema gives their types. */
+  encodeCells(jsons: readonly string[], infers: boolean): Promise<readonly Encoded[]>;
+  /** For a record that names its schema in a header: splits framed bytes into that header and the rest. */
+  withHeader(bytes: Uint8Array): { readonly header: Uint8Array; readonly bytes: Uint8Array };
 }
+
+export interface WriterOptions {
+  readonly part?: RecordPart;
+  /** Protobuf: the message's full name; null: the first of the file. Other formats have only one type. */
+  readonly message?: string | null;
+}
+
+export interface DecodeOptions {
+  readonly part?: RecordPart;
+  /** For each key or value, its record's schema id header. */
+  readonly headers?: readonly (Uint8Array | null)[];
+}
+
+/** Another context may get the same id later, so what an id means in a topic is checked again in the background. */
+const RECHECK_MS = 5_000;
+const CHECKED_MAX = 10_000;
 
 type DecodeTask = "decode" | "decodeForEdit";
 type Decoded<Task extends DecodeTask> = Exclude<Outcome<Task>, Unreadable | Unfinished>;
 
 export class SchemaValues {
   readonly #registry: RegistryAccess;
+  /** Subjects with an id or GUID that was looked up in a current state. */
+  readonly #checked = new Set<string>();
+  #checkedMs = 0;
 
   constructor(registry: RegistryAccess) {
     this.#registry = registry;
   }
 
-  /** `said`: `latest` of the topic's own subject, an id, or `SUBJECT:VERSION`. */
-  async writerFor(topic: string, said: string): Promise<ValueWriter | Refusal> {
+  /** `selector`: `latest` of the topic's own subject, an id, or `SUBJECT:VERSION`. */
+  async writerFor(topic: string, selector: string, options: WriterOptions = {}): Promise<ValueWriter | Refusal> {
+    const subject = subjectOf(topic, options.part);
     const found = await this.#registry.read((registry) => {
-      const row = choose(registry, subjectOf(topic), said);
+      const row = chooseVersion(registry, subject, selector);
       if (row instanceof Refusal) return row;
-      const schema = registry.sourceOf(contextOf(row.subject), registry.contentOf(row));
-      return typeof schema === "string" ? refusals.invalidSchema(schema) : { id: row.id, schema };
+      const content = registry.contentOf(row);
+      const schema = registry.sourceOf(contextOf(row.subject), content);
+      if (typeof schema === "string") return refusals.invalidSchema(schema);
+      const guid = guidOf(content);
+      return { id: isShadowed(registry, subject, row) ? guid : row.id, guid, schema };
     });
     if (found instanceof Refusal) return found;
-    const { id, schema } = found;
+    const { id, guid, schema } = found;
     const work = { owner: schema.digest, schema };
     const refusal = await unusable(schema);
     if (refusal !== null) return refusal;
+    const message = schema.type === "PROTOBUF" ? (options.message ?? null) : null;
     const frame = (outcomes: readonly Outcome<"encode">[]) => outcomes.map((outcome) => encoded(id, outcome));
+    const encodeEdited: ValueWriter["encodeEdited"] = (edited) =>
+      schemaWork.run({ ...work, task: "encodeEdited" }, edited).then(frame);
     return {
-      encode: (jsons) => schemaWork.run({ ...work, task: "encode" }, jsons).then(frame),
-      encodeEdited: (edited) => schemaWork.run({ ...work, task: "encodeEdited" }, edited).then(frame),
+      encode: (jsons) =>
+        message === null
+          ? schemaWork.run({ ...work, task: "encode" }, jsons).then(frame)
+          : encodeEdited(jsons.map((text) => ({ text, message }))),
+      encodeEdited,
+      encodeCells(jsons, infers) {
+        const cells = jsons.map((json) => ({ json, message, infers }));
+        return schemaWork.run({ ...work, task: "encodeCells" }, cells).then(frame);
+      },
+      withHeader: (bytes) => withHeader(bytes, guid, schema.type),
     };
   }
 
-  /** Those that the subject never had. What is not known is looked up before it is told. */
-  async unregistered(subject: string, ids: readonly number[]): Promise<readonly number[] | Refusal> {
+  /** The ids and GUIDs that the subject never had. One that is not known is looked up before it is reported. */
+  async unregistered<Id extends number | string>(
+    subject: string,
+    ids: readonly Id[],
+  ): Promise<readonly Id[] | Refusal> {
     const missing = (registry: Registry) => {
-      const known = new Set(registry.state.versions(registry.behindAlias(subject)).map(({ id }) => id));
+      const rows = registry.state.versions(registry.behindAlias(subject));
+      const known = new Set<number | string>(rows.map(({ id }) => id));
+      if (ids.some((id) => typeof id === "string")) for (const row of rows) known.add(guidOf(registry.contentOf(row)));
       return ids.filter((id) => !known.has(id));
     };
     const found = missing(this.#registry.known);
     return found.length === 0 ? found : this.#registry.read(missing);
   }
 
+  /** Whether one of the topic's keys may decode to this text. An index of the stored keys would not find it. */
+  async mayDecodeToKey(topic: string, text: string): Promise<boolean> {
+    const subject = subjectOf(topic, "key");
+    const found = await this.#registry.read(({ state }) => {
+      if (state.settings(subject)?.alias !== undefined) return true;
+      // The subject of a record need not be named after the topic.
+      return [...state.subjects()].some((other) => text.startsWith("{") || nameOf(other) === subject);
+    });
+    return found !== false;
+  }
+
   /** One result for each value: null if it names no schema. */
-  decode(topic: string, values: readonly Uint8Array[]): Promise<(ReadValue | null)[]> {
-    return this.#decode("decode", topic, values, ({ json }, schema) => ({ schema, json }));
+  decode(topic: string, values: readonly Uint8Array[], options: DecodeOptions = {}): Promise<(ReadValue | null)[]> {
+    return this.#decode("decode", { topic, values, ...options }, ({ json }, schema) => ({ schema, json }));
   }
 
   /** SR27. null for a value that names no schema. */
-  decodeForEdit(topic: string, values: readonly Uint8Array[]): Promise<(EditValue | null)[]> {
-    return this.#decode("decodeForEdit", topic, values, ({ text, message, exact }, schema) => ({
+  decodeForEdit(
+    topic: string,
+    values: readonly Uint8Array[],
+    options: DecodeOptions = {},
+  ): Promise<(EditValue | null)[]> {
+    return this.#decode("decodeForEdit", { topic, values, ...options }, ({ text, message, exact }, schema) => ({
       text,
       message,
       schema,
@@ -95,36 +154,118 @@ export class SchemaValues {
     }));
   }
 
-  async #decode<Task extends DecodeTask, Read>(
+  async #decode<Task extends DecodeTask, Read extends { readonly schema: SchemaOfValue }>(
     task: Task,
-    topic: string,
-    values: readonly Uint8Array[],
+    {
+      topic,
+      values,
+      part,
+      headers = [],
+    }: DecodeOptions & { readonly topic: string; readonly values: readonly Uint8Array[] },
     toRead: (decoded: Decoded<Task>, schema: SchemaOfValue) => Read,
   ): Promise<(Read | Unreadable | null)[]> {
-    const ids = values.map((value) => idIn(value));
-    if (ids.some((id) => id !== null && this.#registry.known.state.schema(DEFAULT_CONTEXT, id) === undefined)) {
-      const refusal = await this.#registry.read(() => null);
-      if (refusal instanceof Refusal) return ids.map((id) => (id === null ? null : { fault: refusal.message }));
-    }
-    const results: (Read | Unreadable | null)[] = values.map(() => null);
-    const decodeGroup = async (id: number, indexes: readonly number[]) => {
-      const found = await schemaById(this.#registry.known, topic, id);
-      if ("fault" in found) return indexes.forEach((index) => (results[index] = found));
-      const { schema, about } = found;
-      const payloads = indexes.map((index) => values[index]!.subarray(FRAME_BYTES));
-      const outcomes = await schemaWork.run<DecodeTask>({ owner: schema.digest, task, schema }, payloads);
-      for (const [at, outcome] of outcomes.entries())
-        results[indexes[at]!] =
-          "unfinished" in outcome
-            ? { fault: `it was not decoded with schema ${id}: ${outcome.message}` }
-            : "fault" in outcome
-              ? { fault: `${CANNOT[task]} ${id}: ${outcome.fault}` }
-              : toRead(outcome as Decoded<Task>, { ...about, name: outcome.name });
+    const subject = subjectOf(topic, part);
+    const frames = values.map((value, at) => frameOf(value, headers[at] ?? null));
+    const groups = Map.groupBy(frames.keys(), (at) => frames[at]?.schema ?? null);
+    const ids = [...groups.keys()].filter((id) => id !== null);
+    const { candidates, refusal } = await this.#lookUp(subject, ids);
+    const results = values.map((_, at): Read | Unreadable | null =>
+      frames[at] === null && headers[at] ? { fault: "its schema id header holds neither an id nor a GUID" } : null,
+    );
+    const decodeGroup = async (id: number | string) => {
+      const found = candidates.get(id) ?? [];
+      // Many binary values begin with a 1, and a long key with zeros. Without further evidence they are just that.
+      const isChance = (at: number) =>
+        !headers[at] &&
+        (typeof id === "string" ? found.length === 0 : part === "key" && values[at]!.length === 8 && !found[0]?.isOwn);
+      const indexes = groups.get(id)!.filter((at) => !isChance(at));
+      const group = indexes.map((at) => frames[at]!);
+      const tried = await Promise.all(found.map((one) => decodeWith(this.#registry.known, one, task, group, toRead)));
+      const unknown = refusal?.message ?? `it names the schema ${id}, which this cluster's registry does not have`;
+      for (const [at, index] of indexes.entries())
+        results[index] = agreed(
+          subject,
+          tried.map((reads) => reads[at]!),
+        ) ?? { fault: unknown };
     };
-    const groups = Map.groupBy(ids.keys(), (index) => ids[index]!);
-    await Promise.all([...groups].flatMap(([id, indexes]) => (id === null ? [] : [decodeGroup(id, indexes)])));
+    await Promise.all(ids.map(decodeGroup));
     return results;
   }
+
+  /** `refusal`: why the state could not be brought up to date; what it had before is used. */
+  async #lookUp(subject: string, ids: readonly (number | string)[]) {
+    const find = () => {
+      const { known } = this.#registry;
+      const byGuid = candidatesOfGuids(
+        known,
+        subject,
+        ids.filter((id) => typeof id === "string"),
+      );
+      return new Map(
+        ids.map((id) => [id, typeof id === "string" ? (byGuid.get(id) ?? []) : candidatesOf(known, subject, id)]),
+      );
+    };
+    if (ids.every((id) => this.#checked.has(`${subject} ${id}`))) {
+      if (ids.length > 0 && performance.now() - this.#checkedMs > RECHECK_MS) this.#refresh().catch(() => {});
+      return { candidates: find(), refusal: null };
+    }
+    const refusal = await this.#refresh();
+    const candidates = find();
+    if (this.#checked.size > CHECKED_MAX) this.#checked.clear();
+    for (const [id, found] of candidates) if (found.length > 0) this.#checked.add(`${subject} ${id}`);
+    return { candidates, refusal };
+  }
+
+  #refresh(): Promise<Refusal | null> {
+    this.#checkedMs = performance.now();
+    return this.#registry.read(() => null);
+  }
+}
+
+/** `isUnchecked`: the value may still be one of this schema. */
+type Attempt<Read> = Read | (Unreadable & { readonly isUnchecked?: true });
+
+async function decodeWith<Task extends DecodeTask, Read>(
+  registry: Registry,
+  { row }: Candidate,
+  task: Task,
+  frames: readonly Frame[],
+  toRead: (decoded: Decoded<Task>, schema: SchemaOfValue) => Read,
+): Promise<readonly Attempt<Read>[]> {
+  const { id, subject, version } = row;
+  const unreadable = (why: string) =>
+    frames.map(() => ({ fault: `its schema ${id} cannot be read: ${why}`, isUnchecked: true as const }));
+  const schema = registry.sourceOf(contextOf(subject), registry.contentOf(row));
+  if (typeof schema === "string") return unreadable(schema);
+  const refusal = await unusable(schema);
+  if (refusal !== null) return unreadable(refusal.message);
+  const payloads = frames.map(({ payload }) => payload);
+  const outcomes = await schemaWork.run<DecodeTask>({ owner: schema.digest, task, schema }, payloads);
+  return outcomes.map((outcome) => {
+    if ("unfinished" in outcome)
+      return { fault: `it was not decoded with schema ${id}: ${outcome.message}`, isUnchecked: true as const };
+    if ("fault" in outcome) return { fault: `${CANNOT[task]} ${id}: ${outcome.fault}` };
+    return toRead(outcome as Decoded<Task>, { id, type: schema.type, subject, version, name: outcome.name });
+  });
+}
+
+/** SR28: the one result that the schemas of an id allow. null: there is no such schema. */
+function agreed<Read extends { readonly schema: SchemaOfValue }>(
+  subject: string,
+  attempts: readonly Attempt<Read>[],
+): Read | Unreadable | null {
+  const reads = attempts.filter((one): one is Read => !("fault" in one));
+  const faults = attempts.filter((one) => "fault" in one) as readonly Attempt<never>[];
+  const fault = faults.find(({ isUnchecked }) => isUnchecked) ?? (reads.length === 0 ? faults[0] : undefined);
+  if (fault !== undefined) return { fault: fault.fault };
+  const [first = null, second] = reads;
+  if (first === null || second === undefined) return first;
+  const contentOf = (read: Read) => JSON.stringify({ ...read, schema: read.schema.name });
+  if (reads.every((read) => contentOf(read) === contentOf(first))) return first;
+  const subjects = `${first.schema.subject} and ${second.schema.subject}`;
+  return {
+    fault: `the id ${first.schema.id} names different schemas in ${subjects}; select a context with {"alias": ":.CONTEXT:${subject}"} in the registry's /config/${subject}`,
+  };
 }
 
 const CANNOT = { decode: "it is no value of its schema", decodeForEdit: "it cannot be edited with schema" };
@@ -143,44 +284,12 @@ async function unusable(schema: SchemaSource): Promise<Refusal | null> {
   return null;
 }
 
-/** As serializers call it, unless they are told otherwise. */
-function subjectOf(topic: string): string {
-  return `${topic}-value`;
+/** The default subject name strategy of serializers. */
+function subjectOf(topic: string, part: RecordPart = "value"): string {
+  return `${topic}-${part}`;
 }
 
-function choose(registry: Registry, own: string, said: string): SchemaVersion | Refusal {
-  if (said === "latest") return versionOf(registry, registry.behindAlias(own), said, false);
-  if (/^\d{1,10}$/.test(said)) {
-    const schema = registry.state.schema(DEFAULT_CONTEXT, Number(said));
-    return schema === undefined ? refusals.unknownSchema(`with the id ${said}`) : versionIn(schema.versions, own);
-  }
-  const colon = said.lastIndexOf(":");
-  return versionOf(registry, registry.behindAlias(said.slice(0, colon)), said.slice(colon + 1), false);
-}
-
-/** Of the subject, if it is there. */
-function versionIn(versions: Iterable<SchemaVersion>, subject: string): SchemaVersion {
-  const rows = [...versions];
-  return rows.find((row) => row.subject === subject) ?? rows[0]!;
-}
-
-function encoded(id: number, outcome: Outcome<"encode">): Encoded {
+function encoded(id: number | string, outcome: Outcome<"encode">): Encoded {
   if ("unfinished" in outcome) return { fault: outcome.message, unfinished: outcome.unfinished };
   return "fault" in outcome ? outcome : { bytes: framed(id, outcome.bytes) };
-}
-
-async function schemaById(
-  registry: Registry,
-  topic: string,
-  id: number,
-): Promise<{ readonly schema: SchemaSource; readonly about: Omit<SchemaOfValue, "name"> } | Unreadable> {
-  const known = registry.state.schema(DEFAULT_CONTEXT, id);
-  if (known === undefined)
-    return { fault: `it begins like a value with the schema ${id}, which this cluster's registry does not have` };
-  const { subject, version } = versionIn(known.versions, subjectOf(topic));
-  const schema = registry.sourceOf(DEFAULT_CONTEXT, known.content);
-  if (typeof schema === "string") return { fault: `its schema ${id} cannot be read: ${schema}` };
-  const refusal = await unusable(schema);
-  if (refusal !== null) return { fault: `its schema ${id} cannot be read: ${refusal.message}` };
-  return { schema, about: { id, type: schema.type, subject, version } };
 }

@@ -88,8 +88,10 @@ export interface ParsedSchema {
   differencesFrom(writer: ParsedSchema, settings: Pick<RegistrySettings, "compatibilityPolicy">): readonly Difference[];
   /** Bytes of a value, without the frame that names the schema. */
   encode(value: unknown): Uint8Array | ValueFault;
-  /** The value that lies in bytes behind the frame. */
-  decode(bytes: Uint8Array): { readonly value: unknown } | ValueFault;
+  /** Parses JSON text for `encode`, where `parseExact` would lose something that the format keeps. */
+  parseJson?(text: string): unknown;
+  /** The value in the bytes behind the frame. `name`: its type, where the schema has several. */
+  decode(bytes: Uint8Array): { readonly value: unknown; readonly name?: string } | ValueFault;
   /** Unlike `decode`, keeps what encoding needs to give the same value again (SR27). */
   decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault;
   /** `value` is the parsed `edited.text`. */

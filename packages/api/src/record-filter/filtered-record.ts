@@ -5,6 +5,8 @@ import { LongNumber } from "./decimal.ts";
 export interface FilterSource {
   readonly partition: number;
   readonly offset: number;
+  /** Whether the key or the value was decoded with a schema, which writes a decimal as a string. */
+  readonly isDecoded?: boolean;
   /** null: the record has none. */
   key(): string | null;
   /** null: a tombstone. */
@@ -23,6 +25,10 @@ export class FilteredRecord {
 
   constructor(source: FilterSource) {
     this.#source = source;
+  }
+
+  get isDecoded(): boolean {
+    return this.#source.isDecoded === true;
   }
 
   /** Whether key, value or a header holds a text, in small letters, whatever the record's. */

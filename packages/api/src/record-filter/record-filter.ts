@@ -157,7 +157,7 @@ class FilterParser {
     this.#next++;
     if (!operand.isQuoted && !TEXT_OPERATORS.some((known) => known === comparison)) this.#checkOperand(operand);
     const test = testOf(comparison, operand);
-    return (record) => test(record.at(field, path));
+    return (record) => test(record.at(field, path), record);
   }
 
   #takeLogic(logic: "and" | "or" | "not"): boolean {
@@ -193,7 +193,9 @@ function parsePath(text: string): { readonly field: FilterField; readonly path: 
   return isWhole ? { field, path } : null;
 }
 
-function testOf(comparison: FilterOperator | TextOperator, word: FilterWord & { readonly kind: "word" }) {
+type ValueTest = (value: FilterValue, record: FilteredRecord) => boolean;
+
+function testOf(comparison: FilterOperator | TextOperator, word: FilterWord & { readonly kind: "word" }): ValueTest {
   const { text, isQuoted } = word;
   const lower = text.toLowerCase();
   const has = (check: (found: string) => boolean) => (value: FilterValue) => {
@@ -204,6 +206,14 @@ function testOf(comparison: FilterOperator | TextOperator, word: FilterWord & { 
     const difference = compare(value, text, isQuoted);
     return difference !== null && check(difference);
   };
+  // FL4: the decimal "12.50" equals 12.5.
+  const isEqual: ValueTest = (value, record) =>
+    equals(value, text, isQuoted) ||
+    (typeof value === "string" &&
+      value.includes(".") &&
+      !isQuoted &&
+      compare(value, text, false) === 0 &&
+      record.isDecoded);
   switch (comparison) {
     case "contains":
       return has((found) => found.includes(lower));
@@ -214,11 +224,11 @@ function testOf(comparison: FilterOperator | TextOperator, word: FilterWord & { 
     case "=":
     case "==":
     case "===":
-      return (value: FilterValue) => equals(value, text, isQuoted);
+      return isEqual;
     case "!=":
     case "!==":
     case "<>":
-      return (value: FilterValue) => !equals(value, text, isQuoted);
+      return (value, record) => !isEqual(value, record);
     case "<":
       return order((difference) => difference < 0);
     case "<=":
@@ -249,7 +259,14 @@ function compare(value: FilterValue, text: string, isQuoted: boolean): number | 
 function textOf(value: FilterValue): string | null {
   if (value === undefined || value === null) return null;
   if (value instanceof LongNumber) return value.text;
-  return typeof value === "object" ? JSON.stringify(value, longAsText) : String(value as string | number | boolean);
+  if (typeof value !== "object") return String(value as string | number | boolean);
+  try {
+    return JSON.stringify(value, longAsText);
+  } catch (error) {
+    // Nested too deeply to be printed: this record does not match, and the search continues.
+    if (error instanceof RangeError) return null;
+    throw error;
+  }
 }
 
 function longAsText(_name: string, member: unknown): unknown {

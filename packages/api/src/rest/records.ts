@@ -1,6 +1,7 @@
 /** Bodies of /values and /records: produce replies, envelopes, read replies. Values themselves are never parsed: they are spliced as text. */
 import Type from "typebox";
 import type { Static } from "typebox";
+import { DECODED_KEY, DECODED_VALUE } from "../decoded-fields.ts";
 import { OffsetSchema, PartitionSchema, ProblemSchema } from "./common.ts";
 
 /** Names repeat and have an order; what is no text is base64. */
@@ -15,7 +16,10 @@ const HeaderPairs = Type.Array(
 export const RecordEnvelope = Type.Object(
   {
     key: Type.Optional(
-      Type.Unknown({ description: "a string is its UTF-8 bytes; other JSON is its text; null or absent: no key" }),
+      Type.Unknown({
+        description:
+          "a string is its UTF-8 bytes; other JSON is its text; with key_schema, any JSON is encoded; null or absent: no key",
+      }),
     ),
     key_b64: Type.Optional(Type.String()),
     headers: Type.Optional(
@@ -102,23 +106,14 @@ export const ReadRecord = Type.Object({
   timestamp: Type.Integer(),
   key: Type.Optional(Type.Union([Type.String(), Type.Null()], { description: "absent where it is no text" })),
   key_b64: Type.Optional(Type.String()),
+  key_json: DECODED_KEY.json,
+  key_schema: DECODED_KEY.schema,
+  key_schema_fault: DECODED_KEY.fault,
   headers: HeaderPairs,
   value: Type.Unknown(),
   encoding: Type.Optional(Type.Union([Type.Literal("json"), Type.Literal("text"), Type.Literal("base64")])),
   tombstone: Type.Optional(Type.Boolean()),
-  schema: Type.Optional(
-    Type.Object(
-      {
-        id: Type.Integer(),
-        type: Type.String(),
-        subject: Type.String(),
-        version: Type.Integer(),
-        name: Type.Union([Type.String(), Type.Null()]),
-      },
-      { description: "with value_format=schema: what the value was read by" },
-    ),
-  ),
-  schema_fault: Type.Optional(Type.String({ description: "why a value that names a schema cannot be read" })),
+  ...DECODED_VALUE,
 });
 export type ReadRecord = Static<typeof ReadRecord>;
 

@@ -6,8 +6,24 @@ const closed = { additionalProperties: false } as const;
 const bounded = { maxItems: 1_000 } as const;
 const Fault = Type.Object({ fault: Type.String() });
 
+const Base64 = Type.String({ pattern: "^[A-Za-z0-9+/]*={0,2}$", description: "base64" });
+const Part = Type.Optional(
+  Type.Union([Type.Literal("key"), Type.Literal("value")], {
+    description: "what the items are, which selects the topic's subject; default value",
+  }),
+);
+
 export const DecodeBody = Type.Object(
-  { items: Type.Array(Type.String({ pattern: "^[A-Za-z0-9+/]*={0,2}$", description: "base64" }), bounded) },
+  {
+    items: Type.Array(Base64, bounded),
+    part: Part,
+    schema_headers: Type.Optional(
+      Type.Array(Type.Union([Base64, Type.Null()]), {
+        ...bounded,
+        description: "for each item, its record's header __key_schema_id or __value_schema_id",
+      }),
+    ),
+  },
   closed,
 );
 
@@ -45,17 +61,31 @@ export const EncodeBody = Type.Object(
             }),
           ),
           text: Type.String({ description: "JSON text" }),
+          in_header: Type.Optional(
+            Type.Boolean({ description: "name the schema in `schema_header`, not in a prefix" }),
+          ),
         },
         closed,
       ),
       bounded,
     ),
+    part: Part,
   },
   closed,
 );
 export type EncodeBody = Static<typeof EncodeBody>;
 
 export const EncodeReply = Type.Object({
-  items: Type.Array(Type.Union([Type.Object({ base64: Type.String() }), Fault])),
+  items: Type.Array(
+    Type.Union([
+      Type.Object({
+        base64: Type.String(),
+        schema_header: Type.Optional(
+          Type.String({ description: "base64, for the header __key_schema_id or __value_schema_id" }),
+        ),
+      }),
+      Fault,
+    ]),
+  ),
 });
 export type EncodeReply = Static<typeof EncodeReply>;

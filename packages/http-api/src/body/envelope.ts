@@ -22,6 +22,8 @@ export interface Envelope {
   readonly partition: number | null;
   /** Where it stands in the body, as a JSON Pointer. */
   readonly pointer: string;
+  /** The JSON text of its `key`, for a key schema; null: the key came as `key_b64`. Absent: it has no key of its own. */
+  readonly keyJson?: Uint8Array | null;
 }
 
 /** A record that says itself where it goes. */
@@ -134,6 +136,7 @@ function envelopeOf(read: EnvelopeReader, now: number, pointer: string): Envelop
     record: { key: read.key(), value: read.value(), headers: read.headers(), ...read.timestamp(now) },
     partition: read.partition(),
     pointer,
+    ...read.keyJson(),
   };
 }
 
@@ -155,6 +158,12 @@ class EnvelopeReader {
     if (base64 !== undefined) return this.#base64("key_b64", base64);
     if (plain === undefined || this.#isWord(plain, "null")) return null;
     return this.#isString(plain) ? this.#textBytes(plain) : this.#raw(plain);
+  }
+
+  keyJson(): Pick<Envelope, "keyJson"> {
+    const plain = this.#members.get("key");
+    if (plain === undefined) return this.#members.has("key_b64") ? { keyJson: null } : {};
+    return this.#isWord(plain, "null") ? {} : { keyJson: this.#raw(plain) };
   }
 
   value(): Uint8Array | null {

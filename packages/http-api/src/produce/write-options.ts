@@ -47,14 +47,29 @@ export const WriteQuery = Type.Object(
       Type.String({
         maxLength: 300,
         description:
-          "values come as JSON, are checked by this schema and written in its form: latest of the topic's own subject, an id, or SUBJECT:VERSION",
+          "validates values with this schema and writes them as a serializer does: latest of the subject TOPIC-value, an id, or SUBJECT:VERSION. Values are JSON, or CSV rows whose cells take the schema's types",
       }),
     ),
+    message: Type.Optional(
+      Type.String({
+        maxLength: 1_000,
+        description:
+          "with a Protobuf schema: the message's full name, `schema.name` of a read; default the first of the file",
+      }),
+    ),
+    key_schema: Type.Optional(
+      Type.String({
+        maxLength: 300,
+        description:
+          "as schema, for keys; latest is that of TOPIC-key. An envelope's key is then JSON, `key_json` of a read",
+      }),
+    ),
+    key_message: Type.Optional(Type.String({ maxLength: 1_000, description: "as message, for keys" })),
     types: Type.Optional(
       Type.String({
         enum: ["text", "infer"],
         description:
-          "text/csv: text (default) keeps every value a string; infer makes JSON of numbers and booleans that lose nothing by it",
+          "text/csv: text (default) keeps every value a string; infer makes JSON of numbers and booleans that lose nothing by it. With a schema, this applies only to columns that allow both",
       }),
     ),
   },

@@ -1,19 +1,23 @@
 /** Records as rows of a CSV (RFC 4180) that people open in a spreadsheet. */
 import { isUtf8 } from "node:buffer";
 import { headersJson } from "./format.ts";
-import type { LogRecord } from "@vitrine/kafka-client";
+import { type DecodedRecord, jsonOf } from "../schemas/decoded-records.ts";
 
 /** With a byte-order mark: without it, spreadsheets take UTF-8 for something else. */
 export const CSV_HEAD = "\uFEFFpartition,offset,time,key,value,headers\r\n";
 
 /** What is null is an empty cell, an empty text is `""`, and what is no text is a data URL (RFC 2397). */
-export function csvRow({ offset, timestampMs, key, headers, value }: LogRecord, partition: number): string {
+export function csvRow(
+  { offset, timestampMs, key, decodedKey, headers, value }: DecodedRecord,
+  partition: number,
+): string {
+  const keyJson = jsonOf(decodedKey);
   const time = new Date(timestampMs);
   const cells = [
     String(partition),
     String(offset),
     Number.isNaN(time.getTime()) ? String(timestampMs) : time.toISOString(),
-    bytesCell(key),
+    bytesCell(keyJson === null ? key : Buffer.from(keyJson)),
     bytesCell(value),
     headers.length === 0 ? "" : quoted(headersJson(headers)),
   ];

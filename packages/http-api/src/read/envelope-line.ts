@@ -1,15 +1,20 @@
 /** A record as the envelope that `/records` takes, so that what was read can be written again, byte for byte. */
 import { isUtf8 } from "node:buffer";
-import { headersJson, textOrNull, valueText } from "./format.ts";
-import type { LogRecord } from "@vitrine/kafka-client";
+import { headersJson, oneLine, textOrNull, valueText } from "./format.ts";
+import { type DecodedRecord, jsonOf } from "../schemas/decoded-records.ts";
 
 const MEMBER = { json: "value", text: "value_text", base64: "value_b64" } as const;
 
 /** One line of NDJSON, with the record's time. Without a partition, the key chooses one again. */
-export function envelopeLine({ timestampMs, key, headers, value }: LogRecord, partition: number | null): string {
+export function envelopeLine(
+  { timestampMs, key, decodedKey, headers, value }: DecodedRecord,
+  partition: number | null,
+): string {
+  const keyJson = jsonOf(decodedKey);
   const members = [`"timestamp":${timestampMs}`];
   if (partition !== null) members.push(`"partition":${partition}`);
-  if (key !== null) {
+  if (keyJson !== null) members.push(`"key":${oneLine(keyJson)}`);
+  else if (key !== null) {
     const text = textOrNull(key);
     members.push(text === null ? `"key_b64":"${Buffer.from(key).toString("base64")}"` : `"key":${text}`);
   }

@@ -39,7 +39,7 @@ function quoted(text: string): string | null {
 }
 
 /** JSON holds line breaks only between tokens, where a space says the same. */
-function oneLine(json: string): string {
+export function oneLine(json: string): string {
   return /[\r\n]/.test(json) ? json.replace(/[\r\n]/g, " ") : json;
 }
 

@@ -55,7 +55,7 @@ export const ReadQuery = Type.Object(
       Type.String({
         enum: [...VALUE_FORMATS],
         description:
-          "auto (default): JSON as it is, else text, else base64; schema: what was written with a registered schema comes as JSON, with the schema's name",
+          "auto (default): JSON as it is, else text, else base64; schema: a value that was written with a registered schema comes as JSON, and such a key also as key_json",
       }),
     ),
     isolation: Type.Optional(

@@ -1,6 +1,6 @@
 /** Records as JSON objects: with short names for streams and the WebSocket, with long ones for `Accept: application/json`. */
 import type { DecodedRecord } from "../schemas/decoded-records.ts";
-import { headersJson, type ValueEncoding, type ValueFormat } from "./format.ts";
+import { headersJson, type ValueEncoding, oneLine, type ValueFormat } from "./format.ts";
 import { JsonBytes, type Piece, pieceOf } from "./json-bytes.ts";
 
 /** Names, numbers and marks of one record. */
@@ -17,6 +17,8 @@ interface Names {
   readonly noKey: Piece;
   readonly key: Piece;
   readonly keyBase64: Piece;
+  /** What the members of a decoded key begin with. */
+  readonly keyPrefix: string;
   readonly encodings: Readonly<Record<ValueEncoding, Piece>>;
 }
 
@@ -31,6 +33,7 @@ const WIRE = {
   noKey: pieceOf(',"k":null'),
   key: pieceOf(',"k":'),
   keyBase64: pieceOf(',"k_b64":"'),
+  keyPrefix: "k",
   value: pieceOf(',"v":'),
   tombstone: pieceOf(',"v":null,"tomb":true}'),
   encodings: { json: pieceOf(""), text: pieceOf(',"enc":"text"'), base64: pieceOf(',"enc":"base64"') },
@@ -43,6 +46,7 @@ const READ = {
   noKey: pieceOf(',"key":null'),
   key: pieceOf(',"key":'),
   keyBase64: pieceOf(',"key_b64":"'),
+  keyPrefix: "key",
   value: pieceOf(',"value":'),
   tombstone: pieceOf(',"value":null,"tombstone":true}'),
   encodings: {
@@ -64,6 +68,7 @@ export function putWireRecord(to: JsonBytes, record: DecodedRecord, { format, pa
   to.raw(WIRE.timestamp);
   to.integer(record.timestampMs);
   putKey(to, record.key, WIRE);
+  putDecodedKey(to, record, WIRE);
   if (record.headers.length > 0) to.text(`,"h":${headersJson(record.headers)}`);
   if (record.value === null) return to.raw(WIRE.tombstone);
   to.raw(WIRE.value);
@@ -79,6 +84,7 @@ function putReadRecord(to: JsonBytes, record: DecodedRecord, partition: number, 
   to.raw(READ.timestamp);
   to.integer(record.timestampMs);
   putKey(to, record.key, READ);
+  putDecodedKey(to, record, READ);
   to.text(`,"headers":${headersJson(record.headers)}`);
   if (record.value === null) return to.raw(READ.tombstone);
   to.raw(READ.value);
@@ -122,6 +128,12 @@ function putKey(to: JsonBytes, key: Uint8Array | null, names: Names): void {
   to.cut(before);
   to.raw(names.keyBase64);
   to.text(`${Buffer.from(key).toString("base64")}"`);
+}
+
+function putDecodedKey(to: JsonBytes, { decodedKey: read }: DecodedRecord, { keyPrefix }: Names): void {
+  if (read === undefined) return;
+  if ("fault" in read) to.text(`,"${keyPrefix}_schema_fault":${JSON.stringify(read.fault)}`);
+  else to.text(`,"${keyPrefix}_json":${oneLine(read.json)},"${keyPrefix}_schema":${JSON.stringify(read.schema)}`);
 }
 
 /** With how it was written, by which schema it was read, and the end of the record. */

@@ -121,6 +121,7 @@ async function produceStreamed<Piece>(
   exchange: { request: WriteRequest; reply: FastifyReply },
   options: WriteOptions,
   source: StreamSource<Piece>,
+  isCsv = false,
 ) {
   if (identityOf(exchange.request) !== null)
     refuse(
@@ -134,7 +135,7 @@ async function produceStreamed<Piece>(
     );
   const { params, query } = exchange.request;
   const topic = await services.topics.topicFor(params.topic, options.timeoutMs, exchange.request);
-  const withSchema = await withSchemaOf(context, topic.name, query.schema);
+  const withSchema = await withSchemaOf(context, topic.name, query, isCsv);
   if (withSchema === null) return produceStream(context, services.producer, exchange, { topic, options, source });
   return produceStream(context, services.producer, exchange, {
     topic,
@@ -156,7 +157,7 @@ async function produceValues(
   const { recordBytes } = context.limits;
   // An event whose data is a CSV is one record.
   const rows = isEvent(request.headers) ? null : csvSource(type, request.query, options, recordBytes);
-  if (rows !== null) return produceStreamed(context, services, { request, reply }, options, rows);
+  if (rows !== null) return produceStreamed(context, services, { request, reply }, options, rows, true);
   const source = valueSource({ type, split: request.query.split, options, recordBytes });
   if (source !== null) return produceStreamed(context, services, { request, reply }, options, source);
   await services.producer.room();
@@ -171,7 +172,7 @@ async function produceValues(
   }));
   if (records.length === 0) refuse(noRecords());
   const topic = await services.topics.topicFor(request.params.topic, options.timeoutMs, request);
-  const encoded = await encodeAll(records, await withSchemaOf(context, topic.name, request.query.schema));
+  const encoded = await encodeAll(records, await withSchemaOf(context, topic.name, request.query));
   return produceWhole(services.producer, reply, { topic, options, records: encoded, identity });
 }
 
@@ -217,14 +218,14 @@ async function produceRecords(
   const type = mediaType(request.headers["content-type"]);
   const options = optionsOf(request);
   const identity = identityOf(request);
-  const withKey = ({ record, partition, pointer }: Envelope): Envelope => ({
+  const withKey = ({ record, partition, ...rest }: Envelope): Envelope => ({
+    ...rest,
     record: record.key === null && options.key !== null ? { ...record, key: options.key } : record,
     partition: partition ?? options.partition,
-    pointer,
   });
   const { recordBytes } = context.limits;
   const rows = csvSource(type, request.query, options, recordBytes);
-  if (rows !== null) return produceStreamed(context, services, { request, reply }, options, rows);
+  if (rows !== null) return produceStreamed(context, services, { request, reply }, options, rows, true);
   const source = envelopeSource({ type, recordBytes }, withKey);
   if (source !== null) return produceStreamed(context, services, { request, reply }, options, source);
   if (!JSON_TYPES.has(type.name))
@@ -245,6 +246,6 @@ async function produceRecords(
   const records = parseRecordsBody(toUtf8(body, type.charset), Date.now()).map(withKey);
   if (records.length === 0) refuse(noRecords());
   const topic = await services.topics.topicFor(request.params.topic, options.timeoutMs, request);
-  const encoded = await encodeAll(records, await withSchemaOf(context, topic.name, request.query.schema));
+  const encoded = await encodeAll(records, await withSchemaOf(context, topic.name, request.query));
   return produceWhole(services.producer, reply, { topic, options, records: encoded, identity });
 }

@@ -68,7 +68,7 @@ export async function recordsOfKey(
     );
   const limit = query.limit ?? LIMIT_DEFAULT;
   const partitions = partition === null ? {} : { partitions: String(partition) };
-  const search = new TopicSearch(engine, await planOf(engine, topic, { ...terms, ...partitions }, limit));
+  const search = new TopicSearch(engine, await planOf(context, topic, { ...terms, ...partitions }, limit));
   const found: FoundRecord[] = [];
   const endMs = performance.now() + PAGE_MS;
   let bytes = 0;

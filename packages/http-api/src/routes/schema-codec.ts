@@ -10,6 +10,8 @@ import { bodies, replies, TopicParams } from "./schemas.ts";
 
 const PROBLEMS = [400, 404, 413, 415, 422, 501, 503];
 
+const base64Of = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
+
 export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): void {
   const limits = { idleMs: context.limits.closedBodyIdleMs, bytesMax: context.limits.closedBodyBytes };
   app.post<{ Params: Static<typeof TopicParams> }>(
@@ -25,9 +27,11 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
       },
     },
     async (request): Promise<DecodeReply> => {
-      const { items } = await readJson(request.raw, DecodeBody, limits);
+      const { items, part = "value", schema_headers: given = [] } = await readJson(request.raw, DecodeBody, limits);
       const values = items.map((base64) => Buffer.from(base64, "base64"));
-      return { items: await (await registryOf(context.schemas)).decodeForEdit(request.params.topic, values) };
+      const headers = given.map((base64) => (base64 === null ? null : Buffer.from(base64, "base64")));
+      const registry = await registryOf(context.schemas);
+      return { items: await registry.decodeForEdit(request.params.topic, values, { part, headers }) };
     },
   );
   app.post<{ Params: Static<typeof TopicParams> }>(
@@ -43,15 +47,23 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
       },
     },
     async (request): Promise<EncodeReply> => {
-      const { items } = await readJson(request.raw, EncodeBody, limits);
+      const { items, part = "value" } = await readJson(request.raw, EncodeBody, limits);
       const results: EncodeReply["items"] = [];
       for (const [schema, group] of Map.groupBy(items.entries(), ([, item]) => item.schema)) {
-        const writer = await writerOf(context.schemas, request.params.topic, schema, `schema ${schema}`);
+        const writer = await writerOf(context.schemas, request.params.topic, schema, `schema ${schema}`, {
+          part,
+          message: null,
+        });
         const encoded = await writer.encodeEdited(group.map(([, { text, message = null }]) => ({ text, message })));
         for (const [at, one] of encoded.entries()) {
           if ("fault" in one && one.unfinished === "busy") refuse(encodingProblem(one));
-          results[group[at]![0]] =
-            "bytes" in one ? { base64: Buffer.from(one.bytes).toString("base64") } : { fault: one.fault };
+          const [index, { in_header: isInHeader }] = group[at]!;
+          if ("fault" in one) results[index] = { fault: one.fault };
+          else if (isInHeader !== true) results[index] = { base64: base64Of(one.bytes) };
+          else {
+            const { bytes, header } = writer.withHeader(one.bytes);
+            results[index] = { base64: base64Of(bytes), schema_header: base64Of(header) };
+          }
         }
       }
       return { items: results };

@@ -11,7 +11,7 @@ import { readJson } from "../body/read-json.ts";
 import { CSV_HEAD, csvRow } from "../read/csv-row.ts";
 import { envelopeLine } from "../read/envelope-line.ts";
 import type { ValueFormat } from "../read/format.ts";
-import { inFormatEach, RecordDecoder } from "../schemas/decoded-records.ts";
+import { inFormatEach } from "../schemas/decoded-records.ts";
 import { ReadQuery } from "../read/read-options.ts";
 import { type FoundRecord, unreadable, TopicSearch, findTopic } from "@vitrine/kafka-client";
 import { planOf } from "../search/search-plan.ts";
@@ -83,7 +83,7 @@ const SearchQuery = Type.Object(
       Type.String({
         enum: ["ndjson", "csv"],
         description:
-          "only the records, as a file: envelopes that `/records` takes, or rows for a spreadsheet. All of them, unless `limit` says less",
+          "only the records, as a file: envelopes that `/records` takes, or rows for a spreadsheet. All of them, unless `limit` says less. With value_format=schema, keys and values are decoded",
       }),
     ),
   },
@@ -141,11 +141,8 @@ async function search(context: HttpContext, gate: TailGate, request: SearchReque
   const topic = await findTopic(context.engine, request.params.topic);
   checkQuota(context.engine, reply, "fetch");
   const limit = query.limit ?? (query.download === undefined ? LIMIT_DEFAULT : Infinity);
-  const plan = await planOf(context.engine, topic, query, limit);
-  // Only a filter looks into values.
-  const isFiltered = query.filter !== undefined && context.schemas !== null;
-  const decoder = isFiltered ? new RecordDecoder(context, topic.name) : null;
-  const found = new TopicSearch(context.engine, { ...plan, decoder });
+  const plan = await planOf(context, topic, query, limit);
+  const found = new TopicSearch(context.engine, plan);
   const exchange = { request, reply };
   const kind = query.download;
   const ends = new Map(Array.from(plan.ranges, ([partition, { until }]) => [partition, { offset: until, epoch: -1 }]));
@@ -157,6 +154,7 @@ async function search(context: HttpContext, gate: TailGate, request: SearchReque
       : download(context, exchange, found, {
           kind: kind === "csv" ? "csv" : "ndjson",
           name: topic.name,
+          format,
           keepsPartition: query.keep_partition === true,
         }),
   );
@@ -215,8 +213,14 @@ async function download(
   {
     kind,
     name,
+    format,
     keepsPartition,
-  }: { readonly kind: keyof typeof FILES; readonly name: string; readonly keepsPartition: boolean },
+  }: {
+    readonly kind: keyof typeof FILES;
+    readonly name: string;
+    readonly format: ValueFormat;
+    readonly keepsPartition: boolean;
+  },
 ): Promise<void> {
   const { type, head } = FILES[kind];
   const line = ({ record, partition }: FoundRecord) =>
@@ -229,7 +233,7 @@ async function download(
   while (!search.isDone && !search.isFull) {
     const step = await search.step(signal);
     if (signal.aborted || step.kind === "failed") return out.breakOff();
-    const text = step.records.map(line).join("");
+    const text = (await inFormatEach(context, name, format, step.records)).map(line).join("");
     if (text !== "" && !out.write(text)) await out.drained();
   }
   if (search.progress.skipped > 0) out.breakOff();

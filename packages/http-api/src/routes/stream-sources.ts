@@ -53,7 +53,8 @@ export function csvSource(
     headerLine,
     named: type.header !== "absent",
     key,
-    types: types === "infer" ? "infer" : "text",
+    // A schema takes the cells as text and gives them its own types.
+    types: types === "infer" && query.schema === undefined ? "infer" : "text",
   });
   return {
     cutter,

@@ -1,43 +1,81 @@
-/** `?value_format=schema`: values that name a schema are read with it. */
+/** `?value_format=schema`: keys and values that name a schema are decoded with it. */
+import { schemaIdHeader } from "@vitrine/core";
 import type { LogRecord, ValueDecoder } from "@vitrine/kafka-client";
 import type { HttpContext } from "../options.ts";
 import type { ValueFormat } from "../read/format.ts";
-import type { ReadValue, SchemaOfValue } from "./schema-values.ts";
+import type { ReadValue, RecordPart, SchemaOfValue } from "./schema-values.ts";
 import { registryOf } from "./write-with-schema.ts";
 
-/** A record whose value is JSON now; or why it stayed as it is. */
+/** A record whose value is JSON now, or with the reason why it is not. Its key stays as stored, beside the decoded one. */
 export interface DecodedRecord extends LogRecord {
   readonly schema?: SchemaOfValue;
   readonly schemaFault?: string;
+  readonly decodedKey?: ReadValue;
 }
 
-/** Reads the values of one topic by their schemas. The registry is asked for, and loaded, with the first value that names one. */
+/** Decodes the records of one topic. The registry is loaded with the first one that may name a schema. */
 export class RecordDecoder implements ValueDecoder {
   readonly #schemas: HttpContext["schemas"];
   readonly #topic: string;
-  readonly #read = new WeakMap<LogRecord, ReadValue | null>();
+  readonly #parts: readonly RecordPart[];
+  readonly #keys = new WeakMap<LogRecord, ReadValue | null>();
+  readonly #values = new WeakMap<LogRecord, ReadValue | null>();
 
-  constructor({ schemas }: Pick<HttpContext, "schemas">, topic: string) {
+  constructor(
+    { schemas }: Pick<HttpContext, "schemas">,
+    topic: string,
+    parts: readonly RecordPart[] = ["key", "value"],
+  ) {
     this.#schemas = schemas;
     this.#topic = topic;
+    this.#parts = parts;
   }
 
-  /** Does the decoding, in one batch; `decode` only looks up the result. */
-  async learn(records: readonly LogRecord[]): Promise<void> {
-    const framed = records.filter((record) => record.value?.[0] === 0 && !this.#read.has(record));
-    if (framed.length === 0) return;
-    const values = framed.map(({ value }) => value!);
-    const results = await (await registryOf(this.#schemas)).decode(this.#topic, values);
-    for (const [at, record] of framed.entries()) this.#read.set(record, results[at] ?? null);
+  /** Does the decoding, in one batch for each part; the other methods only look up the result. */
+  async learn(records: readonly LogRecord[], parts = this.#parts): Promise<void> {
+    for (const part of parts) {
+      const known = part === "key" ? this.#keys : this.#values;
+      const bytesOf = (record: LogRecord) => (part === "key" ? record.key : record.value);
+      const framed = records.filter(
+        (record) => this.#mayNameSchema(record, part, bytesOf(record)) && !known.has(record),
+      );
+      if (framed.length === 0) continue;
+      const values = framed.map((record) => bytesOf(record)!);
+      const headers = framed.map((record) => schemaIdHeader(record.headers, part));
+      const results = await (await registryOf(this.#schemas)).decode(this.#topic, values, { part, headers });
+      for (const [at, record] of framed.entries()) known.set(record, results[at] ?? null);
+    }
   }
 
-  decode(record: LogRecord): DecodedRecord {
-    const read = this.#read.get(record) ?? null;
+  keyJson(record: LogRecord): string | null {
+    return jsonOf(this.#keys.get(record));
+  }
+
+  valueJson(record: LogRecord): string | null {
+    return jsonOf(this.#values.get(record));
+  }
+
+  decode(stored: LogRecord): DecodedRecord {
+    const decodedKey = this.#keys.get(stored) ?? null;
+    const record = decodedKey === null ? stored : { ...stored, decodedKey };
+    const read = this.#values.get(stored) ?? null;
     if (read === null) return record;
     return "fault" in read
       ? { ...record, schemaFault: read.fault }
       : { ...record, value: Buffer.from(read.json), schema: read.schema };
   }
+
+  #mayNameSchema({ headers }: LogRecord, part: RecordPart, bytes: Uint8Array | null): boolean {
+    if (bytes === null) return false;
+    // Without a registry, only a value with an id is worth an error.
+    if (this.#schemas === null) return part === "value" && bytes[0] === 0;
+    return bytes[0] === 0 || bytes[0] === 1 || schemaIdHeader(headers, part) !== null;
+  }
+}
+
+/** null: it was not decoded. */
+export function jsonOf(read: ReadValue | null | undefined): string | null {
+  return read && "json" in read ? read.json : null;
 }
 
 export async function inFormat(

@@ -28,13 +28,40 @@ export interface ValueWriter {
   encodeEdited(
     edited: readonly { readonly text: string; readonly message: string | null }[],
   ): Promise<readonly Encoded[]>;
+  /** CSV rows or key cells, as JSON whose members are all strings; the schema gives their types. */
+  encodeCells(jsons: readonly string[], infers: boolean): Promise<readonly Encoded[]>;
+  /** For a record that names its schema in a header: splits encoded bytes into that header and the rest. */
+  withHeader(bytes: Uint8Array): { readonly header: Uint8Array; readonly bytes: Uint8Array };
+}
+
+export type RecordPart = "key" | "value";
+
+export interface WriterOptions {
+  readonly part: RecordPart;
+  /** Protobuf: the message's full name; null: the first of the file. */
+  readonly message: string | null;
+}
+
+interface DecodeOptions {
+  readonly part: RecordPart;
+  /** For each key or value, its record's schema id header. */
+  readonly headers: readonly (Uint8Array | null)[];
 }
 
 export interface SchemaValues {
   /** Keys or values as text that keeps what plain JSON would lose: union branches, the message type, whitespace. */
-  decodeForEdit(topic: string, values: readonly Uint8Array[]): Promise<DecodeReply["items"]>;
-  /** `said`: `latest` of the topic's own subject, an id, or `SUBJECT:VERSION`. A refusal has the registry's code, whose first three digits are a status. */
-  writerFor(topic: string, said: string): Promise<ValueWriter | { readonly code: number; readonly message: string }>;
-  /** One result for each value: null if it names no schema. */
-  decode(topic: string, values: readonly Uint8Array[]): Promise<readonly (ReadValue | null)[]>;
+  decodeForEdit(topic: string, values: readonly Uint8Array[], options: DecodeOptions): Promise<DecodeReply["items"]>;
+  /**
+   * `selector`: `latest` of the topic's own subject, an id, or `SUBJECT:VERSION`. An error has the registry's code,
+   * whose first three digits are a status.
+   */
+  writerFor(
+    topic: string,
+    selector: string,
+    options: WriterOptions,
+  ): Promise<ValueWriter | { readonly code: number; readonly message: string }>;
+  /** One result for each key or value: null if it names no schema. */
+  decode(topic: string, values: readonly Uint8Array[], options: DecodeOptions): Promise<readonly (ReadValue | null)[]>;
+  /** Whether one of the topic's keys may decode to this text. */
+  mayDecodeToKey(topic: string, text: string): Promise<boolean>;
 }

@@ -16,7 +16,7 @@ test.each([
   [40401, "there is no subject orders-value", { status: 404, retriable: false, hint: expect.anything() as unknown }],
   [50001, "the topic _schemas cannot be read: it has no leader", { status: 503, retriable: true }],
 ])("a refusal with code %d is told as what it is", async (code, message, problem) => {
-  await expect(withSchemaOf(answering(code, message), "orders", "latest")).rejects.toMatchObject({
+  await expect(withSchemaOf(answering(code, message), "orders", { schema: "latest" })).rejects.toMatchObject({
     problem: { ...problem, detail: `?schema=latest: ${message}` },
   });
 });

@@ -1,32 +1,91 @@
-/** `?schema=`: what comes as JSON is checked and written in the form of the schema. */
+/** `?schema=` and `?key_schema=`: what comes as JSON or CSV is validated and written as a serializer writes it. */
+import { isUtf8 } from "node:buffer";
 import { httpProblem, type Problem } from "@vitrine/api";
+import { SCHEMA_ID_HEADERS } from "@vitrine/core";
 import type { NewRecord } from "@vitrine/kafka-client";
 import type { Envelope } from "../body/envelope.ts";
 import type { HttpContext } from "../options.ts";
 import { ProblemError, refuse } from "../problem-error.ts";
 import type { StreamSource } from "../produce/stream.ts";
-import type { Encoded, SchemaValues, ValueWriter } from "./schema-values.ts";
+import type { ValuesQuery } from "../produce/write-options.ts";
+import { parameterProblem } from "../query.ts";
+import type { Encoded, RecordPart, SchemaValues, ValueWriter, WriterOptions } from "./schema-values.ts";
 
-/** One result for each record. A tombstone stays one. */
-export type WithSchema = (records: readonly NewRecord[]) => Promise<readonly (NewRecord | ProblemError)[]>;
+type Given = Pick<Envelope, "record" | "keyJson">;
 
-/** null: no schema was asked for. */
+/** One result for each record. A tombstone stays one, and so does a record without a key. */
+export type WithSchema = (records: readonly Given[]) => Promise<readonly (NewRecord | ProblemError)[]>;
+
+/** null: no schema was requested. `isCsv`: the values are rows whose cells are all strings. */
 export async function withSchemaOf(
   { schemas }: HttpContext,
   topic: string,
-  said: string | undefined,
+  query: ValuesQuery,
+  isCsv = false,
 ): Promise<WithSchema | null> {
-  if (said === undefined) return null;
-  const writer = await writerOf(schemas, topic, said, `?schema=${said}`);
+  const open = (part: RecordPart, prefix: string, selector: string | undefined, message: string | null) => {
+    if (selector !== undefined)
+      return writerOf(schemas, topic, selector, `?${prefix}schema=${selector}`, { part, message });
+    if (message === null) return null;
+    return refuse(parameterProblem([{ pointer: `?${prefix}message`, detail: `requires ${prefix}schema` }]));
+  };
+  const keyWriter = await open("key", "key_", query.key_schema, query.key_message ?? null);
+  const valueWriter = await open("value", "", query.schema, query.message ?? null);
+  if (keyWriter === null && valueWriter === null) return null;
+  const infers = query.types === "infer";
   return async (records) => {
-    const jsons = records.flatMap(({ value }) => (value === null ? [] : Buffer.from(value).toString()));
-    const results = (await writer.encode(jsons)).values();
-    return records.map((record) => {
-      if (record.value === null) return record;
-      const encoded = results.next().value!;
-      return "bytes" in encoded ? { ...record, value: encoded.bytes } : new ProblemError(encodingProblem(encoded));
+    const keyInputs = keyWriter === null ? [] : records.map(keyInput);
+    const valueInputs = valueWriter === null ? [] : records.map(({ record }) => inputOf(record.value, isCsv));
+    const keys = keyWriter === null ? [] : await encodeInputs(keyWriter, keyInputs, infers);
+    const values = valueWriter === null ? [] : await encodeInputs(valueWriter, valueInputs, infers);
+    return records.map(({ record }, at) => {
+      const [key = null, value = null] = [keys[at], values[at]];
+      if (key !== null && "fault" in key)
+        return new ProblemError(encodingProblem({ ...key, fault: `key: ${key.fault}` }));
+      if (value !== null && "fault" in value) return new ProblemError(encodingProblem(value));
+      const withKey = key === null ? record : withPart(record, "key", key.bytes, keyWriter!);
+      return value === null ? withKey : withPart(withKey, "value", value.bytes, valueWriter!);
     });
   };
+}
+
+/** null: there is nothing to encode. */
+type Input = { readonly json: string; readonly isCells: boolean } | { readonly fault: string } | null;
+
+function inputOf(bytes: Uint8Array | null, isCells: boolean): Input {
+  if (bytes === null) return null;
+  return isUtf8(bytes) ? { json: Buffer.from(bytes).toString(), isCells } : { fault: "the JSON is not valid UTF-8" };
+}
+
+/** A key from `?key=` or from a CSV column is text, and takes its type from the schema. */
+function keyInput({ record: { key }, keyJson }: Given): Input {
+  if (keyJson === null) return { fault: "key_b64 is already encoded; send key as JSON, or leave out key_schema" };
+  if (keyJson !== undefined) return inputOf(keyJson, false);
+  return key && { json: JSON.stringify(Buffer.from(key).toString()), isCells: true };
+}
+
+async function encodeInputs(
+  writer: ValueWriter,
+  inputs: readonly Input[],
+  infers: boolean,
+): Promise<(Encoded | null)[]> {
+  const jsonsOf = (isCells: boolean) =>
+    inputs.flatMap((one) => (one !== null && "json" in one && one.isCells === isCells ? one.json : []));
+  const [jsons, rows] = [jsonsOf(false), jsonsOf(true)];
+  const plain = (jsons.length === 0 ? [] : await writer.encode(jsons)).values();
+  const cells = (rows.length === 0 ? [] : await writer.encodeCells(rows, infers)).values();
+  return inputs.map((one) => (one === null || "fault" in one ? one : (one.isCells ? cells : plain).next().value!));
+}
+
+/** Deserializers prefer a schema id header to a prefix, so a record that has one gets its schema's GUID there. */
+function withPart(record: NewRecord, part: RecordPart, framed: Uint8Array, writer: ValueWriter): NewRecord {
+  const name = part === "key" ? SCHEMA_ID_HEADERS.key : SCHEMA_ID_HEADERS.value;
+  const split = record.headers.some(({ key }) => key === name) ? writer.withHeader(framed) : null;
+  const headers = split
+    ? record.headers.map((one) => (one.key === name ? { key: name, value: split.header } : one))
+    : record.headers;
+  const bytes = split?.bytes ?? framed;
+  return part === "key" ? { ...record, headers, key: bytes } : { ...record, headers, value: bytes };
 }
 
 export function encodingProblem({ fault: detail, unfinished }: Extract<Encoded, { fault: string }>): Problem {
@@ -55,10 +114,11 @@ export function encodingProblem({ fault: detail, unfinished }: Extract<Encoded, 
 export async function writerOf(
   schemas: HttpContext["schemas"],
   topic: string,
-  said: string,
+  selector: string,
   label: string,
+  options: WriterOptions,
 ): Promise<ValueWriter> {
-  const writer = await (await registryOf(schemas)).writerFor(topic, said);
+  const writer = await (await registryOf(schemas)).writerFor(topic, selector, options);
   if ("code" in writer) {
     const status = Number(String(writer.code).slice(0, 3));
     const detail = `${label}: ${writer.message}`;
@@ -91,7 +151,7 @@ export async function encodeAll(
   withSchema: WithSchema | null,
 ): Promise<readonly Envelope[]> {
   if (withSchema === null) return records;
-  const results = await withSchema(records.map(({ record }) => record));
+  const results = await withSchema(records);
   return records.map((one, at) => {
     const record = results[at]!;
     if (!(record instanceof ProblemError)) return { ...one, record };
@@ -114,7 +174,7 @@ export function encodeEach<Piece>(source: StreamSource<Piece>, withSchema: WithS
         return error as Error;
       }
     });
-    const records = parsed.flatMap((one) => (one === null || one instanceof Error ? [] : one.record));
+    const records = parsed.flatMap((one) => (one === null || one instanceof Error ? [] : one));
     const results = (await withSchema(records)).values();
     return parsed.map((one) => {
       if (one === null || one instanceof Error) return one;

@@ -16,6 +16,8 @@ import { fail, startPositions, noPartition } from "@vitrine/kafka-client";
 import { durationMs, parameterProblem } from "../query.ts";
 import type { TailStart, OffsetRange, SearchOrder, SearchPlan } from "@vitrine/kafka-client";
 import { refuse } from "../problem-error.ts";
+import type { HttpContext } from "../options.ts";
+import { RecordDecoder } from "../schemas/decoded-records.ts";
 import { withLateMargins } from "./late-margin.ts";
 
 const START_MS = 5_000;
@@ -38,7 +40,13 @@ export interface SearchTerms {
 }
 
 /** Refuses what makes no sense; asks the leaders where the partitions begin and end. */
-export async function planOf(engine: Engine, topic: TopicInfo, query: SearchTerms, limit: number): Promise<SearchPlan> {
+export async function planOf(
+  context: HttpContext,
+  topic: TopicInfo,
+  query: SearchTerms,
+  limit: number,
+): Promise<SearchPlan> {
+  const { engine } = context;
   const order: SearchOrder = query.order === "oldest" ? "oldest" : "newest";
   if (query.latest_by_key === true) refuseWithLatest(query, order);
   const matches = filterOf(query);
@@ -51,8 +59,7 @@ export async function planOf(engine: Engine, topic: TopicInfo, query: SearchTerm
     places,
     order,
     matches,
-    keyHash: keyHashOf(query),
-    decoder: null,
+    ...(await decodingOf(context, topic.name, query)),
     isLatestByKey: query.latest_by_key === true,
     isolation,
     limit,
@@ -98,9 +105,23 @@ function placesOf({ records }: SearchTerms): RecordPlaces | null {
 /** What is no UTF-8 is read as this letter: then the text does not say which bytes the key has. */
 const UNREADABLE = "\ufffd";
 
-function keyHashOf({ filter, key }: SearchTerms): number | null {
+/** A key with a schema begins with one of these, and JSON has none. */
+// oxlint-disable-next-line no-control-regex -- that is what it looks for
+const BINARY = /[\0-\x08]/;
+
+/** A filter sees decoded keys and values. The key index knows only the stored bytes, so it cannot find a decoded key. */
+async function decodingOf(
+  { schemas }: HttpContext,
+  topic: string,
+  { filter, key }: SearchTerms,
+): Promise<Pick<SearchPlan, "keyHash" | "decoder">> {
   const text = key === undefined ? requiredKey(filter ?? "") : wholeText(key);
-  return text === null || text.includes(UNREADABLE) ? null : hashOfKeyText(text);
+  const keyHash = text === null || text.includes(UNREADABLE) ? null : hashOfKeyText(text);
+  if (schemas === null || (filter === undefined && key === undefined)) return { keyHash, decoder: null };
+  // The stored bytes of a key with a schema still find it.
+  const decodesKeys = text === null || (!BINARY.test(text) && (await (await schemas()).mayDecodeToKey(topic, text)));
+  const parts = [...(decodesKeys ? (["key"] as const) : []), ...(filter === undefined ? [] : (["value"] as const))];
+  return { keyHash: decodesKeys ? null : keyHash, decoder: new RecordDecoder({ schemas }, topic, parts) };
 }
 
 interface RangeQuestion {

@@ -1,20 +1,28 @@
-import type { SubRecordsFrame } from "@vitrine/api";
+import { type SubRecordsFrame, wholeText } from "@vitrine/api";
 import type { LogRecord } from "@vitrine/kafka-client";
 
-/** Whether a record is wanted. */
-export type RecordFilter = (record: LogRecord) => boolean;
+/** Whether a record is wanted. `keyJson`: its key as its schema decodes it; null: it was not decoded. */
+export type RecordFilter = (record: LogRecord, keyJson: string | null) => boolean;
 
-/** The filter of a subscription; null: every record. All members that are given must match; bytes are compared as UTF-8. */
+/**
+ * The filter of a subscription; null: every record. All members that are given must match. Bytes are compared as UTF-8,
+ * and a key matches as it is stored or as it is decoded.
+ */
 export function recordFilter(spec: SubRecordsFrame["filter"]): RecordFilter | null {
   if (spec === undefined) return null;
   const tests: RecordFilter[] = [];
-  if (spec.key !== undefined) {
-    const key = Buffer.from(spec.key);
-    tests.push((record) => record.key !== null && key.equals(record.key));
+  const { key: keyText, key_prefix: prefixText } = spec;
+  if (keyText !== undefined) {
+    const key = Buffer.from(keyText);
+    tests.push((record, keyJson) => (record.key !== null && key.equals(record.key)) || wholeText(keyJson) === keyText);
   }
-  if (spec.key_prefix !== undefined) {
-    const prefix = Buffer.from(spec.key_prefix);
-    tests.push((record) => record.key !== null && prefix.equals(record.key.subarray(0, prefix.length)));
+  if (prefixText !== undefined) {
+    const prefix = Buffer.from(prefixText);
+    tests.push(
+      (record, keyJson) =>
+        (record.key !== null && prefix.equals(record.key.subarray(0, prefix.length))) ||
+        wholeText(keyJson)?.startsWith(prefixText) === true,
+    );
   }
   if (spec.header !== undefined) {
     const { name } = spec.header;
@@ -23,5 +31,5 @@ export function recordFilter(spec: SubRecordsFrame["filter"]): RecordFilter | nu
       record.headers.some((header) => header.key === name && header.value !== null && value.equals(header.value)),
     );
   }
-  return tests.length === 0 ? null : (record) => tests.every((test) => test(record));
+  return tests.length === 0 ? null : (record, keyJson) => tests.every((test) => test(record, keyJson));
 }

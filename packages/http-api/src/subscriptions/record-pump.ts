@@ -156,6 +156,10 @@ export class RecordPump {
         this.#sendOther(event);
         return;
       }
+      if (this.#host.filter !== null && this.#host.decoder !== null) {
+        await this.#host.decoder.learn(event.records, ["key"]);
+        if (this.#held !== event) break;
+      }
       const room = this.#host.room() - records;
       if (room <= 0 || chars >= charsMax) break;
       const selection = this.#select(event, room, charsMax - chars);
@@ -182,7 +186,8 @@ export class RecordPump {
     let [at, used, skippedAt] = [this.#heldAt, 0, Infinity];
     for (; at < records.length && indexes.length < room && used < chars; at++) {
       const record = records[at]!;
-      if (this.#host.filter !== null && !this.#host.filter(record)) continue;
+      if (this.#host.filter !== null && !this.#host.filter(record, this.#host.decoder?.keyJson(record) ?? null))
+        continue;
       if (this.#sampler !== null && !this.#sampler.take(performance.now())) {
         skippedAt = Math.min(skippedAt, at);
         continue;

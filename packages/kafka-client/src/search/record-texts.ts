@@ -2,11 +2,13 @@
 import type { FilterSource } from "@vitrine/api";
 import type { LogRecord } from "../read/log-record.ts";
 
-/** Reads values that are written by a schema. */
+/** Decodes keys and values that were written with a schema. */
 export interface ValueDecoder {
-  /** Makes sure that what reads these records is at hand. */
+  /** Decodes these records; the other methods return the results. */
   learn(records: readonly LogRecord[]): Promise<void>;
-  decode(record: LogRecord): LogRecord;
+  /** null: it was not decoded. */
+  keyJson(record: LogRecord): string | null;
+  valueJson(record: LogRecord): string | null;
 }
 
 export class RecordTexts implements FilterSource {
@@ -24,12 +26,16 @@ export class RecordTexts implements FilterSource {
     return this.#record.offset;
   }
 
+  get isDecoded(): boolean {
+    return (this.#decoder?.valueJson(this.#record) ?? this.#decoder?.keyJson(this.#record) ?? null) !== null;
+  }
+
   key(): string | null {
-    return textOf(this.#record.key);
+    return this.#decoder?.keyJson(this.#record) ?? textOf(this.#record.key);
   }
 
   value(): string | null {
-    return textOf((this.#decoder?.decode(this.#record) ?? this.#record).value);
+    return this.#decoder?.valueJson(this.#record) ?? textOf(this.#record.value);
   }
 
   headers(): readonly (readonly [string, string | null])[] {

@@ -34,7 +34,7 @@ export interface SearchPlan {
   readonly places: RecordPlaces | null;
   readonly order: SearchOrder;
   readonly matches: RecordFilter;
-  /** What the filter sees of values; null: what is written. */
+  /** What the filter sees of keys and values; null: the stored bytes. */
   readonly decoder: ValueDecoder | null;
   /** Number of the one key that records which pass have (`hashOfKeyText`); null: they may have any. */
   readonly keyHash: number | null;

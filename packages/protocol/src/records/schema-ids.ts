@@ -1,4 +1,5 @@
-/** Which schemas the records of a batch name, as serializers write it: a zero, then the id in four bytes. */
+/** Which schemas the records of a batch name, as serializers write it: an id or a GUID, in a prefix or in a header. */
+import { SCHEMA_ID_HEADERS } from "@vitrine/core";
 import { Reader } from "../reader.ts";
 import { nullableBytes } from "./nullable-bytes.ts";
 import type { RecordProblem } from "./walk.ts";
@@ -10,22 +11,25 @@ export interface SchemaRules {
   readonly values: boolean;
 }
 
-/** Each id with the first record that names it. */
+/** Each id or GUID with the first record that names it. */
 export interface SchemaIds {
-  readonly keys: ReadonlyMap<number, number>;
-  readonly values: ReadonlyMap<number, number>;
+  readonly keys: ReadonlyMap<number | string, number>;
+  readonly values: ReadonlyMap<number | string, number>;
   /** Records that name none where they have to, the first thousand. */
   readonly problems: readonly RecordProblem[];
 }
 
-const FRAME_BYTES = 5;
+const ID_BYTES = 5;
+const GUID_BYTES = 17;
+const KEY_HEADER = Buffer.from(SCHEMA_ID_HEADERS.key);
+const VALUE_HEADER = Buffer.from(SCHEMA_ID_HEADERS.value);
 const PROBLEMS_MAX = 1_000;
 
 /** `records`: unpacked, and walked over before. What is null names no schema, and need not. */
 export function schemaIdsIn(records: Uint8Array, from: number, recordCount: number, rules: SchemaRules): SchemaIds {
   const reader = new Reader(records, from);
-  const keys = new Map<number, number>();
-  const values = new Map<number, number>();
+  const keys = new Map<number | string, number>();
+  const values = new Map<number | string, number>();
   const problems: RecordProblem[] = [];
   const note = (batchIndex: number, what: "key" | "value", bytes: Uint8Array | null) => {
     if (bytes === null) return;
@@ -44,14 +48,27 @@ export function schemaIdsIn(records: Uint8Array, from: number, recordCount: numb
     reader.varint();
     const key = nullableBytes(reader);
     const value = nullableBytes(reader);
-    if (rules.keys) note(batchIndex, "key", key);
-    if (rules.values) note(batchIndex, "value", value);
+    // A header takes precedence over a prefix, as in deserializers.
+    let keyHeader: Uint8Array | null = null;
+    let valueHeader: Uint8Array | null = null;
+    for (let left = reader.varint(); left > 0; left--) {
+      const name = reader.slice(reader.varint());
+      const content = nullableBytes(reader);
+      if (KEY_HEADER.equals(name)) keyHeader = content;
+      else if (VALUE_HEADER.equals(name)) valueHeader = content;
+    }
+    if (rules.keys) note(batchIndex, "key", key && (keyHeader ?? key));
+    if (rules.values) note(batchIndex, "value", value && (valueHeader ?? value));
     reader.at = end;
   }
   return { keys, values, problems };
 }
 
-function idIn(bytes: Uint8Array): number | null {
-  if (bytes.length < FRAME_BYTES || bytes[0] !== 0) return null;
+function idIn(bytes: Uint8Array): number | string | null {
+  if (bytes[0] === 1 && bytes.length >= GUID_BYTES)
+    return Buffer.from(bytes.subarray(1, GUID_BYTES))
+      .toString("hex")
+      .replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  if (bytes.length < ID_BYTES || bytes[0] !== 0) return null;
   return new DataView(bytes.buffer, bytes.byteOffset).getUint32(1);
 }

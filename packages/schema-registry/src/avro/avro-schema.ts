@@ -10,7 +10,7 @@ import {
 import { AvroBytesFault, decodeAvro } from "./decode-value.ts";
 import { avroDifferences } from "./differences.ts";
 import { AvroValueFault, encodeAvro } from "./encode-value.ts";
-import type { AvroInput } from "./input.ts";
+import { type AvroInput, parseAvroInput } from "./input.ts";
 import { AvroFault, type AvroNames, parseAvro } from "./parse.ts";
 import { printAvro } from "./print.ts";
 import { type AvroType, isNamed } from "./types.ts";
@@ -35,6 +35,10 @@ export class AvroSchema implements ParsedSchema {
 
   differencesFrom(writer: ParsedSchema): readonly Difference[] {
     return writer instanceof AvroSchema ? avroDifferences(this.root, writer.root) : [];
+  }
+
+  parseJson(text: string): unknown {
+    return parseAvroInput(text);
   }
 
   encode(value: unknown, unions: "plain" | "named" = "plain"): Uint8Array | ValueFault {

@@ -80,9 +80,14 @@ export class ProtobufSchema implements ParsedSchema {
     }
   }
 
-  decode(bytes: Uint8Array): { readonly value: unknown } | ValueFault {
+  decode(bytes: Uint8Array): { readonly value: unknown; readonly name: string } | ValueFault {
     const read = this.decodeMessage(bytes);
-    return read instanceof ValueFault ? read : { value: read.value };
+    return read instanceof ValueFault ? read : { value: read.value, name: read.message.typeName };
+  }
+
+  /** By its full name; null: the first of the file. */
+  message(name: string | null): DescMessage | null {
+    return findMessage(this.#file, name ?? this.name)?.message ?? null;
   }
 
   decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault {

@@ -77,16 +77,25 @@ export class Registry {
 
   /** In the first context that has it; null: none. */
   withGuid(guid: string): FoundSchema | null {
-    const known = this.#byGuid.get(guid);
-    if (known !== undefined && this.state.schema(known.context, known.schema.id) === known.schema) return known;
-    const found = new Map<string, FoundSchema>();
-    for (const context of this.state.contexts())
-      for (const schema of this.state.schemas(context)) {
-        const of = guidOf(schema.content);
-        if (!found.has(of)) found.set(of, { context, schema });
-      }
-    this.#byGuid = found;
-    return found.get(guid) ?? null;
+    return this.withGuids([guid]).get(guid) ?? null;
+  }
+
+  /** Those that are registered. The index is rebuilt at most once, however many are not. */
+  withGuids(guids: readonly string[]): ReadonlyMap<string, FoundSchema> {
+    const isCurrent = (guid: string) => {
+      const known = this.#byGuid.get(guid);
+      return known !== undefined && this.state.schema(known.context, known.schema.id) === known.schema;
+    };
+    if (!guids.every(isCurrent)) {
+      const found = new Map<string, FoundSchema>();
+      for (const context of this.state.contexts())
+        for (const schema of this.state.schemas(context)) {
+          const of = guidOf(schema.content);
+          if (!found.has(of)) found.set(of, { context, schema });
+        }
+      this.#byGuid = found;
+    }
+    return new Map(guids.filter(isCurrent).map((guid) => [guid, this.#byGuid.get(guid)!]));
   }
 
   /** Those that are not deleted, ascending. */

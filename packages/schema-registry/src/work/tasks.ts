@@ -3,8 +3,9 @@
  * plain data. It may be interrupted and run again, so it changes no state outside the schema object.
  */
 import { parseExact } from "@vitrine/core";
+import { type Cells, typedCells } from "../cells/typed-cells.ts";
 import { DIFFERENCES_MAX, truncated } from "../error-size.ts";
-import { formatExact } from "../value-json.ts";
+import { formatEditable } from "../value-json.ts";
 import { type Difference, type EditableValue, type ParsedSchema, type RegistrySettings, ValueFault } from "../words.ts";
 
 /** The schema or the value is invalid. */
@@ -20,8 +21,9 @@ export const TASKS = {
   normalize: (schema: ParsedSchema, _input: null) => ({ text: schema.normalized() }),
   format: (schema: ParsedSchema, format: string) => ({ text: schema.formatted(format) }),
   compare,
-  encode: (schema: ParsedSchema, json: string): Encoded => encode(json, (value) => schema.encode(value)),
+  encode: encodePlain,
   encodeEdited,
+  encodeCells,
   decode,
   decodeForEdit,
 };
@@ -39,10 +41,10 @@ function compare(
   return { differences: found.map((one) => ({ ...one, path: truncated(one.path), detail: truncated(one.detail) })) };
 }
 
-function encode(json: string, toBytes: ParsedSchema["encode"]): Encoded {
+function encode(schema: ParsedSchema, json: string, toBytes: ParsedSchema["encode"]): Encoded {
   let value: unknown;
   try {
-    value = parseExact(json);
+    value = schema.parseJson === undefined ? parseExact(json) : schema.parseJson(json);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     return { fault: "a value with a schema has to come as JSON" };
@@ -51,8 +53,17 @@ function encode(json: string, toBytes: ParsedSchema["encode"]): Encoded {
   return bytes instanceof ValueFault ? { fault: bytes.detail } : { bytes };
 }
 
+function encodePlain(schema: ParsedSchema, json: string): Encoded {
+  return encode(schema, json, (value) => schema.encode(value));
+}
+
+function encodeCells(schema: ParsedSchema, cells: Cells): Encoded {
+  const [text, { message }] = [typedCells(schema, cells), cells];
+  return message === null ? encodePlain(schema, text) : encodeEdited(schema, { text, message });
+}
+
 function encodeEdited(schema: ParsedSchema, edited: EditableValue): Encoded {
-  return encode(edited.text, (value) => schema.encodeEdited(value, edited));
+  return encode(schema, edited.text, (value) => schema.encodeEdited(value, edited));
 }
 
 function decode(
@@ -60,7 +71,9 @@ function decode(
   bytes: Uint8Array,
 ): { readonly json: string; readonly name: string | null } | Invalid {
   const read = schema.decode(bytes);
-  return read instanceof ValueFault ? { fault: read.detail } : { json: formatExact(read.value), name: schema.name };
+  return read instanceof ValueFault
+    ? { fault: read.detail }
+    : { json: formatEditable(read.value), name: read.name ?? schema.name };
 }
 
 /** `exact`: encoding the text gives the same bytes. */
@@ -71,5 +84,9 @@ function decodeForEdit(
   const read = schema.decodeForEdit(bytes);
   if (read instanceof ValueFault) return { fault: read.detail };
   const again = encodeEdited(schema, read);
-  return { ...read, name: schema.name, exact: "bytes" in again && Buffer.compare(again.bytes, bytes) === 0 };
+  return {
+    ...read,
+    name: read.message ?? schema.name,
+    exact: "bytes" in again && Buffer.compare(again.bytes, bytes) === 0,
+  };
 }

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -30,7 +31,7 @@ async function register(topic: string, fields: Readonly<Record<string, unknown>>
   const list = Object.entries(fields).map(([name, type]) => ({ name, type }));
   const schema = JSON.stringify({ type: "record", name: "Row", fields: list });
   const [, body] = await server.registry.call("POST", `/subjects/${topic}-value/versions`, { schema });
-  return body as { readonly id: number; readonly guid: string };
+  return body as { readonly id: number };
 }
 
 async function roundTrip(converter: Converter, topic: string, schema: Schema | null, value: ConnectValue) {
@@ -102,8 +103,9 @@ test("IO101 latest.cache.ttl.sec picks up a new version", async () => {
 });
 
 test("IO101 a GUID in a header names the schema, even if the value begins like a prefix", async () => {
-  const { guid } = await register("headers", { raw: { type: "fixed", name: "Raw", size: 5 } });
-  const headers = [{ key: "__value_schema_id", value: Buffer.from(`01${guid.replaceAll("-", "")}`, "hex") }];
+  const { id } = await register("headers", { raw: { type: "fixed", name: "Raw", size: 5 } });
+  const guid = createHash("md5").update(server.registry.known.state.schema(".", id)!.content.text).digest("hex");
+  const headers = [{ key: "__value_schema_id", value: Buffer.from(`01${guid}`, "hex") }];
   const raw = Buffer.of(0, 0, 0, 0, 1);
   expect((await open().toConnect("headers", raw, headers)).value).toEqual({ raw });
 });

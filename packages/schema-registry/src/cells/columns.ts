@@ -1,0 +1,16 @@
+/**
+ * What a cell may be. `string`: any text, also the empty one. `container`: a JSON object or array. A type that is
+ * written as a string but is never empty, such as a decimal or an enum, needs no kind.
+ */
+export type CellKind = "null" | "boolean" | "number" | "string" | "container";
+
+/** A schema as the columns of a table. */
+export interface Columns {
+  /** Of its fields. */
+  readonly names: readonly string[];
+  /** By name, by position in a row without names, or null for the whole value. */
+  kindsOf(column: string | number | null): readonly CellKind[];
+}
+
+/** A column that the schema does not have is passed on, so that encoding reports it. */
+export const UNKNOWN_COLUMN: readonly CellKind[] = ["string"];

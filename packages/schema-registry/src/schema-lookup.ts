@@ -1,0 +1,75 @@
+/** Which registered schema a topic's key or value means. Ids are unique only within a context (SR28). */
+import { contextOf, DEFAULT_CONTEXT, subjectIn } from "./qualified-subject.ts";
+import { type Refusal, refusals } from "./refusal.ts";
+import { versionOf } from "./rest/exchange.ts";
+import { guidOf } from "./state/guid.ts";
+import type { Registry } from "./state/registry.ts";
+import type { IdentifiedSchema, SchemaVersion } from "./state/registry-state.ts";
+
+export interface Candidate {
+  readonly row: SchemaVersion;
+  /** Whether the row is in the topic's own subject, in whichever context. */
+  readonly isOwn: boolean;
+}
+
+/**
+ * The schemas with this id that the topic's `subject` has; if it has none, those of any subject. Equal schemas count
+ * once, and the default context comes first. An alias on the subject selects its context.
+ */
+export function candidatesOf(registry: Registry, subject: string, id: number): readonly Candidate[] {
+  const isAliased = registry.state.settings(subject)?.alias !== undefined;
+  const all = [...registry.state.contexts()].flatMap((context) => {
+    const schema = registry.state.schema(context, id);
+    return schema === undefined ? [] : [candidateIn(registry, context, schema, subject)];
+  });
+  const selected = isAliased ? contextOf(registry.behindAlias(subject)) : null;
+  const inSelected = all.filter(({ row }) => contextOf(row.subject) === selected);
+  const own = all.filter(({ isOwn }) => isOwn);
+  const found = [inSelected, own].find((some) => some.length > 0) ?? all;
+  if (found.length < 2) return found;
+  // References of the same name may differ between contexts.
+  const digests = found.map(({ row }) => {
+    const source = registry.sourceOf(contextOf(row.subject), registry.contentOf(row));
+    return typeof source === "string" ? row.subject : source.digest;
+  });
+  return found.filter((_, at) => digests.indexOf(digests[at]!) === at);
+}
+
+/** A GUID is the same in every context. */
+export function candidatesOfGuids(
+  registry: Registry,
+  subject: string,
+  guids: readonly string[],
+): ReadonlyMap<string, readonly Candidate[]> {
+  const found = registry.withGuids(guids);
+  return new Map(
+    Array.from(found, ([guid, { context, schema }]) => [guid, [candidateIn(registry, context, schema, subject)]]),
+  );
+}
+
+function candidateIn(registry: Registry, context: string, schema: IdentifiedSchema, subject: string): Candidate {
+  const own = registry.behindAlias(subjectIn(context, subject));
+  const rows = [...schema.versions];
+  const row = rows.find((one) => one.subject === own);
+  return { row: row ?? rows[0]!, isOwn: row !== undefined };
+}
+
+/** `selector`: `latest` of the topic's own subject, an id, or `SUBJECT:VERSION`. */
+export function chooseVersion(registry: Registry, subject: string, selector: string): SchemaVersion | Refusal {
+  if (selector === "latest") return versionOf(registry, registry.behindAlias(subject), selector, false);
+  if (/^\d{1,10}$/.test(selector)) {
+    const [first, second] = candidatesOf(registry, subject, Number(selector));
+    if (first === undefined) return refusals.unknownSchema(`with the id ${selector}`);
+    if (second === undefined || contextOf(first.row.subject) === DEFAULT_CONTEXT) return first.row;
+    return refusals.invalidSchema(`several contexts have the id ${selector}; specify :.CONTEXT:SUBJECT:VERSION`);
+  }
+  const colon = selector.lastIndexOf(":");
+  const named = subjectIn(DEFAULT_CONTEXT, selector.slice(0, colon));
+  return versionOf(registry, registry.behindAlias(named), selector.slice(colon + 1), false);
+}
+
+/** Whether the row's id would be read as another schema in this topic, so that only its GUID can name it. */
+export function isShadowed(registry: Registry, subject: string, row: SchemaVersion): boolean {
+  const guid = guidOf(registry.contentOf(row));
+  return candidatesOf(registry, subject, row.id).every((other) => guidOf(registry.contentOf(other.row)) !== guid);
+}
