@@ -96,6 +96,8 @@ interface Wanted {
 
 const NEEDS: ReadonlyMap<string, string> = new Map([
   ["JdbcSink", "postgres"],
+  ["DebeziumJdbcSink", "postgres"],
+  ["JdbcSource", "postgres"],
   ["PostgresConnector", "postgres"],
   ["RedisSink", "redis-server"],
   ["RedisStreamSource", "redis-server"],

@@ -4,7 +4,9 @@ import { datagenSource } from "./datagen/datagen-source.ts";
 import { fileSink, fileSource } from "./files/index.ts";
 import { httpSink } from "./http/http-sink.ts";
 import { httpSource } from "./http/http-source.ts";
-import { jdbcSink } from "./jdbc/jdbc-sink.ts";
+import { debeziumJdbcSink } from "./jdbc/sink/debezium-sink.ts";
+import { jdbcSink } from "./jdbc/sink/jdbc-sink.ts";
+import { jdbcSource } from "./jdbc/source/jdbc-source.ts";
 import { postgresSource } from "./postgres/postgres-source.ts";
 import { mqttSink } from "./mqtt/mqtt-sink.ts";
 import { mqttSource } from "./mqtt/mqtt-source.ts";
@@ -21,7 +23,9 @@ const connectors: readonly Connector[] = [
   datagenSource,
   httpSource,
   httpSink,
+  jdbcSource,
   jdbcSink,
+  debeziumJdbcSink,
   postgresSource,
   redisSource,
   redisSink,

@@ -4,7 +4,16 @@
  * An error that a task throws fails it, in words that people read in its status: say what happened, to what, and what to do. After an error with
  * `retriable: true` the same call is made again until it succeeds or the task stops; a task whose `start` failed is replaced by a new one.
  */
-import type { ClosedPartition, Position, SinkRecord, SourceRecord, TopicOffset, TopicPartition } from "./record.ts";
+import type {
+  ClosedPartition,
+  ConnectHeader,
+  Position,
+  SinkRecord,
+  SourceRecord,
+  TopicOffset,
+  TopicPartition,
+} from "./record.ts";
+import type { Schema } from "./schema.ts";
 import type { ConfigOf, SettingDefs } from "./setting.ts";
 
 /** What one task has to do, as `plan` says; kept in the log, so texts alone. */
@@ -45,6 +54,11 @@ interface ConnectorBase<Defs extends SettingDefs> {
 
 export interface SourceConnector<Defs extends SettingDefs = SettingDefs> extends ConnectorBase<Defs> {
   readonly type: "source";
+  /**
+   * Called after the transforms for a key or value whose converter drops its schema (StringConverter, or JsonConverter
+   * with `schemas.enable=false`). The header, if any, is added to the record.
+   */
+  readonly schemaHeader?: (schema: Schema, part: "key" | "value") => ConnectHeader | null;
   task(config: ConfigOf<Defs>, own: TaskConfig): SourceTask;
 }
 

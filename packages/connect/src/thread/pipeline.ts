@@ -1,4 +1,5 @@
 /** Records through converters and transforms, in either direction; what cannot go on is skipped or ends the task, as `errors.tolerance` says (CN33). */
+import type { SourceConnector } from "../plugin/connector.ts";
 import type { Converter } from "../plugin/converter.ts";
 import type { ConnectHeader, ConnectRecord, SinkRecord, SourceRecord } from "../plugin/record.ts";
 import type { SchemaAndValue } from "../plugin/schema.ts";
@@ -7,6 +8,7 @@ import { carry, isRetriable } from "./call-port.ts";
 import { DeliveredRecord } from "./delivered-record.ts";
 import { findPlugin } from "./load-plugins.ts";
 import type { RawHeader, RawRecord } from "./record-pack.ts";
+import { schemaHeaders } from "./schema-headers.ts";
 import type { TaskThread } from "./start-task.ts";
 import type { ErrorPolicy, PipelineConfig, PluginUse, Stage, TopicIds, Trouble } from "./thread-calls.ts";
 
@@ -23,7 +25,11 @@ interface Named<Part> {
 
 const NOTHING: SchemaAndValue = { schema: null, value: null };
 
-export async function openPipeline(config: PipelineConfig, thread: TaskThread): Promise<Pipeline> {
+export async function openPipeline(
+  config: PipelineConfig,
+  thread: TaskThread,
+  schemaHeader?: SourceConnector["schemaHeader"],
+): Promise<Pipeline> {
   const open = async ({ plugin, settings }: PluginUse, of: "key" | "value" | "header") => {
     const found = await findPlugin(plugin, "converter");
     return { name: found.name, part: found.create(settings, of) };
@@ -33,7 +39,11 @@ export async function openPipeline(config: PipelineConfig, thread: TaskThread): 
     value: await open(config.value, "value"),
     header: await open(config.header, "header"),
   };
-  return new Pipeline(converters, await openTransforms(config.transforms), config.errors, thread);
+  const last = schemaHeaders(schemaHeader, {
+    key: { name: converters.key.name, settings: config.key.settings },
+    value: { name: converters.value.name, settings: config.value.settings },
+  });
+  return new Pipeline(converters, [...(await openTransforms(config.transforms)), ...last], config.errors, thread);
 }
 
 export class Pipeline {

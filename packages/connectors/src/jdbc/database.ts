@@ -1,56 +1,75 @@
-/** What the sink needs of a database; each kind says it in its own SQL. Names and values are never part of a statement's text unquoted. */
-import type { ColumnKind, PlainValue } from "./cell.ts";
+/** What the sink and the source need of a database. Names are always quoted, and values are always bound. */
+import type { ColumnKind } from "./field-type.ts";
 
-export interface ColumnDef {
+export type SqlValue = null | number | bigint | string | Uint8Array;
+export type SqlRow = readonly SqlValue[];
+
+export interface ColumnType {
+  /** PostgreSQL: the name of the base type, or of an array's element type. SQLite: the declared type in lower case. */
+  readonly type: string;
+  readonly isArray: boolean;
+  /** The declared digits of a numeric type, and the declared fraction digits of a numeric or time type. */
+  readonly precision: number | null;
+  readonly scale: number | null;
+}
+
+export interface Column extends ColumnType {
   readonly name: string;
-  readonly kind: ColumnKind;
-  readonly isKey: boolean;
+  readonly isNullable: boolean;
+  readonly hasDefault: boolean;
+  /** `computed` columns cannot be written, and `always` columns cannot be updated. */
+  readonly generated: "no" | "serial" | "always" | "computed";
 }
 
-/** Rows with the same columns, in order. */
-export interface RowBatch {
-  readonly type: "insert" | "upsert" | "update" | "delete";
-  readonly table: string;
-  readonly keys: readonly string[];
-  readonly others: readonly string[];
-  /** Values of `keys`, then of `others`. */
-  readonly rows: readonly (readonly PlainValue[])[];
-  /** A row that is there already is this one. */
-  readonly ignoresConflicts: boolean;
+export interface Table {
+  /** Quoted, for statements. */
+  readonly sqlName: string;
+  readonly columns: readonly Column[];
+  /** Whether constraints or triggers may depend on the order of changes to different rows. */
+  readonly isOrderSensitive: boolean;
+  /** Whether a foreign key points to it. */
+  readonly isReferenced: boolean;
 }
+
+export interface ListedTable {
+  /** Empty in SQLite. */
+  readonly schema: string;
+  readonly name: string;
+  readonly type: string;
+}
+
+export interface Cursor {
+  readonly columns: readonly (ColumnType & { readonly name: string })[];
+  /** PostgreSQL returns every value as text. */
+  fetch(count: number): Promise<readonly SqlRow[]>;
+  close(): Promise<void>;
+}
+
+/** `transient`: the same call may succeed later. `record`: the data is at fault. `fatal`: the configuration is. */
+export type ErrorClass = "transient" | "record" | "fatal";
 
 export interface Database {
-  /** null: there is no such table. */
-  columns(table: string): Promise<ReadonlySet<string> | null>;
-  createTable(table: string, columns: readonly ColumnDef[]): Promise<void>;
-  addColumns(table: string, columns: readonly ColumnDef[]): Promise<void>;
-  /** All of it, or nothing. */
-  write(batches: readonly RowBatch[]): Promise<void>;
-  /** Whether the same may work later. */
-  isPassing(error: unknown): boolean;
+  readonly dialect: "postgresql" | "sqlite";
+  /** `parts` is a table name, with its schema first if it has one. null: there is no such table. */
+  table(parts: readonly string[]): Promise<Table | null>;
+  tables(): Promise<readonly ListedTable[]>;
+  /** Changes when the table is recreated, and may change when it is rewritten. */
+  tableIdentity(table: Table): Promise<string>;
+  columnType(kind: ColumnKind, isArray: boolean): string;
+  /** The placeholder for the value with this zero-based index. Placeholders must appear in order. */
+  placeholder(index: number): string;
+  /** Returns the number of changed rows. */
+  execute(sql: string, values?: SqlRow): Promise<number>;
+  /** Applies the rows in order; `statement` returns the SQL for a number of rows. */
+  executeRows(statement: (rowCount: number) => string, rows: readonly SqlRow[]): Promise<void>;
+  query(sql: string, values?: SqlRow): Promise<readonly SqlRow[]>;
+  /** Reads a consistent result with bounded memory. One cursor can be open at a time. */
+  openCursor(sql: string, values?: SqlRow): Promise<Cursor>;
+  /** Starts a transaction, which `COMMIT` or `ROLLBACK` ends. */
+  begin(): Promise<void>;
   close(): Promise<void>;
 }
 
 export const quoted = (name: string) => `"${name.replaceAll('"', '""')}"`;
 
-const list = (names: readonly string[]) => names.map((name) => quoted(name)).join(", ");
-
-/** `values`: one or more rows of placeholders. */
-export function insertStatement(batch: RowBatch, table: string, values: string): string {
-  const { keys, others, type, ignoresConflicts } = batch;
-  const insert = `INSERT INTO ${table} (${list([...keys, ...others])}) VALUES ${values}`;
-  if (type === "upsert" && others.length > 0)
-    return `${insert} ON CONFLICT (${list(keys)}) DO UPDATE SET ${others.map((name) => `${quoted(name)} = excluded.${quoted(name)}`).join(", ")}`;
-  return type === "upsert" || ignoresConflicts ? `${insert} ON CONFLICT (${list(keys)}) DO NOTHING` : insert;
-}
-
-export function createStatement(
-  table: string,
-  columns: readonly ColumnDef[],
-  typeOf: (kind: ColumnKind) => string,
-): string {
-  const lines = columns.map(({ name, kind, isKey }) => `${quoted(name)} ${typeOf(kind)}${isKey ? " NOT NULL" : ""}`);
-  const keys = columns.filter(({ isKey }) => isKey).map(({ name }) => name);
-  if (keys.length > 0) lines.push(`PRIMARY KEY (${list(keys)})`);
-  return `CREATE TABLE IF NOT EXISTS ${table} (${lines.join(", ")})`;
-}
+export const qualified = (parts: readonly string[]) => parts.map((part) => quoted(part)).join(".");

@@ -1,161 +1,176 @@
-/** PostgreSQL, over one connection of its own. */
-import type { Client } from "pg";
-import type { ColumnKind, PlainValue } from "./cell.ts";
-import { type Database, type RowBatch, createStatement, insertStatement, quoted } from "./database.ts";
+/** PostgreSQL, over one connection. */
+import type { Client, QueryArrayResult } from "pg";
+import type { PostgresAddress } from "./connection-url.ts";
+import type { Column, ColumnType, Cursor, Database, ListedTable, SqlRow, Table } from "./database.ts";
+import { qualified } from "./database.ts";
+import type { ColumnKind } from "./field-type.ts";
+import { type Account, classifyPostgresError, connectPostgres } from "./postgres-connection.ts";
 
-const CONNECT_MS = 10_000;
-/** A statement that takes longer has met a lock, or a server that is gone without a word. */
-const STATEMENT_MS = 60_000;
-/** Of one statement; PostgreSQL counts them with 16 bits. */
+/** Per statement; the protocol counts parameters with 16 bits. */
 const PARAMETERS_MAX = 60_000;
 const ROWS_MAX = 1_000;
 
 const TYPES: Readonly<Record<ColumnKind, string>> = {
   integer: "BIGINT",
   real: "DOUBLE PRECISION",
+  float: "REAL",
+  number: "NUMERIC",
+  decimal: "NUMERIC",
   boolean: "BOOLEAN",
   text: "TEXT",
   bytes: "BYTEA",
-  decimal: "NUMERIC",
+  bits: "VARBIT",
   date: "DATE",
   time: "TIME",
+  timetz: "TIMETZ",
   timestamp: "TIMESTAMP",
+  timestamptz: "TIMESTAMPTZ",
+  interval: "INTERVAL",
+  uuid: "UUID",
+  point: "POINT",
   json: "JSONB",
 };
 
-/** Classes of SQLSTATE: connection, resources, an operator's shutdown, deadlocks and serialization, locks. */
-const PASSING = /^(?:08|53|57P|40|55P03)/;
+/** Follows domains and arrays down to the base type of each pair of a type and its modifier. */
+const BASE_TYPES = `
+  WITH RECURSIVE walk(position, type, modifier, is_array, depth) AS (
+    SELECT position, type, modifier, false, 0
+      FROM unnest($1::oid[], $2::int[]) WITH ORDINALITY AS given(type, modifier, position)
+    UNION ALL
+    SELECT position, CASE typtype WHEN 'd' THEN typbasetype ELSE typelem END, greatest(modifier, typtypmod),
+           is_array OR typtype <> 'd', depth + 1
+      FROM walk JOIN pg_type t ON t.oid = type WHERE typtype = 'd' OR (typlen = -1 AND typelem <> 0 AND typarray = 0))
+  SELECT DISTINCT ON (position) typname, modifier, is_array
+    FROM walk JOIN pg_type t ON t.oid = type ORDER BY position, depth DESC`;
 
-export interface PostgresPlace {
-  readonly url: string;
-  readonly user: string | null;
-  readonly password: string | null;
-}
+const COLUMNS = `
+  SELECT atttypid, atttypmod, attname, attnotnull OR typnotnull, atthasdef OR typdefault IS NOT NULL,
+         CASE WHEN attgenerated <> '' THEN 'computed' WHEN attidentity = 'a' THEN 'always'
+              WHEN attidentity = 'd' OR pg_get_expr(adbin, adrelid) LIKE 'nextval(%' THEN 'serial' ELSE 'no' END
+    FROM pg_attribute JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
+   WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`;
 
-export async function openPostgres({ url, user, password }: PostgresPlace): Promise<Database> {
-  const { default: pg } = await import("pg");
-  const client = new pg.Client({
-    connectionString: url,
-    ...(user === null ? {} : { user }),
-    ...(password === null ? {} : { password }),
-    connectionTimeoutMillis: CONNECT_MS,
-    query_timeout: STATEMENT_MS,
-    keepAlive: true,
-    application_name: "vitrine-connect",
-    options: "-c timezone=UTC",
-  });
-  // Told by the next statement.
-  client.on("error", () => undefined);
-  try {
-    await client.connect();
-  } catch (error) {
-    client.end().catch(() => undefined);
-    throw error;
-  }
-  return new PostgresDatabase(client);
-}
+/** Foreign keys are implemented as triggers. */
+const CONSTRAINTS = `
+  SELECT relhastriggers OR (SELECT count(*) FROM pg_index WHERE indrelid = c.oid AND (indisunique OR indisexclusion)) > 1,
+         EXISTS (SELECT FROM pg_constraint WHERE confrelid = c.oid)
+    FROM pg_class c WHERE oid = to_regclass($1)`;
 
-/** Whether the connection, or what the server has too little of, is at fault. */
-export function isPassingInPostgres(error: unknown): boolean {
-  const { code, message } = error as { code?: unknown; message?: string };
-  if (typeof code === "string") return PASSING.test(code) || /^E[A-Z]+$/.test(code);
-  return /connection|timeout|not queryable|socket/i.test(message ?? "");
+const TABLES = `
+  SELECT nspname, relname, CASE relkind WHEN 'r' THEN 'TABLE' WHEN 'p' THEN 'PARTITIONED TABLE' WHEN 'v' THEN 'VIEW'
+                                        WHEN 'm' THEN 'MATERIALIZED VIEW' ELSE 'FOREIGN TABLE' END
+    FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
+   WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^pg_' AND nspname <> 'information_schema' ORDER BY 1, 2`;
+
+export const isPassingInPostgres = (error: unknown) => classifyPostgresError(error) === "transient";
+
+export async function openPostgres(
+  address: PostgresAddress,
+  account: Account,
+  access: "read" | "write",
+): Promise<Database> {
+  return new PostgresDatabase(await connectPostgres(address, account, access));
 }
 
 class PostgresDatabase implements Database {
+  readonly dialect = "postgresql";
   readonly #client: Client;
 
   constructor(client: Client) {
     this.#client = client;
   }
 
-  async columns(table: string): Promise<ReadonlySet<string> | null> {
-    const { rows } = await this.#client.query<{ name: string }>(
-      `SELECT attname AS name FROM pg_attribute
-        WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped`,
-      [named(table)],
-    );
-    return rows.length === 0 ? null : new Set(rows.map(({ name }) => name));
+  async table(parts: readonly string[]): Promise<Table | null> {
+    const sqlName = qualified(parts);
+    const rows = await this.query(COLUMNS, [sqlName]);
+    if (rows.length === 0) return null;
+    const types = await this.#baseTypes(rows);
+    const [[isOrderSensitive, isReferenced] = []] = await this.query(CONSTRAINTS, [sqlName]);
+    const columns = rows.map(([, , name, isRequired, hasDefault, generated], index): Column => ({
+      ...types[index]!,
+      name: name as string,
+      isNullable: isRequired === "f",
+      hasDefault: hasDefault === "t",
+      generated: generated as Column["generated"],
+    }));
+    return { sqlName, columns, isOrderSensitive: isOrderSensitive === "t", isReferenced: isReferenced === "t" };
   }
 
-  async createTable(table: string, columns: Parameters<Database["createTable"]>[1]): Promise<void> {
-    await this.#client.query(createStatement(named(table), columns, (kind) => TYPES[kind]));
+  async tables(): Promise<readonly ListedTable[]> {
+    const rows = (await this.query(TABLES)) as readonly (readonly [string, string, string])[];
+    return rows.map(([schema, name, type]) => ({ schema, name, type }));
   }
 
-  async addColumns(table: string, columns: Parameters<Database["addColumns"]>[1]): Promise<void> {
-    const added = columns.map(({ name, kind }) => `ADD COLUMN IF NOT EXISTS ${quoted(name)} ${TYPES[kind]}`);
-    await this.#client.query(`ALTER TABLE ${named(table)} ${added.join(", ")}`);
+  async tableIdentity({ sqlName }: Table): Promise<string> {
+    // TRUNCATE gives a table a new file.
+    const [row] = await this.query("SELECT oid, relfilenode FROM pg_class WHERE oid = to_regclass($1)", [sqlName]);
+    return row?.join("/") ?? "";
   }
 
-  async write(batches: readonly RowBatch[]): Promise<void> {
-    await this.#client.query("BEGIN");
-    try {
-      for (const batch of batches) await this.#run(batch);
-      await this.#client.query("COMMIT");
-    } catch (error) {
-      await this.#client.query("ROLLBACK").catch(() => undefined);
-      throw error;
+  columnType(kind: ColumnKind, isArray: boolean): string {
+    return isArray ? `${TYPES[kind]}[]` : TYPES[kind];
+  }
+
+  placeholder(index: number): string {
+    return `$${index + 1}`;
+  }
+
+  async execute(sql: string, values: SqlRow = []): Promise<number> {
+    return (await this.#run(sql, values)).rowCount ?? 0;
+  }
+
+  /** Many rows per statement, to save round trips. */
+  async executeRows(statement: (rowCount: number) => string, rows: readonly SqlRow[]): Promise<void> {
+    const size = Math.min(ROWS_MAX, Math.floor(PARAMETERS_MAX / (rows[0]?.length || 1)));
+    for (let from = 0; from < rows.length; from += size) {
+      const some = rows.slice(from, from + size);
+      await this.#run(statement(some.length), some.flat());
     }
   }
 
-  isPassing(error: unknown): boolean {
-    return isPassingInPostgres(error);
+  async query(sql: string, values: SqlRow = []): Promise<readonly SqlRow[]> {
+    return (await this.#run(sql, values)).rows;
+  }
+
+  async openCursor(sql: string, values: SqlRow = []): Promise<Cursor> {
+    await this.execute("BEGIN READ ONLY");
+    await this.execute(`DECLARE polled NO SCROLL CURSOR FOR ${sql}`, values);
+    const { fields } = await this.#run("FETCH 0 FROM polled", []);
+    const types = await this.#baseTypes(fields.map((field) => [field.dataTypeID, field.dataTypeModifier]));
+    return {
+      columns: fields.map(({ name }, index) => ({ ...types[index]!, name })),
+      fetch: (count) => this.query(`FETCH ${count} FROM polled`),
+      close: async () => void (await this.execute("COMMIT")),
+    };
+  }
+
+  async begin(): Promise<void> {
+    // The source may have relied on deferred constraints within its own transactions.
+    await this.#client.query("BEGIN; SET CONSTRAINTS ALL DEFERRED");
   }
 
   async close(): Promise<void> {
     await this.#client.end();
   }
 
-  /** Many rows to a statement: each is a way to the server and back. */
-  async #run(batch: RowBatch): Promise<void> {
-    if (batch.type === "update") {
-      for (const row of batch.rows) await this.#client.query({ text: updateStatement(batch), values: row.map(bound) });
-      return;
-    }
-    // What is written twice by one statement is refused: the last one counts.
-    const rows = batch.type === "upsert" ? lastOfEach(batch) : batch.rows;
-    const columns = batch.keys.length + batch.others.length;
-    const size = Math.min(ROWS_MAX, Math.max(1, Math.floor(PARAMETERS_MAX / columns)));
-    for (let from = 0; from < rows.length; from += size) {
-      const some = rows.slice(from, from + size);
-      const places = some.map(
-        (_, row) => `(${Array.from({ length: columns }, (_value, i) => `$${row * columns + i + 1}`).join(", ")})`,
-      );
-      const text =
-        batch.type === "delete"
-          ? deleteStatement(batch, some.length)
-          : insertStatement(batch, named(batch.table), places.join(", "));
-      await this.#client.query({ text, values: some.flat().map(bound) });
-    }
+  #run(text: string, values: SqlRow): Promise<QueryArrayResult<SqlRow[number][]>> {
+    return this.#client.query({ text, values: [...values], rowMode: "array" });
+  }
+
+  /** Each row starts with a type's oid and modifier. */
+  async #baseTypes(rows: readonly SqlRow[]): Promise<ColumnType[]> {
+    const list = (index: number) => `{${rows.map((row) => row[index]).join(",")}}`;
+    return (await this.query(BASE_TYPES, [list(0), list(1)])).map(([type, modifier, isArray]) => ({
+      type: type as string,
+      isArray: isArray === "t",
+      ...digitsOf(type as string, Number(modifier)),
+    }));
   }
 }
 
-/** `orders`, or `shop.orders` for a table of another schema. */
-function named(table: string): string {
-  return table
-    .split(".")
-    .map((part) => quoted(part))
-    .join(".");
-}
-
-function deleteStatement({ table, keys }: RowBatch, rows: number): string {
-  const one = (row: number) => keys.map((name, i) => `${quoted(name)} = $${row * keys.length + i + 1}`).join(" AND ");
-  return `DELETE FROM ${named(table)} WHERE ${Array.from({ length: rows }, (_, row) => `(${one(row)})`).join(" OR ")}`;
-}
-
-function updateStatement({ table, keys, others }: RowBatch): string {
-  const set = others.map((name, i) => `${quoted(name)} = $${keys.length + i + 1}`).join(", ");
-  return `UPDATE ${named(table)} SET ${set} WHERE ${keys.map((name, i) => `${quoted(name)} = $${i + 1}`).join(" AND ")}`;
-}
-
-function lastOfEach({ keys, rows }: RowBatch): (readonly PlainValue[])[] {
-  // As hex: bytes that are no text would all read alike.
-  const textOf = (value: PlainValue) => (value instanceof Uint8Array ? Buffer.from(value).toString("hex") : value);
-  const keyOf = (row: readonly PlainValue[]) => JSON.stringify(row.slice(0, keys.length).map(textOf).map(String));
-  return [...new Map(rows.map((row) => [keyOf(row), row])).values()];
-}
-
-function bound(value: PlainValue): null | string | Buffer {
-  if (value === null) return null;
-  return value instanceof Uint8Array ? Buffer.from(value) : String(value);
+function digitsOf(type: string, modifier: number): Pick<ColumnType, "precision" | "scale"> {
+  if (/^time(?:stamp)?(?:tz)?$/.test(type)) return { precision: null, scale: modifier < 0 ? 6 : modifier };
+  if (type !== "numeric" || modifier < 4) return { precision: null, scale: null };
+  // The scale is a signed 11-bit number.
+  return { precision: (modifier - 4) >> 16, scale: (((modifier - 4) & 0x7ff) ^ 0x400) - 0x400 };
 }

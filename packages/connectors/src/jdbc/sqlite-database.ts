@@ -1,69 +1,150 @@
-/** A file of SQLite, written in the task's own thread. */
+/** A SQLite file, accessed in the task's own thread. */
+import { statSync } from "node:fs";
 import SqliteFile from "better-sqlite3";
-import type { ColumnKind, PlainValue } from "./cell.ts";
-import { type Database, type RowBatch, createStatement, insertStatement, quoted } from "./database.ts";
+import type { SqliteAddress } from "./connection-url.ts";
+import type { Column, ColumnType, Cursor, Database, ListedTable, SqlRow, SqlValue, Table } from "./database.ts";
+import { qualified } from "./database.ts";
+import type { ColumnKind } from "./field-type.ts";
+import { epochUsOf } from "./time-zone.ts";
 
-const BUSY_MS = 5_000;
+const BUSY_TIMEOUT_MS = 5_000;
+const STATEMENTS_MAX = 200;
 
-const TYPES: Readonly<Record<ColumnKind, string>> = {
-  integer: "INTEGER",
-  real: "REAL",
-  boolean: "INTEGER",
-  text: "TEXT",
-  bytes: "BLOB",
-  // As text it keeps its digits.
-  decimal: "TEXT",
-  date: "TEXT",
-  time: "TEXT",
-  timestamp: "TEXT",
-  json: "TEXT",
-};
+/** Every other kind is TEXT, which keeps all digits of a decimal. */
+const TYPES = new Map<ColumnKind, string>([
+  ["integer", "INTEGER"],
+  ["boolean", "INTEGER"],
+  ["number", "NUMERIC"],
+  ["real", "REAL"],
+  ["float", "REAL"],
+  ["bytes", "BLOB"],
+]);
 
-const PASSING = /^SQLITE_(?:BUSY|LOCKED|FULL|IOERR|CANTOPEN)/;
-
-export function openSqlite(path: string): Database {
-  const file = new SqliteFile(path, { timeout: BUSY_MS });
-  const run = (batch: RowBatch) => {
-    const statement = file.prepare<unknown[]>(statementOf(batch));
-    for (const row of batch.rows) statement.run(...bound(batch, row));
-  };
-  return {
-    columns: async (table) => {
-      const names = file.prepare<[string], { name: string }>("SELECT name FROM pragma_table_info(?)").all(table);
-      return names.length === 0 ? null : new Set(names.map(({ name }) => name));
-    },
-    createTable: async (table, columns) => {
-      file.exec(createStatement(quoted(table), columns, (kind) => TYPES[kind]));
-    },
-    addColumns: async (table, columns) => {
-      for (const { name, kind } of columns)
-        file.exec(`ALTER TABLE ${quoted(table)} ADD COLUMN ${quoted(name)} ${TYPES[kind]}`);
-    },
-    write: async (batches) => {
-      file.transaction(() => {
-        for (const batch of batches) run(batch);
-      })();
-    },
-    isPassing: (error) => PASSING.test(String((error as { code?: unknown }).code)),
-    close: async () => void file.close(),
-  };
+export function openSqlite({ path, pragmas }: SqliteAddress, access: "read" | "write"): Database {
+  const file = new SqliteFile(path, { timeout: BUSY_TIMEOUT_MS, readonly: access === "read" });
+  try {
+    for (const [name, value] of pragmas)
+      if (access === "write" || name === "busy_timeout") file.pragma(`${name} = ${value}`);
+    file.defaultSafeIntegers();
+    file.function("epoch_us", { deterministic: true, safeIntegers: true }, (value: SqlValue, zone: string) =>
+      value === null ? null : epochUsOf(value, zone),
+    );
+  } catch (error) {
+    file.close();
+    throw error;
+  }
+  return new SqliteDatabase(file);
 }
 
-function statementOf(batch: RowBatch): string {
-  const { type, keys, others } = batch;
-  const table = quoted(batch.table);
-  const equal = (names: readonly string[], separator: string) =>
-    names.map((name) => `${quoted(name)} = ?`).join(separator);
-  if (type === "delete") return `DELETE FROM ${table} WHERE ${equal(keys, " AND ")}`;
-  if (type === "update") return `UPDATE ${table} SET ${equal(others, ", ")} WHERE ${equal(keys, " AND ")}`;
-  return insertStatement(batch, table, `(${[...keys, ...others].map(() => "?").join(", ")})`);
+function declaredType(declared: string | null): ColumnType {
+  const [, type = "", precision, scale = "0"] = /^([^(]*)(?:\(\s*(\d+)\s*(?:,\s*(\d+))?)?/.exec(declared ?? "")!;
+  const digits = precision === undefined ? null : { precision: Number(precision), scale: Number(scale) };
+  return { type: type.trim().toLowerCase(), isArray: false, precision: null, scale: null, ...digits };
 }
 
-function bound({ type, keys }: RowBatch, row: readonly PlainValue[]): unknown[] {
-  const values = row.map((value) => {
-    if (typeof value === "boolean") return value ? 1n : 0n;
-    // A number would be bound as a real one, and read `1.0` in a column of text.
-    return Number.isSafeInteger(value) ? BigInt(value as number) : value;
-  });
-  return type === "update" ? [...values.slice(keys.length), ...values.slice(0, keys.length)] : values;
+type ColumnInfo = [name: string, type: string, notNull: bigint, initial: SqlValue, key: bigint, hidden: bigint];
+
+class SqliteDatabase implements Database {
+  readonly dialect = "sqlite";
+  readonly #file: SqliteFile.Database;
+  readonly #statements = new Map<string, SqliteFile.Statement<[SqlRow]>>();
+
+  constructor(file: SqliteFile.Database) {
+    this.#file = file;
+  }
+
+  async table(parts: readonly string[]): Promise<Table | null> {
+    const name = parts.join(".");
+    const info = 'SELECT name, type, "notnull", dflt_value, pk, hidden FROM pragma_table_xinfo(?) WHERE hidden <> 1';
+    const rows = (await this.query(info, [name])) as ColumnInfo[];
+    if (rows.length === 0) return null;
+    const keyCount = rows.filter((row) => row[4] > 0n).length;
+    const columns = rows.map(([column, type, notNull, initial, key, hidden]): Column => {
+      const isRowId = key > 0n && keyCount === 1 && type.toLowerCase() === "integer";
+      return {
+        ...declaredType(type),
+        name: column,
+        isNullable: notNull === 0n && !isRowId,
+        hasDefault: initial !== null,
+        generated: hidden > 0n ? "computed" : isRowId ? "serial" : "no",
+      };
+    });
+    const references = `SELECT 1 FROM sqlite_schema s, pragma_foreign_key_list(s.name) k
+      WHERE s.type = 'table' AND k."table" = ? COLLATE NOCASE`;
+    const isReferenced = (await this.query(references, [name])).length > 0;
+    // Rows are written one by one in any case.
+    return { sqlName: qualified([name]), columns, isOrderSensitive: true, isReferenced };
+  }
+
+  async tables(): Promise<readonly ListedTable[]> {
+    const sql = `SELECT name, upper(type) FROM sqlite_schema
+      WHERE type IN ('table', 'view') AND name NOT GLOB 'sqlite_*' ORDER BY 1`;
+    return ((await this.query(sql)) as [string, string][]).map(([name, type]) => ({ schema: "", name, type }));
+  }
+
+  /** SQLite has no table ids; any schema change, or another file, may mean another table. */
+  async tableIdentity(): Promise<string> {
+    const [version] = await this.query("PRAGMA schema_version");
+    return `${statSync(this.#file.name).ino}/${version!.join("")}`;
+  }
+
+  columnType(kind: ColumnKind, isArray: boolean): string {
+    return (isArray ? undefined : TYPES.get(kind)) ?? "TEXT";
+  }
+
+  placeholder(): string {
+    return "?";
+  }
+
+  async execute(sql: string, values: SqlRow = []): Promise<number> {
+    return this.#prepared(sql).run(values).changes;
+  }
+
+  async executeRows(statement: (rowCount: number) => string, rows: readonly SqlRow[]): Promise<void> {
+    const prepared = this.#prepared(statement(1));
+    for (const row of rows) prepared.run(row);
+  }
+
+  async query(sql: string, values: SqlRow = []): Promise<readonly SqlRow[]> {
+    return this.#prepared(sql).raw().all(values) as SqlRow[];
+  }
+
+  /** Copies the result to a temporary file, because an open statement would lock the database's writers out. */
+  async openCursor(sql: string, values: SqlRow = []): Promise<Cursor> {
+    // A statement is compiled against the cached schema, which only a read refreshes.
+    await this.query("SELECT 1 FROM sqlite_schema LIMIT 1");
+    const described = this.#file.prepare(sql).columns();
+    const columns = described.map(({ name, type }) => ({ ...declaredType(type), name }));
+    this.#file.exec(`CREATE TEMP TABLE vitrine_polled (${columns.map((_, index) => `c${index}`).join(", ")})`);
+    this.#file.prepare<[SqlRow]>(`INSERT INTO temp.vitrine_polled ${sql}`).run(values);
+    const page = this.#file.prepare("SELECT * FROM temp.vitrine_polled WHERE rowid > ? ORDER BY rowid LIMIT ?").raw();
+    let fetched = 0;
+    return {
+      columns,
+      fetch: async (count) => {
+        const rows = page.all(fetched, count) as SqlRow[];
+        fetched += rows.length;
+        return rows;
+      },
+      close: async () => void this.#file.exec("DROP TABLE temp.vitrine_polled"),
+    };
+  }
+
+  async begin(): Promise<void> {
+    // A deferred transaction that reads first would fail on a busy database without waiting.
+    await this.execute("BEGIN IMMEDIATE");
+  }
+
+  async close(): Promise<void> {
+    this.#file.close();
+  }
+
+  #prepared(sql: string): SqliteFile.Statement<[SqlRow]> {
+    let statement = this.#statements.get(sql);
+    if (statement === undefined) {
+      if (this.#statements.size >= STATEMENTS_MAX) this.#statements.clear();
+      this.#statements.set(sql, (statement = this.#file.prepare<[SqlRow]>(sql)));
+    }
+    return statement;
+  }
 }

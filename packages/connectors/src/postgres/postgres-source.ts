@@ -3,6 +3,7 @@ import type { Position, SourceContext, SourceRecord, SourceTask } from "@vitrine
 import { defineSource } from "@vitrine/connect/plugin";
 import type { Client, ClientConfig } from "pg";
 import { isPassingInPostgres } from "../jdbc/postgres-database.ts";
+import { typeHeader } from "../jdbc/type-headers.ts";
 import { RetriableError } from "../retriable-error.ts";
 import { ChangeRecords } from "./change-records.ts";
 import { ConfirmedProgress } from "./confirmed-progress.ts";
@@ -243,6 +244,7 @@ export const postgresSource = defineSource({
   aliases: ["PostgresSource", "io.debezium.connector.postgresql.PostgresConnector"],
   version: "1.0",
   type: "source",
+  schemaHeader: typeHeader,
   doc: "Tells every change of a row in PostgreSQL, as Debezium does.",
   config: POSTGRES_SETTINGS,
   // The log has one order.

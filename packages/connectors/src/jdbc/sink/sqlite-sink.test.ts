@@ -5,9 +5,11 @@ import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 import { startSink } from "@vitrine/connect/testing";
 import SqliteFile from "better-sqlite3";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { documented } from "../../test/documented.ts";
-import { type TestRecord, describeSinkContract } from "../connector.contract.ts";
-import { decimalText } from "./cell.ts";
+import { documented } from "../../../test/documented.ts";
+import { type TestRecord, describeSinkContract } from "../../connector.contract.ts";
+import { UNAVAILABLE } from "../../unavailable-value.ts";
+import { decimalText } from "../value-text.ts";
+import { debeziumJdbcSink } from "./debezium-sink.ts";
 import { jdbcSink } from "./jdbc-sink.ts";
 
 let directory = "";
@@ -61,7 +63,7 @@ test("IO40 IO6 what a table refuses is told, names and values stay what they are
   await sink.put([row("3", { constructor: true, big: 2n ** 62n, list: [1, { a: null }] }), row("1", null)]);
   expect(sink.reported.map(({ record, error }) => [record.original.offset, error.message])).toEqual([
     [1, "the record has no key, and pk.mode=record_key takes the row's key from it"],
-    [2, "the record's value is no object with fields; a converter such as JsonConverter makes one of JSON"],
+    [2, "the record's value is not an object with fields; for JSON, use JsonConverter"],
   ]);
   expect(rowsOf(path(), `SELECT id, constructor, CAST(big AS TEXT) AS big, list FROM orders`)).toEqual([
     { id: "3", constructor: 1, big: String(2n ** 62n), list: '[1,{"a":null}]' },
@@ -80,8 +82,8 @@ test("IO40 one row that breaks a rule of the table does not keep the others out"
   await sink.put([row("a", { total: 1 }), row("b", { total: -1 }), row("c", { total: 3 }), row("d", { sum: 1 })]);
   expect(rowsOf(path(), "SELECT id FROM orders")).toEqual([{ id: "a" }, { id: "c" }]);
   expect(sink.reported.map(({ error }) => error.message)).toEqual([
-    expect.stringMatching(/^the table "orders" refuses the record: CHECK constraint failed/) as string,
-    expect.stringContaining("it has no column sum; add it, let auto.evolve=true do it") as string,
+    expect.stringMatching(/^the table "orders" rejected the record: CHECK constraint failed/) as string,
+    expect.stringContaining("it has no column sum; add it, set auto.evolve=true") as string,
   ]);
   await sink.stop();
 });
@@ -157,4 +159,94 @@ test("IO43 dates, times and decimals keep every digit", async () => {
 test("IO4 modes that contradict each other are told by setting", async () => {
   const config = { "insert.mode": "upsert", "pk.mode": "none", "pk.fields": [], "delete.enabled": true } as never;
   expect(await jdbcSink.validate!(config)).toMatchObject([{ setting: "pk.mode" }, { setting: "delete.enabled" }]);
+});
+
+function createTable(sql: string): void {
+  const file = new SqliteFile(path());
+  file.exec(sql);
+  file.close();
+}
+
+const sinkFor = (settings: Readonly<Record<string, string>> = {}) =>
+  startSink(jdbcSink, documented("JdbcSink", { "connection.url": `sqlite:${path()}`, ...settings }));
+
+test("IO41 an upsert of plain JSON clears absent fields, but not columns that the database fills", async () => {
+  createTable("CREATE TABLE orders (id TEXT PRIMARY KEY, Price, coupon, origin DEFAULT 'kafka')");
+  const sink = await sinkFor();
+  await sink.put([row("1", { price: 10, coupon: "X" }), row("1", { price: 10.5 })]);
+  await sink.stop();
+  expect(rowsOf(path(), "SELECT * FROM orders")).toEqual([{ id: "1", Price: 10.5, coupon: null, origin: "kafka" }]);
+});
+
+test("IO45 a value that its column would change is rejected", async () => {
+  createTable("CREATE TABLE orders (id TEXT PRIMARY KEY, n NUMERIC, r REAL)");
+  const sink = await sinkFor();
+  const changed = [{ n: "007" }, { n: "0.12345678901234567891" }, { r: 2n ** 60n + 1n }, { n: "\ud800" }];
+  await sink.put([...changed, { n: "12.50", r: NaN }].map((value, id) => row(String(id), value)));
+  await sink.stop();
+  expect(sink.reported.map(({ record }) => record.value.value)).toEqual(changed);
+  expect(rowsOf(path(), "SELECT n, r FROM orders")).toEqual([{ n: 12.5, r: "NaN" }]);
+});
+
+const event = (op: string, id: number, large: string | null, otherKey?: number): TestRecord => ({
+  ...row(`{"id":${id}}`, { after: op === "d" ? null : { id, large }, source: {}, op }),
+  headers:
+    otherKey === undefined ? [] : [{ key: `__debezium.${op === "d" ? "new" : "old"}key`, value: { id: otherKey } }],
+});
+
+test.each(["delete", "create"])("IO46 a key change keeps large values if its %s arrives first", async (first) => {
+  createTable("CREATE TABLE orders (id INTEGER PRIMARY KEY, large TEXT NOT NULL)");
+  const sink = await sinkFor();
+  const halves = [event("d", 1, null, 2), event("c", 2, UNAVAILABLE, 1)];
+  const records = [event("c", 1, "large"), ...(first === "delete" ? halves : halves.toReversed())];
+  for (const record of [...records, event("u", 2, UNAVAILABLE), ...halves]) await sink.put([record]);
+  await sink.stop();
+  expect(sink.reported).toEqual([]);
+  expect(rowsOf(path(), "SELECT * FROM orders")).toEqual([{ id: 2, large: "large" }]);
+});
+
+test("IO46 an unavailable value that no row has is rejected, unless the row is deleted next", async () => {
+  const sink = await sinkFor();
+  await sink.put([event("u", 1, UNAVAILABLE), event("u", 2, UNAVAILABLE), event("d", 1, null)]);
+  await sink.stop();
+  expect(sink.reported).toMatchObject([
+    { record: { original: { offset: 1 } }, error: { message: expect.stringContaining("IDENTITY FULL") as string } },
+  ]);
+  expect(rowsOf(path(), "SELECT * FROM orders")).toEqual([]);
+});
+
+test("IO44 a field that was renamed after its type header was written is rejected", async () => {
+  const sink = await sinkFor();
+  const headers = [{ key: "__vitrine.value.types", value: "day=Date&total=Decimal:2" }];
+  await sink.put([
+    { ...row("1", { day: 19_797, total: "BOI=" }), headers },
+    { ...row("2", { day: 19_797, sum: "BOI=" }), headers },
+  ]);
+  await sink.stop();
+  expect(rowsOf(path(), "SELECT * FROM orders")).toEqual([{ id: "1", day: "2024-03-15", total: "12.50" }]);
+  expect(sink.reported[0]!.error.message).toContain("total, which a transform may have renamed to sum");
+});
+
+test("IO48 a locked database is retried, and no record is reported", async () => {
+  const other = new SqliteFile(path());
+  other.exec("CREATE TABLE orders (id TEXT PRIMARY KEY, n); BEGIN IMMEDIATE");
+  const sink = await sinkFor({ "connection.url": `sqlite:${path()}?busy_timeout=1` });
+  await expect(sink.put([row("1", { n: 1 })])).rejects.toMatchObject({ retriable: true });
+  other.close();
+  await sink.put([row("1", { n: 1 })]);
+  await sink.stop();
+  expect([sink.reported, rowsOf(path(), "SELECT n FROM orders")]).toEqual([[], [{ n: 1 }]]);
+});
+
+test("Debezium's settings name the table, select fields and skip deletes by default", async () => {
+  const sink = await startSink(debeziumJdbcSink, {
+    "connection.url": `jdbc:sqlite:${path()}`,
+    "schema.evolution": "BASIC",
+    "primary.key.mode": "record_key",
+    "field.exclude.list": "shop.users:password,other:name",
+  });
+  const records = [row({ id: 1 }, { id: 1, name: "a", password: "b" }), row({ id: 1 }, null)];
+  await sink.put(records.map((record) => ({ ...record, topic: "shop.users" })));
+  await sink.stop();
+  expect([sink.reported, rowsOf(path(), "SELECT * FROM shop_users")]).toEqual([[], [{ id: 1, name: "a" }]]);
 });

@@ -1,0 +1,127 @@
+/** The same sink with the settings and defaults of Debezium's JDBC sink. */
+import { defineSink, unsupportedSetting } from "@vitrine/connect/plugin";
+import { parseConnectionUrl } from "../connection-url.ts";
+import { CONNECTION_PASSWORD, CONNECTION_URL, CONNECTION_USER } from "../open-database.ts";
+import { SHARED_SETTINGS, UTC_ONLY, keyModeFaults, tableFormatProblem } from "./sink-options.ts";
+import { JdbcSinkTask } from "./sink-task.ts";
+import { placeholderTest } from "./unavailable.ts";
+
+const NAMES = {
+  keyMode: "primary.key.mode",
+  keyFields: "primary.key.fields",
+  createTables: "schema.evolution=basic",
+  addColumns: "schema.evolution=basic",
+  selectFields: "field.include.list",
+};
+
+const TABLE_NAMING = unsupportedSetting(
+  "set collection.name.format, or rename topics with RegexRouter",
+  "io.debezium.sink.naming.DefaultCollectionNamingStrategy",
+  "io.debezium.connector.jdbc.naming.DefaultTableNamingStrategy",
+);
+const confluentSetting = (own: string) => unsupportedSetting(`this connector calls it ${own}`);
+
+/** Entries are `field` or `topic:field`. */
+function fieldFilter(included: readonly string[], excluded: readonly string[]) {
+  const has = (list: readonly string[], topic: string, field: string) =>
+    list.length > 0 && (list.includes(field) || list.includes(`${topic}:${field}`));
+  return (topic: string, field: string) =>
+    (included.length === 0 || has(included, topic, field)) && !has(excluded, topic, field);
+}
+
+export const debeziumJdbcSink = defineSink({
+  name: "DebeziumJdbcSink",
+  aliases: ["io.debezium.connector.jdbc.JdbcSinkConnector"],
+  version: "1.0",
+  type: "sink",
+  doc: "Writes change events to SQLite or PostgreSQL tables, with the settings of Debezium's JDBC sink.",
+  config: {
+    ...CONNECTION_URL,
+    "connection.username": CONNECTION_USER,
+    "connection.password": CONNECTION_PASSWORD,
+    "collection.name.format": {
+      type: "string",
+      doc: "The table name, with the placeholders ${topic} (dots become underscores), ${source.schema} and ${source.table}.",
+      default: "${topic}",
+      importance: "high",
+      check: tableFormatProblem,
+    },
+    "table.name.format": {
+      type: "string",
+      doc: "The former name of collection.name.format.",
+      default: null,
+      hidden: true,
+      check: tableFormatProblem,
+    },
+    "primary.key.mode": {
+      type: "string",
+      doc: "Where the primary key comes from: the record's key, value or headers, or its topic, partition and offset (kafka).",
+      default: "none",
+      oneOf: ["none", "kafka", "record_key", "record_value", "record_header"],
+      importance: "high",
+    },
+    "primary.key.fields": {
+      type: "list",
+      doc: "The primary key columns; by default all fields that primary.key.mode selects.",
+      default: [],
+    },
+    ...SHARED_SETTINGS,
+    "schema.evolution": {
+      type: "string",
+      doc: "With basic, missing tables and columns are created.",
+      default: "none",
+      oneOf: ["none", "basic"],
+      importance: "high",
+    },
+    "field.include.list": { type: "list", doc: "The fields to write, as field or topic:field.", default: [] },
+    "field.exclude.list": { type: "list", doc: "The fields to leave out, as field or topic:field.", default: [] },
+    "quote.identifiers": {
+      type: "boolean",
+      doc: "With false, table and column names are case-insensitive and created in lower case.",
+      default: false,
+      importance: "low",
+    },
+    "use.time.zone": UTC_ONLY,
+    "database.time_zone": UTC_ONLY,
+    "collection.naming.strategy": TABLE_NAMING,
+    "table.naming.strategy": TABLE_NAMING,
+    "collection.table.format": unsupportedSetting("use ${source.table} in collection.name.format", "${table}"),
+    "column.naming.strategy": unsupportedSetting(
+      "rename fields with the ReplaceField transform",
+      "io.debezium.connector.jdbc.naming.DefaultColumnNamingStrategy",
+    ),
+    "connection.user": confluentSetting("connection.username"),
+    "pk.mode": confluentSetting("primary.key.mode"),
+    "pk.fields": confluentSetting("primary.key.fields"),
+    "fields.whitelist": confluentSetting("field.include.list"),
+  },
+  validate(config) {
+    const faults = keyModeFaults(config, config["primary.key.mode"], config["primary.key.fields"], NAMES);
+    if (config["field.include.list"].length > 0 && config["field.exclude.list"].length > 0)
+      faults.push({ setting: "field.exclude.list", message: "set field.include.list or field.exclude.list, not both" });
+    return faults;
+  },
+  task(config) {
+    const format = config["collection.name.format"];
+    return new JdbcSinkTask({
+      connection: {
+        address: parseConnectionUrl(config["connection.url"]),
+        user: config["connection.username"],
+        password: config["connection.password"],
+      },
+      tableFormat: format === "${topic}" ? (config["table.name.format"] ?? format) : format,
+      replacesDotsInTopic: true,
+      foldsNames: !config["quote.identifiers"],
+      insertMode: config["insert.mode"],
+      keyMode: config["primary.key.mode"],
+      keyFields: config["primary.key.fields"],
+      isWanted: fieldFilter(config["field.include.list"], config["field.exclude.list"]),
+      isUnavailable: placeholderTest(config["unavailable.value.placeholder"]),
+      deletes: config["delete.enabled"] ? "apply" : "skip",
+      truncates: config["truncate.enabled"],
+      createsTables: config["schema.evolution"] === "basic",
+      addsColumns: config["schema.evolution"] === "basic",
+      names: NAMES,
+    });
+  },
+});

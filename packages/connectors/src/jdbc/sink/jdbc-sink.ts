@@ -1,0 +1,99 @@
+/** The sink with the settings of Confluent's JDBC sink. */
+import type { SettingFault } from "@vitrine/connect/plugin";
+import { defineSink, unsupportedSetting } from "@vitrine/connect/plugin";
+import { parseConnectionUrl } from "../connection-url.ts";
+import { CONNECTION_PASSWORD, CONNECTION_URL, CONNECTION_USER } from "../open-database.ts";
+import { SHARED_SETTINGS, UTC_ONLY, keyModeFaults, tableFormatProblem } from "./sink-options.ts";
+import { JdbcSinkTask } from "./sink-task.ts";
+import { placeholderTest } from "./unavailable.ts";
+
+const NAMES = {
+  keyMode: "pk.mode",
+  keyFields: "pk.fields",
+  createTables: "auto.create=true",
+  addColumns: "auto.evolve=true",
+  selectFields: "fields.whitelist",
+};
+
+export const jdbcSink = defineSink({
+  name: "JdbcSink",
+  aliases: [
+    "JdbcSinkConnector",
+    "io.confluent.connect.jdbc.JdbcSinkConnector",
+    "io.aiven.connect.jdbc.JdbcSinkConnector",
+  ],
+  version: "1.0",
+  type: "sink",
+  doc: "Writes records as rows to SQLite or PostgreSQL tables.",
+  config: {
+    ...CONNECTION_URL,
+    "connection.user": CONNECTION_USER,
+    "connection.password": CONNECTION_PASSWORD,
+    "table.name.format": {
+      type: "string",
+      doc: "The table name, with the placeholders ${topic}, ${source.schema} and ${source.table}.",
+      default: "${topic}",
+      importance: "high",
+      check: tableFormatProblem,
+    },
+    "pk.mode": {
+      type: "string",
+      doc: "Where the primary key comes from: the record's key, its value, or its topic, partition and offset (kafka).",
+      default: "none",
+      oneOf: ["none", "kafka", "record_key", "record_value"],
+      importance: "high",
+    },
+    "pk.fields": {
+      type: "list",
+      doc: "The primary key columns; by default all fields of the record's key.",
+      default: [],
+      importance: "high",
+    },
+    ...SHARED_SETTINGS,
+    "fields.whitelist": { type: "list", doc: "The fields to write; by default all.", default: [] },
+    "auto.create": { type: "boolean", doc: "Creates missing tables.", default: false },
+    "auto.evolve": { type: "boolean", doc: "Adds missing columns.", default: false },
+    "quote.sql.identifiers": {
+      type: "string",
+      doc: "With never, table and column names are case-insensitive and created in lower case.",
+      default: "always",
+      oneOf: ["always", "never"],
+      importance: "low",
+    },
+    "db.timezone": UTC_ONLY,
+    "date.timezone": unsupportedSetting("dates are written without a time zone", "DB_TIMEZONE", "UTC"),
+    "timestamp.fields.list": unsupportedSetting("convert these fields with the TimestampConverter transform"),
+    "table.name.normalize": unsupportedSetting("set table.name.format, or rename topics with RegexRouter", "false"),
+    "topics.to.tables.mapping": unsupportedSetting("rename topics with the RegexRouter transform"),
+  },
+  validate(config) {
+    const { "pk.mode": keyMode, "pk.fields": fields } = config;
+    const faults: SettingFault[] = keyModeFaults(config, keyMode, fields, NAMES);
+    if (keyMode === "record_value" && fields.length === 0)
+      faults.push({ setting: "pk.fields", message: "pk.mode=record_value needs the key's fields in pk.fields" });
+    return faults;
+  },
+  task(config) {
+    const wanted = new Set(config["fields.whitelist"]);
+    return new JdbcSinkTask({
+      connection: {
+        address: parseConnectionUrl(config["connection.url"]),
+        user: config["connection.user"],
+        password: config["connection.password"],
+      },
+      tableFormat: config["table.name.format"],
+      replacesDotsInTopic: false,
+      foldsNames: config["quote.sql.identifiers"] === "never",
+      insertMode: config["insert.mode"],
+      keyMode: config["pk.mode"],
+      keyFields: config["pk.fields"],
+      isWanted: (_topic, field) => wanted.size === 0 || wanted.has(field),
+      isUnavailable: placeholderTest(config["unavailable.value.placeholder"]),
+      deletes: config["delete.enabled"] ? "apply" : "reject",
+      truncates: config["truncate.enabled"],
+      createsTables: config["auto.create"],
+      addsColumns: config["auto.evolve"],
+      names: NAMES,
+    });
+  },
+});

@@ -1,0 +1,223 @@
+/** What a record means for a table: a row to write or delete, with its values decoded. */
+import type { ConnectValue, Schema, SchemaAndValue, SinkRecord } from "@vitrine/connect/plugin";
+import { isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
+import { ownValue } from "@vitrine/core";
+import { type ColumnKind, type FieldType, fieldType, labelOf } from "../field-type.ts";
+import { type FieldTypes, rowSchemaOf, typesFromHeader, typesFromSchema } from "../type-headers.ts";
+import { RecordError, type SinkOptions } from "./sink-options.ts";
+
+export interface Cell {
+  readonly name: string;
+  /** null: neither a schema nor a header gives it. */
+  readonly type: FieldType | null;
+  readonly value: ConnectValue;
+}
+
+export interface RowChange {
+  readonly type: "write" | "delete" | "truncate";
+  readonly table: string;
+  readonly keys: readonly Cell[];
+  readonly others: readonly Cell[];
+  /** Fields whose values did not change and are not in the record. */
+  readonly unavailable: readonly Cell[];
+  /** For the two halves of a key change: the new key of the delete, the old key of the write. */
+  readonly otherKey: readonly Cell[] | null;
+  /** `json`: a plain object without types, which omits what is null. */
+  readonly origin: "envelope" | "typed" | "json";
+  /** The position of a change in its source's log. */
+  readonly lsn: number | null;
+}
+
+type Members = { readonly [name: string]: ConnectValue };
+
+const KAFKA_COLUMNS = ["__connect_topic", "__connect_partition", "__connect_offset"];
+const KAFKA_TYPES = ["string", "int32", "int64"].map((label) => fieldType(label));
+const NONE: readonly Cell[] = [];
+
+/** null: the record changes no row. Throws if the record lacks what the settings require. */
+export function rowChange(record: SinkRecord, options: SinkOptions): RowChange | null {
+  const { schema, value } = record.value;
+  const envelope = isEnvelope(record.value) ? (value as Members) : null;
+  const op = envelope === null ? (value === null ? "d" : "c") : envelope["op"];
+  const type = op === "d" ? "delete" : op === "t" ? "truncate" : "write";
+  if (type === "write" && op !== "c" && op !== "u" && op !== "r") return null;
+  if ((type === "truncate" && !options.truncates) || (type === "delete" && options.deletes === "skip")) return null;
+  if (type === "delete" && options.deletes === "reject")
+    throw new RecordError(
+      `the record has no value; with delete.enabled=true and ${options.names.keyMode}=record_key it deletes its row`,
+    );
+  const source = envelope?.["source"] ?? null;
+  const table = tableOf(record, source, options);
+  if (table === null) return null;
+  const rowSchema = schema && envelope !== null ? rowSchemaOf(schema) : schema;
+  const types = typesOf(record, "value", rowSchema);
+  const cells = type === "write" ? valueCells(envelope === null ? value : (envelope["after"] ?? null), types) : NONE;
+  const origin = envelope === null ? (types === null ? "json" : "typed") : "envelope";
+  const keys = type === "truncate" ? NONE : keysOf(record, cells, origin, options);
+  const others: Cell[] = [];
+  const unavailable: Cell[] = [];
+  for (const cell of cells)
+    if (options.isWanted(record.topic, cell.name) && !keys.some(({ name }) => name === cell.name))
+      if (options.isUnavailable(cell.value)) unavailable.push(cell);
+      else others.push(decoded(cell));
+  const lsn = isMembers(source) && typeof source["lsn"] === "number" ? source["lsn"] : null;
+  const otherKey = options.keyMode === "record_key" ? otherKeyOf(record, type, keys) : null;
+  return { type, table, keys: keys.map(decoded), others, unavailable, otherKey, origin, lsn };
+}
+
+/** The kind of column that the cell needs; null: it has neither a type nor a value. */
+export function kindOf({ type, value }: Cell, isKey: boolean): ColumnKind | null {
+  if (type !== null) return type.kind;
+  if (value === null) return null;
+  if (value instanceof Uint8Array) return "bytes";
+  if (typeof value === "object") return "json";
+  if (typeof value === "boolean") return "boolean";
+  if (typeof value === "string") return "text";
+  return isKey && (typeof value === "bigint" || Number.isInteger(value)) ? "integer" : "number";
+}
+
+/** The start of a value, for messages. */
+export function excerpt(value: ConnectValue): string {
+  const text = jsonOf(value);
+  return text.length > 60 ? `${text.slice(0, 60)}...` : text;
+}
+
+function isEnvelope({ schema, value }: SchemaAndValue): boolean {
+  if (!isMembers(value)) return false;
+  if (schema?.name?.endsWith(".Envelope")) return true;
+  return typeof value["op"] === "string" && isMembers(value["source"] ?? null) && "after" in value;
+}
+
+function tableOf(record: SinkRecord, source: ConnectValue, options: SinkOptions): string | null {
+  const { tableFormat, replacesDotsInTopic } = options;
+  if (!tableFormat.includes("${")) return tableFormat;
+  // A tombstone has no source, and follows a delete event that has one.
+  if (record.value.value === null && tableFormat.includes("${source.")) return null;
+  return tableFormat.replaceAll(/\$\{(?:topic|source\.(\w+))\}/g, (placeholder, field?: string) => {
+    if (field === undefined) return replacesDotsInTopic ? record.topic.replaceAll(".", "_") : record.topic;
+    const part = isMembers(source) ? ownValue(source, field) : undefined;
+    if (typeof part === "string") return part;
+    throw new RecordError(`the table name needs ${placeholder}, which only a record in Debezium's envelope has`);
+  });
+}
+
+function typesOf(record: SinkRecord, part: "key" | "value", schema: Schema | null | undefined): FieldTypes | null {
+  if (schema?.type === "struct") return typesFromSchema(schema);
+  return record.headers.length === 0 ? null : typesFromHeader(record.headers, part);
+}
+
+function valueCells(row: ConnectValue, types: FieldTypes | null): readonly Cell[] {
+  if (!isMembers(row))
+    throw new RecordError("the record's value is not an object with fields; for JSON, use JsonConverter");
+  return cellsOf(row, types);
+}
+
+function cellsOf(row: Members, types: FieldTypes | null): readonly Cell[] {
+  const cells = Object.keys(row).map((name) => ({ name, type: types?.get(name) ?? null, value: ownValue(row, name)! }));
+  const unknown = types === null ? undefined : cells.find(({ type }) => type === null);
+  if (unknown === undefined) return cells;
+  // Renamed after the header was written: its number or base64 text would be stored undecoded.
+  for (const [name, type] of types!)
+    if (type.isEncoded && name !== "" && !Object.hasOwn(row, name))
+      throw new RecordError(
+        `the type header names the field ${name}, which a transform may have renamed to ${unknown.name}; ` +
+          "transform in the source connector, or use converters with schemas",
+      );
+  return cells;
+}
+
+function decoded(cell: Cell): Cell {
+  const { name, type, value } = cell;
+  if (!type?.isEncoded) return cell;
+  try {
+    return { name, type, value: type.decode(value) };
+  } catch (error) {
+    const reason = (error as Error).message;
+    throw new RecordError(`${excerpt(value)} in the field ${name} is not a valid ${type.kind} value: ${reason}`);
+  }
+}
+
+function keysOf(
+  record: SinkRecord,
+  cells: readonly Cell[],
+  origin: RowChange["origin"],
+  options: SinkOptions,
+): readonly Cell[] {
+  const { keyMode, keyFields } = options;
+  switch (keyMode) {
+    case "none":
+      return NONE;
+    case "kafka": {
+      const { topic, partition, offset } = record.original;
+      const names = keyFields.length === KAFKA_COLUMNS.length ? keyFields : KAFKA_COLUMNS;
+      return [topic, partition, offset].map((value, at) => ({ name: names[at]!, type: KAFKA_TYPES[at]!, value }));
+    }
+    case "record_key":
+      return recordKey(record, origin, options);
+    case "record_value":
+      return chosen(cells, "value", options);
+    case "record_header": {
+      const own = record.headers.filter(({ key }) => !/^__(?:vitrine|debezium)\./.test(key));
+      const all = own.map(({ key, schema, value }) => plainCell(key, { schema: schema ?? null, value }));
+      return chosen(all, "headers", options);
+    }
+  }
+}
+
+const plainCell = (name: string, { schema, value }: SchemaAndValue): Cell => ({
+  name,
+  type: schema ? fieldType(labelOf(schema)) : null,
+  value,
+});
+
+function recordKey(record: SinkRecord, origin: RowChange["origin"], options: SinkOptions): readonly Cell[] {
+  const { keyFields, names } = options;
+  const { schema, value } = record.key;
+  if (value === null)
+    throw new RecordError(`the record has no key, and ${names.keyMode}=record_key takes the row's key from it`);
+  const types = typesOf(record, "key", schema);
+  if (isMembers(value)) return chosen(cellsOf(value, types), "key", options);
+  // StringConverter, the default for keys, writes a struct as JSON.
+  const object = objectIn(value);
+  const isConverted = object !== null && Object.keys(object).join() === "schema,payload";
+  if (origin === "envelope" && (isConverted || (typeof value === "string" && value.startsWith("Struct{"))))
+    throw new RecordError(
+      `the key ${excerpt(value)} cannot be read as fields; set key.converter to JsonConverter in both connectors`,
+    );
+  if (object !== null && !isConverted && keyFields.every((field) => Object.hasOwn(object, field)))
+    return chosen(cellsOf(object, types), "key", options);
+  if (keyFields.length !== 1)
+    throw new RecordError(`the record's key is a single value; name its column in ${names.keyFields}`);
+  const type = types?.get("");
+  if (type === undefined) return [plainCell(keyFields[0]!, record.key)];
+  const isCount = typeof value === "string" && /^(?:date|time|timestamp)$/.test(type.kind) && /^-?\d+$/.test(value);
+  return [{ name: keyFields[0]!, type, value: isCount ? BigInt(value) : value }];
+}
+
+function objectIn(value: ConnectValue): Members | null {
+  if (isMembers(value)) return value;
+  if (typeof value !== "string" || !value.startsWith("{")) return null;
+  try {
+    return parseJson(value) as Members;
+  } catch {
+    return null;
+  }
+}
+
+function chosen(cells: readonly Cell[], part: string, { keyFields, names }: SinkOptions): readonly Cell[] {
+  if (keyFields.length === 0 && cells.length === 0) throw new RecordError(`the record's ${part} has no fields`);
+  return (keyFields.length === 0 ? cells.map(({ name }) => name) : keyFields).map((field) => {
+    const cell = cells.find(({ name }) => name === field);
+    if (cell !== undefined && cell.value !== null) return cell;
+    throw new RecordError(`the record's ${part} has no value for the key field ${field}; check ${names.keyFields}`);
+  });
+}
+
+/** Debezium writes a key change as a delete and a create, and names the other key in a header of each. */
+function otherKeyOf(record: SinkRecord, type: RowChange["type"], keys: readonly Cell[]): readonly Cell[] | null {
+  const name = type === "delete" ? "__debezium.newkey" : "__debezium.oldkey";
+  const header = record.headers.find(({ key }) => key === name);
+  const fields = header === undefined ? null : objectIn(header.value);
+  if (fields === null || !keys.every((key) => Object.hasOwn(fields, key.name))) return null;
+  return keys.map((key) => decoded({ ...key, value: ownValue(fields, key.name)! }));
+}

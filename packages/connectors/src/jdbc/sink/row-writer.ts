@@ -1,0 +1,136 @@
+/** Applies changes in order, in one transaction (IO40), and keeps the values that a change does not carry (IO46). */
+import type { Database, SqlRow, SqlValue } from "../database.ts";
+import type { MovedRows } from "./moved-rows.ts";
+import { type RowStep, equalities, keyOf, nameList, rowId, statementFor } from "./row-step.ts";
+import { RecordError, type SinkOptions } from "./sink-options.ts";
+import type { TargetColumn } from "./table-shapes.ts";
+
+export class RowWriter {
+  readonly #database: Database;
+  readonly #skipsDuplicates: boolean;
+  readonly #moved: MovedRows;
+
+  constructor(database: Database, options: SinkOptions, moved: MovedRows) {
+    this.#database = database;
+    this.#skipsDuplicates = options.keyMode === "kafka";
+    this.#moved = moved;
+  }
+
+  /** `isDeletedLater`: whether a change that has already arrived deletes the row of this step. */
+  async write(steps: readonly RowStep[], isDeletedLater: (step: RowStep) => boolean): Promise<void> {
+    await this.#database.begin();
+    try {
+      for (let from = 0, to = 1; from < steps.length; from = to++) {
+        const step = steps[from]!;
+        if (isBatchable(step)) {
+          while (to < steps.length && isBatchable(steps[to]!) && haveSameStatement(step, steps[to]!)) to += 1;
+          await this.#writeBatch(steps.slice(from, to));
+        } else if (!(await this.#writeOne(step)) && !isDeletedLater(step)) throw unavailableError(step);
+      }
+      await this.#database.execute("COMMIT");
+    } catch (error) {
+      await this.#database.execute("ROLLBACK").catch(() => undefined);
+      throw error;
+    }
+    // The same key change may happen again, with other values.
+    for (const step of steps)
+      if (step.otherKey !== null && step.type !== "delete")
+        this.#moved.delete(rowId(step.table, [...step.otherKey, ...keyOf(step)]));
+  }
+
+  async #writeBatch(steps: readonly RowStep[]): Promise<void> {
+    const database = this.#database;
+    const first = steps[0]!;
+    const statement = (rowCount: number) => statementFor(database, first, rowCount, this.#skipsDuplicates);
+    const isOneStatement = database.dialect === "postgresql" && first.type === "upsert";
+    for (const rows of isOneStatement ? withDistinctKeys(steps) : [steps.map(({ values }) => values)])
+      await database.executeRows(statement, rows);
+  }
+
+  /** false: values are unavailable, and no row has them. */
+  async #writeOne(step: RowStep): Promise<boolean> {
+    const { type, table, kept, otherKey } = step;
+    if (type === "truncate") await this.#database.execute(`DELETE FROM ${table.sqlName}`);
+    else if (type === "delete") await this.#deleteOldKey(step, otherKey!);
+    else if (type === "update") await this.#update(step, keyOf(step));
+    else if (kept.length === 0) await this.#writeBatch([step]);
+    else {
+      const old = otherKey && this.#moved.get(rowId(table, [...otherKey, ...keyOf(step)]));
+      if (old && kept.every(({ name }) => old.has(name))) {
+        const values = [...step.values, ...kept.map(({ name }) => old.get(name)!)];
+        await this.#writeBatch([{ ...step, columns: [...step.columns, ...kept], values }]);
+        return true;
+      }
+      if (type === "insert") return false;
+      // An upsert would violate the NOT NULL of a kept column even if the row exists.
+      if (await this.#update(step, keyOf(step))) return true;
+      // The two halves of a key change are in different partitions, and this one arrived first.
+      return otherKey !== null && this.#update(step, otherKey);
+    }
+    return true;
+  }
+
+  /** The first half of a key change. */
+  async #deleteOldKey(step: RowStep, newKey: SqlRow): Promise<void> {
+    const { table, values: oldKey } = step;
+    const condition = equalities(this.#database, step.columns, 0).join(" AND ");
+    const select = (list: string, key: SqlRow) =>
+      this.#database.query(`SELECT ${list} FROM ${table.sqlName} WHERE ${condition}`, key);
+    // Deleting a referenced row would fail, or cascade.
+    if (table.isReferenced && (await select("1", newKey)).length === 0) {
+      await this.#update({ ...step, values: newKey }, oldKey);
+      return;
+    }
+    const [row] = await select(nameList(table.columns), oldKey);
+    if (row === undefined) return;
+    const values = new Map(table.columns.map(({ name }, index) => [name, row[index]!]));
+    this.#moved.set(rowId(table, [...oldKey, ...newKey]), values);
+    await this.#writeBatch([step]);
+  }
+
+  /** Gives the row with `key` the values of the step, including its key. false: there is no such row. */
+  async #update(step: RowStep, key: SqlRow): Promise<boolean> {
+    const { table, columns, keyCount, values } = step;
+    const isSet = (column: TargetColumn, index: number) =>
+      index < keyCount ? key[index] !== values[index] : column.generated !== "always";
+    const set = columns.filter(isSet);
+    const bound: SqlValue[] = [...values.filter((_, index) => isSet(columns[index]!, index)), ...key];
+    const condition = equalities(this.#database, columns.slice(0, keyCount), set.length).join(" AND ");
+    if (set.length === 0)
+      return (await this.#database.query(`SELECT 1 FROM ${table.sqlName} WHERE ${condition}`, bound)).length > 0;
+    const assignments = equalities(this.#database, set, 0).join(", ");
+    return (await this.#database.execute(`UPDATE ${table.sqlName} SET ${assignments} WHERE ${condition}`, bound)) > 0;
+  }
+}
+
+function isBatchable({ type, kept, otherKey, columns }: RowStep): boolean {
+  if (type === "delete") return otherKey === null;
+  return (type === "insert" || type === "upsert") && kept.length === 0 && columns.length > 0;
+}
+
+function haveSameStatement(one: RowStep, other: RowStep): boolean {
+  return (
+    one.type === other.type &&
+    one.keyCount === other.keyCount &&
+    one.columns.length === other.columns.length &&
+    one.columns.every((column, index) => column === other.columns[index])
+  );
+}
+
+/** One PostgreSQL statement cannot upsert a row twice. Earlier versions are dropped only if nothing can observe them. */
+function withDistinctKeys(steps: readonly RowStep[]): SqlRow[][] {
+  const groups = [new Map<string, SqlRow>()];
+  for (const step of steps) {
+    const id = rowId(step.table, keyOf(step));
+    if (step.table.isOrderSensitive && groups.at(-1)!.has(id)) groups.push(new Map());
+    groups.at(-1)!.set(id, step.values);
+  }
+  return groups.map((group) => [...group.values()]);
+}
+
+function unavailableError({ kept }: RowStep): Error {
+  return new RecordError(
+    `the change does not carry the unchanged large values of ${nameList(kept)}, and no row has them; ` +
+      "copy the row first with a snapshot, or set REPLICA IDENTITY FULL on the source table",
+  );
+}

@@ -1,0 +1,88 @@
+/** The behaviour of a sink task, whether Confluent's or Debezium's settings describe it. */
+import type { ConfigOf, ConnectValue, SettingDefs, SettingFault } from "@vitrine/connect/plugin";
+import { unsupportedSetting } from "@vitrine/connect/plugin";
+import { UNAVAILABLE } from "../../unavailable-value.ts";
+import type { Connection } from "../open-database.ts";
+
+export interface SinkOptions {
+  readonly connection: Connection;
+  /** With the placeholders `${topic}` and `${source.NAME}`. */
+  readonly tableFormat: string;
+  readonly replacesDotsInTopic: boolean;
+  /** Names are lower-cased in PostgreSQL, as unquoted identifiers are. */
+  readonly foldsNames: boolean;
+  readonly insertMode: "insert" | "upsert" | "update";
+  readonly keyMode: "none" | "kafka" | "record_key" | "record_value" | "record_header";
+  readonly keyFields: readonly string[];
+  readonly isWanted: (topic: string, field: string) => boolean;
+  readonly isUnavailable: (value: ConnectValue) => boolean;
+  readonly deletes: "apply" | "reject" | "skip";
+  readonly truncates: boolean;
+  readonly createsTables: boolean;
+  readonly addsColumns: boolean;
+  /** How the connector's settings spell each fix, for messages. */
+  readonly names: {
+    readonly keyMode: string;
+    readonly keyFields: string;
+    readonly createTables: string;
+    readonly addColumns: string;
+    readonly selectFields: string;
+  };
+}
+
+/** The record is at fault, whatever the database's state. */
+export class RecordError extends Error {}
+
+/** The settings that both originals name alike. */
+export const SHARED_SETTINGS = {
+  "insert.mode": {
+    type: "string",
+    doc: "insert adds a row per record, upsert replaces the row with the same key, update changes existing rows only.",
+    default: "insert",
+    oneOf: ["insert", "upsert", "update"],
+    importance: "high",
+  },
+  "delete.enabled": {
+    type: "boolean",
+    doc: "A tombstone or delete event deletes the row with the record's key.",
+    default: false,
+  },
+  "truncate.enabled": { type: "boolean", doc: "A truncate event deletes all rows of its table.", default: false },
+  "unavailable.value.placeholder": {
+    type: "string",
+    doc: "What the CDC source sends instead of an unchanged large value.",
+    default: UNAVAILABLE,
+    importance: "low",
+    check: (value) => (value === "" ? "must not be empty" : null),
+  },
+} as const satisfies SettingDefs;
+
+export const UTC_ONLY = unsupportedSetting("timestamps are written in UTC", "UTC", "Etc/UTC", "GMT", "Z");
+
+export function tableFormatProblem(format: string): string | null {
+  const unknown = /\$\{(?!topic\}|source\.\w+\})[^}]*\}/.exec(format)?.[0];
+  return unknown === undefined ? null : `${unknown} is not a placeholder; use \${topic} or \${source.table}`;
+}
+
+export function keyModeFaults(
+  config: ConfigOf<typeof SHARED_SETTINGS>,
+  keyMode: SinkOptions["keyMode"],
+  keyFields: readonly string[],
+  names: SinkOptions["names"],
+): SettingFault[] {
+  const faults: SettingFault[] = [];
+  const { "insert.mode": insertMode, "delete.enabled": deletes } = config;
+  if (insertMode !== "insert" && keyMode === "none")
+    faults.push({
+      setting: names.keyMode,
+      message: `insert.mode=${insertMode} needs a key; set ${names.keyMode} to record_key, record_value or kafka`,
+    });
+  if (deletes && keyMode !== "record_key")
+    faults.push({ setting: "delete.enabled", message: `delete.enabled=true needs ${names.keyMode}=record_key` });
+  if (keyMode === "kafka" && keyFields.length !== 0 && keyFields.length !== 3)
+    faults.push({
+      setting: names.keyFields,
+      message: `${names.keyMode}=kafka needs no or three columns, for the topic, partition and offset`,
+    });
+  return faults;
+}

@@ -1,0 +1,123 @@
+/** The columns of the target tables, which are created or added if the settings allow it (IO43). */
+import { type Column, type Database, type Table, qualified, quoted } from "../database.ts";
+import { type Binder, binderFor } from "./column-value.ts";
+import { type Cell, type RowChange, kindOf } from "./row-change.ts";
+import { RecordError, type SinkOptions } from "./sink-options.ts";
+
+export interface TargetColumn extends Column {
+  readonly bind: Binder;
+}
+
+export interface TargetTable extends Table {
+  readonly columns: readonly TargetColumn[];
+  readonly column: (field: string) => TargetColumn | undefined;
+}
+
+const CACHED_TABLES_MAX = 1_000;
+
+const asciiLowerCase = (name: string) => name.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
+
+export class TableShapes {
+  readonly #database: Database;
+  readonly #options: SinkOptions;
+  readonly #tables = new Map<string, TargetTable>();
+
+  constructor(database: Database, options: SinkOptions) {
+    this.#database = database;
+    this.#options = options;
+  }
+
+  /** The table, if it is known to have every column that the change needs. */
+  known(change: RowChange): TargetTable | undefined {
+    const table = this.#tables.get(change.table);
+    return table !== undefined && missingIn(table, change).length === 0 ? table : undefined;
+  }
+
+  forget(): void {
+    this.#tables.clear();
+  }
+
+  /** Reads the table's definition and makes it fit. null: it does not exist, so there is nothing to delete. */
+  async prepare(change: RowChange): Promise<TargetTable | null> {
+    const { createsTables, addsColumns, names } = this.#options;
+    let table = await this.#read(change.table);
+    if (table === null && !createsTables)
+      throw new RecordError(`it does not exist; create it, or set ${names.createTables}`);
+    if (table === null && change.type !== "write") return null;
+    table ??= await this.#alter(change.table, this.#createStatement(change), () => true);
+    for (const cell of missingIn(table, change)) {
+      if (change.keys.includes(cell))
+        throw new RecordError(`it has no column for the key field ${cell.name}; check ${names.keyFields}`);
+      if (!addsColumns)
+        throw new RecordError(
+          `it has no column ${cell.name}; add it, set ${names.addColumns}, or select fields with ${names.selectFields}`,
+        );
+      const statement = `ALTER TABLE ${table.sqlName} ADD COLUMN ${this.#definition(cell, false)}`;
+      table = await this.#alter(change.table, statement, (altered) => altered.column(cell.name) !== undefined);
+    }
+    return table;
+  }
+
+  #createStatement({ table, keys, others, unavailable }: RowChange): string {
+    const typed = [...others, ...unavailable].filter((cell) => kindOf(cell, false) !== null);
+    const lines = [
+      ...keys.map((cell) => `${this.#definition(cell, true)} NOT NULL`),
+      ...typed.map((cell) => this.#definition(cell, false)),
+    ];
+    if (lines.length === 0) throw new RecordError("it does not exist, and the record has no field to create it from");
+    if (keys.length > 0) lines.push(`PRIMARY KEY (${keys.map(({ name }) => quoted(this.#folded(name))).join(", ")})`);
+    return `CREATE TABLE IF NOT EXISTS ${qualified(this.#parts(table))} (${lines.join(", ")})`;
+  }
+
+  #definition(cell: Cell, isKey: boolean): string {
+    if (this.#database.dialect === "postgresql" && Buffer.byteLength(cell.name) > 63)
+      throw new RecordError(`the field name ${cell.name} is longer than 63 bytes; rename it with ReplaceField`);
+    const type = this.#database.columnType(kindOf(cell, isKey)!, cell.type?.isArray ?? false);
+    return `${quoted(this.#folded(cell.name))} ${type}`;
+  }
+
+  /** Another task may make the same change at the same time, so the resulting definition decides. */
+  async #alter(name: string, statement: string, isDone: (table: TargetTable) => boolean): Promise<TargetTable> {
+    const failure = await this.#database.execute(statement).then(
+      () => null,
+      (error: unknown) => error,
+    );
+    const table = await this.#read(name);
+    if (table !== null && isDone(table)) return table;
+    throw failure ?? new RecordError("it was changed again while it was being altered");
+  }
+
+  async #read(name: string): Promise<TargetTable | null> {
+    const database = this.#database;
+    const found =
+      (await database.table(this.#parts(name))) ??
+      (this.#options.foldsNames ? await database.table(name.split(".")) : null);
+    if (found === null) return null;
+    const columns = found.columns.map((column) => ({ ...column, bind: binderFor(database.dialect, column) }));
+    const exact = new Map(columns.map((column) => [column.name, column]));
+    const ignoresCase = database.dialect === "sqlite" || this.#options.foldsNames;
+    const lowerCase = new Map(ignoresCase ? columns.map((column) => [asciiLowerCase(column.name), column]) : []);
+    const column = (field: string) => exact.get(field) ?? lowerCase.get(asciiLowerCase(field));
+    const table = { ...found, columns, column };
+    if (this.#tables.size >= CACHED_TABLES_MAX) this.#tables.clear();
+    this.#tables.set(name, table);
+    return table;
+  }
+
+  #parts(name: string): readonly string[] {
+    return this.#database.dialect === "sqlite" ? [name] : this.#folded(name).split(".");
+  }
+
+  #folded(name: string): string {
+    return this.#options.foldsNames && this.#database.dialect === "postgresql" ? asciiLowerCase(name) : name;
+  }
+}
+
+/** A null without a type needs no column. */
+function missingIn(table: TargetTable, { keys, others }: RowChange): Cell[] {
+  const missing: Cell[] = [];
+  for (const cell of keys) if (table.column(cell.name) === undefined) missing.push(cell);
+  for (const cell of others)
+    if (table.column(cell.name) === undefined && kindOf(cell, false) !== null) missing.push(cell);
+  return missing;
+}

@@ -1,0 +1,60 @@
+/**
+ * JSON without a schema turns a date into 19797 and 12.50 into "BOI=". The database sources therefore name the types of
+ * such a record's fields in a header, from which the sink decodes them (IO44). Keys and values stay as they are.
+ */
+import type { ConnectHeader, Schema } from "@vitrine/connect/plugin";
+import { type FieldType, fieldType, labelOf } from "./field-type.ts";
+
+export type FieldTypes = ReadonlyMap<string, FieldType>;
+type Part = "key" | "value";
+
+const HEADER_NAMES = { key: "__vitrine.key.types", value: "__vitrine.value.types" } as const;
+const CACHED_HEADERS_MAX = 1_000;
+
+const headerOfSchema = new WeakMap<Schema, string | null>();
+const typesOfSchema = new WeakMap<Schema, FieldTypes>();
+const typesOfHeader = new Map<string, FieldTypes>();
+
+/** The schema of the row in a Debezium envelope; null: it is not an envelope. */
+export function rowSchemaOf({ name, fields = [] }: Schema): Schema | null {
+  return name?.endsWith(".Envelope") ? (fields.find(({ field }) => field === "after")?.schema ?? null) : null;
+}
+
+/** `id=int32&total=Decimal:2`; null: JSON loses nothing of this schema's values. */
+function headerText(schema: Schema): string | null {
+  // A key that is not a struct has the empty name.
+  const { fields = [{ field: "", schema }] } = rowSchemaOf(schema) ?? schema;
+  const labels = fields.map((one) => [encodeURIComponent(one.field), labelOf(one.schema)] as const);
+  if (!labels.some(([, label]) => fieldType(label).isEncoded)) return null;
+  return labels.map((pair) => pair.join("=")).join("&");
+}
+
+/** For `SourceConnector.schemaHeader`. */
+export function typeHeader(schema: Schema, part: Part): ConnectHeader | null {
+  let value = headerOfSchema.get(schema);
+  if (value === undefined) headerOfSchema.set(schema, (value = headerText(schema)));
+  return value === null ? null : { key: HEADER_NAMES[part], schema: { type: "string" }, value };
+}
+
+export function typesFromSchema(schema: Schema): FieldTypes {
+  let types = typesOfSchema.get(schema);
+  if (types === undefined) {
+    const { fields = [{ field: "", schema }] } = schema;
+    types = new Map(fields.map((one) => [one.field, fieldType(labelOf(one.schema))]));
+    typesOfSchema.set(schema, types);
+  }
+  return types;
+}
+
+export function typesFromHeader(headers: readonly ConnectHeader[], part: Part): FieldTypes | null {
+  const value = headers.findLast(({ key }) => key === HEADER_NAMES[part])?.value;
+  const text = value instanceof Uint8Array ? Buffer.from(value).toString() : value;
+  if (typeof text !== "string") return null;
+  let types = typesOfHeader.get(text);
+  if (types === undefined) {
+    if (typesOfHeader.size >= CACHED_HEADERS_MAX) typesOfHeader.clear();
+    types = new Map([...new URLSearchParams(text)].map(([name, label]) => [name, fieldType(label)]));
+    typesOfHeader.set(text, types);
+  }
+  return types;
+}

@@ -1,0 +1,120 @@
+/** Connect's encodings of decimals, dates and times as SQL literals, and back, without losing a digit. */
+
+const DAY_SECONDS = 86_400n;
+/** The Gregorian calendar repeats every 400 years, which extends `Date` to PostgreSQL's range. */
+const ERA_DAYS = 146_097;
+const DAY_MS = 86_400_000;
+
+const two = (number: number | bigint) => String(number).padStart(2, "0");
+
+export const floorDivide = (value: bigint, divisor: bigint) => value / divisor - (value % divisor < 0n ? 1n : 0n);
+
+/** `bytes` is a big-endian two's complement integer. */
+export function decimalText(bytes: Uint8Array, scale: number): string {
+  const unscaled =
+    bytes.length === 0 ? 0n : BigInt.asIntN(bytes.length * 8, BigInt(`0x${Buffer.from(bytes).toString("hex")}`));
+  if (scale <= 0) return String(unscaled * 10n ** BigInt(-scale));
+  const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, "0");
+  return `${unscaled < 0n ? "-" : ""}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
+}
+
+/** A number without leading or trailing zeros: `digits` times ten to the power of `exponent`. */
+export interface ExactNumber {
+  readonly digits: string;
+  readonly exponent: number;
+}
+
+/** null: the text is not a finite number. */
+export function parseNumber(text: string): ExactNumber | null {
+  const [, sign, whole = "", fraction = "", power = "0"] =
+    /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i.exec(text.trim()) ?? [];
+  const all = whole + fraction;
+  if (all === "") return null;
+  let end = all.length;
+  while (all[end - 1] === "0") end -= 1;
+  if (end === 0) return { digits: "0", exponent: 0 };
+  const digits = (sign === "-" ? "-" : "") + all.slice(0, end).replace(/^0+/, "");
+  return { digits, exponent: Number(power) + whole.length - end };
+}
+
+export function isSameNumber(one: string, other: string): boolean {
+  const [a, b] = [parseNumber(one), parseNumber(other)];
+  return a?.digits === b?.digits && a?.exponent === b?.exponent;
+}
+
+/** The shortest decimal that identifies a 32-bit float: 0.1 instead of 0.10000000149011612. */
+export function shortestFloat32(value: number): number {
+  if (value === 0 || !Number.isFinite(value)) return value;
+  for (let digits = 1; digits < 10; digits++) {
+    const short = Number(value.toPrecision(digits));
+    if (Math.fround(short) === Math.fround(value)) return short;
+  }
+  return value;
+}
+
+/** `2026-01-31`, with `time` appended before the era, as in `0044-03-15 12:00:00 BC`. */
+export function dateText(epochDays: number, time = ""): string {
+  const eras = Math.floor(epochDays / ERA_DAYS);
+  const date = new Date((epochDays - eras * ERA_DAYS) * DAY_MS);
+  const year = date.getUTCFullYear() + eras * 400;
+  const yearText = String(year > 0 ? year : 1 - year).padStart(4, "0");
+  return `${yearText}-${two(date.getUTCMonth() + 1)}-${two(date.getUTCDate())}${time}${year > 0 ? "" : " BC"}`;
+}
+
+/** `12:30:00.123456`, with nine digits only if they are needed. Hours are not limited to a day. */
+export function timeText(nanoseconds: bigint): string {
+  if (nanoseconds < 0n) return `-${timeText(-nanoseconds)}`;
+  const seconds = nanoseconds / 1_000_000_000n;
+  const fraction = String(nanoseconds % 1_000_000_000n).padStart(9, "0");
+  const digits = fraction.endsWith("000") ? fraction.slice(0, 6) : fraction;
+  return `${two(seconds / 3600n)}:${two((seconds / 60n) % 60n)}:${two(seconds % 60n)}.${digits}`;
+}
+
+/** `2026-01-31 12:30:00.123456`, in UTC. */
+export function timestampText(epochNanoseconds: bigint, offset = ""): string {
+  const dayNs = DAY_SECONDS * 1_000_000_000n;
+  const days = floorDivide(epochNanoseconds, dayNs);
+  return dateText(Number(days), ` ${timeText(epochNanoseconds - days * dayNs)}${offset}`);
+}
+
+/** Microseconds since midnight; null: the text is not a time of day. */
+export function parseTimeUs(text: string): bigint | null {
+  const [, hours, minutes = "0", seconds = "0", fraction = ""] =
+    /^(\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,6})0*)?)?$/.exec(text) ?? [];
+  if (hours === undefined) return null;
+  const whole = Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds);
+  return BigInt(whole * 1_000_000 + Number(fraction.padEnd(6, "0")));
+}
+
+export interface ParsedTimestamp {
+  /** Since 1970. A text without an offset is read as UTC. */
+  readonly microseconds: bigint;
+  readonly hasOffset: boolean;
+}
+
+const TIMESTAMP = /^(\d{4,7})-(\d\d)-(\d\d)(?:[ T]([\d:.]+) ?(Z|[+-]\d\d(?::?\d\d)?)?)?( BC)?$/;
+
+/** Reads a date or timestamp as PostgreSQL and SQLite write it; null: it is neither. */
+export function parseTimestamp(text: string): ParsedTimestamp | null {
+  const [, yearText, month, day, time = "00:00", offset, era] = TIMESTAMP.exec(text) ?? [];
+  const timeUs = parseTimeUs(time);
+  if (yearText === undefined || timeUs === null) return null;
+  const year = era === undefined ? Number(yearText) : 1 - Number(yearText);
+  const eras = Math.floor((year - 2000) / 400);
+  const date = new Date(Date.UTC(year - eras * 400, Number(month) - 1, Number(day)));
+  if (date.getUTCMonth() !== Number(month) - 1) return null;
+  const digits = (offset ?? "").replaceAll(/\D/g, "").padEnd(4, "0");
+  const minutes = (Number(digits.slice(0, 2)) * 60 + Number(digits.slice(2))) * (offset?.startsWith("-") ? -1 : 1);
+  const seconds = BigInt(date.getTime() / DAY_MS + eras * ERA_DAYS) * DAY_SECONDS - BigInt(minutes * 60);
+  return { microseconds: seconds * 1_000_000n + timeUs, hasOffset: offset !== undefined };
+}
+
+/** The inverse of `decimalText`; null: the text is not a finite number, or has more fraction digits. */
+export function decimalBytes(text: string, scale: number): Uint8Array | null {
+  const number = parseNumber(text);
+  if (number === null || (number.digits !== "0" && number.exponent + scale < 0)) return null;
+  const unscaled = BigInt(number.digits) * 10n ** BigInt(Math.max(0, number.exponent + scale));
+  const length = Math.floor((unscaled < 0n ? ~unscaled : unscaled).toString(2).length / 8) + 1;
+  const hex = BigInt.asUintN(length * 8, unscaled).toString(16);
+  return Buffer.from(hex.padStart(length * 2, "0"), "hex");
+}
