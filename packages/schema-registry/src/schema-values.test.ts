@@ -46,7 +46,7 @@ test("SR24 what cannot be read says why", async () => {
 /** Decodes `hex` with a schema of its own, and encodes the text again after `edit`. */
 async function edited(body: object, hex: string, edit = (text: string) => text) {
   const registry = new MemoryRegistry();
-  await registry.call("POST", "/subjects/orders-value/versions", body);
+  expect(await registry.call("POST", "/subjects/orders-value/versions", body)).toEqual([200, { id: 1 }]);
   const values = new SchemaValues(registry);
   const [read] = await values.decodeForEdit("orders", [Buffer.from(`0000000001${hex}`, "hex")]);
   const writer = await values.writerFor("orders", "1");

@@ -16,7 +16,7 @@ test("records of several topics are read by their schemas with one question for 
   } as unknown as HttpContext;
   const found = [1, 2, 3, 4].map((byte) => ({
     topic: byte % 2 === 0 ? "even" : "odd",
-    record: { value: Uint8Array.of(0, byte) } as unknown as LogRecord,
+    record: { key: null, headers: [], value: Uint8Array.of(0, byte) } as unknown as LogRecord,
   }));
   const read = await inFormatEach(context, "", "schema", found);
   expect(read.map(({ record }) => (record as { schemaFault?: string }).schemaFault)).toEqual([
