@@ -94,14 +94,19 @@ export interface WrittenRecord extends TopicOffset {
   readonly record: SourceRecord;
 }
 
+/** A position in one source partition. */
+export type SourceOffset = Pick<SourceRecord, "sourcePartition" | "sourceOffset">;
+
 export interface SourceTask {
   start?(context: SourceContext): Promise<void> | void;
   /** The next records, in order, or nothing; waits while there are none. `signal` ends the wait: a pause, or the end. */
   poll(signal: AbortSignal): Promise<readonly SourceRecord[] | undefined>;
+  /** Called after a poll without records. A position that has moved anyway is stored like the offset of a record. */
+  checkpoint?(): SourceOffset | null;
   /** These are in the log, replicated. In the order of the polls. */
   written?(records: readonly WrittenRecord[]): Promise<void> | void;
-  /** The offsets of all records told to `written` are kept: what is outside may forget them. */
-  committed?(): Promise<void> | void;
+  /** These offsets are stored, so the source may discard what precedes them. Later records may be written already. */
+  committed?(offsets: readonly SourceOffset[]): Promise<void> | void;
   stop?(): Promise<void> | void;
 }
 

@@ -8,6 +8,7 @@ export {
   type SinkTask,
   type SourceConnector,
   type SourceContext,
+  type SourceOffset,
   type SourceTask,
   type TaskConfig,
   type TaskContext,

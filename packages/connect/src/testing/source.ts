@@ -52,8 +52,10 @@ export async function startSource<Defs extends SettingDefs>(
         records.push(...batch);
         const places = batch.map((record) => ({ record, topic: record.topic, partition: 0, offset: written++ }));
         await task.written?.(places);
-        for (const record of batch) offsets.set(offsetKey(record.sourcePartition), record.sourceOffset);
-        await task.committed?.();
+        const checkpoint = batch.length === 0 ? task.checkpoint?.() : null;
+        const stored = new Map((checkpoint ? [checkpoint] : batch).map((one) => [offsetKey(one.sourcePartition), one]));
+        for (const [key, { sourceOffset }] of stored) offsets.set(key, sourceOffset);
+        await task.committed?.([...stored.values()]);
       }
       return records;
     },

@@ -37,7 +37,7 @@ const calls: ThreadCalls = {
   interrupt: () => source?.interrupt(),
   stopRetrying: () => stopping.abort(),
   written: (places) => source!.written(places),
-  committed: () => source!.committed(),
+  committed: (offsets) => source!.committed(offsets),
   startSink: async (start) => void (sink = await SinkSide.start(taskThread(start), start)),
   open: (partitions) => sink!.open(partitions),
   put: (pack, topicIds) => sink!.put(pack, topicIds),

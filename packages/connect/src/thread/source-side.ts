@@ -1,7 +1,7 @@
 /** A source's task in its thread: polls, converts, and hears where its records are. */
 import { parseSettings } from "../config/parse-settings.ts";
 import { offsetKey } from "../data/offset-key.ts";
-import type { SourceTask } from "../plugin/connector.ts";
+import type { SourceOffset, SourceTask } from "../plugin/connector.ts";
 import type { Position, SourceRecord } from "../plugin/record.ts";
 import { isRetriable, Moved } from "./call-port.ts";
 import { findPlugin } from "./load-plugins.ts";
@@ -50,12 +50,21 @@ export class SourceSide {
         if (signal.aborted && isRetriable(error)) return [];
         throw error;
       });
-    if (records === undefined || records.length === 0) return null;
+    if (records === undefined || records.length === 0) return this.#checkpoint();
     const { results, kept } = await this.#pipeline.toLog(records);
     // The task may use its list again for the next poll.
     if (this.hearsPlaces) this.#unplaced.push([...kept]);
     const pack = packRecords(results);
     return new Moved({ pack, offsets: offsetsAfter(records), read: records.length }, transferOf(pack));
+  }
+
+  /** A batch without records that only stores a position. */
+  #checkpoint(): Moved<SourceBatch> | null {
+    const checkpoint = this.#task.checkpoint?.() ?? null;
+    if (checkpoint === null) return null;
+    if (this.hearsPlaces) this.#unplaced.push([]);
+    const pack = packRecords([]);
+    return new Moved({ pack, offsets: offsetsAfter([checkpoint]), read: 0 }, transferOf(pack));
   }
 
   interrupt(): void {
@@ -82,8 +91,8 @@ export class SourceSide {
     }
   }
 
-  async committed(): Promise<void> {
-    await this.#task.committed?.();
+  async committed(offsets: SourceBatch["offsets"]): Promise<void> {
+    await this.#task.committed?.(offsets.map(([sourcePartition, sourceOffset]) => ({ sourcePartition, sourceOffset })));
   }
 
   async stop(): Promise<void> {
@@ -93,7 +102,7 @@ export class SourceSide {
 }
 
 /** By source partition; those of records that were left out count too. */
-function offsetsAfter(records: readonly SourceRecord[]): SourceBatch["offsets"] {
+function offsetsAfter(records: readonly SourceOffset[]): SourceBatch["offsets"] {
   const offsets = new Map<string, readonly [Position, Position]>();
   for (const [at, { sourcePartition, sourceOffset }] of records.entries()) {
     const next = records[at + 1]?.sourcePartition;

@@ -100,7 +100,7 @@ export type ThreadCalls = {
   stopRetrying(): void;
   /** Of the oldest batches that it has not heard of. */
   written(places: readonly Places[]): Promise<void>;
-  committed(): Promise<void>;
+  committed(offsets: SourceBatch["offsets"]): Promise<void>;
   startSink(start: TaskStart): Promise<void>;
   open(partitions: readonly TopicPartition[]): Promise<void>;
   put(pack: RecordPack, topicIds: TopicIds): Promise<void>;

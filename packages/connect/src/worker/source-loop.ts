@@ -183,7 +183,7 @@ class SourceLoop {
           );
     counters.written += places.offsets.reduce((sum, offset) => sum + (offset < 0 ? 0 : 1), 0);
     if (this.#tellsPlaces) await thread.calls.call("written", [placesOfEach(batches, places)]);
-    if (this.#transactional !== null) await thread.calls.call("committed", []);
+    if (this.#transactional !== null) await thread.calls.call("committed", [[...offsets.values()]]);
     else for (const [key, offset] of offsets) this.#offsets.set(key, offset);
   }
 
@@ -197,7 +197,7 @@ class SourceLoop {
     this.#flushing = this.#flushing.then(async () => {
       try {
         await host.keepOffsets(spec.connector, [...offsets.values()]);
-        await thread.calls.call("committed", []);
+        await thread.calls.call("committed", [[...offsets.values()]]);
       } catch (error) {
         if (mayPass(error)) {
           // The records are written: the next time will do. What came since counts more.
