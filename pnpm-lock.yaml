@@ -177,9 +177,6 @@ catalogs:
     pg:
       specifier: 8.23.1
       version: 8.23.1
-    pg-logical-replication:
-      specifier: 2.5.0
-      version: 2.5.0
     pino:
       specifier: 10.4.0
       version: 10.4.0
@@ -698,9 +695,6 @@ importers:
       pg:
         specifier: 'catalog:'
         version: 8.23.1
-      pg-logical-replication:
-        specifier: 'catalog:'
-        version: 2.5.0
       postgres-array:
         specifier: 'catalog:'
         version: 3.0.4
@@ -3865,9 +3859,6 @@ packages:
     resolution: {integrity: sha512-i/2XbnSz/uxRCU6+NdVJgKWDTM427+MqYbkQzD321DuCQJUqOuJKIA0IM2+W2xtYHdKOmZ4dR6fExsd4SXL+WQ==}
     engines: {node: '>=6'}
 
-  eventemitter2@6.4.9:
-    resolution: {integrity: sha512-JEPTiaOt9f04oa6NOkc4aH+nVp5I3wEjpHbIPqfgCdD5v5bUzy7xQqwcVO2aDQgOWhI28da57HksMrzK9HlRxg==}
-
   eventemitter3@5.0.4:
     resolution: {integrity: sha512-mlsTRyGaPBjPedk6Bvw+aqbsXDtoAyAzm5MO7JgU+yVRyMQ5O8bD4Kcci7BS85f93veegeCPkL8R4GLClnjLFw==}
 
@@ -4372,10 +4363,6 @@ packages:
   pg-int8@1.0.1:
     resolution: {integrity: sha512-WCtabS6t3c8SkpDBUlb1kjOs7l66xsGdKpIPZsg4wR+B3+u9UAum2odSsF9tnvxg80h4ZxLWMy4pRjOsFIqQpw==}
     engines: {node: '>=4.0.0'}
-
-  pg-logical-replication@2.5.0:
-    resolution: {integrity: sha512-5nzrBxiZBTRCWbu1wfzOVG2+BUPpcG+r8yUZW5ld+ia+kgSWwRxI3GukYp0f+/7L+3ecWuUnIMmEC4/CL8bGLg==}
-    engines: {node: '>=20.0.0'}
 
   pg-pool@3.14.0:
     resolution: {integrity: sha512-gKtPkFdQPU3DksooVLi9LsjZxrsBUZIpa+7aVx+LV5pNh0KzP4Zleud2po+ConrxbuXGBJ6Hfer6hdgpIBpBaw==}
@@ -7416,8 +7403,6 @@ snapshots:
 
   event-target-shim@5.0.1: {}
 
-  eventemitter2@6.4.9: {}
-
   eventemitter3@5.0.4: {}
 
   events-universal@1.0.1:
@@ -7980,13 +7965,6 @@ snapshots:
   pg-connection-string@2.14.1: {}
 
   pg-int8@1.0.1: {}
-
-  pg-logical-replication@2.5.0:
-    dependencies:
-      eventemitter2: 6.4.9
-      pg: 8.23.1
-    transitivePeerDependencies:
-      - pg-native
 
   pg-pool@3.14.0(pg@8.23.1):
     dependencies:

@@ -58,7 +58,6 @@ catalog:
   oxlint-tsgolint: 7.0.2007
   pbf: 5.2.1
   pg: 8.23.1
-  pg-logical-replication: 2.5.0
   pino: 10.4.0
   postgres-array: 3.0.4
   prom-client: 15.1.3

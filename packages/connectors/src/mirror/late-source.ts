@@ -10,7 +10,7 @@ export function lateSource(load: () => Promise<SourceTask>): SourceTask {
     },
     poll: (signal) => task!.poll(signal),
     written: (records) => task!.written?.(records),
-    committed: () => task!.committed?.(),
+    committed: (offsets) => task!.committed?.(offsets),
     stop: () => task?.stop?.(),
   };
 }

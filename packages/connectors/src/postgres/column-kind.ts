@@ -1,213 +1,203 @@
-/** PostgreSQL's types as Debezium tells them: the schema of a column, and its values from the text that PostgreSQL writes. */
+/** Maps PostgreSQL's types to the schemas and values that Debezium uses for them. */
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
-import { DECIMAL } from "@vitrine/connect/plugin";
+import { objectOf } from "@vitrine/core";
 import { parse as parseArray } from "postgres-array";
+import { moneyKind, numericKind } from "./decimal-kinds.ts";
+import type { PostgresSourceConfig } from "./settings.ts";
+import { ZONED_TIME, dateKind, intervalKind, timeKind, timestampKind, zonedTimestampKind } from "./time-kinds.ts";
+import { UnrepresentableValue, type ValueKind, int64, logical, textKind } from "./value-kind.ts";
 
-export interface ColumnOptions {
-  readonly "decimal.handling.mode": "precise" | "double" | "string";
-}
-
-export interface ColumnKind {
-  /** Of a value that is not null. */
-  readonly schema: Schema;
-  readonly read: (text: string) => ConnectValue;
-}
-
+/** A column's type, with domains resolved to their base type. */
 export interface ColumnType {
-  readonly typeOid: number;
-  /** -1: none. */
-  readonly typeModifier: number;
+  /** The name of a base type, such as `int4`; "" for enum, composite and other user-defined types. */
+  readonly name: string;
+  /** Length or precision, as PostgreSQL encodes it; -1: none. */
+  readonly modifier: number;
+  readonly isDomain: boolean;
+  /** Of an enum. */
+  readonly labels?: readonly string[];
+  /** Of an array. */
+  readonly element?: ColumnType;
+  /** Of `money`: the fraction digits of the server's locale. */
+  readonly scale?: number;
 }
 
-const MICROSECONDS = 1_000_000n;
-/** What Debezium makes of `infinity` and `-infinity`. */
-const FOREVER_US = 9_223_372_036_825_200_000n;
-const NEVER_US = -9_223_372_036_832_400_000n;
-const DAY_MS = 86_400_000;
+const number = (type: Schema["type"]): ValueKind => ({ schema: { type }, read: Number, zero: 0 });
 
-const text = (name?: string): ColumnKind => ({
-  schema: name === undefined ? { type: "string" } : { type: "string", name, version: 1 },
-  read: (value) => value,
-});
+const INT64: ValueKind = {
+  schema: { type: "int64" },
+  read: (text) => (text.length < 16 ? Number(text) : int64(BigInt(text))),
+  zero: 0,
+};
 
-function whole(value: string): number | bigint {
-  const number = Number(value);
-  return Number.isSafeInteger(number) ? number : BigInt(value);
+const POINT: ValueKind = {
+  schema: {
+    ...logical("struct", "data.geometry.Point"),
+    doc: "Geometry (POINT)",
+    fields: [
+      { field: "x", schema: { type: "float64" } },
+      { field: "y", schema: { type: "float64" } },
+      { field: "wkb", schema: { type: "bytes", optional: true } },
+      { field: "srid", schema: { type: "int32", optional: true } },
+    ],
+  },
+  read: point,
+  zero: point("(0,0)"),
+};
+
+const RANGES = ["int4range", "int8range", "numrange", "daterange", "tsrange", "tstzrange"];
+/** Debezium's bytes for `varbit` would lose the number of leading zeros. */
+const STRINGS = [
+  "text",
+  "varchar",
+  "bpchar",
+  "char",
+  "name",
+  "citext",
+  "inet",
+  "cidr",
+  "macaddr",
+  "macaddr8",
+  "varbit",
+];
+
+const FIXED_KINDS: ReadonlyMap<string, ValueKind> = new Map<string, ValueKind>([
+  ["bool", { schema: { type: "boolean" }, read: (text) => text.startsWith("t"), zero: false }],
+  ["int2", number("int16")],
+  ["int4", number("int32")],
+  ["int8", INT64],
+  ["oid", INT64],
+  ["float4", number("float32")],
+  ["float8", number("float64")],
+  ["json", textKind(logical("string", "data.Json"))],
+  ["jsonb", textKind(logical("string", "data.Json"))],
+  ["xml", textKind(logical("string", "data.Xml"))],
+  ["uuid", textKind(logical("string", "data.Uuid"))],
+  ["ltree", textKind(logical("string", "data.Ltree"))],
+  ["tsvector", textKind(logical("string", "data.Tsvector"))],
+  ["timetz", ZONED_TIME],
+  ["point", POINT],
+  ...[...STRINGS, ...RANGES].map((name): [string, ValueKind] => [name, textKind()]),
+]);
+
+/** Debezium maps these types but not arrays of them, nor arrays of domains. */
+const UNMAPPED_ELEMENTS = new Set(["money", "name", "interval", "bit", "varbit", "xml", "point"]);
+
+/** null: the column is left out. */
+export function columnKind(type: ColumnType, config: PostgresSourceConfig): ValueKind | null {
+  const known = mappedKind(type, config);
+  if (known !== null) return known;
+  const included = config["include.unknown.datatypes"];
+  if (included === null) return textKind();
+  if (!included) return null;
+  const bytes = binaryKind(config["binary.handling.mode"], (text) => Buffer.from(text));
+  // Only boxes are not separated by commas.
+  return type.element === undefined || type.element.name === "box" ? bytes : arrayKind(bytes);
 }
 
-const PLAIN: ReadonlyMap<number, ColumnKind> = new Map<number, ColumnKind>([
-  [16, { schema: { type: "boolean" }, read: (value) => value === "t" }],
-  [17, { schema: { type: "bytes" }, read: (value) => Buffer.from(value.slice(2), "hex") }],
-  [20, { schema: { type: "int64" }, read: whole }],
-  [21, { schema: { type: "int16" }, read: Number }],
-  [23, { schema: { type: "int32" }, read: Number }],
-  [26, { schema: { type: "int64" }, read: Number }],
-  [114, text("io.debezium.data.Json")],
-  [142, text("io.debezium.data.Xml")],
-  [700, { schema: { type: "float32" }, read: Number }],
-  [701, { schema: { type: "float64" }, read: Number }],
-  [1082, { schema: { type: "int32", name: "io.debezium.time.Date", version: 1 }, read: dayNumber }],
-  [1184, { schema: { type: "string", name: "io.debezium.time.ZonedTimestamp", version: 1 }, read: zonedText }],
-  [1186, text("io.debezium.time.Interval")],
-  [1266, text("io.debezium.time.ZonedTime")],
-  [2950, text("io.debezium.data.Uuid")],
-  [3802, text("io.debezium.data.Json")],
-]);
-
-const NUMERIC = 1700;
-const TIME = 1083;
-const TIMESTAMP = 1114;
-
-/** Array type to the type of its elements. */
-const ELEMENTS: ReadonlyMap<number, number> = new Map([
-  [199, 114],
-  [1000, 16],
-  [1001, 17],
-  [1005, 21],
-  [1007, 23],
-  [1009, 25],
-  [1014, 1042],
-  [1015, 1043],
-  [1016, 20],
-  [1021, 700],
-  [1022, 701],
-  [1115, TIMESTAMP],
-  [1182, 1082],
-  [1183, TIME],
-  [1185, 1184],
-  [1231, NUMERIC],
-  [2951, 2950],
-  [3807, 3802],
-]);
-
-/** What is not known here (types of extensions, ranges, addresses) is the text that PostgreSQL shows. */
-export function columnKind({ typeOid, typeModifier }: ColumnType, options: ColumnOptions): ColumnKind {
-  const element = ELEMENTS.get(typeOid);
+function mappedKind(type: ColumnType, config: PostgresSourceConfig): ValueKind | null {
+  const { name, modifier, element, labels } = type;
   if (element !== undefined) {
-    const kind = columnKind({ typeOid: element, typeModifier }, options);
-    return {
-      schema: { type: "array", items: { ...kind.schema, optional: true } },
-      read: (value) => parseArray(value, kind.read) as ConnectValue,
-    };
+    const kind = element.isDomain || UNMAPPED_ELEMENTS.has(element.name) ? null : mappedKind(element, config);
+    return kind === null ? null : arrayKind(kind);
   }
-  const isCoarse = typeModifier >= 0 && typeModifier <= 3;
-  switch (typeOid) {
-    case NUMERIC:
-      return decimalKind(typeModifier, options["decimal.handling.mode"]);
-    case TIME:
-      return isCoarse
-        ? {
-            schema: { type: "int32", name: "io.debezium.time.Time", version: 1 },
-            read: (value) => Number(timeUs(value) / 1000n),
-          }
-        : {
-            schema: { type: "int64", name: "io.debezium.time.MicroTime", version: 1 },
-            read: (value) => Number(timeUs(value)),
-          };
-    case TIMESTAMP:
-      return isCoarse
-        ? {
-            schema: { type: "int64", name: "io.debezium.time.Timestamp", version: 1 },
-            read: (value) => small(momentUs(value) / 1000n),
-          }
-        : {
-            schema: { type: "int64", name: "io.debezium.time.MicroTimestamp", version: 1 },
-            read: (value) => small(momentUs(value)),
-          };
+  if (labels !== undefined)
+    return textKind({ ...logical("string", "data.Enum"), parameters: { allowed: labels.join(",") } });
+  const timeMode = config["time.precision.mode"];
+  switch (name) {
+    case "numeric":
+      return numericKind(modifier, config["decimal.handling.mode"]);
+    case "money":
+      return moneyKind(type.scale ?? 2, config["money.fraction.digits"], config["decimal.handling.mode"]);
+    case "date":
+      return dateKind(timeMode);
+    case "time":
+      return timeKind(modifier, timeMode);
+    case "timestamp":
+      return timestampKind(modifier, timeMode);
+    case "timestamptz":
+      return zonedTimestampKind(modifier);
+    case "interval":
+      return intervalKind(config["interval.handling.mode"]);
+    case "bytea":
+      return binaryKind(config["binary.handling.mode"], (text) => Buffer.from(text.slice(2), "hex"));
+    case "bit":
+      return bitKind(modifier);
+    case "hstore":
+      return hstoreKind(config["hstore.handling.mode"]);
     default:
-      return PLAIN.get(typeOid) ?? text();
+      return FIXED_KINDS.get(name) ?? null;
   }
 }
 
-function decimalKind(typeModifier: number, mode: ColumnOptions["decimal.handling.mode"]): ColumnKind {
-  if (mode === "string") return text();
-  if (mode === "double") return { schema: { type: "float64" }, read: Number };
-  if (typeModifier < 4)
-    return {
-      schema: {
-        type: "struct",
-        name: "io.debezium.data.VariableScaleDecimal",
-        version: 1,
-        fields: [
-          { field: "scale", schema: { type: "int32" } },
-          { field: "value", schema: { type: "bytes" } },
-        ],
-      },
-      read(value) {
-        const scale = value.split(".")[1]?.length ?? 0;
-        return { scale, value: decimalBytes(value, scale) };
-      },
-    };
-  const precision = ((typeModifier - 4) >> 16) & 0xffff;
-  // Eleven bits with a sign.
-  const scale = (((typeModifier - 4) & 0x7ff) ^ 0x400) - 0x400;
-  const parameters = { scale: String(scale), "connect.decimal.precision": String(precision) };
+function arrayKind({ schema, read }: ValueKind): ValueKind {
   return {
-    schema: { type: "bytes", name: DECIMAL, version: 1, parameters },
-    read: (value) => decimalBytes(value, scale),
+    schema: { type: "array", items: { ...schema, optional: true } },
+    read(text) {
+      if (/^(?:\[[^=]*=)?\{\{/.test(text)) throw new UnrepresentableValue("it has more than one dimension");
+      return parseArray(text, read);
+    },
+    zero: [],
   };
 }
 
-/** The digits without their point, as a whole number in two's complement. */
-export function decimalBytes(value: string, scale: number): Uint8Array {
-  const [, sign, digits, fraction = ""] = /^(-?)(\d+)(?:\.(\d+))?$/.exec(value) ?? [];
-  if (digits === undefined)
-    throw new Error(`${value} is no decimal number in bytes; decimal.handling.mode=string takes it as it is`);
-  const all = scale >= 0 ? digits + fraction.padEnd(scale, "0") : digits.slice(0, scale) || "0";
-  const unscaled = BigInt(`${sign}${all}`);
-  let bytes = 1;
-  while (BigInt.asIntN(bytes * 8, unscaled) !== unscaled) bytes += 1;
-  return Buffer.from(
-    BigInt.asUintN(bytes * 8, unscaled)
-      .toString(16)
-      .padStart(bytes * 2, "0"),
-    "hex",
-  );
+function binaryKind(mode: PostgresSourceConfig["binary.handling.mode"], bytes: (text: string) => Buffer): ValueKind {
+  if (mode === "bytes") return { schema: { type: "bytes" }, read: bytes, zero: Buffer.alloc(0) };
+  if (mode !== "base64-url-safe") return { ...textKind(), read: (text) => bytes(text).toString(mode) };
+  // Java keeps the padding, Node's base64url does not.
+  return { ...textKind(), read: (text) => bytes(text).toString("base64").replaceAll("+", "-").replaceAll("/", "_") };
 }
 
-const small = (value: bigint): number | bigint => (Number.isSafeInteger(Number(value)) ? Number(value) : value);
-
-function timeUs(value: string): bigint {
-  const [hours = "0", minutes = "0", seconds = "0"] = value.split(":");
-  const [whole_ = "0", fraction = ""] = seconds.split(".");
-  return (
-    (BigInt(hours) * 3600n + BigInt(minutes) * 60n + BigInt(whole_)) * MICROSECONDS + BigInt(fraction.padEnd(6, "0"))
-  );
+/** The bits as a little-endian number without leading zero bytes. */
+function bitKind(length: number): ValueKind {
+  if (length < 0) return textKind();
+  if (length === 1) return { schema: { type: "boolean" }, read: (text) => text === "1", zero: false };
+  return {
+    schema: { ...logical("bytes", "data.Bits"), parameters: { length: String(length) } },
+    read(text) {
+      const hex = text.includes("1") ? BigInt(`0b${text}`).toString(16) : "";
+      return Buffer.from(Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, "hex").toReversed());
+    },
+    zero: Buffer.alloc(0),
+  };
 }
 
-interface Day {
-  readonly ms: number;
-  readonly rest: string;
+function hstoreKind(mode: PostgresSourceConfig["hstore.handling.mode"]): ValueKind {
+  if (mode === "json")
+    return { schema: logical("string", "data.Json"), read: (text) => JSON.stringify(hstore(text)), zero: "{}" };
+  return {
+    schema: { type: "map", keys: { type: "string" }, values: { type: "string", optional: true } },
+    read: hstore,
+    zero: {},
+  };
 }
 
-/** `2026-01-01 ...`, also of years with five digits and before Christ. */
-function dayOf(value: string): Day {
-  const [, year, month, day, rest = ""] = /^(\d+)-(\d\d)-(\d\d)(.*)$/.exec(value) ?? [];
-  if (year === undefined) throw new Error(`${value} is no date as PostgreSQL writes it`);
-  const isBefore = rest.endsWith(" BC");
-  const date = new Date(0);
-  date.setUTCFullYear(isBefore ? 1 - Number(year) : Number(year), Number(month) - 1, Number(day));
-  return { ms: date.getTime(), rest: rest.replace(" BC", "").trim() };
+/** `"key"=>"value", "other"=>NULL`. A scan, because a regular expression overflows the stack on large values. */
+function hstore(text: string): Record<string, string | null> {
+  let at = 0;
+  const next = (): string | null => {
+    const start = at + 1;
+    if (text[at] !== '"') {
+      at += "NULL, ".length;
+      return null;
+    }
+    for (at = start; at < text.length && text[at] !== '"';) at += text[at] === "\\" ? 2 : 1;
+    const content = text.slice(start, at).replaceAll(/\\(.)/gs, "$1");
+    // The closing quote, then "=>" or ", ".
+    at += 3;
+    return content;
+  };
+  const members: [string, string | null][] = [];
+  while (at < text.length) members.push([next()!, next()]);
+  return objectOf(members);
 }
 
-function dayNumber(value: string): number {
-  if (value === "infinity") return 2_147_483_647;
-  return value === "-infinity" ? -2_147_483_648 : dayOf(value).ms / DAY_MS;
-}
-
-function momentUs(value: string): bigint {
-  if (value === "infinity") return FOREVER_US;
-  if (value === "-infinity") return NEVER_US;
-  const { ms, rest } = dayOf(value);
-  return BigInt(ms) * 1000n + timeUs(rest);
-}
-
-/** The connection speaks UTC: `2026-01-01 10:00:00.5+00` is `2026-01-01T10:00:00.5Z`. */
-function zonedText(value: string): string {
-  return value.endsWith("infinity")
-    ? value
-    : value
-        .replace(" ", "T")
-        .replace(/\+00$/, "Z")
-        .replace(/\+00 BC$/, "Z BC");
+function point(text: string): ConnectValue {
+  const [x = 0, y = 0] = text.slice(1, -1).split(",").map(Number);
+  // Well-known binary: little-endian, geometry type 1.
+  const wkb = Buffer.alloc(21);
+  wkb.set([1, 1]);
+  wkb.writeDoubleLE(x, 5);
+  wkb.writeDoubleLE(y, 13);
+  return { x, y, wkb, srid: null };
 }

@@ -1,163 +1,141 @@
-/** A change of a row as Debezium tells it: before, after, where it comes from. */
-import type { ConnectValue, Position, Schema, SchemaAndValue, SourceRecord } from "@vitrine/connect/plugin";
-import { objectOf, ownValue } from "@vitrine/core";
-import type { ChangePosition, Tuple } from "./replication-stream.ts";
-import { lsnText } from "./lsn.ts";
-import type { TableShape } from "./table-shape.ts";
-import { UNAVAILABLE } from "../unavailable-value.ts";
+/** Debezium's change event envelope: its schema and the fields beside `before` and `after`. */
+import type { ConnectValue, Schema, SchemaField } from "@vitrine/connect/plugin";
+import type { TableName, Transaction } from "./pgoutput.ts";
+import type { Row } from "./row-format.ts";
+import type { PostgresSourceConfig } from "./settings.ts";
+import { int64, logical } from "./value-kind.ts";
 
-type Row = Readonly<Record<string, ConnectValue>>;
+const SNAPSHOT_MARKS = ["true", "first", "first_in_data_collection", "last_in_data_collection", "last"] as const;
+export type SnapshotMark = (typeof SNAPSHOT_MARKS)[number];
 
-export interface Origin {
-  readonly prefix: string;
-  readonly database: string;
-}
-
-export interface ToldChange {
-  /** r: read by the snapshot. */
-  readonly op: "c" | "u" | "d" | "r" | "t";
-  readonly before: Tuple | null;
-  readonly after: Tuple | null;
+/** Where an event comes from. */
+export interface EventSource {
   readonly lsn: bigint;
-  readonly transactionId: number | null;
-  readonly timestampMs: number;
-  readonly position: ChangePosition & { readonly isSnapshot: boolean };
+  readonly timeUs: number;
+  /** null in a snapshot. */
+  readonly transaction: Transaction | null;
+  readonly snapshot: SnapshotMark | null;
 }
 
-const optional = (schema: Schema): Schema => ({ ...schema, optional: true });
+export interface EnvelopeFormat {
+  readonly schema: (name: string, row: Schema) => Schema;
+  readonly value: (table: TableName, op: string, before: Row | null, after: Row | null, from: EventSource) => Row;
+}
+
+const VERSION = "1.0";
 const INT64: Schema = { type: "int64" };
 const STRING: Schema = { type: "string" };
+const OPTIONAL_INT64: Schema = { type: "int64", optional: true };
+const OPTIONAL_STRING: Schema = { type: "string", optional: true };
+
+const fields = (schemas: Readonly<Record<string, Schema>>): SchemaField[] =>
+  Object.entries(schemas).map(([field, schema]) => ({ field, schema }));
 
 const SOURCE: Schema = {
   type: "struct",
   name: "io.debezium.connector.postgresql.Source",
-  fields: [
-    { field: "version", schema: STRING },
-    { field: "connector", schema: STRING },
-    { field: "name", schema: STRING },
-    { field: "ts_ms", schema: INT64 },
-    { field: "snapshot", schema: optional(STRING) },
-    { field: "db", schema: STRING },
-    { field: "schema", schema: STRING },
-    { field: "table", schema: STRING },
-    { field: "txId", schema: optional(INT64) },
-    { field: "lsn", schema: optional(INT64) },
-  ],
+  fields: fields({
+    version: STRING,
+    connector: STRING,
+    name: STRING,
+    ts_ms: INT64,
+    snapshot: OPTIONAL_STRING,
+    db: STRING,
+    schema: STRING,
+    table: STRING,
+    txId: OPTIONAL_INT64,
+    lsn: OPTIONAL_INT64,
+  }),
 };
 
-export class Envelope {
-  readonly #shape: TableShape;
-  readonly #origin: Origin;
-  readonly topic: string;
-  readonly #sourcePartition: Position;
-  readonly #schema: Schema;
-  readonly #keySchema: Schema | null;
+const EXTENDED_SOURCE: Schema = {
+  ...SOURCE,
+  version: 1,
+  fields: fields({
+    version: STRING,
+    connector: STRING,
+    name: STRING,
+    ts_ms: INT64,
+    snapshot: {
+      ...logical("string", "data.Enum"),
+      optional: true,
+      parameters: { allowed: [...SNAPSHOT_MARKS, "false", "incremental"].join(",") },
+      default: "false",
+    },
+    db: STRING,
+    sequence: OPTIONAL_STRING,
+    ts_us: OPTIONAL_INT64,
+    ts_ns: OPTIONAL_INT64,
+    schema: STRING,
+    table: STRING,
+    txId: OPTIONAL_INT64,
+    lsn: OPTIONAL_INT64,
+    xmin: OPTIONAL_INT64,
+    origin: OPTIONAL_STRING,
+    origin_lsn: OPTIONAL_INT64,
+  }),
+};
 
-  constructor(shape: TableShape, origin: Origin) {
-    this.#shape = shape;
-    this.#origin = origin;
-    this.#sourcePartition = { server: origin.prefix };
-    const { schema, table, key } = shape;
-    this.topic = `${origin.prefix}.${schema}.${table}`.replaceAll(/[^\w.-]/g, "_");
-    const columns = shape.columns.map(({ name, kind, isOptional }) => ({
-      field: name,
-      schema: isOptional ? optional(kind.schema) : kind.schema,
-    }));
-    const row: Schema = { type: "struct", name: `${this.topic}.Value`, optional: true, fields: columns };
-    this.#keySchema =
-      key.length === 0
-        ? null
-        : {
-            type: "struct",
-            name: `${this.topic}.Key`,
-            fields: key.map((name) => columns.find(({ field }) => field === name)!),
-          };
-    this.#schema = {
-      type: "struct",
-      name: `${this.topic}.Envelope`,
-      version: 2,
-      fields: [
-        { field: "before", schema: row },
-        { field: "after", schema: row },
-        { field: "source", schema: SOURCE },
-        { field: "op", schema: STRING },
-        { field: "ts_ms", schema: optional(INT64) },
-      ],
-    };
-  }
+const TRANSACTION: Schema = {
+  type: "struct",
+  optional: true,
+  name: "event.block",
+  version: 1,
+  fields: fields({ id: STRING, total_order: INT64, data_collection_order: INT64 }),
+};
 
-  record(change: ToldChange): SourceRecord {
-    const { op, lsn, transactionId, timestampMs, position } = change;
-    const { prefix: name, database: db } = this.#origin;
-    const { schema, table } = this.#shape;
-    const [before, after] = [this.#row(change.before), this.#row(change.after)];
-    const source = {
-      version: "1.0",
-      connector: "postgresql",
-      name,
-      ts_ms: timestampMs,
-      snapshot: String(position.isSnapshot),
-      db,
-      schema,
-      table,
-      txId: transactionId,
-      lsn: Number(lsn),
-    };
-    const value = { before, after, source, op, ts_ms: Date.now() };
-    return this.#about(change, this.#key(after ?? before), { schema: this.#schema, value });
-  }
-
-  /** Follows a deletion, so that compaction forgets the row. */
-  tombstone(change: ToldChange): SourceRecord {
-    return this.#about(change, this.#key(this.#row(change.after ?? change.before)), { value: null });
-  }
-
-  /** Whether the row has another key now: to those who keep rows by key it is another row. */
-  hasNewKey({ before, after }: Pick<ToldChange, "before" | "after">): boolean {
-    if (before === null || after === null) return false;
-    return this.#shape.key.some((name) => {
-      const old = ownValue(before, name);
-      return old !== undefined && old !== ownValue(after, name);
-    });
-  }
-
-  #about({ position, timestampMs }: ToldChange, key: SchemaAndValue, value: SchemaAndValue): SourceRecord {
+export function envelopeFormat(config: PostgresSourceConfig): EnvelopeFormat {
+  const { "topic.prefix": name, "database.dbname": db } = config;
+  const struct = (rest: Readonly<Record<string, Schema>>) => (schemaName: string, row: Schema) =>
+    ({ type: "struct", name: schemaName, version: 2, fields: fields({ before: row, after: row, ...rest }) }) as const;
+  if (!config["extended.envelope.enabled"])
     return {
-      topic: this.topic,
-      key,
-      value,
-      timestampMs,
-      sourcePartition: this.#sourcePartition,
-      sourceOffset: {
-        lsn: lsnText(position.commitLsn),
-        change: position.change,
-        ...(position.isSnapshot ? { snapshot: true } : {}),
-      },
-    };
-  }
-
-  #key(row: Row | null): SchemaAndValue {
-    if (this.#keySchema === null || row === null) return { value: null };
-    return {
-      schema: this.#keySchema,
-      value: objectOf(this.#shape.key.map((name): [string, ConnectValue] => [name, ownValue(row, name) ?? null])),
-    };
-  }
-
-  #row(tuple: Tuple | null): Row | null {
-    if (tuple === null) return null;
-    return objectOf(
-      this.#shape.columns.map(({ name, kind }): [string, ConnectValue] => {
-        const text = ownValue(tuple, name);
-        if (text === undefined && Object.hasOwn(tuple, name)) return [name, unavailable(kind.schema)];
-        return [name, text === undefined || text === null ? null : kind.read(text)];
+      schema: struct({ source: SOURCE, op: STRING, ts_ms: OPTIONAL_INT64 }),
+      value: (table, op, before, after, { lsn, timeUs, transaction, snapshot }) => ({
+        before,
+        after,
+        source: {
+          version: VERSION,
+          connector: "postgresql",
+          name,
+          ts_ms: Math.floor(timeUs / 1000),
+          snapshot: snapshot === null ? "false" : "true",
+          db,
+          schema: table.schema,
+          table: table.name,
+          txId: transaction?.id ?? null,
+          lsn: int64(lsn),
+        },
+        op,
+        ts_ms: Date.now(),
       }),
-    );
-  }
-}
-
-function unavailable({ type, items }: Schema): ConnectValue {
-  if (type === "string") return UNAVAILABLE;
-  if (type === "bytes") return Buffer.from(UNAVAILABLE);
-  return items?.type === "string" ? [UNAVAILABLE] : null;
+    };
+  const times = { ts_ms: OPTIONAL_INT64, ts_us: OPTIONAL_INT64, ts_ns: OPTIONAL_INT64 };
+  return {
+    schema: struct({ source: EXTENDED_SOURCE, transaction: TRANSACTION, op: STRING, ...times }),
+    value(table, op, before, after, { lsn, timeUs, transaction, snapshot }) {
+      const origin = transaction?.origin ?? null;
+      const source: ConnectValue = {
+        version: VERSION,
+        connector: "postgresql",
+        name,
+        ts_ms: Math.floor(timeUs / 1000),
+        snapshot: snapshot ?? "false",
+        db,
+        sequence: JSON.stringify([transaction?.previousLsn?.toString() ?? null, lsn.toString()]),
+        ts_us: timeUs,
+        ts_ns: BigInt(timeUs) * 1000n,
+        schema: table.schema,
+        table: table.name,
+        txId: transaction?.id ?? null,
+        lsn: int64(lsn),
+        xmin: null,
+        origin: origin && origin.name,
+        origin_lsn: origin && int64(origin.lsn),
+      };
+      const nowMs = Date.now();
+      const nowNs = BigInt(nowMs) * 1_000_000n;
+      return { before, after, source, transaction: null, op, ts_ms: nowMs, ts_us: nowMs * 1000, ts_ns: nowNs };
+    },
+  };
 }

@@ -1,211 +1,150 @@
-/** The changes of a PostgreSQL database as its log has them, pulled one at a time; and word back of how far they are safe. */
-import type { ClientConfig } from "pg";
-import { LogicalReplicationService, type Pgoutput, PgoutputPlugin } from "pg-logical-replication";
+/** A logical replication connection: changes come in with backpressure, and confirmed positions go back. */
+import type { Client, Connection } from "pg";
 import { firstOf } from "../pause.ts";
-import { lsnNumber, lsnText } from "./lsn.ts";
-
-export type Relation = Pgoutput.MessageRelation;
-/** Column to its text as PostgreSQL writes it; null: NULL; undefined: it did not change, and was too large to be sent along. */
-export type Tuple = Readonly<Record<string, string | null | undefined>>;
-
-/** Which change of which transaction: `change` counts from 1. */
-export interface ChangePosition {
-  readonly commitLsn: bigint;
-  readonly change: number;
-}
-
-export interface RowChange extends ChangePosition {
-  readonly type: "insert" | "update" | "delete" | "truncate";
-  readonly relation: Relation;
-  readonly lsn: bigint;
-  readonly transactionId: number;
-  readonly commitTimeUs: bigint;
-  /** Only the columns of the replica identity, unless the table has REPLICA IDENTITY FULL. */
-  readonly before: Tuple | null;
-  readonly after: Tuple | null;
-}
-
-/** A transaction is over: once its changes are safe, PostgreSQL may forget its log up to `endLsn`. */
-export interface TransactionEnd {
-  readonly type: "end";
-  readonly commitLsn: bigint;
-  readonly endLsn: bigint;
-}
+import { RetriableError } from "../retriable-error.ts";
+import { quoted } from "./connection.ts";
+import { lsnText } from "./lsn.ts";
+import { PgoutputDecoder, type Progress, type RowChange } from "./pgoutput.ts";
 
 export interface StreamOptions {
-  readonly connection: ClientConfig;
   readonly slot: string;
   readonly publication: string;
-  /** Everything before it was confirmed. */
+  /** Transactions that committed before it are not sent. */
   readonly from: bigint;
+  /** Called when the server stops responding on an open connection, and when it responds again. */
+  readonly onSilence: (isSilent: boolean) => void;
 }
+
+/** The driver has this method but does not declare it. */
+type CopyConnection = Connection & { sendCopyFromChunk(chunk: Buffer): void };
 
 const QUEUE_MAX = 2_000;
-/** PostgreSQL ends a connection that says nothing for `wal_sender_timeout`, a minute. */
+const QUEUE_MAX_BYTES = 16 * 1024 * 1024;
+/** PostgreSQL closes a connection that is silent for `wal_sender_timeout`, by default a minute. */
 const STATUS_MS = 10_000;
-
-/** Values stay text: the library's own parsers make dates of JavaScript of them, which lose microseconds. */
-class TextOutput extends PgoutputPlugin {
-  /** Messages that came, whether or not they were handled. */
-  received = 0;
-
-  override parse(buffer: Buffer): Pgoutput.Message {
-    this.received += 1;
-    const message = super.parse(buffer);
-    if (message.tag === "relation") for (const column of message.columns) column.parser = (text: unknown) => text;
-    return message;
-  }
-}
+const UNANSWERED_MAX = 3;
+const [WAL_DATA, KEEPALIVE, STATUS_UPDATE] = Buffer.from("wkr");
+const WAL_DATA_HEADER_BYTES = 25;
+const POSTGRES_EPOCH_MS = 946_684_800_000;
 
 export class ReplicationStream {
-  readonly #service: LogicalReplicationService;
-  readonly #output: TextOutput;
-  readonly #queue: (RowChange | TransactionEnd)[] = [];
-  #handled = 0;
-  #transaction = { commitLsn: 0n, commitTimeUs: 0n, xid: 0, changes: 0 };
+  readonly #connection: CopyConnection;
+  readonly #options: StreamOptions;
+  readonly #decoder = new PgoutputDecoder();
+  readonly #queue: (RowChange | Progress)[] = [];
+  readonly #timer = setInterval(() => this.#ping(), STATUS_MS);
+  #queuedBytes = 0;
   #failure: Error | null = null;
   #wakeReader: (() => void) | null = null;
-  #wakeWriter: (() => void) | null = null;
-  #confirmed: bigint;
-  /** What the reader has taken and not confirmed. */
-  #unconfirmed = false;
-  #timer: NodeJS.Timeout | null = null;
+  #isStreaming = false;
+  #unanswered = 0;
+  #received = 0n;
+  #confirmed = 0n;
 
-  private constructor(options: StreamOptions) {
-    this.#confirmed = options.from;
-    this.#output = new TextOutput({ protoVersion: 1, publicationNames: [options.publication] });
-    this.#service = new LogicalReplicationService(options.connection, {
-      // Its own timer would confirm what merely arrived.
-      acknowledge: { auto: false, timeoutSeconds: 0 },
-      flowControl: { enabled: true },
-    });
+  private constructor(client: Client, options: StreamOptions) {
+    this.#connection = client.connection as CopyConnection;
+    this.#options = options;
   }
 
-  /** Resolves once PostgreSQL streams. */
-  static async open(options: StreamOptions): Promise<ReplicationStream> {
-    const stream = new ReplicationStream(options);
-    const service = stream.#service;
+  /** Resolves once PostgreSQL streams. The caller ends `client`, a replication connection, to close the stream. */
+  static async open(client: Client, options: StreamOptions): Promise<ReplicationStream> {
+    const stream = new ReplicationStream(client, options);
     const { promise: started, resolve, reject } = Promise.withResolvers<void>();
-    service.on("start", resolve);
-    service.on("error", (error) => stream.#fail(error));
-    service.on("data", (lsn: string, message: Pgoutput.Message) => stream.#take(lsnNumber(lsn), message));
-    service.on("heartbeat", (lsn: string, _timestamp, shouldRespond: boolean) => {
-      stream.#noteIdle(lsnNumber(lsn));
-      if (shouldRespond) void stream.#tell();
+    const fail = (error: Error) => {
+      stream.#fail(error);
+      reject(error);
+    };
+    client.connection.once("replicationStart", () => {
+      stream.#isStreaming = true;
+      resolve();
     });
-    service.subscribe(stream.#output, options.slot, lsnText(options.from)).then(
-      () => stream.#fail(new Error("PostgreSQL ended the replication")),
-      (error: Error) => {
-        reject(error);
-        stream.#fail(error);
-      },
-    );
-    try {
-      await started;
-    } catch (error) {
-      await stream.close();
-      throw error;
-    }
-    stream.#timer = setInterval(() => void stream.#tell(), STATUS_MS);
+    client.connection.on("copyData", ({ chunk }: { chunk: Buffer }) => {
+      try {
+        if (stream.#failure === null) stream.#receive(chunk);
+      } catch (error) {
+        fail(error as Error);
+      }
+    });
+    // PostgreSQL folds an unquoted name to lower case. The setting allows no quotes.
+    const parameters = `proto_version '1', publication_names '${quoted(options.publication)}'`;
+    client
+      .query(`START_REPLICATION SLOT ${quoted(options.slot)} LOGICAL ${lsnText(options.from)} (${parameters})`)
+      .then(() => fail(new RetriableError("the server ended the replication")), fail);
+    await started;
     return stream;
   }
 
-  /** The next ones that are at hand, `max` at most; waits for the first of them until `signal`. Throws once the connection is lost. */
-  async read(max: number, signal: AbortSignal): Promise<(RowChange | TransactionEnd)[]> {
-    if (this.#queue.length === 0 && this.#failure === null && !signal.aborted) {
+  /** Returns up to `max` items, waiting for the first until `signal` or `waitMs`. Throws if the connection is lost. */
+  async read(max: number, signal: AbortSignal, waitMs: number | null): Promise<(RowChange | Progress)[]> {
+    if (this.#queue.length === 0 && this.#failure === null) {
       const { promise, resolve } = Promise.withResolvers<void>();
       this.#wakeReader = resolve;
+      const timer = waitMs === null ? undefined : setTimeout(resolve, waitMs);
       await firstOf([promise], signal);
+      clearTimeout(timer);
     }
     const taken = this.#queue.splice(0, max);
-    if (taken.length > 0) this.#unconfirmed = true;
-    else if (this.#failure !== null) throw this.#failure;
-    this.#wakeWriter?.();
+    if (taken.length === 0 && this.#failure !== null) throw this.#failure;
+    if (this.#queue.length === 0) {
+      this.#queuedBytes = 0;
+      this.#connection.stream.resume();
+    }
     return taken;
   }
 
-  /** Everything up to the end of a transaction is safe elsewhere. `isAll`: and so is all that was read. */
-  confirm(endLsn: bigint, isAll: boolean): void {
-    if (endLsn > this.#confirmed) this.#confirmed = endLsn;
-    if (isAll) this.#unconfirmed = false;
-    void this.#tell();
+  /** Lets PostgreSQL discard the transactions that committed before `lsn`. */
+  confirm(lsn: bigint): void {
+    if (lsn <= this.#confirmed) return;
+    this.#confirmed = lsn;
+    this.#sendStatus(lsn, false);
   }
 
-  async close(): Promise<void> {
-    if (this.#timer !== null) clearInterval(this.#timer);
-    this.#timer = null;
-    this.#failure ??= new Error("the replication is closed");
-    this.#wakeWriter?.();
-    await this.#tell();
-    await this.#service.destroy();
-  }
-
-  /** Other tables, and other databases, fill the log too: where nothing is under way it may be forgotten up to here. */
-  #noteIdle(lsn: bigint): void {
-    const isIdle = !this.#unconfirmed && this.#queue.length === 0 && this.#handled === this.#output.received;
-    if (isIdle && lsn > this.#confirmed) this.#confirmed = lsn;
-  }
-
-  async #tell(): Promise<void> {
-    // The library adds one to what it is given, and a transaction may begin to commit exactly where the last one ended.
-    if (this.#confirmed > 0n) await this.#service.acknowledge(lsnText(this.#confirmed - 1n));
-  }
-
-  async #take(lsn: bigint, message: Pgoutput.Message): Promise<void> {
-    for (const change of this.#read(lsn, message)) this.#queue.push(change);
-    this.#handled += 1;
-    if (this.#queue.length > 0) this.#wakeReader?.();
-    while (this.#queue.length >= QUEUE_MAX && this.#failure === null)
-      await new Promise<void>((resolve) => {
-        this.#wakeWriter = resolve;
-      });
-  }
-
-  #read(lsn: bigint, message: Pgoutput.Message): (RowChange | TransactionEnd)[] {
-    switch (message.tag) {
-      case "begin":
-        this.#transaction = {
-          commitLsn: lsnNumber(message.commitLsn ?? "0/0"),
-          commitTimeUs: message.commitTime as bigint,
-          xid: message.xid,
-          changes: 0,
-        };
-        return [];
-      case "commit":
-        return [
-          { type: "end", commitLsn: this.#transaction.commitLsn, endLsn: lsnNumber(message.commitEndLsn ?? "0/0") },
-        ];
-      case "insert":
-        return [this.#change(lsn, "insert", message.relation, null, message.new)];
-      case "update":
-        return [this.#change(lsn, "update", message.relation, message.old ?? message.key, message.new)];
-      case "delete":
-        return [this.#change(lsn, "delete", message.relation, message.old ?? message.key, null)];
-      case "truncate":
-        return message.relations.map((relation) => this.#change(lsn, "truncate", relation, null, null));
-      case "relation":
-      case "type":
-      case "origin":
-      case "message":
-        return [];
+  #receive(message: Buffer): void {
+    if (this.#unanswered > UNANSWERED_MAX) this.#options.onSilence(false);
+    this.#unanswered = 0;
+    const lsn = message.readBigUInt64BE(1);
+    if (lsn > this.#received) this.#received = lsn;
+    if (message[0] === WAL_DATA) {
+      for (const item of this.#decoder.decode(message, WAL_DATA_HEADER_BYTES, lsn)) this.#enqueue(item);
+      this.#queuedBytes += message.length;
+    } else if (message[0] === KEEPALIVE) {
+      if (!this.#decoder.isInTransaction) this.#enqueue({ op: "progress", lsn });
+      // A server that shuts down waits until all it sent is flushed, or only received if no flush position is given.
+      if (message[17] === 1) this.#sendStatus(0n, false);
     }
+    if (this.#queue.length === 0) return;
+    if (this.#queue.length >= QUEUE_MAX || this.#queuedBytes >= QUEUE_MAX_BYTES) this.#connection.stream.pause();
+    this.#wakeReader?.();
+    this.#wakeReader = null;
   }
 
-  #change(
-    lsn: bigint,
-    type: RowChange["type"],
-    relation: Relation,
-    before: Tuple | null,
-    after: Tuple | null,
-  ): RowChange {
-    const { commitLsn, commitTimeUs, xid } = this.#transaction;
-    const change = (this.#transaction.changes += 1);
-    return { type, relation, lsn, commitLsn, change, commitTimeUs, transactionId: xid, before, after };
+  #enqueue(item: RowChange | Progress): void {
+    const last = this.#queue.at(-1);
+    if (item.op !== "progress" || last?.op !== "progress") this.#queue.push(item);
+    else if (item.lsn > last.lsn) this.#queue.splice(-1, 1, item);
+  }
+
+  #ping(): void {
+    const isReading = !this.#connection.stream.isPaused();
+    if (isReading && (this.#unanswered += 1) === UNANSWERED_MAX + 1) this.#options.onSilence(true);
+    this.#sendStatus(this.#confirmed, isReading);
+  }
+
+  #sendStatus(flushed: bigint, wantsReply: boolean): void {
+    if (!this.#isStreaming || this.#failure !== null) return;
+    const status = Buffer.alloc(34);
+    status.writeUInt8(STATUS_UPDATE!, 0);
+    status.writeBigUInt64BE(this.#received, 1);
+    status.writeBigUInt64BE(flushed, 9);
+    status.writeBigUInt64BE(flushed, 17);
+    status.writeBigInt64BE(BigInt(Date.now() - POSTGRES_EPOCH_MS) * 1000n, 25);
+    status.writeUInt8(wantsReply ? 1 : 0, 33);
+    this.#connection.sendCopyFromChunk(status);
   }
 
   #fail(error: Error): void {
     this.#failure ??= error;
+    clearInterval(this.#timer);
     this.#wakeReader?.();
-    this.#wakeWriter?.();
   }
 }

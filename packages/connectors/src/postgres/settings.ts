@@ -1,124 +1,212 @@
-/** The settings of the connector for PostgreSQL: names and defaults of Debezium's. */
-import { readFileSync } from "node:fs";
-import type { ConfigOf, SettingDefs } from "@vitrine/connect/plugin";
-import type { ClientConfig } from "pg";
-import { matcher, patternsFault } from "../name-patterns.ts";
+/** The settings of the PostgreSQL CDC source, named as in Debezium. */
+import { type ConfigOf, type SettingDefs, unsupportedSetting } from "@vitrine/connect/plugin";
+import { UNAVAILABLE } from "../unavailable-value.ts";
+import { keyColumnsError, listError } from "./name-lists.ts";
 
-export const POSTGRES_SETTINGS = {
-  "database.hostname": { type: "string", doc: "Where PostgreSQL runs.", importance: "high" },
-  "database.port": { type: "int", doc: "Its port.", default: 5432, min: 1, max: 65_535 },
-  "database.user": { type: "string", doc: "A user with the right to replicate.", importance: "high" },
-  "database.password": { type: "password", doc: "The password of that user.", default: null, importance: "high" },
-  "database.dbname": { type: "string", doc: "The database.", importance: "high" },
-  "database.sslmode": {
-    type: "string",
-    doc: "disable: no TLS; require: TLS with any certificate; verify-full: TLS with a certificate for this host.",
-    default: "disable",
-    oneOf: ["disable", "require", "verify-full"],
-  },
-  "database.sslrootcert": { type: "string", doc: "File with the authority that signs its certificate.", default: null },
+export const DEFAULT_SLOT = "debezium";
+
+/** Not of the type `list`, because a regular expression may contain commas. */
+const patterns = (doc: string) => ({ type: "string", doc, default: "", check: listError }) as const;
+const choice = <const Values extends readonly [string, ...string[]]>(doc: string, ...oneOf: Values) =>
+  ({ type: "string", doc, default: oneOf[0] as string, oneOf }) as const;
+const flag = (doc: string, isOn: boolean) => ({ type: "boolean", doc, default: isOn }) as const;
+const file = (doc: string) => ({ type: "string", doc, default: null }) as const;
+const batchSize = (doc: string) =>
+  ({ type: "int", doc, default: 2048, min: 1, max: 100_000, importance: "low" }) as const;
+const renamed = (name: string) => unsupportedSetting(`use ${name}`);
+const topicPart = (value: string) =>
+  /^[\w.-]+$/.test(value) ? null : "may have letters, digits, dots, hyphens and underscores";
+
+const CONNECTION = {
+  "database.hostname": { type: "string", doc: "Host of the PostgreSQL server.", importance: "high" },
+  "database.port": { type: "int", doc: "Port of the server.", default: 5432, min: 1, max: 65_535 },
+  "database.user": { type: "string", doc: "A user with the REPLICATION attribute.", importance: "high" },
+  "database.password": { type: "password", doc: "The user's password.", default: null, importance: "high" },
+  "database.dbname": { type: "string", doc: "The database to capture.", importance: "high" },
+  "database.sslmode": choice(
+    "Whether to use TLS, and whether to verify the server's certificate authority and host name.",
+    "disable",
+    "allow",
+    "prefer",
+    "require",
+    "verify-ca",
+    "verify-full",
+  ),
+  "database.sslrootcert": file("File with the certificate authorities that verify the server."),
+  "database.sslcert": file("File with the client certificate."),
+  "database.sslkey": file("File with the client's private key: PEM, PKCS #8 DER, or PKCS #12 (.p12, .pfx)."),
+  "database.sslpassword": { type: "password", doc: "Password of the private key.", default: null },
   "topic.prefix": {
     type: "string",
-    doc: "Topics are called by this, the schema and the table; the connector's place in the log is kept by it.",
+    doc: "First part of each topic name, before schema and table. Offsets are stored under it.",
     importance: "high",
-    check: (value) => (/^[\w.-]+$/.test(value) ? null : "may have letters, digits, dots, hyphens and underscores"),
-  },
-  "table.include.list": {
-    type: "list",
-    doc: "Regular expressions of the tables to tell, as schema.table; without them all.",
-    default: [],
-    check: patternsFault,
-    importance: "high",
-  },
-  "table.exclude.list": {
-    type: "list",
-    doc: "Regular expressions of tables to leave out.",
-    default: [],
-    check: patternsFault,
-  },
-  "snapshot.mode": {
-    type: "string",
-    doc: "initial: the rows that are there come first; no_data: only changes.",
-    default: "initial",
-    oneOf: ["initial", "no_data"],
-  },
-  "snapshot.fetch.size": {
-    type: "int",
-    doc: "Rows that are read at once.",
-    default: 2048,
-    min: 1,
-    max: 100_000,
-    importance: "low",
-  },
-  "slot.name": {
-    type: "string",
-    doc: "The replication slot; each connector needs its own, and it is created.",
-    default: "debezium",
-    check: (value) => (/^[a-z0-9_]{1,63}$/.test(value) ? null : "may have lower-case letters, digits and underscores"),
-  },
-  "publication.name": {
-    type: "string",
-    doc: "The publication that says which tables are told.",
-    default: "dbz_publication",
-    check: (value) => (/^\w{1,63}$/.test(value) ? null : "may have letters, digits and underscores"),
-  },
-  "publication.autocreate.mode": {
-    type: "string",
-    doc: "What a missing publication has: all tables (needs a superuser), those of table.include.list, or it is an error.",
-    default: "all_tables",
-    oneOf: ["all_tables", "filtered", "disabled"],
-  },
-  "decimal.handling.mode": {
-    type: "string",
-    doc: "How decimals are told: as bytes with a scale (precise), as double, or as string.",
-    default: "precise",
-    oneOf: ["precise", "double", "string"],
-  },
-  "tombstones.on.delete": {
-    type: "boolean",
-    doc: "A deletion is followed by a record without a value, so that compaction forgets the row.",
-    default: true,
-  },
-  "skipped.operations": {
-    type: "list",
-    doc: "Changes that are not told: c, u, d, or t for a table that is emptied.",
-    default: ["t"],
-    oneOf: ["c", "u", "d", "t", "none"],
-  },
-  "max.batch.size": {
-    type: "int",
-    doc: "Changes that are read at once.",
-    default: 2048,
-    min: 1,
-    max: 100_000,
-    importance: "low",
+    check: topicPart,
   },
 } as const satisfies SettingDefs;
 
+const SELECTION = {
+  "table.include.list": {
+    ...patterns("Regular expressions of the tables to capture, as schema.table. Empty: all."),
+    importance: "high",
+  },
+  "table.exclude.list": patterns("Regular expressions of the tables to leave out."),
+  "schema.include.list": patterns("Regular expressions of the schemas to capture. Empty: all."),
+  "schema.exclude.list": patterns("Regular expressions of the schemas to leave out."),
+  "database.include.list": { ...patterns("Must match database.dbname."), hidden: true },
+  "database.exclude.list": { ...patterns("Must not match database.dbname."), hidden: true },
+  "column.include.list": patterns("Regular expressions of the columns in values, as schema.table.column. Empty: all."),
+  "column.exclude.list": patterns("Regular expressions of the columns to leave out of values."),
+  // One family, so that a misspelled member is rejected instead of ignored.
+  "column.mask.with.N.chars": {
+    ...patterns(
+      "Regular expressions of the columns to replace with N asterisks. Likewise column.mask.hash.ALGORITHM.with.salt.SALT and column.truncate.to.N.chars.",
+    ),
+    default: null,
+    namePattern: /^column\.(?:mask|truncate)\..*$/,
+  },
+  "message.key.columns": {
+    type: "string",
+    doc: "Key columns to use instead of the primary key, as schema.table:column,column;schema.other:column.",
+    default: "",
+    check: keyColumnsError,
+  },
+  "skipped.operations": {
+    type: "list",
+    doc: "Operations to leave out: c, u, d, or t for TRUNCATE.",
+    default: ["t"],
+    oneOf: ["c", "u", "d", "t", "none"],
+  },
+  "skip.messages.without.change": flag("Leave out updates of no captured column. Needs REPLICA IDENTITY FULL.", false),
+  "tombstones.on.delete": flag("Follow a delete with a tombstone, so that compaction removes the row.", true),
+} as const satisfies SettingDefs;
+
+const REPLICATION = {
+  "snapshot.mode": choice(
+    "When existing rows are read: at the first start, at every start, once without streaming, also after the position is lost, or never.",
+    "initial",
+    "always",
+    "initial_only",
+    "when_needed",
+    "no_data",
+    "never",
+  ),
+  "snapshot.include.collection.list": patterns("Regular expressions of the captured tables to snapshot. Empty: all."),
+  "snapshot.select.statement.overrides": {
+    type: "list",
+    doc: "Tables, as schema.table, whose snapshot uses a SELECT statement of your own.",
+    default: [],
+  },
+  "snapshot.select.statement.overrides.SCHEMA.TABLE": {
+    type: "string",
+    doc: "The SELECT statement for one of these tables.",
+    default: null,
+    namePattern: /^snapshot\.select\.statement\.overrides\..+$/,
+  },
+  "snapshot.fetch.size": batchSize("Rows of a snapshot that are read at once."),
+  "max.batch.size": batchSize("Changes that are read at once."),
+  "plugin.name": { type: "string", doc: "The connector always uses pgoutput.", default: "pgoutput", hidden: true },
+  "slot.name": {
+    type: "string",
+    doc: "The replication slot, which is created if it is missing. Each connector needs its own.",
+    default: DEFAULT_SLOT,
+    check: (value) => (/^[a-z0-9_]{1,63}$/.test(value) ? null : "may have lower-case letters, digits and underscores"),
+  },
+  "offset.mismatch.strategy": choice(
+    "If the slot is ahead of the stored position, trust_offset fails; the others skip the lost changes.",
+    "trust_offset",
+    "trust_slot",
+    "trust_greater_lsn",
+    "no_validation",
+  ),
+  "publication.name": {
+    type: "string",
+    doc: "The publication whose changes are read.",
+    default: "dbz_publication",
+    check: (value) => (/^\w{1,63}$/.test(value) ? null : "may have letters, digits and underscores"),
+  },
+  "publication.autocreate.mode": choice(
+    "What a new publication contains: all tables (needs a superuser), the captured tables, or none. With disabled, it must exist.",
+    "all_tables",
+    "filtered",
+    "no_tables",
+    "disabled",
+  ),
+  "publish.via.partition.root": flag("A new publication reports partitions as their partitioned table.", true),
+} as const satisfies SettingDefs;
+
+const NAME_MODES = ["none", "avro", "avro_unicode"] as const;
+
+const FORMAT = {
+  "decimal.handling.mode": choice("Decimals as bytes with a scale, doubles or strings.", "precise", "double", "string"),
+  "money.fraction.digits": { type: "short", doc: "The scale of money values.", default: 2, min: 0, max: 100 },
+  "time.precision.mode": choice(
+    "Dates and times as numbers in the column's precision, in microseconds, as Connect's millisecond types, or as ISO strings.",
+    "adaptive",
+    "adaptive_time_microseconds",
+    "microseconds",
+    "connect",
+    "isostring",
+  ),
+  "interval.handling.mode": choice("Intervals as microseconds, or as exact ISO strings.", "numeric", "string"),
+  "binary.handling.mode": choice("How bytea values are sent.", "bytes", "base64", "base64-url-safe", "hex"),
+  "hstore.handling.mode": choice("How hstore values are sent.", "json", "map"),
+  "include.unknown.datatypes": {
+    type: "boolean",
+    doc: "Columns of types without a mapping: true sends bytes, false leaves them out. Unset: PostgreSQL's text.",
+    default: null,
+  },
+  "event.converting.failure.handling.mode": {
+    type: "string",
+    doc: "For a value that its schema cannot hold, fail stops the task; warn and skip send null. Unset: PostgreSQL's text.",
+    default: null,
+    oneOf: ["fail", "warn", "skip"],
+  },
+  "unavailable.value.placeholder": {
+    type: "string",
+    doc: "Sent instead of a large value that an update did not change.",
+    default: UNAVAILABLE,
+    check: (value) =>
+      /^(?:hex:|$)/.test(value) ? "must be a text that is not empty and does not start with hex:" : null,
+  },
+  "topic.delimiter": { type: "string", doc: "Separates the parts of a topic name.", default: ".", check: topicPart },
+  "schema.name.adjustment.mode": choice("How schema names are made valid for Avro.", ...NAME_MODES),
+  "field.name.adjustment.mode": choice("How field names are made valid for Avro.", ...NAME_MODES),
+  "extended.envelope.enabled": flag("Add the rest of Debezium's envelope, such as ts_us, ts_ns and sequence.", false),
+  "extended.headers.enabled": flag("Add Debezium's __debezium.context headers.", false),
+} as const satisfies SettingDefs;
+
+const UNSUPPORTED = {
+  "schema.whitelist": renamed("schema.include.list"),
+  "schema.blacklist": renamed("schema.exclude.list"),
+  "table.whitelist": renamed("table.include.list"),
+  "table.blacklist": renamed("table.exclude.list"),
+  "column.whitelist": renamed("column.include.list"),
+  "column.blacklist": renamed("column.exclude.list"),
+  "table.ignore.builtin": unsupportedSetting("system tables are never captured", "true"),
+  "topic.naming.strategy": unsupportedSetting(
+    "rename topics with a transform such as RegexRouter",
+    "io.debezium.schema.SchemaTopicNamingStrategy",
+  ),
+  "provide.transaction.metadata": unsupportedSetting("group changes by source.txId instead", "false"),
+  "message.prefix.include.list": unsupportedSetting("logical decoding messages are not captured; use an outbox table"),
+  "signal.data.collection": unsupportedSetting("there are no incremental snapshots; use snapshot.mode=always once"),
+  "snapshot.query.mode": unsupportedSetting("use snapshot.select.statement.overrides", "select_all"),
+  "replica.identity.autoset.values": unsupportedSetting("run ALTER TABLE ... REPLICA IDENTITY yourself"),
+  "slot.stream.params": unsupportedSetting("select tables with the publication and the include lists"),
+  "database.initial.statements": unsupportedSetting("set session parameters with ALTER ROLE ... SET"),
+  "database.sslfactory": unsupportedSetting(
+    "use database.sslmode and database.sslrootcert",
+    "org.postgresql.ssl.LibPQFactory",
+    "org.postgresql.ssl.NonValidatingFactory",
+  ),
+  converters: unsupportedSetting("custom converters are Java classes; use the handling modes or a transform"),
+  "post.processors": unsupportedSetting("to receive unchanged large values, set REPLICA IDENTITY FULL"),
+  "sourceinfo.struct.maker": unsupportedSetting(
+    "change the source field with a transform",
+    "io.debezium.connector.postgresql.PostgresSourceInfoStructMaker",
+  ),
+} as const satisfies SettingDefs;
+
+export const POSTGRES_SETTINGS = { ...CONNECTION, ...SELECTION, ...REPLICATION, ...FORMAT, ...UNSUPPORTED } as const;
+
 export type PostgresSourceConfig = ConfigOf<typeof POSTGRES_SETTINGS>;
-
-export function wantedTables({ "table.include.list": included, "table.exclude.list": excluded }: PostgresSourceConfig) {
-  const [isWanted, isUnwanted] = [matcher(included), matcher(excluded)];
-  return (table: string) => (included.length === 0 || isWanted(table)) && !isUnwanted(table);
-}
-
-const CONNECT_MS = 10_000;
-
-/** Values come as text, in formats that do not depend on the server's settings. */
-export function connectionOf(config: PostgresSourceConfig): ClientConfig {
-  const { "database.sslmode": mode, "database.sslrootcert": authority, "database.password": password } = config;
-  const ca = authority === null ? {} : { ca: readFileSync(authority, "utf8") };
-  return {
-    host: config["database.hostname"],
-    port: config["database.port"],
-    user: config["database.user"],
-    database: config["database.dbname"],
-    ...(password === null ? {} : { password }),
-    ...(mode === "disable" ? {} : { ssl: { rejectUnauthorized: mode === "verify-full", ...ca } }),
-    connectionTimeoutMillis: CONNECT_MS,
-    keepAlive: true,
-    application_name: "vitrine-connect",
-    options: "-c timezone=UTC -c datestyle=ISO -c intervalstyle=iso_8601 -c bytea_output=hex -c extra_float_digits=1",
-    types: { getTypeParser: () => (text: unknown) => text },
-  };
-}

@@ -1,33 +1,89 @@
-/** The rows that are there when a connector begins, all of one moment, a piece at a time. */
+/** Reads the existing rows of the captured tables, all as of one moment (IO50). */
+import type { SourceRecord } from "@vitrine/connect/plugin";
 import type { Client } from "pg";
-import { quoted } from "../jdbc/database.ts";
-import type { SourceTable } from "./database-setup.ts";
-import type { Tuple } from "./replication-stream.ts";
+import { type CaptureRules, qualifiedName } from "./capture-rules.ts";
+import { Catalog, listTables } from "./catalog.ts";
+import { ChangeRecords, type RecordContext } from "./change-records.ts";
+import { quoted } from "./connection.ts";
+import type { SnapshotMark } from "./envelope.ts";
+import type { TableName, Tuple } from "./pgoutput.ts";
+import { type LogPosition, offsetOf } from "./position.ts";
+import { tableShape } from "./table-shape.ts";
 
-export interface SnapshotPiece {
-  readonly table: SourceTable;
+export interface SnapshotPlan {
+  readonly rules: CaptureRules;
+  readonly context: RecordContext;
+  readonly viaRoot: boolean;
+  /** Where streaming starts afterwards. */
+  readonly position: LogPosition;
+}
+
+interface Piece {
+  readonly records: ChangeRecords;
   readonly rows: readonly Tuple[];
 }
 
-/** `name`: an exported snapshot; without it the moment of the first query. */
-export async function* readSnapshot(
-  client: Client,
-  name: string | null,
-  tables: readonly SourceTable[],
-  rowsMax: number,
-): AsyncGenerator<SnapshotPiece> {
+const sqlName = ({ schema, name }: TableName) => `${quoted(schema)}.${quoted(name)}`;
+
+/** `exported`: the snapshot of a new slot; null: the current state. */
+export async function beginSnapshot(client: Client, exported: string | null): Promise<void> {
   await client.query("BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY");
-  if (name !== null) await client.query(`SET TRANSACTION SNAPSHOT '${name.replaceAll("'", "''")}'`);
+  if (exported !== null) await client.query(`SET TRANSACTION SNAPSHOT ${client.escapeLiteral(exported)}`);
+}
+
+/** Yields batches of records after `beginSnapshot`. Only the last record's offset marks the snapshot as complete. */
+export async function* readSnapshot(client: Client, plan: SnapshotPlan): AsyncGenerator<SourceRecord[]> {
+  const { position } = plan;
+  const [running, complete] = [{ ...offsetOf(position), snapshot: true }, offsetOf(position)];
+  const timeUs = Date.now() * 1000;
+  const batch = (previous: Piece | null, { records, rows }: Piece, next: Piece | null) =>
+    rows.map((row, at) => {
+      const [isFirst, isLast] = [at === 0, at === rows.length - 1];
+      let snapshot: SnapshotMark = "true";
+      if (isLast && next === null) snapshot = "last";
+      else if (isFirst && previous === null) snapshot = "first";
+      else if (isLast && next?.records !== records) snapshot = "last_in_data_collection";
+      else if (isFirst && previous?.records !== records) snapshot = "first_in_data_collection";
+      const source = { lsn: position.lsn, timeUs, transaction: null, snapshot };
+      return records.read(row, source, snapshot === "last" ? complete : running);
+    });
+  let previous: Piece | null = null;
+  let held: Piece | null = null;
+  for await (const piece of readPieces(client, plan)) {
+    if (held !== null) yield batch(previous, held, piece);
+    [previous, held] = [held, piece];
+  }
+  // Before the last batch, so that a paused task does not hold back vacuum.
+  await client.query("COMMIT");
+  if (held !== null) yield batch(previous, held, null);
+}
+
+async function* readPieces(client: Client, { rules, context, viaRoot }: SnapshotPlan): AsyncGenerator<Piece> {
+  const { config } = context;
+  const catalog = new Catalog(client);
+  const all = await listTables(client, viaRoot);
+  const tables = all.filter((table) => rules.isCaptured(table) && rules.isInSnapshot(table));
+  // A table that is rewritten later would look empty. Unlike LOCK TABLE, this needs only column privileges.
+  for (const table of tables) await client.query(`SELECT FROM ${sqlName(table)} LIMIT 0`);
   for (const table of tables) {
-    await client.query(
-      `DECLARE vitrine_snapshot NO SCROLL CURSOR FOR SELECT * FROM ${quoted(table.schema)}.${quoted(table.name)}`,
-    );
+    const description = await catalog.describe(table);
+    const records = new ChangeRecords(tableShape(description, rules, config), context);
+    const { key, value } = records.shape;
+    const used = new Set([...key, ...value].map(({ index }) => index));
+    const names = description.columns.map(({ name }) => name);
+    const columns = names.filter((_, index) => used.has(index)).map(quoted);
+    const select = rules.snapshotSelect(table) ?? `SELECT ${columns.join(", ")} FROM ${sqlName(table)}`;
+    await client.query(`DECLARE vitrine_snapshot NO SCROLL CURSOR FOR ${select}`);
+    const text = `FETCH ${config["snapshot.fetch.size"]} FROM vitrine_snapshot`;
     for (;;) {
-      const { rows } = await client.query<Tuple>(`FETCH ${rowsMax} FROM vitrine_snapshot`);
+      const { rows, fields } = await client.query<(string | null)[]>({ text, rowMode: "array" });
       if (rows.length === 0) break;
-      yield { table, rows };
+      const sources = names.map((name) => fields.findIndex((field) => field.name === name));
+      const missing = key.find(({ index }) => sources[index] === -1);
+      if (missing !== undefined)
+        throw new Error(`the snapshot statement of ${qualifiedName(table)} must select the key ${missing.column}`);
+      yield { records, rows: rows.map((row) => sources.map((source) => row[source] ?? null)) };
     }
     await client.query("CLOSE vitrine_snapshot");
   }
-  await client.query("COMMIT");
 }

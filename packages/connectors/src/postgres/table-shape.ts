@@ -1,72 +1,130 @@
-/** What PostgreSQL's catalogue says of a table, and what its columns become. */
-import type { Client } from "pg";
-import { type ColumnKind, type ColumnOptions, columnKind } from "./column-kind.ts";
-
-export interface Column {
-  readonly name: string;
-  readonly kind: ColumnKind;
-  readonly isOptional: boolean;
-}
+/** The topic, key fields and value fields of a table under a connector's settings. */
+import type { ConnectValue } from "@vitrine/connect/plugin";
+import { unavailableValue } from "../unavailable-value.ts";
+import { type CaptureRules, qualifiedName } from "./capture-rules.ts";
+import type { TableColumn, TableDescription } from "./catalog.ts";
+import { columnDefault } from "./column-default.ts";
+import { columnKind } from "./column-kind.ts";
+import type { ColumnMask } from "./column-masks.ts";
+import type { TableName } from "./pgoutput.ts";
+import type { Field } from "./row-format.ts";
+import type { PostgresSourceConfig } from "./settings.ts";
+import { type ValueKind, textKind } from "./value-kind.ts";
 
 export interface TableShape {
-  readonly schema: string;
-  readonly table: string;
-  readonly columns: readonly Column[];
-  /** Names of the primary key's columns, in its order; none: the table has no key. */
-  readonly key: readonly string[];
+  readonly table: TableName;
+  readonly topic: string;
+  /** What the names of its schemas start with. */
+  readonly schemaPrefix: string;
+  /** Empty: the table has no key. */
+  readonly key: readonly Field[];
+  readonly value: readonly Field[];
 }
 
-/** A column as the catalogue or a relation message describes it. */
-export interface ColumnSource {
-  readonly name: string;
-  readonly typeOid: number;
-  readonly typeModifier: number;
-}
-
-interface CatalogueRow {
-  readonly name: string;
-  readonly type_oid: string;
-  readonly type_modifier: string;
-  readonly not_null: string;
-  readonly key_position: string | null;
-}
-
-/** `t`/`f` and numbers come as text: the connection reads no types. */
-const COLUMNS = `
-  SELECT a.attname AS name, a.atttypid AS type_oid, a.atttypmod AS type_modifier, a.attnotnull AS not_null,
-         array_position(i.indkey::int2[], a.attnum) AS key_position
-    FROM pg_attribute a
-    LEFT JOIN pg_index i ON i.indrelid = a.attrelid AND i.indisprimary
-   WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped
-   ORDER BY a.attnum`;
-
-/** The table as it is now; its `columns` may since have changed from those of an old change in the log. */
-export async function readTableShape(
-  client: Client,
-  table: { readonly oid: number; readonly schema: string; readonly name: string },
-  columns: readonly ColumnSource[] | null,
-  options: ColumnOptions,
-): Promise<TableShape> {
-  const { rows } = await client.query<CatalogueRow>(COLUMNS, [table.oid]);
-  const known = new Map(rows.map((row) => [row.name, row]));
-  const sources =
-    columns ??
-    rows.map((row): ColumnSource => ({
-      name: row.name,
-      typeOid: Number(row.type_oid),
-      typeModifier: Number(row.type_modifier),
-    }));
-  const key = rows
-    .filter((row) => row.key_position !== null && sources.some(({ name }) => name === row.name))
-    .toSorted((a, b) => Number(a.key_position) - Number(b.key_position))
-    .map(({ name }) => name);
-  return {
-    schema: table.schema,
-    table: table.name,
-    key,
-    columns: sources.map((source) => {
-      const row = known.get(source.name);
-      return { name: source.name, kind: columnKind(source, options), isOptional: row?.not_null !== "t" };
-    }),
+export function tableShape(table: TableDescription, rules: CaptureRules, config: PostgresSourceConfig): TableShape {
+  const names = table.columns.map(({ name }) => name);
+  const customKey = rules.customKey(table, names);
+  const fullName = (name: string) => `${qualifiedName(table)}.${name}`;
+  const field = (name: string, isKey: boolean): Field[] => {
+    const index = names.indexOf(name);
+    const column = table.columns[index]!;
+    // A key without one of its columns would merge rows.
+    const kind = columnKind(column.type, config) ?? (isKey ? textKind() : null);
+    if (kind === null) return [];
+    const masks = rules.masksOf(fullName(name));
+    if (isKey && masks.some(({ type }) => type === "replace"))
+      throw new Error(
+        `the key column ${fullName(name)} cannot be masked with asterisks; use column.mask.hash, or choose another key with message.key.columns`,
+      );
+    const plain = { ...plainField(column, kind, config), column: fullName(name), index };
+    return [masked(plain, column, masks, isKey, config)];
   };
+  const value = names.filter((name) => rules.isColumnIncluded(fullName(name))).flatMap((name) => field(name, false));
+  const clash = value.find(({ name }, at) => value.findIndex((other) => other.name === name) !== at);
+  if (clash !== undefined)
+    throw new Error(
+      `two columns of ${qualifiedName(table)} become the field ${clash.name}; use field.name.adjustment.mode=avro_unicode`,
+    );
+  const parts = [config["topic.prefix"], table.schema, table.name];
+  const topic = parts.join(config["topic.delimiter"]).replaceAll(/[^\w.-]/g, "_");
+  return {
+    table,
+    topic,
+    schemaPrefix: adjustedName(topic, config["schema.name.adjustment.mode"], true),
+    key: (customKey.length > 0 ? customKey : table.key).flatMap((name) => field(name, true)),
+    value,
+  };
+}
+
+function plainField(column: TableColumn, kind: ValueKind, config: PostgresSourceConfig) {
+  const { isRequired, defaultExpression: expression, type } = column;
+  // Converters replace null with the default, so a nullable column has none.
+  const initial = isRequired && expression !== null ? columnDefault(expression, type, kind) : undefined;
+  const marker = config["unavailable.value.placeholder"];
+  const isHstoreJson = type.name === "hstore" && kind.schema.type === "string";
+  return {
+    name: adjustedName(column.name, config["field.name.adjustment.mode"], false),
+    schema: {
+      ...kind.schema,
+      ...(isRequired ? {} : { optional: true }),
+      ...(initial === undefined ? {} : { default: initial }),
+    },
+    read: kind.read,
+    readText: (text: string) => text,
+    ifNull: null,
+    ifNotLogged: isRequired ? (initial ?? kind.zero) : null,
+    ifUnchanged: isHstoreJson ? JSON.stringify({ [marker]: marker }) : unavailableValue(kind.schema, marker),
+  };
+}
+
+/** A masked column of any type becomes a string. The key is hashed like the value, but never truncated. */
+function masked(
+  field: Field,
+  { type, isRequired }: TableColumn,
+  masks: readonly ColumnMask[],
+  isKey: boolean,
+  config: PostgresSourceConfig,
+): Field {
+  const mask = masks.find((one) => one.type === "replace") ?? masks.find((one) => one.type === "hash");
+  if (mask === undefined) {
+    const lengths = masks.flatMap((one) => (one.type === "truncate" ? [one.length] : []));
+    return isKey || lengths.length === 0 ? field : truncated(field, Math.min(...lengths));
+  }
+  const schema = { type: "string", ...(isRequired ? {} : { optional: true }), parameters: { masked: "true" } } as const;
+  if (mask.type === "replace") {
+    const { text } = mask;
+    return { ...field, schema, read: () => text, ifNull: text, ifNotLogged: text, ifUnchanged: text };
+  }
+  // Debezium cuts the hash to the column's length.
+  const hasLength = !isKey && (type.name === "varchar" || type.name === "bpchar") && type.modifier > 4;
+  const read = (text: string) => mask.hash(text).slice(0, hasLength ? type.modifier - 4 : undefined);
+  const ifUnchanged = unavailableValue(schema, config["unavailable.value.placeholder"]);
+  return { ...field, schema, read, ifNotLogged: isRequired ? read("") : null, ifUnchanged };
+}
+
+function truncated(field: Field, length: number): Field {
+  const { schema, read } = field;
+  if (schema.type !== "string" && (schema.type !== "bytes" || schema.name !== undefined)) return field;
+  const cut = (value: ConnectValue): ConnectValue => {
+    if (typeof value !== "string") return value instanceof Uint8Array ? value.subarray(0, length) : value;
+    // Half of a surrogate pair is not text.
+    return value.slice(0, length).replace(/[\uD800-\uDBFF]$/, "");
+  };
+  return {
+    ...field,
+    schema: { ...schema, parameters: { ...schema.parameters, truncateLength: String(length) } },
+    read: (text) => cut(read(text)),
+    readText: cut,
+    ifNotLogged: cut(field.ifNotLogged),
+  };
+}
+
+/** Replaces what Avro does not allow in names. */
+function adjustedName(name: string, mode: "none" | "avro" | "avro_unicode", keepsDots: boolean): string {
+  if (mode === "none") return name;
+  return name.replaceAll(mode === "avro" ? /^\d|\W/g : /^\d|[\W_]/g, (unit) => {
+    if (unit === "." && keepsDots) return unit;
+    if (mode === "avro") return /\d/.test(unit) ? `_${unit}` : "_";
+    return `_u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  });
 }

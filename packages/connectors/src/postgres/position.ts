@@ -1,0 +1,54 @@
+/** The connector's position in the write-ahead log, and whether a replication slot can resume from it (IO58). */
+import { type Position, jsonOf } from "@vitrine/connect/plugin";
+import { lsnNumber, lsnText } from "./lsn.ts";
+
+export interface LogPosition {
+  /** Transactions that committed before it are done. */
+  readonly lsn: bigint;
+  /** So are this many changes of the transaction that commits at `lsn`. */
+  readonly change: number;
+  /** The system identifier of the database cluster. Offsets of earlier releases have none. */
+  readonly system: string | null;
+}
+
+export function offsetOf({ lsn, change, system }: LogPosition): Position {
+  return system === null ? { lsn: lsnText(lsn), change } : { lsn: lsnText(lsn), change, system };
+}
+
+export function positionOf(offset: Position): LogPosition {
+  const { lsn, change = 0, system } = offset;
+  if (typeof lsn !== "string" || !/^[\dA-F]{1,8}\/[\dA-F]{1,8}$/i.test(lsn) || !Number.isInteger(Number(change)))
+    throw new Error(
+      `the stored offset ${jsonOf(offset)} is not valid; use the form {"lsn":"16/B374D848","change":0}, or reset the connector's offsets`,
+    );
+  return { lsn: lsnNumber(lsn), change: Number(change), system: typeof system === "string" ? system : null };
+}
+
+export interface SlotState {
+  /** Transactions that committed before it cannot be read any more. */
+  readonly confirmedLsn: bigint;
+  /** PostgreSQL has removed log that the slot needs. */
+  readonly isLost: boolean;
+}
+
+export interface ServerState {
+  readonly system: string;
+  readonly endLsn: bigint;
+  readonly slot: SlotState | null;
+}
+
+/** Why the changes after `position` cannot be read, or null. `trustsSlot`: a slot that is ahead is accepted. */
+export function resumeProblem(position: LogPosition, server: ServerState, trustsSlot: boolean): string | null {
+  const { slot } = server;
+  const stored = `the stored position ${lsnText(position.lsn)}`;
+  if (position.system !== null && position.system !== server.system)
+    return `${stored} belongs to the database cluster ${position.system}, and this is ${server.system}`;
+  if (position.lsn > server.endLsn)
+    return `${stored} is beyond the end of the server's log, ${lsnText(server.endLsn)}, as after a restore`;
+  if (slot === null) return `the slot does not exist, so the changes after ${stored} are lost`;
+  if (slot.isLost) return `PostgreSQL has invalidated the slot, so the changes after ${stored} are lost`;
+  // Earlier releases advanced an idle slot without storing the position.
+  if (slot.confirmedLsn > position.lsn && position.system !== null && !trustsSlot)
+    return `the slot was recreated or advanced to ${lsnText(slot.confirmedLsn)}, so changes after ${stored} are lost`;
+  return null;
+}

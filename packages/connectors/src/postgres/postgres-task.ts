@@ -1,0 +1,208 @@
+/** The CDC task: a snapshot, then the stream. It confirms to PostgreSQL only positions that are stored (IO52). */
+import { randomUUID } from "node:crypto";
+import type { SourceContext, SourceOffset, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
+import { firstOf } from "../pause.ts";
+import { RetriableError } from "../retriable-error.ts";
+import { type CaptureRules, captureRules } from "./capture-rules.ts";
+import { ChangeRecords, type RecordContext } from "./change-records.ts";
+import { Connections, codeOf, isTransient } from "./connection.ts";
+import { envelopeFormat } from "./envelope.ts";
+import type { Relation } from "./pgoutput.ts";
+import { type LogPosition, offsetOf, positionOf } from "./position.ts";
+import { type Session, openSession } from "./session.ts";
+import type { PostgresSourceConfig } from "./settings.ts";
+import { tableShape } from "./table-shape.ts";
+
+/** A position that moves without records is stored at most this often. */
+const CHECKPOINT_MS = 1_000;
+const UNDEFINED_OBJECT = "42704";
+
+type Streaming = Extract<Session, { stream: unknown }>;
+
+export class PostgresSourceTask implements SourceTask {
+  readonly #config: PostgresSourceConfig;
+  readonly #rules: CaptureRules;
+  /** PostgreSQL describes a table again whenever it has changed. null: it is not captured. */
+  readonly #tables = new WeakMap<Relation, ChangeRecords | null>();
+  #context!: SourceContext;
+  #records!: RecordContext;
+  #connections: Connections | null = null;
+  #session: Session | null = null;
+  /** Everything up to here has been returned by `poll` or skipped. */
+  #position: LogPosition | null = null;
+  /** The position that the last batch or checkpoint stores. */
+  #offered: LogPosition | null = null;
+  #needsSnapshot = false;
+  #checkpointMs = -Infinity;
+  #stored: LogPosition | null = null;
+
+  constructor(config: PostgresSourceConfig) {
+    this.#config = config;
+    this.#rules = captureRules(config);
+  }
+
+  async start(context: SourceContext): Promise<void> {
+    const config = this.#config;
+    const { "topic.prefix": prefix, "snapshot.mode": mode } = config;
+    const names = { connectorLogicalName: prefix, taskId: "0", connectorName: "postgresql", runId: randomUUID() };
+    const headers = Object.entries(config["extended.headers.enabled"] ? names : {}).map(([name, value]) => ({
+      key: `__debezium.context.${name}`,
+      schema: { type: "string" } as const,
+      value,
+    }));
+    this.#context = context;
+    this.#records = {
+      config,
+      headers,
+      envelope: envelopeFormat(config),
+      sourcePartition: { server: prefix },
+      warn: (message) => context.log("warn", message),
+    };
+    const [stored = null] = await context.offsets([this.#records.sourcePartition]);
+    this.#position = stored && positionOf(stored);
+    const isIncomplete = stored === null || stored["snapshot"] === true;
+    this.#needsSnapshot = mode === "always" || (isIncomplete && mode !== "no_data" && mode !== "never");
+  }
+
+  async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
+    try {
+      const records = await this.#read(signal);
+      if (records.length > 0) this.#offered = this.#position;
+      return records;
+    } catch (error) {
+      await this.#disconnect();
+      const message = `cannot read ${this.#source}: ${(error as Error).message || codeOf(error)}${hintFor(error)}`;
+      throw new (isTransient(error) ? RetriableError : Error)(message, { cause: error });
+    }
+  }
+
+  checkpoint(): SourceOffset | null {
+    if (this.#needsSnapshot || this.#position === null || this.#position === this.#offered) return null;
+    this.#offered = this.#position;
+    return { sourcePartition: this.#records.sourcePartition, sourceOffset: offsetOf(this.#position) };
+  }
+
+  committed([stored]: readonly SourceOffset[]): void {
+    if (stored !== undefined) this.#stored = positionOf(stored.sourceOffset);
+    if (this.#session !== null) this.#confirm(this.#session);
+  }
+
+  async stop(): Promise<void> {
+    await this.#disconnect();
+  }
+
+  get #source(): string {
+    const { "database.hostname": host, "database.port": port, "database.dbname": database } = this.#config;
+    return `PostgreSQL at ${host}:${port}/${database}`;
+  }
+
+  #confirm(session: Session): void {
+    const [stored, { system, lsn }] = [this.#stored, this.#position!];
+    // The stored position may still be that of a cluster that has been replaced or restored.
+    if ("stream" in session && stored?.system === system && stored.lsn <= lsn) session.stream.confirm(stored.lsn);
+  }
+
+  async #read(signal: AbortSignal): Promise<readonly SourceRecord[]> {
+    if (signal.aborted) return [];
+    if (this.#config["snapshot.mode"] === "initial_only" && !this.#needsSnapshot)
+      return (await firstOf([], signal)) ?? [];
+    // Creating a slot waits for open transactions, however long they take.
+    const session = (this.#session ??= await firstOf([this.#connect()], signal));
+    if (session === null) {
+      await this.#disconnect();
+      return [];
+    }
+    if ("stream" in session) return this.#readChanges(session, signal);
+    const { value, done } = await session.snapshot.next();
+    if (done || value.at(-1)!.sourceOffset["snapshot"] !== true) {
+      this.#needsSnapshot = false;
+      await this.#disconnect();
+    }
+    return done ? [] : value;
+  }
+
+  async #connect(): Promise<Session> {
+    const context = this.#context;
+    const connections = (this.#connections = new Connections(this.#config));
+    const session = await openSession(connections, {
+      connector: context.connector,
+      rules: this.#rules,
+      context: this.#records,
+      position: this.#position,
+      needsSnapshot: this.#needsSnapshot,
+      storedPosition: async () => {
+        const [stored = null] = await context.offsets([this.#records.sourcePartition]);
+        return stored && positionOf(stored);
+      },
+      onSilence: (isSilent) => context.reportConnection(isSilent ? `${this.#source} does not respond` : null),
+    });
+    if (connections !== this.#connections) return session;
+    this.#position = session.position;
+    this.#needsSnapshot = "snapshot" in session;
+    this.#confirm(session);
+    context.reportConnection(null);
+    context.log("info", `${"stream" in session ? "streaming changes" : "taking a snapshot"} of ${this.#source}`);
+    return session;
+  }
+
+  /** Returns no records when a checkpoint is due. */
+  async #readChanges(session: Streaming, signal: AbortSignal): Promise<SourceRecord[]> {
+    while (!signal.aborted) {
+      const waitMs = this.#checkpointMs + CHECKPOINT_MS - performance.now();
+      const hasMoved = this.#position !== this.#offered;
+      if (hasMoved && waitMs <= 0) {
+        this.#checkpointMs = performance.now();
+        break;
+      }
+      const records = await this.#readBatch(session, signal, hasMoved ? waitMs : null);
+      if (records.length > 0) return records;
+    }
+    return [];
+  }
+
+  async #readBatch(
+    { stream, catalog }: Streaming,
+    signal: AbortSignal,
+    waitMs: number | null,
+  ): Promise<SourceRecord[]> {
+    const records: SourceRecord[] = [];
+    let position = this.#position!;
+    const { system } = position;
+    for (const item of await stream.read(this.#config["max.batch.size"], signal, waitMs)) {
+      if (item.op === "progress") {
+        if (item.lsn > position.lsn) position = { lsn: item.lsn, change: 0, system };
+        continue;
+      }
+      const { relation, change, transaction } = item;
+      // The transaction in which the previous task ended is sent again from its start.
+      if (transaction.commitLsn === position.lsn && change <= position.change) continue;
+      position = { lsn: transaction.commitLsn, change, system };
+      let table = this.#tables.get(relation);
+      if (table === undefined) {
+        const description = this.#rules.isCaptured(relation) ? await catalog.describeLogged(relation) : null;
+        table = description && new ChangeRecords(tableShape(description, this.#rules, this.#config), this.#records);
+        this.#tables.set(relation, table);
+      }
+      if (table !== null) records.push(...table.of(item, offsetOf(position)));
+    }
+    // Not earlier: if a catalog query fails, the changes before it must be read again.
+    this.#position = position;
+    // What was skipped after the last record is done as soon as that record is.
+    const last = records.pop();
+    return last === undefined ? [] : [...records, { ...last, sourceOffset: offsetOf(position) }];
+  }
+
+  async #disconnect(): Promise<void> {
+    const connections = this.#connections;
+    this.#connections = null;
+    this.#session = null;
+    await connections?.close();
+  }
+}
+
+function hintFor(error: unknown): string {
+  const { message } = error as Error;
+  if (message.includes("wal_level")) return "; set wal_level=logical and restart the server";
+  if (codeOf(error) !== UNDEFINED_OBJECT || !message.includes("publication")) return "";
+  return "; the slot has changes from before the publication was created, so restore publication.name, or drop the slot and take a new snapshot";
+}

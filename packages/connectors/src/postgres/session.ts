@@ -1,0 +1,85 @@
+/** Connects to the database, checks the position against it, and starts a snapshot or the replication stream. */
+import type { SourceRecord } from "@vitrine/connect/plugin";
+import type { CaptureRules } from "./capture-rules.ts";
+import { Catalog } from "./catalog.ts";
+import type { RecordContext } from "./change-records.ts";
+import type { Connections } from "./connection.ts";
+import { lsnNumber } from "./lsn.ts";
+import { type LogPosition, resumeProblem } from "./position.ts";
+import { preparePublication } from "./publication.ts";
+import { ReplicationStream } from "./replication-stream.ts";
+import { createSlot, dropSlot, inspectServer, lockSlot, replicationName } from "./slot.ts";
+import { beginSnapshot, readSnapshot } from "./snapshot-reader.ts";
+
+export interface SessionPlan {
+  readonly connector: string;
+  readonly rules: CaptureRules;
+  readonly context: RecordContext;
+  /** null: the connector is new. */
+  readonly position: LogPosition | null;
+  readonly needsSnapshot: boolean;
+  /** Reads the stored position again: a previous task may have stored one after this task started. */
+  readonly storedPosition: () => Promise<LogPosition | null>;
+  readonly onSilence: (isSilent: boolean) => void;
+}
+
+/** `position` is where streaming starts, after the snapshot if there is one. */
+export type Session = { readonly position: LogPosition } & (
+  | { readonly snapshot: AsyncGenerator<SourceRecord[]> }
+  | { readonly stream: ReplicationStream; readonly catalog: Catalog }
+);
+
+export async function openSession(connections: Connections, plan: SessionPlan): Promise<Session> {
+  const { connector, rules, context } = plan;
+  const { config, warn } = context;
+  const { "slot.name": slot, "snapshot.mode": mode } = config;
+  const client = await connections.open();
+  if (mode === "initial_only") {
+    await beginSnapshot(client, null);
+    const { rows } = await client.query<{ lsn: string }>(
+      "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END AS lsn",
+    );
+    const position = plan.position ?? { lsn: lsnNumber(rows[0]!.lsn), change: 0, system: null };
+    const viaRoot = config["publish.via.partition.root"];
+    return { position, snapshot: readSnapshot(client, { rules, context, viaRoot, position }) };
+  }
+
+  const replication = await connections.openReplication(replicationName(connector));
+  const unlock = await lockSlot(client, slot);
+  const server = await inspectServer(client, replication, { slot, connector, isNew: plan.position === null });
+  const trustsSlot = config["offset.mismatch.strategy"] !== "trust_offset";
+  const problemOf = (position: LogPosition | null) => position && resumeProblem(position, server, trustsSlot);
+  let { position: resumed, needsSnapshot } = plan;
+  const problem = problemOf(resumed);
+  if (problem !== null) {
+    const stored = await plan.storedPosition();
+    resumed = stored !== null && problemOf(stored) === null ? stored : null;
+    if (resumed === null) {
+      const message = `cannot resume from the replication slot ${slot}: ${problem}`;
+      needsSnapshot ||= mode === "when_needed" || mode === "always";
+      if (!needsSnapshot)
+        throw new Error(`${message}; to take a new snapshot, set snapshot.mode=when_needed or reset the offsets`);
+      warn(`${message}; taking a new snapshot`);
+    }
+  }
+
+  // The publication must be older than every change that the slot decodes.
+  const viaRoot = await preparePublication(client, { config, rules, connector, warn });
+  if (server.slot?.isLost) await dropSlot(replication, slot);
+  const created = server.slot === null || server.slot.isLost ? await createSlot(replication, slot) : null;
+  const lsn = created?.lsn ?? server.slot!.confirmedLsn;
+  const position = {
+    ...(resumed !== null && resumed.lsn >= lsn ? resumed : { lsn, change: 0 }),
+    system: server.system,
+  };
+  if (needsSnapshot) {
+    await beginSnapshot(client, created?.snapshot ?? null);
+    await unlock();
+    await replication.end();
+    return { position, snapshot: readSnapshot(client, { rules, context, viaRoot, position }) };
+  }
+  const options = { slot, publication: config["publication.name"], from: position.lsn, onSilence: plan.onSilence };
+  const stream = await ReplicationStream.open(replication, options);
+  await unlock();
+  return { position, stream, catalog: new Catalog(client) };
+}
