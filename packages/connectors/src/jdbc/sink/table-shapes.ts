@@ -58,8 +58,8 @@ export class TableShapes {
     return table;
   }
 
-  #createStatement({ table, keys, others, unavailable }: RowChange): string {
-    const typed = [...others, ...unavailable].filter((cell) => kindOf(cell, false) !== null);
+  #createStatement({ table, keys, others }: RowChange): string {
+    const typed = others.filter((cell) => kindOf(cell, false) !== null);
     const lines = [
       ...keys.map((cell) => `${this.#definition(cell, true)} NOT NULL`),
       ...typed.map((cell) => this.#definition(cell, false)),
