@@ -62,6 +62,9 @@ async function kafkaJavascript(): Promise<Found> {
 const CONFLUENT_KAFKA_VERSION = "2.16.1";
 const PYTHON_ENV = join(ROOT, ".cache", `confluent-kafka-${CONFLUENT_KAFKA_VERSION}`);
 
+/** Reads what the S3 sink writes. */
+export const DUCKDB = "duckdb==2.0.1";
+
 /** A Python with these packages, confluent-kafka among them, or why there is none. */
 export function pythonWith(packages: readonly string[]): { ok: true; program: string } | { ok: false; reason: string } {
   const found = librdkafka();

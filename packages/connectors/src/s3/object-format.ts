@@ -1,44 +1,83 @@
-/** The records of one object, as its format has them. */
+/** How records become the bytes of an object. */
 import { gzipSync } from "node:zlib";
-import { type ConnectValue, type SinkRecord, jsonOf } from "@vitrine/connect/plugin";
+import { jsonOf, type SchemaAndValue } from "@vitrine/connect/plugin";
+import { jsonWithNumericDecimals } from "../numeric-decimals.ts";
+import { shown } from "./record-time.ts";
+import type { S3Config } from "./s3-settings.ts";
+
+/** Writes records that can share an object. */
+export interface Encoder {
+  /** Equal for encoders whose rows may be mixed. */
+  readonly id: string;
+  /** `topic` is the name after routing transforms. */
+  encode(rows: readonly unknown[], topic: string): Promise<Uint8Array>;
+}
+
+export interface Prepared {
+  readonly encoder: Encoder;
+  readonly row: unknown;
+  /** An estimate, to bound memory. */
+  readonly sizeBytes: number;
+}
 
 export interface ObjectFormat {
   /** With its dot. */
   readonly extension: string;
   readonly contentType: string;
-  encode(records: readonly SinkRecord[]): Promise<Uint8Array>;
+  /** Throws for a value that the format cannot store exactly, before it can spoil a whole object. */
+  prepare(value: SchemaAndValue): Prepared;
 }
 
-/** One JSON value to a line. */
-export function jsonLines(isPacked: boolean): ObjectFormat {
+export function jsonFormat(config: S3Config): ObjectFormat {
+  const isNumeric = config["json.decimal.format"] === "NUMERIC";
+  return separated(config, ".json", "application/x-ndjson", "\n", ({ schema, value }) =>
+    Buffer.from(isNumeric ? jsonWithNumericDecimals(schema, value) : jsonOf(value)),
+  );
+}
+
+export function byteArrayFormat(config: S3Config): ObjectFormat {
+  const separator = unescaped(config["format.bytearray.separator"]);
+  return separated(config, config["format.bytearray.extension"], "application/octet-stream", separator, ({ value }) => {
+    // Copied, because a view would keep its whole fetch in memory.
+    if (value instanceof Uint8Array || typeof value === "string") return Buffer.from(value);
+    throw new Error(`ByteArrayFormat writes bytes, not ${shown(value)}; set value.converter=ByteArrayConverter`);
+  });
+}
+
+function separated(
+  config: S3Config,
+  extension: string,
+  contentType: string,
+  separator: string,
+  bytesOf: (value: SchemaAndValue) => Buffer,
+): ObjectFormat {
+  const isGzip = config["s3.compression.type"] === "gzip";
+  const end = Buffer.from(separator);
+  const encoder: Encoder = {
+    id: "",
+    async encode(rows) {
+      const bytes = Buffer.concat((rows as readonly Buffer[]).flatMap((row) => [row, end]));
+      return isGzip ? gzipSync(bytes) : bytes;
+    },
+  };
   return {
-    extension: isPacked ? ".json.gz" : ".json",
-    contentType: isPacked ? "application/gzip" : "application/x-ndjson",
-    async encode(records) {
-      const text = Buffer.from(records.map(({ value }) => `${jsonOf(value.value)}\n`).join(""));
-      return isPacked ? gzipSync(text) : text;
+    extension: isGzip ? `${extension}.gz` : extension,
+    contentType: isGzip ? "application/gzip" : contentType,
+    prepare(value) {
+      const row = bytesOf(value);
+      return { encoder, row, sizeBytes: row.length };
     },
   };
 }
 
-export const parquet: ObjectFormat = {
-  extension: ".snappy.parquet",
-  contentType: "application/vnd.apache.parquet",
-  async encode(records) {
-    const [{ parquetWriteBuffer }, { columnsOf }] = await Promise.all([
-      import("hyparquet-writer"),
-      import("./parquet-columns.ts"),
-    ]);
-    return new Uint8Array(parquetWriteBuffer({ columnData: columnsOf(records) }));
-  },
-};
+const ESCAPES = new Map(Object.entries({ n: "\n", r: "\r", t: "\t", b: "\b", f: "\f" }));
 
-/** What the record will take at least, to keep memory within its bounds. */
-export function sizeOf(value: ConnectValue): number {
-  if (typeof value === "string") return value.length;
-  if (value instanceof Uint8Array) return value.length;
-  if (value === null || typeof value !== "object") return 8;
-  let bytes = 16;
-  for (const [name, member] of Object.entries(value)) bytes += name.length + sizeOf(member as ConnectValue);
-  return bytes;
+function unescaped(text: string): string {
+  return text.replaceAll(
+    /\\(?:u([\da-f]{4})|([0-7]{1,3})|(.))/gi,
+    (_all, hex?: string, octal?: string, other?: string) =>
+      other === undefined
+        ? String.fromCharCode(hex === undefined ? Number.parseInt(octal!, 8) : Number.parseInt(hex, 16))
+        : (ESCAPES.get(other) ?? other),
+  );
 }

@@ -1,35 +1,27 @@
-/** Names of objects as Confluent's connector gives them: `topics/orders/partition=0/orders+0+0000000000.json`. */
+/** Object keys as Confluent's connector forms them: `topics/orders/partition=0/orders+0+0000000000.json` (IO82). */
+import type { TopicOffset } from "@vitrine/connect/plugin";
+import type { S3Config } from "./s3-settings.ts";
 
-export type Partitioner = "DefaultPartitioner" | "DailyPartitioner" | "HourlyPartitioner";
+const KEY_BYTES_MAX = 1_024;
+/** Beyond the topic name: partition, offset, topic id and extension. */
+const NAME_BYTES = 80;
 
-const PARTITIONERS: readonly Partitioner[] = ["DefaultPartitioner", "DailyPartitioner", "HourlyPartitioner"];
-
-/** By the name of the class, with or without its package. */
-export function partitionerOf(name: string): Partitioner | undefined {
-  return PARTITIONERS.find((partitioner) => partitioner === name.split(".").at(-1));
+/** `topic` is the name after routing transforms. Ends with the delimiter. */
+export function prefixOf(config: S3Config, topic: string, folder = ""): string {
+  const delimiter = config["directory.delim"];
+  return [config["topics.dir"], topic, folder].filter((part) => part !== "").join(delimiter) + delimiter;
 }
 
-const padded = (value: number) => String(value).padStart(2, "0");
-
-export function folderOf(partitioner: Partitioner, partition: number, timestampMs: number): string {
-  if (partitioner === "DefaultPartitioner") return `partition=${partition}`;
-  const time = new Date(timestampMs);
-  const day = `year=${time.getUTCFullYear()}/month=${padded(time.getUTCMonth() + 1)}/day=${padded(time.getUTCDate())}`;
-  return partitioner === "DailyPartitioner" ? day : `${day}/hour=${padded(time.getUTCHours())}`;
+/** Throws if a record's routed topic or folder cannot be part of a key. */
+export function checkPrefix(prefix: string, originalTopic: string): void {
+  if (/(?:^|\/)\.\.\//.test(prefix) || !prefix.isWellFormed())
+    throw new Error(`${JSON.stringify(prefix.slice(0, 200))} is not a valid object prefix`);
+  if (Buffer.byteLength(prefix) + originalTopic.length + NAME_BYTES > KEY_BYTES_MAX)
+    throw new Error(`the object key ${prefix.slice(0, 200)}... would be longer than ${KEY_BYTES_MAX} bytes`);
 }
 
-export interface ObjectPlace {
-  readonly topic: string;
-  readonly partition: number;
-  readonly offset: number;
-}
-
-export function objectName(
-  root: string,
-  folder: string,
-  { topic, partition, offset }: ObjectPlace,
-  extension: string,
-): string {
-  const name = `${topic}+${partition}+${String(offset).padStart(10, "0")}${extension}`;
-  return [root, topic, folder, name].filter((part) => part !== "").join("/");
+/** Named after where the first record was read, which stays unique when several topics are routed into one. */
+export function objectName(config: S3Config, { topic, partition, offset }: TopicOffset, ...more: string[]): string {
+  const padded = String(offset).padStart(config["filename.offset.zero.pad.width"], "0");
+  return [topic, partition, padded, ...more].join(config["file.delim"]);
 }

@@ -1,48 +1,115 @@
-/** The one thing that is asked of the store: to take an object, whole or not at all. */
+/** The requests that the sink makes to its store. */
+import { createHash } from "node:crypto";
+import type { ObjectCannedACL, ServerSideEncryption } from "@aws-sdk/client-s3";
 import { RetriableError } from "../retriable-error.ts";
+import type { S3Config } from "./s3-settings.ts";
 
 const CONNECT_MS = 10_000;
 const SILENCE_MS = 60_000;
+const TRANSIENT = new Set(["RequestTimeout", "ConditionalRequestConflict", "OperationAborted", "ExpiredToken"]);
 
-export interface StorePlace {
-  readonly "s3.bucket.name": string;
-  readonly "s3.region": string;
-  readonly "store.url": string | null;
-  readonly "aws.access.key.id": string | null;
-  readonly "aws.secret.access.key": string | null;
+export interface NewObject {
+  readonly key: string;
+  readonly body: Uint8Array;
+  readonly contentType: string;
+  readonly metadata: Readonly<Record<string, string>>;
+  readonly tags?: Readonly<Record<string, string>>;
+}
+
+export interface ExistingObject {
+  /** null: the credentials may write but not read. */
+  readonly metadata: Readonly<Record<string, string>> | null;
+  /** Whether its bytes are known to be those of the new object. */
+  readonly isSame: boolean;
 }
 
 export interface ObjectStore {
-  put(name: string, body: Uint8Array, contentType: string, signal: AbortSignal): Promise<void>;
+  /** Writes the object unless its key is taken. Returns what is there in that case, and null otherwise. */
+  create(object: NewObject): Promise<ExistingObject | null>;
+  overwrite(object: NewObject): Promise<void>;
   close(): void;
 }
 
-export async function openStore(place: StorePlace): Promise<ObjectStore> {
-  const { PutObjectCommand, S3Client } = await import("@aws-sdk/client-s3");
-  const { "s3.bucket.name": Bucket, "store.url": endpoint } = place;
-  const { "aws.access.key.id": accessKeyId, "aws.secret.access.key": secretAccessKey } = place;
+const statusOf = (error: unknown) =>
+  (error as { readonly $metadata?: { readonly httpStatusCode?: number } }).$metadata?.httpStatusCode;
+
+export async function openStore(config: S3Config, abortSignal: AbortSignal): Promise<ObjectStore> {
+  const { HeadObjectCommand, PutObjectCommand, S3Client } = await import("@aws-sdk/client-s3");
+  const { "s3.bucket.name": Bucket, "store.url": endpoint } = config;
+  const { "aws.access.key.id": accessKeyId, "aws.secret.access.key": secretAccessKey } = config;
   const client = new S3Client({
-    region: place["s3.region"],
+    region: config["s3.region"],
+    ...(endpoint === null ? {} : { endpoint }),
     // Other stores seldom have a host name for each bucket.
-    ...(endpoint === null ? {} : { endpoint, forcePathStyle: true }),
+    forcePathStyle: config["s3.path.style.access.enabled"] ?? endpoint !== null,
     ...(accessKeyId === null || secretAccessKey === null ? {} : { credentials: { accessKeyId, secretAccessKey } }),
-    requestHandler: { connectionTimeout: CONNECT_MS, requestTimeout: SILENCE_MS },
+    requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: SILENCE_MS },
   });
-  return {
-    async put(Key, Body, ContentType, abortSignal) {
+  const { ofAll, ofWrites } = protection(config);
+  let isConditional = config["enable.conditional.writes"];
+
+  const put = ({ key, body, contentType, metadata, tags }: NewObject, condition: { IfNoneMatch?: string }) => {
+    const object = { Bucket, Key: key, Body: body, ContentType: contentType, Metadata: metadata };
+    const tagging = tags === undefined ? {} : { Tagging: new URLSearchParams(tags).toString() };
+    return client.send(new PutObjectCommand({ ...object, ...tagging, ...ofAll, ...ofWrites, ...condition }), {
+      abortSignal,
+    });
+  };
+  const head = async ({ key, body }: NewObject): Promise<ExistingObject | null> => {
+    try {
+      const found = await client.send(new HeadObjectCommand({ Bucket, Key: key, ...ofAll }), { abortSignal });
+      return {
+        metadata: found.Metadata ?? {},
+        isSame: found.ETag === `"${createHash("md5").update(body).digest("hex")}"`,
+      };
+    } catch (error) {
+      if (statusOf(error) === 404) return null;
+      if (statusOf(error) === 403) return { metadata: null, isSame: false };
+      throw error;
+    }
+  };
+  const create = async (object: NewObject): Promise<ExistingObject | null> => {
+    if (isConditional) {
       try {
-        await client.send(new PutObjectCommand({ Bucket, Key, Body, ContentType }), { abortSignal });
+        await put(object, { IfNoneMatch: "*" });
+        return null;
       } catch (error) {
-        const { name, message, $metadata } = error as Error & {
-          readonly $metadata?: { readonly httpStatusCode?: number };
-        };
-        const status = $metadata?.httpStatusCode;
-        const text = `the bucket ${Bucket}${endpoint === null ? "" : ` at ${endpoint}`} did not take ${Key}: ${name}: ${message}`;
-        const isPassing =
-          name !== "CredentialsProviderError" && (status === undefined || status === 429 || status >= 500);
-        throw isPassing ? new RetriableError(text) : new Error(text, { cause: error });
+        if (statusOf(error) === 501) isConditional = false;
+        else if (statusOf(error) !== 412) throw error;
       }
-    },
+    }
+    const existing = await head(object);
+    if (existing === null) await put(object, {});
+    return existing;
+  };
+  const failed = (key: string) => (error: unknown) => {
+    const { name, message } = error as Error;
+    const status = statusOf(error);
+    const text = `the bucket ${Bucket}${endpoint === null ? "" : ` at ${endpoint}`} did not take ${key}: ${name}: ${message}`;
+    const isTransient =
+      status === undefined
+        ? name !== "CredentialsProviderError"
+        : TRANSIENT.has(name) || status === 408 || status === 429 || (status >= 500 && status !== 501);
+    throw isTransient ? new RetriableError(text) : new Error(text, { cause: error });
+  };
+  return {
+    create: (object) => create(object).catch(failed(object.key)),
+    overwrite: (object) => put(object, {}).then(() => undefined, failed(object.key)),
     close: () => client.destroy(),
+  };
+}
+
+/** Encryption and ACL. A customer's key is needed for reads as well. */
+function protection(config: S3Config) {
+  const { "s3.ssea.name": algorithm, "s3.sse.kms.key.id": kmsKey, "s3.acl.canned": acl } = config;
+  const customerKey = config["s3.sse.customer.key"] ?? "";
+  const isManaged = customerKey === "" && (algorithm !== "" || kmsKey !== "");
+  return {
+    ofAll: customerKey === "" ? {} : { SSECustomerAlgorithm: "AES256", SSECustomerKey: customerKey },
+    ofWrites: {
+      ...(isManaged ? { ServerSideEncryption: (algorithm || "aws:kms") as ServerSideEncryption } : {}),
+      ...(isManaged && kmsKey !== "" ? { SSEKMSKeyId: kmsKey } : {}),
+      ...(acl === "" ? {} : { ACL: acl as ObjectCannedACL }),
+    },
   };
 }

@@ -1,134 +1,138 @@
-/** Records as objects of S3, or of any store that speaks its protocol. Offsets are committed up to the last object that is there. */
-import type { SinkContext, SinkRecord, SinkTask, TopicOffset, TopicPartition } from "@vitrine/connect/plugin";
+/** Records as objects in S3 or a compatible store. Offsets are committed up to the last batch that is stored. */
+import type {
+  ClosedPartition,
+  SinkContext,
+  SinkRecord,
+  SinkTask,
+  TopicOffset,
+  TopicPartition,
+} from "@vitrine/connect/plugin";
 import { defineSink } from "@vitrine/connect/plugin";
-import { type ObjectFormat, jsonLines, parquet } from "./object-format.ts";
-import { folderOf, objectName, partitionerOf } from "./object-names.ts";
-import { type ObjectStore, openStore } from "./object-store.ts";
-import { OpenObject } from "./open-object.ts";
+import { type Target, writeBatches } from "./batch-writer.ts";
+import { byteArrayFormat, jsonFormat } from "./object-format.ts";
+import { checkPrefix, prefixOf } from "./object-names.ts";
+import { openStore } from "./object-store.ts";
+import { type Buffered, PartitionBuffer } from "./partition-buffer.ts";
+import { type Partitioner, partitionerOf } from "./partitioner.ts";
+import { formatName, S3_SETTINGS, type S3Config, s3Faults } from "./s3-settings.ts";
 
-const OBJECT_BYTES_MAX = 64 * 1024 * 1024;
-/** Of all partitions of a task; beyond that the largest object is written early. */
-const HELD_BYTES_MAX = 256 * 1024 * 1024;
+const BATCH_BYTES_MAX = 64 * 1024 * 1024;
+/** Of all partitions of a task; beyond that the largest batch is written early. */
+const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
 
-interface S3SinkConfig {
-  readonly "s3.bucket.name": string;
-  readonly "s3.region": string;
-  readonly "store.url": string | null;
-  readonly "aws.access.key.id": string | null;
-  readonly "aws.secret.access.key": string | null;
-  readonly "topics.dir": string;
-  readonly "format.class": string;
-  readonly "s3.compression.type": "none" | "gzip";
-  readonly "partitioner.class": string;
-  readonly "flush.size": number;
-  readonly "rotate.interval.ms": number;
-  readonly "rotate.schedule.interval.ms": number;
-}
-
-interface Lane {
-  readonly partition: TopicPartition;
-  open: OpenObject | null;
-  /** Offset after the last record that was taken. */
-  next: number;
-}
-
-function formatOf(config: Pick<S3SinkConfig, "format.class" | "s3.compression.type">): ObjectFormat | null {
-  const name = config["format.class"].split(".").at(-1)!;
-  if (/^json/i.test(name)) return jsonLines(config["s3.compression.type"] === "gzip");
-  return /^parquet/i.test(name) ? parquet : null;
-}
+const idOf = ({ topic, partition }: TopicPartition) => `${topic}-${partition}`;
 
 class S3SinkTask implements SinkTask {
-  readonly #config: S3SinkConfig;
-  readonly #format: ObjectFormat;
-  readonly #lanes = new Map<string, Lane>();
-  #store: ObjectStore | null = null;
+  readonly #config: S3Config;
+  readonly #partitioner: Partitioner;
+  readonly #buffers = new Map<string, PartitionBuffer>();
+  #target: Target | null = null;
   #context: SinkContext | null = null;
+  /** The last prefix that was found valid. Consecutive records share the string. */
+  #prefix = "";
 
-  constructor(config: S3SinkConfig) {
+  constructor(config: S3Config) {
     this.#config = config;
-    this.#format = formatOf(config)!;
+    this.#partitioner = partitionerOf(config);
   }
 
-  start(context: SinkContext): void {
+  async start(context: SinkContext): Promise<void> {
+    const config = this.#config;
+    const warn = (message: string) => context.log("warn", message);
+    const store = await openStore(config, context.signal);
+    const name = formatName(config["format.class"]);
+    const format =
+      name === "parquet"
+        ? (await import("./parquet-format.ts")).parquetFormat(config, store, warn)
+        : (name === "json" ? jsonFormat : byteArrayFormat)(config);
     this.#context = context;
+    this.#target = { config, format, store, warn };
   }
 
   open(partitions: readonly TopicPartition[]): void {
-    this.close(partitions);
+    for (const partition of partitions) this.#buffers.delete(idOf(partition));
   }
 
-  /** What is not written yet is read again by whoever has the partition next. */
-  close(partitions: readonly TopicPartition[]): void {
-    for (const { topic, partition } of partitions) this.#lanes.delete(`${topic}-${partition}`);
+  /** The next task of a partition reads again what is not written yet. No task can if the topic was deleted. */
+  async close(partitions: readonly ClosedPartition[]): Promise<void> {
+    for (const partition of partitions) {
+      const buffer = this.#buffers.get(idOf(partition));
+      if (buffer !== undefined && partition.deleted === true) await writeBatches(this.#target!, buffer, true);
+      this.#buffers.delete(idOf(partition));
+    }
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
+    const arrivedMs = performance.now();
     for (const record of records) {
-      const { topic, partition, offset } = record.original;
-      const key = `${topic}-${partition}`;
-      let lane = this.#lanes.get(key);
-      if (lane === undefined)
-        this.#lanes.set(key, (lane = { partition: { topic, partition }, open: null, next: offset }));
-      // It came before a failure, and is held.
-      if (offset < lane.next) continue;
-      // A tombstone deletes no object.
-      if (record.value.value !== null) await this.#take(lane, record);
-      lane.next = offset + 1;
+      const buffer = this.#bufferOf(record.original);
+      if (record.original.offset < buffer.next) continue;
+      try {
+        if (record.value.value !== null) buffer.add(this.#prepare(record, arrivedMs));
+        else if (this.#config["behavior.on.null.values"] === "fail")
+          throw new Error("the record has no value, and behavior.on.null.values=fail");
+      } catch (error) {
+        await this.#context!.report(record, error as Error);
+      }
+      buffer.next = record.original.offset + 1;
     }
-    await this.#rotate();
+    await this.#write();
   }
 
   async commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]> {
-    await this.#rotate();
-    return offsets.map((at) => {
-      const lane = this.#lanes.get(`${at.topic}-${at.partition}`);
-      return { ...at, offset: Math.min(at.offset, lane?.open?.firstOffset ?? at.offset) };
-    });
+    await this.#write();
+    return offsets.map((at) => ({
+      ...at,
+      offset: Math.min(at.offset, this.#buffers.get(idOf(at))?.first?.original.offset ?? at.offset),
+    }));
   }
 
   stop(): void {
-    this.#lanes.clear();
-    this.#store?.close();
+    this.#buffers.clear();
+    this.#target?.store.close();
   }
 
-  async #take(lane: Lane, record: SinkRecord): Promise<void> {
-    const { "partitioner.class": partitioner, "flush.size": records, "rotate.interval.ms": spanMs } = this.#config;
-    const folder = folderOf(partitionerOf(partitioner)!, record.original.partition, record.timestampMs ?? 0);
-    // One that is full could not be written before.
-    if (lane.open !== null && (lane.open.isFull || lane.open.endsBefore(record, folder))) await this.#write(lane);
-    const limits = { records, bytes: OBJECT_BYTES_MAX, spanMs: spanMs > 0 ? spanMs : null };
-    lane.open ??= new OpenObject(folder, performance.now(), limits);
-    lane.open.add(record);
-    if (!lane.open.isFull) return;
-    lane.next = record.original.offset + 1;
-    await this.#write(lane);
-  }
-
-  /** What has waited long enough, and what memory has no room for. */
-  async #rotate(): Promise<void> {
-    const everyMs = this.#config["rotate.schedule.interval.ms"];
-    const open = [...this.#lanes.values()].filter((lane) => lane.open !== null);
-    for (const lane of open)
-      if (lane.open!.isFull || (everyMs > 0 && performance.now() - lane.open!.openedMs >= everyMs))
-        await this.#write(lane);
-    const held = open.filter((lane) => lane.open !== null).toSorted((a, b) => b.open!.sizeBytes - a.open!.sizeBytes);
-    let bytes = held.reduce((sum, lane) => sum + lane.open!.sizeBytes, 0);
-    for (const lane of held) {
-      if (bytes <= HELD_BYTES_MAX) break;
-      bytes -= lane.open!.sizeBytes;
-      await this.#write(lane);
+  #bufferOf(partition: TopicPartition): PartitionBuffer {
+    let buffer = this.#buffers.get(idOf(partition));
+    if (buffer === undefined) {
+      const { "flush.size": records, "rotate.interval.ms": spanMs } = this.#config;
+      buffer = new PartitionBuffer({ records, bytes: BATCH_BYTES_MAX, spanMs: spanMs > 0 ? spanMs : Infinity });
+      this.#buffers.set(idOf(partition), buffer);
     }
+    return buffer;
   }
 
-  /** Closes the object; where that fails it stays open, and is written at the next try. */
-  async #write(lane: Lane): Promise<void> {
-    const { records, folder, firstOffset } = lane.open!;
-    const { extension, contentType } = this.#format;
-    const name = objectName(this.#config["topics.dir"], folder, { ...lane.partition, offset: firstOffset }, extension);
-    this.#store ??= await openStore(this.#config);
-    await this.#store.put(name, await this.#format.encode(records), contentType, this.#context!.signal);
-    lane.open = null;
+  #prepare(record: SinkRecord, arrivedMs: number): Buffered {
+    const { topic, original, timestampMs } = record;
+    const { folder, timeMs, period } = this.#partitioner(record);
+    const prefix = prefixOf(this.#config, topic, folder);
+    if (prefix !== this.#prefix) {
+      checkPrefix(prefix, original.topic);
+      this.#prefix = prefix;
+    }
+    // Without topic ids, the timestamp is what tells two records at the same offset apart.
+    const origin = original.topicId ?? `t${timestampMs}`;
+    const { encoder, row, sizeBytes } = this.#target!.format.prepare(record.value);
+    return { encoder, row, sizeBytes, original, origin, topic, prefix: this.#prefix, timeMs, period, arrivedMs };
+  }
+
+  /** Complete batches, those that have waited long enough, and those that memory has no room for. */
+  async #write(): Promise<void> {
+    const target = this.#target!;
+    const waitMs = this.#config["rotate.schedule.interval.ms"];
+    const buffers = [...this.#buffers.values()];
+    for (const buffer of buffers) {
+      await writeBatches(target, buffer, false);
+      const waitedMs = performance.now() - (buffer.first?.arrivedMs ?? Infinity);
+      if (waitMs > 0 && waitedMs >= waitMs) await writeBatches(target, buffer, true);
+    }
+    let bytes = buffers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    if (bytes <= BUFFERED_BYTES_MAX) return;
+    for (const buffer of buffers.toSorted((a, b) => b.sizeBytes - a.sizeBytes)) {
+      if (bytes <= BUFFERED_BYTES_MAX) break;
+      bytes -= buffer.sizeBytes;
+      await writeBatches(target, buffer, true);
+    }
   }
 }
 
@@ -137,60 +141,8 @@ export const s3Sink = defineSink({
   aliases: ["S3SinkConnector", "io.confluent.connect.s3.S3SinkConnector"],
   version: "1.0",
   type: "sink",
-  doc: "Writes records as objects of S3, as lines of JSON or as Parquet.",
-  config: {
-    "s3.bucket.name": { type: "string", doc: "The bucket.", importance: "high" },
-    "s3.region": { type: "string", doc: "Its region.", default: "us-west-2", importance: "high" },
-    "store.url": {
-      type: "string",
-      doc: "Address of another store that speaks S3; without it Amazon's.",
-      default: null,
-      check: (value) =>
-        /^https?:$/.test(URL.parse(value)?.protocol ?? "") ? null : "must begin with http:// or https://",
-    },
-    "aws.access.key.id": {
-      type: "string",
-      doc: "The key; without it the environment, the profile or the machine's role says who the connector is.",
-      default: null,
-    },
-    "aws.secret.access.key": { type: "password", doc: "The secret of that key.", default: null },
-    "topics.dir": { type: "string", doc: "Folder of all objects.", default: "topics" },
-    "format.class": {
-      type: "class",
-      doc: "JsonFormat: one JSON value to a line; ParquetFormat: columns.",
-      default: "JsonFormat",
-      importance: "high",
-      check: (value) =>
-        formatOf({ "format.class": value, "s3.compression.type": "none" }) === null
-          ? "must be JsonFormat or ParquetFormat"
-          : null,
-    },
-    "s3.compression.type": { type: "string", doc: "Packs lines of JSON.", default: "none", oneOf: ["none", "gzip"] },
-    "partitioner.class": {
-      type: "class",
-      doc: "DefaultPartitioner: a folder for each partition; DailyPartitioner, HourlyPartitioner: by the time of records, in UTC.",
-      default: "DefaultPartitioner",
-      check: (value) =>
-        partitionerOf(value) === undefined ? "must be DefaultPartitioner, DailyPartitioner or HourlyPartitioner" : null,
-    },
-    "flush.size": { type: "int", doc: "Records of one object.", min: 1, max: 10_000_000, importance: "high" },
-    "rotate.interval.ms": {
-      type: "long",
-      doc: "The longest time between the first and the last record of an object; -1: no matter.",
-      default: -1,
-      min: -1,
-    },
-    "rotate.schedule.interval.ms": {
-      type: "long",
-      doc: "An object that is open for so long is written, however few records came; -1: no matter.",
-      default: -1,
-      min: -1,
-    },
-  },
-  validate({ "aws.access.key.id": key, "aws.secret.access.key": secret }) {
-    if ((key === null) === (secret === null)) return [];
-    const setting = key === null ? "aws.access.key.id" : "aws.secret.access.key";
-    return [{ setting, message: "the key and its secret belong together" }];
-  },
+  doc: "Writes records to S3 objects, as lines of JSON, Parquet or raw bytes.",
+  config: S3_SETTINGS,
+  validate: s3Faults,
   task: (config) => new S3SinkTask(config),
 });
