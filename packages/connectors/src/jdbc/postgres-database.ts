@@ -4,7 +4,7 @@ import type { PostgresAddress } from "./connection-url.ts";
 import type { Column, ColumnType, Cursor, Database, ListedTable, SqlRow, Table } from "./database.ts";
 import { qualified } from "./database.ts";
 import type { ColumnKind } from "./field-type.ts";
-import { type Account, classifyPostgresError, connectPostgres } from "./postgres-connection.ts";
+import { type Account, connectPostgres } from "./postgres-connection.ts";
 
 /** Per statement; the protocol counts parameters with 16 bits. */
 const PARAMETERS_MAX = 60_000;
@@ -61,8 +61,6 @@ const TABLES = `
                                         WHEN 'm' THEN 'MATERIALIZED VIEW' ELSE 'FOREIGN TABLE' END
     FROM pg_class JOIN pg_namespace n ON n.oid = relnamespace
    WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^pg_' AND nspname <> 'information_schema' ORDER BY 1, 2`;
-
-export const isPassingInPostgres = (error: unknown) => classifyPostgresError(error) === "transient";
 
 export async function openPostgres(
   address: PostgresAddress,

@@ -1,5 +1,6 @@
 /** Change data capture from PostgreSQL, with the settings and records of Debezium's connector. */
 import { type SettingFault, defineSource } from "@vitrine/connect/plugin";
+import { typeHeader } from "../jdbc/type-headers.ts";
 import { snapshotSelects } from "./capture-rules.ts";
 import { maskOf } from "./column-masks.ts";
 import { listFilter } from "./name-lists.ts";
@@ -30,6 +31,7 @@ export const postgresSource = defineSource({
   aliases: ["PostgresSource", "io.debezium.connector.postgresql.PostgresConnector"],
   version: "1.0",
   type: "source",
+  schemaHeader: typeHeader,
   doc: "Captures every row change in PostgreSQL, as Debezium does.",
   config: POSTGRES_SETTINGS,
   validate,

@@ -2,8 +2,8 @@
 import { defineSink, unsupportedSetting } from "@vitrine/connect/plugin";
 import { parseConnectionUrl } from "../connection-url.ts";
 import { CONNECTION_PASSWORD, CONNECTION_URL, CONNECTION_USER } from "../open-database.ts";
-import { SHARED_SETTINGS, UTC_ONLY, keyModeFaults, tableFormatProblem } from "./sink-options.ts";
-import { JdbcSinkTask } from "./sink-task.ts";
+import { SHARED_SETTINGS, type SinkOptions, UTC_ONLY, keyModeFaults, tableFormatProblem } from "./sink-options.ts";
+import { JdbcSinkTask, planTasks } from "./sink-task.ts";
 import { placeholderTest } from "./unavailable.ts";
 
 const NAMES = {
@@ -101,9 +101,10 @@ export const debeziumJdbcSink = defineSink({
       faults.push({ setting: "field.exclude.list", message: "set field.include.list or field.exclude.list, not both" });
     return faults;
   },
-  task(config) {
+  plan: planTasks,
+  task(config, own) {
     const format = config["collection.name.format"];
-    return new JdbcSinkTask({
+    const options: SinkOptions = {
       connection: {
         address: parseConnectionUrl(config["connection.url"]),
         user: config["connection.username"],
@@ -122,6 +123,7 @@ export const debeziumJdbcSink = defineSink({
       createsTables: config["schema.evolution"] === "basic",
       addsColumns: config["schema.evolution"] === "basic",
       names: NAMES,
-    });
+    };
+    return new JdbcSinkTask(options, own);
   },
 });

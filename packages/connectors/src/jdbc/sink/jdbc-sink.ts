@@ -3,8 +3,8 @@ import type { SettingFault } from "@vitrine/connect/plugin";
 import { defineSink, unsupportedSetting } from "@vitrine/connect/plugin";
 import { parseConnectionUrl } from "../connection-url.ts";
 import { CONNECTION_PASSWORD, CONNECTION_URL, CONNECTION_USER } from "../open-database.ts";
-import { SHARED_SETTINGS, UTC_ONLY, keyModeFaults, tableFormatProblem } from "./sink-options.ts";
-import { JdbcSinkTask } from "./sink-task.ts";
+import { SHARED_SETTINGS, type SinkOptions, UTC_ONLY, keyModeFaults, tableFormatProblem } from "./sink-options.ts";
+import { JdbcSinkTask, planTasks } from "./sink-task.ts";
 import { placeholderTest } from "./unavailable.ts";
 
 const NAMES = {
@@ -73,9 +73,10 @@ export const jdbcSink = defineSink({
       faults.push({ setting: "pk.fields", message: "pk.mode=record_value needs the key's fields in pk.fields" });
     return faults;
   },
-  task(config) {
+  plan: planTasks,
+  task(config, own) {
     const wanted = new Set(config["fields.whitelist"]);
-    return new JdbcSinkTask({
+    const options: SinkOptions = {
       connection: {
         address: parseConnectionUrl(config["connection.url"]),
         user: config["connection.user"],
@@ -94,6 +95,7 @@ export const jdbcSink = defineSink({
       createsTables: config["auto.create"],
       addsColumns: config["auto.evolve"],
       names: NAMES,
-    });
+    };
+    return new JdbcSinkTask(options, own);
   },
 });

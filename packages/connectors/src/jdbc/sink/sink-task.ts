@@ -1,5 +1,12 @@
 /** Writes records as rows. A rejected record is reported; a transient error never is (IO40, IO48). */
-import type { SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
+import type {
+  ClosedPartition,
+  SinkContext,
+  SinkRecord,
+  SinkTask,
+  TaskConfig,
+  TopicOffset,
+} from "@vitrine/connect/plugin";
 import { type Database, quoted } from "../database.ts";
 import { classifyError, databaseError, openDatabase } from "../open-database.ts";
 import { MovedRows } from "./moved-rows.ts";
@@ -7,18 +14,18 @@ import { type RowChange, rowChange } from "./row-change.ts";
 import { type RowStep, keyOf, rowId, rowStep } from "./row-step.ts";
 import { RowWriter } from "./row-writer.ts";
 import { RecordError, type SinkOptions } from "./sink-options.ts";
+import { type Planned, inSourceOrder, isKeyChange, partitionId, splitAtUnpaired } from "./source-order.ts";
 import { TableShapes } from "./table-shapes.ts";
-
-interface Planned {
-  readonly record: SinkRecord;
-  readonly change: RowChange;
-}
 
 interface Target {
   readonly database: Database;
   readonly shapes: TableShapes;
   readonly writer: RowWriter;
 }
+
+/** The other half of a key change may never arrive: a transform can drop it. */
+const HOLD_MAX_MS = 30_000;
+const HELD_RECORDS_MAX = 20_000;
 
 const ORDER_HINT =
   "if the source allowed this change, the records are out of order: route related tables to one topic with one partition";
@@ -27,11 +34,16 @@ export class JdbcSinkTask implements SinkTask {
   readonly #options: SinkOptions;
   readonly #moved = new MovedRows();
   /** Written or reported before a transient error interrupted their call, which the runtime repeats. */
-  #finished = new WeakSet<SinkRecord>();
+  readonly #finished = new WeakSet<SinkRecord>();
+  /** Only a single task that applies deletes is sure to get both halves of a key change. */
+  readonly #pairsKeyChanges: boolean;
+  #held: readonly Planned[] = [];
+  #heldSinceMs = 0;
   #context: SinkContext | null = null;
   #target: Target | null = null;
 
-  constructor(options: SinkOptions) {
+  constructor(options: SinkOptions, own: TaskConfig) {
+    this.#pairsKeyChanges = options.deletes === "apply" && own["shares.partitions"] === undefined;
     this.#options = options;
   }
 
@@ -50,8 +62,22 @@ export class JdbcSinkTask implements SinkTask {
         await this.#report(record, error as Error);
       }
     }
-    if (planned.length > 0) await this.#writeAll(planned);
-    this.#finished = new WeakSet();
+    await this.#writeReady(planned, this.#held.length >= HELD_RECORDS_MAX);
+  }
+
+  async commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]> {
+    if (performance.now() - this.#heldSinceMs >= HOLD_MAX_MS) await this.#writeReady([], true);
+    return offsets.map((next) => {
+      const first = this.#held.find(({ record }) => partitionId(record.original) === partitionId(next));
+      return first === undefined ? next : { ...next, offset: first.record.original.offset };
+    });
+  }
+
+  async close(partitions: readonly ClosedPartition[]): Promise<void> {
+    // Records of a deleted topic cannot be read again.
+    if (partitions.some(({ deleted }) => deleted)) await this.#writeReady([], true);
+    const closed = new Set(partitions.map(partitionId));
+    this.#held = this.#held.filter(({ record }) => !closed.has(partitionId(record.original)));
   }
 
   async stop(): Promise<void> {
@@ -60,22 +86,32 @@ export class JdbcSinkTask implements SinkTask {
     await target?.database.close().catch(() => undefined);
   }
 
+  /** The held records stay unchanged if writing fails, because the runtime repeats the call. */
+  async #writeReady(arrived: readonly Planned[], isOverdue: boolean): Promise<void> {
+    const all = [...this.#held.filter(({ record }) => !this.#finished.has(record)), ...arrived];
+    const mayHold = this.#pairsKeyChanges && !isOverdue && all.some(isKeyChange);
+    const { ready, held } = mayHold ? splitAtUnpaired(all) : { ready: all, held: [] };
+    if (ready.length > 0) await this.#writeAll(ready);
+    if (held[0] !== this.#held[0]) this.#heldSinceMs = performance.now();
+    this.#held = held;
+  }
+
   async #writeAll(given: readonly Planned[]): Promise<void> {
     const target = (this.#target ??= await this.#connect());
-    const planned = given.some(({ change }) => change.otherKey !== null) ? inSourceOrder(given) : given;
-    if ((await this.#write(target, planned, planned)) === null) return;
+    const planned = given.some(isKeyChange) ? inSourceOrder(given) : given;
+    if ((await this.#write(target, planned, () => planned)) === null) return;
     // A table may have changed, or one record is at fault: write them one by one to find it.
     target.shapes.forget();
     const ordered = inSourceOrder(given);
     for (const [index, one] of ordered.entries()) {
-      const rejection = await this.#write(target, [one], ordered.slice(index));
+      const rejection = await this.#write(target, [one], () => ordered.slice(index));
       if (rejection === null) this.#finished.add(one.record);
       else await this.#report(one.record, rejectionOf(one.change, rejection));
     }
   }
 
   /** Returns the error if a record is at fault, and throws any other. `pending` begins with `planned`. */
-  async #write(target: Target, planned: readonly Planned[], pending: readonly Planned[]): Promise<Error | null> {
+  async #write(target: Target, planned: readonly Planned[], pending: () => readonly Planned[]): Promise<Error | null> {
     const { shapes, writer } = target;
     const { address } = this.#options.connection;
     try {
@@ -89,7 +125,7 @@ export class JdbcSinkTask implements SinkTask {
       }
       // After a crash, an update is replayed although its row was deleted afterwards.
       const isDeletedLater = (step: RowStep) => {
-        const [own, ...later] = pending.slice(positions[steps.indexOf(step)]);
+        const [own, ...later] = pending().slice(positions[steps.indexOf(step)]);
         return later.some(({ record, change }) => {
           if (change.type === "write" || change.table !== own!.change.table) return false;
           const key = keyOf(rowStep(change, record.topic, step.table, this.#options));
@@ -120,26 +156,9 @@ export class JdbcSinkTask implements SinkTask {
   }
 }
 
-/** Merges the partitions by the source's log positions. Each partition keeps its own order. */
-function inSourceOrder(planned: readonly Planned[]): readonly Planned[] {
-  const latest = new Map<string, number>();
-  const positioned = planned.map((one) => {
-    const { topic, partition } = one.record.original;
-    const lsn = Math.max(latest.get(`${topic}-${partition}`) ?? 0, one.change.lsn ?? 0);
-    latest.set(`${topic}-${partition}`, lsn);
-    // Both halves of a key change have one position, and the delete comes first.
-    return { one, lsn, isSecondHalf: one.change.type === "write" && one.change.lsn === lsn };
-  });
-  const queues = [
-    ...Map.groupBy(positioned, ({ one }) => `${one.record.original.topic}-${one.record.original.partition}`).values(),
-  ];
-  if (queues.length === 1 || planned.every(({ change }) => change.lsn === null)) return planned;
-  for (const queue of queues) queue.reverse();
-  const rank = (queue: typeof positioned) => {
-    const next = queue.at(-1);
-    return next === undefined ? Infinity : next.lsn + (next.isSecondHalf ? 0.5 : 0);
-  };
-  return planned.map(() => queues.reduce((best, queue) => (rank(queue) < rank(best) ? queue : best)).pop()!.one);
+/** A single task has the empty configuration. */
+export function planTasks(_config: unknown, maxTasks: number): TaskConfig[] {
+  return Array.from({ length: maxTasks }, (): TaskConfig => (maxTasks > 1 ? { "shares.partitions": "true" } : {}));
 }
 
 function rejectionOf({ table, origin }: RowChange, error: Error): Error {

@@ -250,3 +250,21 @@ test("Debezium's settings name the table, select fields and skip deletes by defa
   await sink.stop();
   expect([sink.reported, rowsOf(path(), "SELECT * FROM shop_users")]).toEqual([[], [{ id: 1, name: "a" }]]);
 });
+
+test("IO46 half of a key change waits, uncommitted, for the partition that has the other half", async () => {
+  const at = (partition: number, lsn: number, record: TestRecord): TestRecord => ({
+    ...record,
+    partition,
+    value: { value: { ...(record.value.value as object), source: { lsn } } },
+  });
+  const sink = await sinkFor();
+  await sink.put([at(0, 1, event("c", 1, "stale")), at(1, 3, event("c", 2, UNAVAILABLE, 1))]);
+  expect(await sink.commit()).toMatchObject([
+    { partition: 0, offset: 1 },
+    { partition: 1, offset: 0 },
+  ]);
+  await sink.put([at(0, 2, event("u", 1, "current")), at(0, 3, event("d", 1, null, 2))]);
+  expect(await sink.commit()).toMatchObject([{ offset: 3 }, { offset: 1 }]);
+  await sink.stop();
+  expect([sink.reported, rowsOf(path(), "SELECT * FROM orders")]).toEqual([[], [{ id: 2, large: "current" }]]);
+});

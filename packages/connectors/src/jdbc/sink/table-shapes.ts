@@ -58,8 +58,8 @@ export class TableShapes {
     return table;
   }
 
-  #createStatement({ table, keys, others }: RowChange): string {
-    const typed = others.filter((cell) => kindOf(cell, false) !== null);
+  #createStatement({ table, keys, others, unavailable }: RowChange): string {
+    const typed = [...others, ...unavailable].filter((cell) => kindOf(cell, false) !== null);
     const lines = [
       ...keys.map((cell) => `${this.#definition(cell, true)} NOT NULL`),
       ...typed.map((cell) => this.#definition(cell, false)),
@@ -114,9 +114,10 @@ export class TableShapes {
 }
 
 /** A null without a type needs no column. */
-function missingIn(table: TargetTable, { keys, others }: RowChange): Cell[] {
+function missingIn(table: TargetTable, { keys, others, unavailable }: RowChange): Cell[] {
   const missing: Cell[] = [];
   for (const cell of keys) if (table.column(cell.name) === undefined) missing.push(cell);
+  for (const cell of unavailable) if (table.column(cell.name) === undefined) missing.push(cell);
   for (const cell of others)
     if (table.column(cell.name) === undefined && kindOf(cell, false) !== null) missing.push(cell);
   return missing;
