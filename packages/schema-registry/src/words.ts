@@ -92,6 +92,9 @@ export interface ParsedSchema {
   parseJson?(text: string): unknown;
   /** The value in the bytes behind the frame. `name`: its type, where the schema has several. */
   decode(bytes: Uint8Array): { readonly value: unknown; readonly name?: string } | ValueFault;
+  /** Formats that store JSON take and give its text, which keeps every digit. Used instead of `encode` and `decode`. */
+  encodeText?(json: string): Uint8Array | ValueFault;
+  decodeText?(bytes: Uint8Array): string | ValueFault;
   /** Unlike `decode`, keeps what encoding needs to give the same value again (SR27). */
   decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault;
   /** `value` is the parsed `edited.text`. */

@@ -82,7 +82,7 @@ export class Documents {
 }
 
 /** As it is where its percent signs mean themselves. */
-function decoded(part: string): string {
+export function decoded(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {

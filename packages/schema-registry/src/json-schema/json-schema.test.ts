@@ -21,7 +21,7 @@ test("SR40 only white space is taken out; the normal form has its members in ord
   const schema = parse('{ "type": "object", "maxProperties": 12345678901234567890 }');
   expect(schema.text).toBe('{"type":"object","maxProperties":12345678901234567890}');
   expect(schema.normalized()).toBe('{"maxProperties":12345678901234567890,"type":"object"}');
-  expect(parseJsonSchema('{"type": "wort"}', [])).toMatch(/no JSON Schema/);
+  expect(parseJsonSchema('{"type": "wort"}', [])).toMatch(/not a valid JSON Schema: \/type /);
   expect(parseJsonSchema("[1]", [])).toMatch(/an object, true or false/);
 });
 
@@ -107,6 +107,7 @@ test.each([
   ["a bound that is wider", { type: "number", minimum: 0 }, { type: "number", minimum: 1 }, []],
   ["a minimum raised", { type: "number", minimum: 2 }, { type: "number", minimum: 1 }, ["MINIMUM_INCREASED"]],
   ["a step that others share", { type: "number", multipleOf: 2 }, { type: "number", multipleOf: 4 }, []],
+  ["a decimal step", { type: "number", multipleOf: 0.01 }, { type: "number", multipleOf: 0.07 }, []],
   ["a step added", { type: "integer", multipleOf: 2 }, { type: "integer" }, ["MULTIPLE_OF_CHANGED"]],
   ["a length added", { type: "string", minLength: 1 }, { type: "string" }, ["MIN_LENGTH_ADDED"]],
   ["a pattern added", { type: "string", pattern: "^x" }, { type: "string" }, ["PATTERN_CHANGED"]],
@@ -204,5 +205,5 @@ test("SR43 a value is checked by its draft, and keeps its digits", () => {
   ).toEqual({
     detail: "/0 must be string",
   });
-  expect(parse({ pattern: "(?=a)" }).encode("a")).toHaveProperty("detail", expect.stringContaining("RE2"));
+  expect(parse({ pattern: "(?=a)" }).encode("a")).toEqual(Buffer.from('"a"'));
 });

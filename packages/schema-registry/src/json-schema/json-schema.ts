@@ -1,4 +1,5 @@
 /** JSON Schema as one of the registry's formats. Values stay JSON; the schema says which. */
+import { isUtf8 } from "node:buffer";
 import { parseExact } from "@vitrine/core";
 import { formatExact } from "../value-json.ts";
 import { compactJson, stableJson } from "../stable-json.ts";
@@ -12,18 +13,21 @@ import {
 } from "../words.ts";
 import { jsonDifferences } from "./differences.ts";
 import { Documents, isSchema, type JsonSchema, textOf } from "./documents.ts";
-import { checkJsonSchema, compileJsonSchema, JsonSchemaFault } from "./validate.ts";
+import { type ExactJson, isJsonObject, readJson } from "./exact-json.ts";
+import { draftOf } from "./validation/drafts.ts";
+import { checkJsonSchema, Validator } from "./validation/validator.ts";
 
 export class JsonSchemaText implements ParsedSchema {
   readonly type = "JSON";
   readonly name: string | null;
   readonly text: string;
+  /** With exact numbers. */
   readonly #root: JsonSchema;
-  readonly #references: ReadonlyMap<string, JsonSchema>;
+  readonly #references: readonly ResolvedReference[];
   #documents: Documents | null = null;
-  #validate: ((value: unknown) => string | null) | null = null;
+  #validator: Validator | null = null;
 
-  constructor(text: string, root: JsonSchema, references: ReadonlyMap<string, JsonSchema>) {
+  constructor(text: string, root: JsonSchema, references: readonly ResolvedReference[]) {
     this.text = text;
     this.#root = root;
     this.name = textOf(root, "title") || null;
@@ -31,7 +35,7 @@ export class JsonSchemaText implements ParsedSchema {
   }
 
   normalized(): string {
-    return stableJson(parseExact(this.text));
+    return stableJson(this.#root);
   }
 
   differencesFrom(
@@ -39,11 +43,15 @@ export class JsonSchemaText implements ParsedSchema {
     { compatibilityPolicy: policy = "STRICT" }: Pick<RegistrySettings, "compatibilityPolicy">,
   ): readonly Difference[] {
     if (!(writer instanceof JsonSchemaText)) return [];
-    return jsonDifferences({ reader: this.documents, writer: writer.documents, policy }, this.#root, writer.#root);
+    const sides = { reader: this.documents, writer: writer.documents, policy };
+    return jsonDifferences(sides, sides.reader.follow("#", "")!.schema, sides.writer.follow("#", "")!.schema);
   }
 
+  /** With numbers as doubles. */
   get documents(): Documents {
-    return (this.#documents ??= new Documents(new Map([["", this.#root], ...this.#references])));
+    return (this.#documents ??= new Documents(
+      schemasOf([{ name: "", text: this.text }, ...this.#references], (text) => JSON.parse(text)),
+    ));
   }
 
   formatted(): null {
@@ -51,18 +59,22 @@ export class JsonSchemaText implements ParsedSchema {
   }
 
   encode(value: unknown): Uint8Array | ValueFault {
-    const text = formatExact(value);
-    // Ajv knows no bigints; the bytes keep every digit.
-    const wrong = this.#check(JSON.parse(text));
-    return wrong === null ? Buffer.from(text) : new ValueFault(wrong);
+    return this.encodeText(formatExact(value));
+  }
+
+  encodeText(json: string): Uint8Array | ValueFault {
+    const read = this.#validated(json);
+    if (read instanceof ValueFault) return read;
+    // To consumers of draft 4, `1.0` is not an integer; `1` is.
+    return Buffer.from(draftOf(this.#root) === 4 ? JSON.stringify(read.value) : read.compact);
   }
 
   decode(bytes: Uint8Array): { readonly value: unknown } | ValueFault {
-    try {
-      return { value: parseExact(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()) };
-    } catch (error) {
-      return new ValueFault(`the value is not JSON: ${error instanceof Error ? error.message : String(error)}`);
-    }
+    return decoding(bytes, (text) => ({ value: parseExact(text) }));
+  }
+
+  decodeText(bytes: Uint8Array): string | ValueFault {
+    return decoding(bytes, (text) => readJson(text).compact);
   }
 
   decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault {
@@ -70,42 +82,63 @@ export class JsonSchemaText implements ParsedSchema {
     return read instanceof ValueFault ? read : { text: Buffer.from(bytes).toString(), message: null };
   }
 
-  /** The text is validated and stored as it is, with its whitespace and its spelling of numbers. */
+  /** The text is validated and stored as it is, with its white space. */
   encodeEdited(_value: unknown, { text }: EditableValue): Uint8Array | ValueFault {
-    const wrong = this.#check(JSON.parse(text));
-    return wrong === null ? Buffer.from(text) : new ValueFault(wrong);
+    const read = this.#validated(text);
+    if (read instanceof ValueFault) return read;
+    return Buffer.from(text.isWellFormed() ? text : JSON.stringify(read.value));
   }
 
-  #check(value: unknown): string | null {
+  #validated(json: string): ExactJson | ValueFault {
+    let read: ExactJson;
     try {
-      this.#validate ??= compileJsonSchema(this.#root, this.#references);
+      read = readJson(json);
     } catch (error) {
-      if (error instanceof JsonSchemaFault) return `the schema itself cannot be used: ${error.message}`;
-      throw error;
+      if (!(error instanceof SyntaxError)) throw error;
+      return new ValueFault("a value with a schema has to come as JSON");
     }
-    return this.#validate(value);
+    this.#validator ??= new Validator(
+      this.#root,
+      schemasOf(this.#references, (text) => readJson(text).value),
+    );
+    const wrong = this.#validator.validate(read.value);
+    return wrong === null ? read : new ValueFault(wrong);
   }
 }
 
-/** The schema, or a sentence. */
+/** The schema, or why it is invalid. */
 export function parseJsonSchema(text: string, references: readonly ResolvedReference[]): JsonSchemaText | string {
-  const root = readSchema(text);
-  if (typeof root === "string") return root;
-  const wrong = checkJsonSchema(root.schema);
-  if (wrong !== null) return `the schema is no JSON Schema: ${wrong}`;
-  const known = new Map<string, JsonSchema>();
-  for (const reference of references) {
-    const read = readSchema(reference.text);
-    if (typeof read !== "string") known.set(reference.name, read.schema);
+  let root: unknown;
+  try {
+    root = readJson(text).value;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    return `the schema is not JSON: ${error.message}`;
   }
-  return new JsonSchemaText(compactJson(text), root.schema, known);
+  if (typeof root !== "boolean" && !isJsonObject(root)) return "a JSON Schema is an object, true or false";
+  const wrong = checkJsonSchema(root);
+  if (wrong !== null) return `the schema is not a valid JSON Schema: ${wrong}`;
+  return new JsonSchemaText(compactJson(text), root, references);
 }
 
-function readSchema(text: string): { readonly schema: JsonSchema } | string {
+/** By name. References in other formats are left out. */
+function schemasOf(texts: readonly ResolvedReference[], parse: (text: string) => unknown): Map<string, JsonSchema> {
+  const schemas = new Map<string, JsonSchema>();
+  for (const { name, text } of texts)
+    try {
+      const schema = parse(text);
+      if (isSchema(schema)) schemas.set(name, schema);
+    } catch (error) {
+      if (!(error instanceof SyntaxError)) throw error;
+    }
+  return schemas;
+}
+
+function decoding<Read>(bytes: Uint8Array, read: (text: string) => Read): Read | ValueFault {
+  if (!isUtf8(bytes)) return new ValueFault("the value is not JSON: it is not valid UTF-8");
   try {
-    const schema: unknown = JSON.parse(text);
-    return isSchema(schema) ? { schema } : "a JSON Schema is an object, true or false";
+    return read(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString());
   } catch (error) {
-    return `the schema is not JSON: ${error instanceof Error ? error.message : String(error)}`;
+    return new ValueFault(`the value is not JSON: ${error instanceof Error ? error.message : String(error)}`);
   }
 }

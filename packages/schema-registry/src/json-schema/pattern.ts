@@ -1,24 +1,92 @@
-/** Regular expressions of schemas. They come from anybody, so they run in RE2, whose time grows with the text alone. */
+/**
+ * Patterns mean what ECMA-262 says, with Unicode (SR45). They run in RE2 wherever it can express them, because its
+ * time is linear; the others run in V8, which backtracks, under the time budget.
+ */
 import { RE2JS } from "re2js";
+import { spend } from "../work/bounded.ts";
+
+export type Pattern = (text: string) => boolean;
+
+const SPACES = String.raw`\t-\r \x{a0}\x{1680}\x{2000}-\x{200a}\x{2028}\x{2029}\x{202f}\x{205f}\x{3000}\x{feff}`;
+const TOKENS = /\\u\{\w+\}|\\u\w{4}|\\[pP]\{[^}]*\}|\\.|\[\^?\]?|./gsu;
+/** Escapes that mean the same in both. */
+const SAME_ESCAPE = /^\\(?:[dDwWtnrfvx]|[^\w]|[pP]\{[LMNPSZ][a-z]?\})$/;
 
 const KEPT_MAX = 1_000;
-const kept = new Map<string, RE2JS | null>();
+const kept = new Map<string, Pattern | null>();
 
-/** null: RE2 does not have what the pattern uses, such as looking ahead. */
-export function compilePattern(pattern: string): RE2JS | null {
-  const known = kept.get(pattern);
-  if (known !== undefined) return known;
-  let compiled: RE2JS | null = null;
-  try {
-    compiled = RE2JS.compile(pattern);
-  } catch {
-    // What cannot be compiled matches nothing that we could know of.
-  }
+/** For comparing schemas; false if the pattern is invalid. */
+export function matches(pattern: string, text: string): boolean {
   if (kept.size >= KEPT_MAX) kept.clear();
-  kept.set(pattern, compiled);
-  return compiled;
+  if (!kept.has(pattern)) kept.set(pattern, compilePattern(pattern));
+  return kept.get(pattern)?.(text) ?? false;
 }
 
-export function matches(pattern: string, text: string): boolean {
-  return compilePattern(pattern)?.matcher(text).find() ?? false;
+/** null: it is not a regular expression. */
+export function compilePattern(pattern: string): Pattern | null {
+  // `\-` and `\_` are common, and errors in Unicode mode.
+  const strict = pattern.replaceAll(/\\(.)/gs, (whole, escaped: string) =>
+    /[ !"#%&',\-:;<=>@_`~]/.test(escaped) ? `\\x${escaped.charCodeAt(0).toString(16)}` : whole,
+  );
+  const standard = backtracking(strict, "u");
+  // Other dialects: RE2 has `(?i)`, `\A`, `\z` and `[[:alpha:]]`, and the legacy syntax allows a lone `{`.
+  if (standard === null) return linear(pattern) ?? backtracking(pattern, "");
+  const translated = toRe2(strict);
+  return (translated === null ? null : linear(translated)) ?? standard;
+}
+
+function linear(pattern: string): Pattern | null {
+  try {
+    const compiled = RE2JS.compile(pattern);
+    return (text) => {
+      spend((text.length * pattern.length) / 100);
+      return compiled.matcher(text).find();
+    };
+  } catch (error) {
+    if (error instanceof RangeError) throw error;
+    return null;
+  }
+}
+
+function backtracking(pattern: string, flags: string): Pattern | null {
+  try {
+    const compiled = new RegExp(pattern, flags);
+    return (text) => {
+      spend(Infinity);
+      return compiled.test(text);
+    };
+  } catch {
+    return null;
+  }
+}
+
+/** null: RE2 would read it differently. Lookarounds and long repetitions are left for RE2 to reject. */
+function toRe2(pattern: string): string | null {
+  let translated = "";
+  let inClass = false;
+  for (const [token] of pattern.matchAll(TOKENS)) {
+    if (token.startsWith("[")) {
+      if (inClass ? token !== "[" : token.endsWith("]")) return null;
+      translated += inClass ? "\\[" : token;
+      inClass = true;
+      continue;
+    }
+    if (token === "]") inClass = false;
+    const same = token.startsWith("\\") ? escapeInRe2(token, inClass) : token;
+    if (same === null) return null;
+    translated += same === "." && !inClass ? String.raw`[^\n\r\x{2028}\x{2029}]` : same;
+  }
+  return translated;
+}
+
+function escapeInRe2(token: string, inClass: boolean): string | null {
+  if (SAME_ESCAPE.test(token)) return token;
+  if (token.startsWith("\\u")) {
+    const hex = token.replaceAll(/[\\u{}]/g, "");
+    return /^0*d[89a-f]..$/i.test(hex) ? null : `\\x{${hex}}`;
+  }
+  if (token === "\\s") return inClass ? SPACES : `[${SPACES}]`;
+  if (inClass) return null;
+  if (token === "\\S") return `[^${SPACES}]`;
+  return token === "\\b" || token === "\\B" ? token : null;
 }

@@ -2,6 +2,7 @@
 import { ownValue } from "@vitrine/core";
 import type { Difference } from "../words.ts";
 import { one, type Pair } from "./differences.ts";
+import { isMultipleOf } from "./exact-number.ts";
 
 type Keywords = Pair["reader"];
 
@@ -70,9 +71,13 @@ export function numberDifferences(pair: Pair, mayHaveFraction: boolean): readonl
   }
   const step = reader["multipleOf"];
   const writtenStep = writer["multipleOf"] ?? (mayHaveFraction ? undefined : 1);
-  if (typeof step === "number" && !(typeof writtenStep === "number" && Number.isInteger(writtenStep / step)))
+  if (typeof step === "number" && !(isFinite(writtenStep) && isFinite(step) && isMultipleOf(writtenStep, step)))
     found.push(one("MULTIPLE_OF_CHANGED", path, `the reader takes multiples of ${step}, and others may be written`));
   return found;
+}
+
+function isFinite(value: unknown): value is number {
+  return Number.isFinite(value);
 }
 
 /** `exclusiveMaximum` is a number, or with draft 4 says how `maximum` is meant. */

@@ -41,6 +41,10 @@ function compare(
   return { differences: found.map((one) => ({ ...one, path: truncated(one.path), detail: truncated(one.detail) })) };
 }
 
+function encoded(bytes: Uint8Array | ValueFault): Encoded {
+  return bytes instanceof ValueFault ? { fault: bytes.detail } : { bytes };
+}
+
 function encode(schema: ParsedSchema, json: string, toBytes: ParsedSchema["encode"]): Encoded {
   let value: unknown;
   try {
@@ -49,11 +53,11 @@ function encode(schema: ParsedSchema, json: string, toBytes: ParsedSchema["encod
     if (!(error instanceof SyntaxError)) throw error;
     return { fault: "a value with a schema has to come as JSON" };
   }
-  const bytes = toBytes(value);
-  return bytes instanceof ValueFault ? { fault: bytes.detail } : { bytes };
+  return encoded(toBytes(value));
 }
 
 function encodePlain(schema: ParsedSchema, json: string): Encoded {
+  if (schema.encodeText !== undefined) return encoded(schema.encodeText(json));
   return encode(schema, json, (value) => schema.encode(value));
 }
 
@@ -70,7 +74,8 @@ function decode(
   schema: ParsedSchema,
   bytes: Uint8Array,
 ): { readonly json: string; readonly name: string | null } | Invalid {
-  const read = schema.decode(bytes);
+  const read = schema.decodeText?.(bytes) ?? schema.decode(bytes);
+  if (typeof read === "string") return { json: read, name: schema.name };
   return read instanceof ValueFault
     ? { fault: read.detail }
     : { json: formatEditable(read.value), name: read.name ?? schema.name };

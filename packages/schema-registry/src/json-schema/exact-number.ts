@@ -1,0 +1,79 @@
+/** JSON numbers as exact decimals. A double stands for its shortest decimal spelling, so 0.01 is one hundredth. */
+
+/** A number that a double may not hold, as it was written. */
+export class ExactNumber {
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+
+  toString(): string {
+    return this.text;
+  }
+
+  toJSON(): unknown {
+    return (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(this.text);
+  }
+}
+
+export type JsonNumber = number | ExactNumber;
+
+/** sign × digits × 10^exponent. The digits have no leading or trailing zeros, so zero has none. */
+interface Decimal {
+  readonly sign: number;
+  readonly digits: string;
+  readonly exponent: number;
+}
+
+export function isNumber(value: unknown): value is JsonNumber {
+  return typeof value === "number" || value instanceof ExactNumber;
+}
+
+/** `double` is the parsed `text`. */
+export function numberOf(text: string, double: number): JsonNumber {
+  const exact = new ExactNumber(text);
+  return Math.abs(double) <= Number.MAX_SAFE_INTEGER && compareNumbers(exact, double) === 0 ? double : exact;
+}
+
+export function isInteger(value: JsonNumber): boolean {
+  return typeof value === "number" ? Number.isInteger(value) : decimalOf(value).exponent >= 0;
+}
+
+/** Negative, zero or positive. */
+export function compareNumbers(left: JsonNumber, right: JsonNumber): number {
+  if (typeof left === "number" && typeof right === "number") return left - right;
+  const [a, b] = [decimalOf(left), decimalOf(right)];
+  if (a.sign !== b.sign || a.sign === 0) return a.sign - b.sign;
+  const byMagnitude = a.digits.length + a.exponent - (b.digits.length + b.exponent);
+  if (byMagnitude !== 0) return byMagnitude * a.sign;
+  return a.digits === b.digits ? 0 : a.digits < b.digits ? -a.sign : a.sign;
+}
+
+export function isMultipleOf(value: JsonNumber, divisor: JsonNumber): boolean {
+  const [a, b] = [decimalOf(value), decimalOf(divisor)];
+  if (a.sign === 0) return true;
+  if (b.sign === 0 || a.exponent < b.exponent) return false;
+  // More tens than the divisor has factors of 2 or 5 change nothing, and 1e999999999 must not be written out.
+  const tens = Math.min(a.exponent - b.exponent, b.digits.length * 4);
+  return (BigInt(a.digits) * 10n ** BigInt(tens)) % BigInt(b.digits) === 0n;
+}
+
+/** The same text for equal numbers. */
+export function numberKey(value: JsonNumber): string {
+  const double = Number(value);
+  if (typeof value === "number" || (Number.isFinite(double) && compareNumbers(value, double) === 0))
+    return String(double);
+  const { sign, digits, exponent } = decimalOf(value);
+  return `${sign}*${digits}e${exponent}`;
+}
+
+function decimalOf(value: JsonNumber): Decimal {
+  const [, minus, whole = "", fraction = "", power = "0"] = /^(-?)(\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(String(value))!;
+  const all = whole + fraction;
+  const first = all.search(/[^0]/);
+  if (first === -1) return { sign: 0, digits: "", exponent: 0 };
+  let end = all.length;
+  while (all[end - 1] === "0") end--;
+  return { sign: minus ? -1 : 1, digits: all.slice(first, end), exponent: Number(power) + whole.length - end };
+}
