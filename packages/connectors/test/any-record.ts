@@ -78,3 +78,7 @@ function recordOf(members: fc.Arbitrary<Typed>): fc.Arbitrary<Typed> {
 }
 
 export const anyRecord: fc.Arbitrary<Typed> = recordOf(optional(anything));
+
+export function sampleRecords(count: number, seed: number): readonly Typed[] {
+  return fc.sample(anyRecord, { numRuns: count, seed });
+}

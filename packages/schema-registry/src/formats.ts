@@ -5,15 +5,20 @@ import { parseProtobufSchema } from "./protobuf/protobuf-schema.ts";
 import type { ParsedSchema, ResolvedReference, SchemaType } from "./words.ts";
 
 export { AvroSchema } from "./avro/avro-schema.ts";
+export { formatDecimal, parseDecimal, rescaled, twosComplement, unscaledOf } from "./avro/decimal.ts";
 export { decodeAvro } from "./avro/decode-value.ts";
 export { invalidDefault } from "./avro/default-value.ts";
 export { encodeAvro } from "./avro/encode-value.ts";
 export { type AvroInput, ScaledBytes } from "./avro/input.ts";
 export type * from "./avro/types.ts";
 export type { Documents, JsonSchema, Located } from "./json-schema/documents.ts";
+export { isJsonObject, parseJsonExactly } from "./json-schema/exact-json.ts";
+export { doubleOf, ExactNumber, isNumber, type JsonNumber } from "./json-schema/exact-number.ts";
 export type { JsonSchemaText } from "./json-schema/json-schema.ts";
 export type { ProtobufSchema } from "./protobuf/protobuf-schema.ts";
 export { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
+export { truncated } from "./error-size.ts";
+export { bounded, timed } from "./work/bounded.ts";
 export { framed, frameOf } from "./frame.ts";
 export {
   type ParsedSchema,

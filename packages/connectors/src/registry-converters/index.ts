@@ -1,6 +1,7 @@
 /** Converters whose schemas are in a schema registry. Formats are loaded with the first record. */
 import type { ConverterPlugin } from "@vitrine/connect/plugin";
 import { readAvroOptions } from "./avro/avro-options.ts";
+import { readJsonOptions } from "./json/json-options.ts";
 import { registryConverter } from "./registry-converter.ts";
 
 const converters: readonly ConverterPlugin[] = [
@@ -17,7 +18,10 @@ const converters: readonly ConverterPlugin[] = [
     name: "io.confluent.connect.json.JsonSchemaConverter",
     aliases: ["JsonSchemaConverter", "JsonSchema"],
     doc: "JSON, with the schema in a schema registry.",
-    configure: () => async () => (await import("./json/json-format.ts")).jsonFormat,
+    configure(settings) {
+      const options = readJsonOptions(settings);
+      return async () => (await import("./json/json-format.ts")).jsonFormat(options);
+    },
   }),
   registryConverter({
     name: "io.confluent.connect.protobuf.ProtobufConverter",

@@ -79,17 +79,16 @@ class RegistryConverter implements Converter {
     if (bytes === null) return { schema: null, value: null };
     if (this.#loaded === null) return this.#begin().then(() => this.toConnect(topic, bytes, headers));
     const header = this.#settings.readsHeader ? schemaIdHeader(headers, this.#part) : null;
-    const frame = this.#loaded.formats.frameOf(bytes, header);
+    const { formats } = this.#loaded;
+    const frame = formats.frameOf(bytes, header);
     if (frame === null)
       throw new Error(`a record of ${topic} does not begin with the id of a schema; choose the converter that fits`);
     const { schema: id, payload } = frame;
     const read = (reader: ReadsValue) => {
       try {
-        return reader(payload);
+        return formats.bounded(() => reader(payload), unfinishedError);
       } catch (error) {
-        throw new Error(`a record of ${topic} does not match its schema ${id}: ${(error as Error).message}`, {
-          cause: error,
-        });
+        throw explained(formats, `a record of ${topic} does not match its schema ${id}`, error);
       }
     };
     const reader = this.#readers.get(id);
@@ -143,9 +142,11 @@ class RegistryConverter implements Converter {
   /** null: the subject has none, or one that somebody wrote by hand, which is not ours to change. */
   async #grownBefore(loaded: Loaded, subject: string): Promise<Schema | null> {
     try {
-      const latest = parsed(loaded, await this.#registry.latest(subject));
+      const latest = await this.#registry.latest(subject);
       // Ours have no name, and nothing in them has to be there.
-      const { schema = null } = loaded.format.reader(latest)(loaded.format.writer(latest)(null, {}));
+      const { schema = null } = prepared(loaded, latest, (parsed) =>
+        loaded.format.reader(parsed)(loaded.format.writer(parsed)(null, {})),
+      );
       return schema === null || schema.type !== "struct" || schema.name !== undefined ? null : loosened(schema);
     } catch (error) {
       if (error instanceof Refused ? error.status !== 404 : error instanceof RetriableError) throw error;
@@ -165,12 +166,14 @@ class RegistryConverter implements Converter {
   }
 
   #write({ id, write }: Writer, subject: string, schema: Schema | null, value: ConnectValue): Uint8Array {
+    const { formats } = this.#loaded!;
     try {
-      return this.#loaded!.formats.framed(id, write(schema, value));
+      return formats.framed(
+        id,
+        formats.bounded(() => write(schema, value), unfinishedError),
+      );
     } catch (error) {
-      throw new Error(`the value does not fit the schema ${id} of ${subject}: ${(error as Error).message}`, {
-        cause: error,
-      });
+      throw explained(formats, `the value does not fit the schema ${id} of ${subject}`, error);
     }
   }
 
@@ -181,27 +184,47 @@ class RegistryConverter implements Converter {
       const { schemaId, latestTtlMs } = this.#settings;
       const found = await (schemaId === null ? this.#registry.latest(subject) : this.#registry.byId(schemaId));
       const expiresMs = schemaId === null && latestTtlMs !== Infinity ? performance.now() + latestTtlMs : null;
-      return { id: found.id, write: format.writer(parsed(loaded, found)), expiresMs };
+      return { id: found.id, write: prepared(loaded, found, (parsed) => format.writer(parsed)), expiresMs };
     }
     const own = { id: 0, type: format.type, text, references: [] };
     // What is no schema of the format is told here, with the place, before anybody is asked.
-    const write = format.writer(parsed(loaded, own));
+    const write = prepared(loaded, own, (parsed) => format.writer(parsed));
     return { id: await this.#registry.idOf(subject, own, this.#settings), write, expiresMs: null };
   }
 
   async #readerOf(loaded: Loaded, id: number | string): Promise<ReadsValue> {
-    const reader = loaded.format.reader(parsed(loaded, await this.#registry.byId(id)));
+    const reader = prepared(loaded, await this.#registry.byId(id), (parsed) => loaded.format.reader(parsed));
     keep(this.#readers, id, reader);
     return reader;
   }
 }
 
-function parsed({ format, formats }: Loaded, { id, type, text, references }: RegisteredSchema): ParsedSchema {
+/** Parses the schema and passes it to `prepare`, within the time budget (SR64). */
+function prepared<Result>(
+  { format, formats }: Loaded,
+  { id, type, text, references }: RegisteredSchema,
+  prepare: (parsed: ParsedSchema) => Result,
+): Result {
   if (type !== format.type)
     throw new Error(`the schema ${id} is ${type}, and this converter is for ${format.type}; choose the one that fits`);
-  const schema = formats.parseSchemaText(type, text, references);
-  if (typeof schema === "string") throw new Error(`the schema cannot be used as ${type}: ${schema}`);
-  return schema;
+  return formats.timed(() => {
+    const schema = formats.parseSchemaText(type, text, references);
+    if (typeof schema === "string")
+      throw new Error(`the schema cannot be used as ${type}: ${formats.truncated(schema)}`);
+    return prepare(schema);
+  }, unfinishedError);
+}
+
+class BudgetError extends Error {}
+
+/** A busy machine must not send a record to the dead letter queue. */
+function unfinishedError({ unfinished, message }: { readonly unfinished: string; readonly message: string }): Error {
+  return unfinished === "busy" ? new RetriableError(message) : new BudgetError(message);
+}
+
+function explained(formats: Loaded["formats"], what: string, error: unknown): Error {
+  if (error instanceof RetriableError || error instanceof BudgetError) return error;
+  return new Error(`${what}: ${formats.truncated((error as Error).message)}`, { cause: error });
 }
 
 function keep<Key, Value>(kept: Map<Key, Value>, key: Key, value: Value): void {

@@ -1,6 +1,7 @@
 /** From Avro's binary form to JSON values that encode to the same value again (SR33). */
 import { isUtf8 } from "node:buffer";
 import { objectOf } from "@vitrine/core";
+import { spend } from "../work/bounded.ts";
 import { DECIMAL_BYTES_MAX, decimalTypeOf, formatDecimal, SCALE_MAX, unscaledOf } from "./decimal.ts";
 import { type AvroType, type AvroUnion, branchesWithValue, branchName, DEPTH_MAX, type Json } from "./types.ts";
 import { BranchChooser } from "./union-branch.ts";
@@ -45,6 +46,7 @@ class Decoder {
   }
 
   read(type: AvroType, depth: number): Json {
+    spend(1);
     if (depth > DEPTH_MAX) throw new AvroBytesFault(`the value is nested deeper than ${DEPTH_MAX}`);
     switch (type.kind) {
       case "null":

@@ -1,5 +1,6 @@
 /** From JSON values to Avro's binary form, as Confluent's serializers write it (SR33). */
 import { ownValue } from "@vitrine/core";
+import { spend } from "../work/bounded.ts";
 import { type Decimal, twosComplement } from "./decimal.ts";
 import { invalidDefault } from "./default-value.ts";
 import { type AvroInput, type AvroMembers, isMembers } from "./input.ts";
@@ -57,6 +58,7 @@ class Encoder {
   }
 
   write(type: AvroType, value: AvroInput, depth: number): void {
+    spend(1);
     if (depth > DEPTH_MAX) throw tooDeep();
     switch (type.kind) {
       case "array": {

@@ -1,5 +1,6 @@
 import { ownValue } from "@vitrine/core";
 import { type Documents, isObject, isSchema, listOf, type Located } from "../json-schema/documents.ts";
+import { matches } from "../json-schema/pattern.ts";
 import type { CellKind, Columns } from "./columns.ts";
 
 const ANY: readonly CellKind[] = ["null", "boolean", "number", "string", "container"];
@@ -36,15 +37,6 @@ function memberOf(keywords: Keywords, column: string | number): unknown {
   if (named !== undefined) return named;
   const patterns = isObject(patternProperties) ? Object.entries(patternProperties) : [];
   return patterns.find(([pattern]) => matches(pattern, column))?.[1] ?? additionalProperties;
-}
-
-/** Runs within the time budget of schema work. Validation reports a pattern that is invalid. */
-function matches(pattern: string, text: string): boolean {
-  try {
-    return new RegExp(pattern, "u").test(text);
-  } catch {
-    return false;
-  }
 }
 
 function combined(documents: Documents, located: Located, allowed: Allowed, depth: number): readonly CellKind[] | null {

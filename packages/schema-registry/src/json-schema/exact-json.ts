@@ -20,14 +20,19 @@ const [SPACE, QUOTE, COLON, BACKSLASH] = [0x20, 0x22, 0x3a, 0x5c];
 
 /** Throws SyntaxError as `JSON.parse` does. */
 export function readJson(text: string): ExactJson {
-  const value: unknown = MAYBE_INEXACT.test(text)
+  const value = parseJsonExactly(text);
+  const { compact, members } = compacted(text);
+  // Only the last of duplicate names is validated, so only that one may be kept.
+  return { value, compact: members === membersIn(value) ? compact : JSON.stringify(value) };
+}
+
+/** The `value` of `readJson` alone. */
+export function parseJsonExactly(text: string): unknown {
+  return MAYBE_INEXACT.test(text)
     ? parseWithSource(text, (_name, member, { source }) =>
         typeof member === "number" ? numberOf(source, member) : member,
       )
     : JSON.parse(text);
-  const { compact, members } = compacted(text);
-  // Only the last of duplicate names is validated, so only that one may be kept.
-  return { value, compact: members === membersIn(value) ? compact : JSON.stringify(value) };
 }
 
 export function isJsonObject(value: unknown): value is JsonObject {

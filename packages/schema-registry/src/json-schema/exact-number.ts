@@ -36,6 +36,15 @@ export function numberOf(text: string, double: number): JsonNumber {
   return Math.abs(double) <= Number.MAX_SAFE_INTEGER && compareNumbers(exact, double) === 0 ? double : exact;
 }
 
+/** The double that was printed as this number, with however many digits; null if there is none. */
+export function doubleOf(value: JsonNumber): number | null {
+  const double = Number(value);
+  if (typeof value === "number") return value;
+  if (!Number.isFinite(double)) return null;
+  const printed = double.toPrecision(Math.min(100, Math.max(1, decimalOf(value).digits.length)));
+  return compareNumbers(value, double) === 0 || compareNumbers(value, new ExactNumber(printed)) === 0 ? double : null;
+}
+
 export function isInteger(value: JsonNumber): boolean {
   return typeof value === "number" ? Number.isInteger(value) : decimalOf(value).exponent >= 0;
 }

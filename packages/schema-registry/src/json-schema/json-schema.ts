@@ -13,7 +13,7 @@ import {
 } from "../words.ts";
 import { jsonDifferences } from "./differences.ts";
 import { Documents, isSchema, type JsonSchema, textOf } from "./documents.ts";
-import { type ExactJson, isJsonObject, readJson } from "./exact-json.ts";
+import { type ExactJson, isJsonObject, parseJsonExactly, readJson } from "./exact-json.ts";
 import { draftOf } from "./validation/drafts.ts";
 import { checkJsonSchema, Validator } from "./validation/validator.ts";
 
@@ -77,6 +77,12 @@ export class JsonSchemaText implements ParsedSchema {
     return decoding(bytes, (text) => readJson(text).compact);
   }
 
+  /** The value has `JsonNumber`s. */
+  decodeExact(bytes: Uint8Array, validates: boolean): { readonly value: unknown } | ValueFault {
+    const read = decoding(bytes, (text) => ({ value: parseJsonExactly(text) }));
+    return read instanceof ValueFault || !validates ? read : (this.#check(read.value) ?? read);
+  }
+
   decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault {
     const read = this.decode(bytes);
     return read instanceof ValueFault ? read : { text: Buffer.from(bytes).toString(), message: null };
@@ -97,12 +103,13 @@ export class JsonSchemaText implements ParsedSchema {
       if (!(error instanceof SyntaxError)) throw error;
       return new ValueFault("a value with a schema has to come as JSON");
     }
-    this.#validator ??= new Validator(
-      this.#root,
-      schemasOf(this.#references, (text) => readJson(text).value),
-    );
-    const wrong = this.#validator.validate(read.value);
-    return wrong === null ? read : new ValueFault(wrong);
+    return this.#check(read.value) ?? read;
+  }
+
+  #check(value: unknown): ValueFault | null {
+    this.#validator ??= new Validator(this.#root, schemasOf(this.#references, parseJsonExactly));
+    const wrong = this.#validator.validate(value);
+    return wrong === null ? null : new ValueFault(wrong);
   }
 }
 
@@ -110,7 +117,7 @@ export class JsonSchemaText implements ParsedSchema {
 export function parseJsonSchema(text: string, references: readonly ResolvedReference[]): JsonSchemaText | string {
   let root: unknown;
   try {
-    root = readJson(text).value;
+    root = parseJsonExactly(text);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     return `the schema is not JSON: ${error.message}`;

@@ -3,8 +3,9 @@ import { type Context, createContext, Script } from "node:vm";
 
 /** CPU time for one value, or for parsing or comparing one schema. */
 export const BUDGET_MS = 3_000;
-/** The timer measures elapsed time, so a busy machine gets a second, longer attempt to use the CPU budget. */
-const ATTEMPTS_MS = [BUDGET_MS * 1.25, BUDGET_MS * 5];
+/** The timer measures elapsed time, of which a thread gets only a part. */
+const ELAPSED_MARGIN = 1.25;
+const ELAPSED_MAX_MS = 15_000;
 
 /** Work that gave no result. It says nothing about whether a value is valid. */
 export interface Unfinished {
@@ -48,12 +49,13 @@ export function interruptAfter(limitMs: number, work: () => void): number | null
 
 /** `attempt` is a call of `interruptAfter`. Returns null if it finished. */
 export function withinBudget(attempt: (limitMs: number) => number | null): Unfinished | null {
-  for (const limitMs of ATTEMPTS_MS) {
-    const usedMs = attempt(limitMs);
-    if (usedMs === null) return null;
-    if (usedMs >= BUDGET_MS) return OVER_BUDGET;
-  }
-  return BUSY;
+  const limitMs = BUDGET_MS * ELAPSED_MARGIN;
+  let usedMs = attempt(limitMs);
+  // The machine is busy: one more attempt, long enough for the share of the CPU that the first one got.
+  if (usedMs !== null && usedMs < BUDGET_MS)
+    usedMs = attempt(Math.min(ELAPSED_MAX_MS, (limitMs * ELAPSED_MARGIN * BUDGET_MS) / usedMs));
+  if (usedMs === null) return null;
+  return usedMs >= BUDGET_MS ? OVER_BUDGET : BUSY;
 }
 
 /** Of this thread. Before Node 22.19, only the whole process can be measured. */

@@ -1,7 +1,10 @@
 /** Schemas of Connect as JSON Schemas, with Confluent's notes where JSON has fewer types. */
-import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
+import { DECIMAL, type Schema } from "@vitrine/connect/plugin";
+import { parseJsonExactly } from "@vitrine/schema-registry/formats";
+import type { JsonOptions } from "./json-options.ts";
+import { writeValue } from "./write-value.ts";
 
-type Keywords = { readonly [keyword: string]: ConnectValue };
+type Keywords = { readonly [keyword: string]: unknown };
 
 const TYPES: Readonly<Record<Schema["type"], string>> = {
   int8: "integer",
@@ -20,42 +23,48 @@ const TYPES: Readonly<Record<Schema["type"], string>> = {
 /** Whose type says it all. */
 const PLAIN: ReadonlySet<Schema["type"]> = new Set(["boolean", "string", "array", "struct"]);
 
-/** `index`: the place of a field in its struct, which JSON does not keep. Throws where JSON has nothing like it. */
-export function jsonSchemaOf(schema: Schema, place = "", index: number | null = null): Keywords {
+/** Throws where JSON has nothing like it. */
+export function jsonSchemaTextOf(schema: Schema, options: JsonOptions): string {
+  return JSON.stringify(jsonSchemaOf(schema, options, ""));
+}
+
+/** `index`: the position of a field in its struct, which JSON does not keep. */
+function jsonSchemaOf(schema: Schema, options: JsonOptions, place: string, index: number | null = null): Keywords {
   const { type, name, version, doc, parameters, default: value = null, optional = false } = schema;
   const around = {
-    ...(value === null ? {} : { default: value }),
+    ...(value === null ? {} : { default: parseJsonExactly(writeValue(schema, value, options)) }),
     ...(index === null ? {} : { "connect.index": index }),
   };
   const own = {
-    type: TYPES[type],
+    type: options.isDecimalNumeric && type === "bytes" && name === DECIMAL ? "number" : TYPES[type],
     ...(name === undefined ? {} : { title: name }),
     ...(doc === undefined ? {} : { description: doc }),
     ...(PLAIN.has(type) ? {} : { "connect.type": type }),
     ...(version === undefined ? {} : { "connect.version": version }),
     ...(parameters === undefined ? {} : { "connect.parameters": parameters }),
-    ...partsOf(schema, place),
+    ...partsOf(schema, options, place),
   };
   return optional ? { oneOf: [{ type: "null" }, own], ...around } : { ...own, ...around };
 }
 
-function partsOf({ type, fields = [], items, keys, values }: Schema, place: string): Keywords {
+function partsOf({ type, fields = [], items, keys, values }: Schema, options: JsonOptions, place: string): Keywords {
   const odd = (what: string) => new Error(`${place || "the schema"}: ${what}`);
   switch (type) {
     case "array":
       if (items === undefined) throw odd("an array has to say what its items are");
-      return { items: jsonSchemaOf(items, `${place}/items`) };
+      return { items: jsonSchemaOf(items, options, `${place}/items`) };
     case "map":
       if (values === undefined) throw odd("a map has to say what its values are");
       if ((keys?.type ?? "string") !== "string") throw odd(`keys of a map are text in JSON, not ${keys!.type}`);
-      return { additionalProperties: jsonSchemaOf(values, `${place}/values`) };
+      return { additionalProperties: jsonSchemaOf(values, options, `${place}/values`) };
     case "struct": {
       const required = fields.flatMap(({ field, schema }) => (schema.optional === true ? [] : [field]));
       return {
         properties: Object.fromEntries(
-          fields.map(({ field, schema }, at) => [field, jsonSchemaOf(schema, `${place}/${field}`, at)]),
+          fields.map(({ field, schema }, at) => [field, jsonSchemaOf(schema, options, `${place}/${field}`, at)]),
         ),
         ...(required.length === 0 ? {} : { required }),
+        ...(options.allowsAdditionalProperties ? {} : { additionalProperties: false }),
       };
     }
     default:

@@ -1,25 +1,33 @@
 /** JSON with a schema, as converters need it: the value is plain JSON behind the id. */
-import { checked, type ConnectValue, jsonOf, parseJson } from "@vitrine/connect/plugin";
 import { type JsonSchemaText, ValueFault } from "@vitrine/schema-registry/formats";
 import type { RegistryFormat } from "../registry-format.ts";
-import { jsonSchemaOf } from "./connect-to-json.ts";
+import { jsonSchemaTextOf } from "./connect-to-json.ts";
+import type { JsonOptions } from "./json-options.ts";
 import { connectSchemaOf } from "./json-to-connect.ts";
+import { readValue } from "./read-value.ts";
+import { writeValue } from "./write-value.ts";
 
-export const jsonFormat: RegistryFormat = {
-  type: "JSON",
-  textOf: (schema) => jsonOf(jsonSchemaOf(schema)),
-  writer: (registered) => (schema, value) => {
-    const bytes = registered.encode(parseJson(jsonOf(schema === null ? value : checked(schema, value))));
-    if (bytes instanceof ValueFault) throw new Error(bytes.detail);
-    return bytes;
-  },
-  reader(registered) {
-    const schema = connectSchemaOf((registered as JsonSchemaText).documents);
-    return (bytes) => {
-      const read = registered.decode(bytes);
-      if (read instanceof ValueFault) throw new Error(read.detail);
-      const value = read.value as ConnectValue;
-      return { schema, value: schema === null ? value : checked(schema, value) };
-    };
-  },
-};
+export function jsonFormat(options: JsonOptions): RegistryFormat {
+  return {
+    type: "JSON",
+    textOf: (schema) => jsonSchemaTextOf(schema, options),
+    writer: (registered) => (schema, value) => {
+      const target = registered as JsonSchemaText;
+      const bytes = target.encodeText(writeValue(schema, value, options));
+      if (!(bytes instanceof ValueFault)) return bytes;
+      // A struct has null for an absent property, and a schema may allow only its absence.
+      const sparse = target.encodeText(writeValue(schema, value, { ...options, omitsNulls: true }));
+      if (sparse instanceof ValueFault) throw new Error(sparse.detail);
+      return sparse;
+    },
+    reader(registered) {
+      const source = registered as JsonSchemaText;
+      const schema = connectSchemaOf(source.documents);
+      return (bytes) => {
+        const read = source.decodeExact(bytes, options.validatesReads);
+        if (read instanceof ValueFault) throw new Error(read.detail);
+        return readValue(schema, read.value, options.replacesNull);
+      };
+    },
+  };
+}

@@ -1,7 +1,8 @@
 /** JSON Schemas as Connect's: those that Connect's converters wrote, and of others what is a plain type, a list or an object. */
-import { type Schema, type SchemaField, type SchemaType, checked, type ConnectValue } from "@vitrine/connect/plugin";
+import { type Schema, type SchemaField, type SchemaType } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
-import type { Documents, JsonSchema, Located } from "@vitrine/schema-registry/formats";
+import { type Documents, isJsonObject, type JsonSchema, type Located } from "@vitrine/schema-registry/formats";
+import { readValue } from "./read-value.ts";
 
 const DEPTH_MAX = 50;
 /** References may lead to the same schema again and again. */
@@ -38,8 +39,9 @@ class ConnectReader {
     const { schema, document } = this.#documents.resolved(located);
     // One that has itself in it has no end here.
     if (typeof schema === "boolean" || depth > DEPTH_MAX || ++this.#steps > STEPS_MAX) return null;
-    const of = (part: unknown) => this.schema({ schema: part as JsonSchema, document }, depth + 1);
-    const value = schema["default"] as ConnectValue | undefined;
+    // A tuple, or an array that does not specify its items, has no schema there.
+    const of = (part: unknown) => (isJsonObject(part) ? this.schema({ schema: part, document }, depth + 1) : null);
+    const value = schema["default"];
     const choice = schema["oneOf"] ?? schema["anyOf"];
     const { type } = schema;
     let found: Schema | null;
@@ -52,7 +54,7 @@ class ConnectReader {
       );
     else found = this.#plain(schema, of);
     if (found === null || value === undefined || value === null) return found;
-    return { ...found, default: checked(found, value) };
+    return withDefault(found, value);
   }
 
   #plain(schema: Exclude<JsonSchema, boolean>, of: (part: unknown) => Schema | null): Schema | null {
@@ -67,7 +69,7 @@ class ConnectReader {
       ...(parameters === undefined ? {} : { parameters: parameters as Readonly<Record<string, string>> }),
     };
     if (type === "array") {
-      const found = of(items);
+      const found = schema["prefixItems"] === undefined ? of(items) : null;
       return found && { type, items: found, ...about };
     }
     if (type === "object" && typeof properties === "object" && properties !== null) {
@@ -81,12 +83,22 @@ class ConnectReader {
       return { type: "struct", fields, ...about };
     }
     if (type === "object") {
-      const values = typeof additionalProperties === "object" ? of(additionalProperties) : null;
+      const values = schema["patternProperties"] === undefined ? of(additionalProperties) : null;
       return values && { type: "map", keys: { type: "string" }, values, ...about };
     }
     const own = NOTED.get(type)?.find((name) => name === noted) as SchemaType | undefined;
     const plain = own ?? TYPES.get(type);
     return plain === undefined ? null : { type: plain, ...about };
+  }
+}
+
+/** JSON Schema allows a default that is not a valid value; Connect does not, so such a default is dropped. */
+function withDefault(schema: Schema, json: unknown): Schema {
+  try {
+    const read = readValue(schema, json, true);
+    return read.schema === null ? schema : { ...schema, default: read.value };
+  } catch {
+    return schema;
   }
 }
 

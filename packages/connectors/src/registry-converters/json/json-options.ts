@@ -1,0 +1,24 @@
+/** Settings of the JSON Schema converter alone, by Confluent's names. */
+import { flagOf } from "../converter-settings.ts";
+
+export interface JsonOptions {
+  /** Decimals are written as JSON numbers, not as base64. */
+  readonly isDecimalNumeric: boolean;
+  readonly replacesNull: boolean;
+  readonly allowsAdditionalProperties: boolean;
+  /** Values that are written are always validated. */
+  readonly validatesReads: boolean;
+}
+
+/** Throws if a setting is invalid. */
+export function readJsonOptions(settings: ReadonlyMap<string, string>): JsonOptions {
+  const format = settings.get("decimal.format")?.trim() ?? "BASE64";
+  if (!/^(?:BASE64|NUMERIC)$/i.test(format)) throw new Error(`decimal.format must be BASE64 or NUMERIC, not ${format}`);
+  return {
+    isDecimalNumeric: format.toUpperCase() === "NUMERIC",
+    replacesNull:
+      flagOf(settings, "replace.null.with.default", true) && !flagOf(settings, "ignore.default.for.nullables", false),
+    allowsAdditionalProperties: flagOf(settings, "object.additional.properties", true),
+    validatesReads: flagOf(settings, "json.fail.invalid.schema", false),
+  };
+}

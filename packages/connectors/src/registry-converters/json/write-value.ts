@@ -1,0 +1,62 @@
+/** Connect values as JSON text: exactly, or not at all (IO97). */
+import { checked, type ConnectValue, DECIMAL, isMembers, jsonOf, type Schema } from "@vitrine/connect/plugin";
+import { ownValue } from "@vitrine/core";
+import { formatDecimal, unscaledOf } from "@vitrine/schema-registry/formats";
+import type { JsonOptions } from "./json-options.ts";
+import { atPath, below, scaleOf, ValueError } from "./value-error.ts";
+
+export interface WriteOptions extends Pick<JsonOptions, "isDecimalNumeric" | "replacesNull"> {
+  /** Optional fields without a default are left out if they are null. */
+  readonly omitsNulls?: boolean;
+}
+
+export function writeValue(schema: Schema | null, value: ConnectValue, options: WriteOptions): string {
+  return atPath(() => write(schema, value, options));
+}
+
+function write(schema: Schema | null, value: ConnectValue | undefined, options: WriteOptions): string {
+  if (value === null || value === undefined) {
+    if (schema === null || (value === null && schema.optional === true && !options.replacesNull)) return "null";
+    if (schema.default !== undefined && schema.default !== null) return write(schema, schema.default, options);
+    if (schema.optional === true) return "null";
+    throw new ValueError("is missing, but its schema requires it");
+  }
+  if (Array.isArray(value) && (schema === null || schema.type === "array")) {
+    const items = value as readonly ConnectValue[];
+    return `[${items.map((item, at) => below(at, () => write(schema?.items ?? null, item, options))).join(",")}]`;
+  }
+  if (isMembers(value) && (schema === null || schema.type === "map" || schema.type === "struct")) {
+    const members: string[] = [];
+    const add = (name: string, of: Schema | null, member: ConnectValue | undefined) =>
+      members.push(`${JSON.stringify(name)}:${below(name, () => write(of, member, options))}`);
+    if (schema?.type !== "struct")
+      for (const [name, member] of Object.entries(value)) add(name, schema?.values ?? null, member);
+    else
+      for (const { field, schema: of } of schema.fields ?? []) {
+        const member = ownValue(value, field);
+        const isOmitted = options.omitsNulls && (member ?? of.default ?? null) === null && of.optional === true;
+        if (!isOmitted) add(field, of, member);
+      }
+    return `{${members.join(",")}}`;
+  }
+  return writeScalar(schema, value, options);
+}
+
+function writeScalar(schema: Schema | null, given: ConnectValue, { isDecimalNumeric }: WriteOptions): string {
+  let value = given;
+  try {
+    // A bigint keeps its digits even where the schema says float.
+    if (schema !== null && !(typeof given === "bigint" && schema.type.startsWith("float")))
+      value = checked(schema, given);
+  } catch (error) {
+    throw new ValueError((error as Error).message.replace(/^the value /, ""));
+  }
+  if (isDecimalNumeric && schema?.name === DECIMAL && value instanceof Uint8Array)
+    return formatDecimal({ unscaled: unscaledOf(value), scale: scaleOf(schema) });
+  if (typeof value !== "number") return jsonOf(value);
+  if (!Number.isFinite(value)) throw new ValueError(`is ${value}, which JSON has no number for`);
+  if (schema?.type.startsWith("int")) return Number.isSafeInteger(value) ? String(value) : String(BigInt(value));
+  if (Object.is(value, -0)) return "-0.0";
+  // Written out, its trailing zeros would make it another integer to a reader that keeps all digits.
+  return Math.abs(value) > Number.MAX_SAFE_INTEGER ? value.toExponential() : String(value);
+}
