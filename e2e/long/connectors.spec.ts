@@ -46,7 +46,7 @@ test("a connector is made by its form, paused with its states before and after, 
   });
   await page.getByTestId("dialog-close").click();
   await page.getByTestId("connector-archive").click();
-  await expect(page.getByTestId("dead-letter-reason")).toContainText("a record of lines is no JSON", SOON);
+  await expect(page.getByTestId("dead-letter-reason")).toContainText("a record of lines is not valid JSON", SOON);
   await page.getByTestId("dead-letter-send").click();
   // It is as bad as before, and comes back.
   await expect(page.getByTestId("dead-letter")).toHaveCount(2, SOON);

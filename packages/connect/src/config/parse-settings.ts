@@ -42,6 +42,7 @@ function parseSetting(name: string, def: SettingDef, text: string | undefined): 
     return { ok: false, message: `Invalid value ${JSON.stringify(text)} for configuration ${name}: ${problem}` };
   }
   const parsed = parseConfigValue(asConfigDef(name, def), withDefinedCase(def, text));
+  if (parsed.ok && def.keepsDuplicates) return { ok: true, value: text.split(",").map((item) => item.trim()) };
   return parsed.ok ? { ok: true, value: typed(def, parsed.value) } : parsed;
 }
 

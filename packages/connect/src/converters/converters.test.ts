@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { Converter, ConverterPlugin, SchemaAndValue } from "../plugin/index.ts";
+import { readWorkerSettings } from "../worker/worker-settings.ts";
 import { CONVERTERS } from "./index.ts";
 
 const named = (name: string): ConverterPlugin => CONVERTERS.find(({ aliases }) => aliases?.includes(name))!;
@@ -17,7 +18,7 @@ test("JSON without schemas is JSON, and keeps every digit and all bytes", async 
     value: { id: 2n ** 60n, x: 1234567890123456.5 },
   });
   expect(json.fromConnect("t", { value: null })).toBeNull();
-  expect(() => json.toConnect("t", Buffer.from("hello"))).toThrow("a record of t is no JSON");
+  expect(() => json.toConnect("t", Buffer.from("hello"))).toThrow("a record of t is not valid JSON");
 });
 
 test("JSON with schemas is as Kafka writes it, and comes back the same", async () => {
@@ -82,4 +83,35 @@ test("headers say by themselves what they are", async () => {
     expect(await header.toConnect("t", bytes)).toMatchObject({ value });
   }
   expect(header.toConnect("t", Buffer.from("{broken"))).toMatchObject({ value: "{broken" });
+});
+
+test("CN52 a key that is not UTF-8 stays bytes, and such a value is rejected", async () => {
+  const bytes = Buffer.from([0, 0, 0, 200]);
+  const keys = named("String").create(new Map(), "key");
+  expect(await keys.fromConnect("t", await keys.toConnect("t", bytes))).toEqual(bytes);
+  expect(() => create("String").toConnect("t", bytes)).toThrow("is not valid UTF-8");
+});
+
+test.each(["007", "1.10", "1e3", "-0", '"quoted"', "2024-03-15", "12345678901234567890"])(
+  "CN53 the header %s is written as it was read",
+  async (given) => {
+    const header = create("SimpleHeader");
+    expect(await text(header, await header.toConnect("t", Buffer.from(given)))).toBe(given);
+  },
+);
+
+test("CN55 the worker's default converter keeps a null that has a default, and fills in an absent field", async () => {
+  const { converters } = readWorkerSettings(new Map());
+  const settings = [...converters].map(([name, value]) => [name.replace("value.converter.", ""), value] as const);
+  const field = (name: string) => ({ field: name, schema: { type: "int8", optional: true, default: 5 } }) as const;
+  const schema = { type: "struct", fields: [field("a"), field("b")] } as const;
+  expect(await text(create("Json", Object.fromEntries(settings)), { schema, value: { a: null } })).toBe(
+    '{"a":null,"b":5}',
+  );
+});
+
+test("NaN and negative zero are not written as null and 0", async () => {
+  const json = create("Json", { "schemas.enable": "false" });
+  const schema = { type: "array", items: { type: "float64" } } as const;
+  expect(await text(json, { schema, value: [NaN, -Infinity, -0] })).toBe('["NaN","-Infinity",-0.0]');
 });

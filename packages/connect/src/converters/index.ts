@@ -1,8 +1,9 @@
-/** The converters that need nobody else. */
+/** The converters that need no schema registry. */
 import type { ConverterPlugin } from "../plugin/converter.ts";
 import { jsonConverter } from "./json.ts";
-import { byteArrayConverter, numberConverters, stringConverter } from "./plain.ts";
+import { byteArrayConverter, numberConverters } from "./plain.ts";
 import { simpleHeaderConverter } from "./simple-header.ts";
+import { stringConverter } from "./string.ts";
 
 export const CONVERTERS: readonly ConverterPlugin[] = [
   jsonConverter,

@@ -1,9 +1,13 @@
-/** Schemas as Kafka's JSON converter writes them beside each value: `{"type":"struct","fields":[{"field":"id","type":"int64"}]}`. */
+/** Schemas as Kafka's JsonConverter writes them: `{"type":"struct","fields":[{"field":"id","type":"int64"}]}`. */
+import { exactDigits } from "../data/exact-digits.ts";
+import { isList, isMembers, jsonOf } from "../data/json-value.ts";
+import { dataJson, type JsonOptions } from "../data/typed-json.ts";
+import { checked, type Defaults } from "../data/typed-value.ts";
 import type { ConnectValue, Schema, SchemaField, SchemaType } from "../plugin/schema.ts";
 
-/** The two that JSON calls otherwise. */
+/** The two types that have another name in JSON. */
 const NAMES: Partial<Record<SchemaType, string>> = { float32: "float", float64: "double" };
-const TYPES = new Map<string, SchemaType>([
+const TYPES = new Map<ConnectValue | undefined, SchemaType>([
   ...(["int8", "int16", "int32", "int64", "boolean", "string", "bytes", "array", "map", "struct"] as const).map(
     (type) => [type, type] as const,
   ),
@@ -11,53 +15,76 @@ const TYPES = new Map<string, SchemaType>([
   ["double", "float64"],
 ]);
 
-/** Members that are absent are the defaults; `optional` is always said, as Kafka says it. */
-export interface JsonSchema {
-  readonly type: string;
-  readonly optional?: boolean;
-  readonly field?: string;
-  readonly name?: string;
-  readonly version?: number;
-  readonly doc?: string;
-  readonly default?: ConnectValue;
-  readonly parameters?: Readonly<Record<string, string>>;
-  readonly fields?: readonly JsonSchema[];
-  readonly items?: JsonSchema;
-  readonly keys?: JsonSchema;
-  readonly values?: JsonSchema;
-}
-
-export function writeSchema(schema: Schema, field?: string): JsonSchema {
-  const { type, optional = false, fields, items, keys, values, ...rest } = schema;
-  return {
-    type: NAMES[type] ?? type,
-    ...(fields === undefined ? {} : { fields: fields.map((at) => writeSchema(at.schema, at.field)) }),
-    ...(items === undefined ? {} : { items: writeSchema(items) }),
-    ...(keys === undefined ? {} : { keys: writeSchema(keys) }),
-    ...(values === undefined ? {} : { values: writeSchema(values) }),
-    optional,
-    ...rest,
-    ...(field === undefined ? {} : { field }),
+/** The members are in Kafka's order. */
+export function schemaJson(schema: Schema, options: JsonOptions, field?: string): string {
+  const { type, optional = false, fields = [], items, keys, values, name, version, doc, parameters } = schema;
+  const nested = (of: Schema | undefined) => of && schemaJson(of, options);
+  const members = {
+    type: jsonOf(NAMES[type] ?? type),
+    fields:
+      type === "struct" ? `[${fields.map((at) => schemaJson(at.schema, options, at.field)).join(",")}]` : undefined,
+    items: nested(items),
+    keys: nested(keys),
+    values: nested(values),
+    optional: String(optional),
+    name: JSON.stringify(name),
+    version: JSON.stringify(version),
+    doc: JSON.stringify(doc),
+    parameters: JSON.stringify(parameters),
+    default: (schema.default ?? null) === null ? undefined : dataJson({ schema, value: schema.default! }, options),
+    field: JSON.stringify(field),
   };
+  const present = Object.entries(members).filter(([, text]) => text !== undefined);
+  return `{${present.map(([member, text]) => `"${member}":${text}`).join(",")}}`;
 }
 
-/** Throws where it is no schema of Connect's. */
-export function readSchema(json: JsonSchema): Schema {
-  const type = TYPES.get(json.type);
-  if (type === undefined) throw new Error(`${JSON.stringify(json.type)} is no type of Kafka Connect`);
-  const { optional, field: _field, type: _type, fields, items, keys, values, ...rest } = json;
-  return {
+/** Throws if the JSON is not a Connect schema. */
+export function readSchema(json: ConnectValue, defaults: Defaults): Schema {
+  if (!isMembers(json)) throw new Error(`a schema must be an object with a type, not ${jsonOf(json).slice(0, 100)}`);
+  const type = TYPES.get(json["type"]);
+  if (type === undefined)
+    throw new Error(
+      `${jsonOf(json["type"] ?? null).slice(0, 100)} is not a Connect schema type; use one of ${[...TYPES.keys()].map(String).join(", ")}`,
+    );
+  const { optional, name, version, doc, parameters = null, items, keys, values, fields } = json;
+  const nested = (member: string, of: ConnectValue | undefined) => {
+    if (of === undefined) throw new Error(`a schema of type ${type} needs the member ${member}`);
+    return readSchema(of, defaults);
+  };
+  const schema: Schema = {
     type,
-    ...(optional === true ? { optional } : {}),
-    ...(type === "struct" ? { fields: (fields ?? []).map(readField) } : {}),
-    ...(items === undefined ? {} : { items: readSchema(items) }),
-    ...(keys === undefined ? {} : { keys: readSchema(keys) }),
-    ...(values === undefined ? {} : { values: readSchema(values) }),
-    ...rest,
+    ...(optional === true && { optional }),
+    ...(type === "struct" && { fields: readFields(fields ?? null, defaults) }),
+    ...(type === "array" && { items: nested("items", items) }),
+    ...(type === "map" && { keys: nested("keys", keys), values: nested("values", values) }),
+    ...(typeof name === "string" && { name }),
+    ...(typeof version === "number" && { version }),
+    ...(typeof doc === "string" && { doc }),
+    ...(isMembers(parameters) && Object.keys(parameters).length > 0 && { parameters: readParameters(parameters) }),
   };
+  const given = json["default"] ?? null;
+  return given === null
+    ? schema
+    : { ...schema, default: checked(schema, given, defaults, exactDigits(json, "default")) };
 }
 
-function readField(json: JsonSchema): SchemaField {
-  if (typeof json.field !== "string") throw new Error("a field of a struct has no name: its schema needs `field`");
-  return { field: json.field, schema: readSchema(json) };
+function readParameters(parameters: Readonly<Record<string, ConnectValue>>): Record<string, string> {
+  const texts = Object.entries(parameters).map(([name, value]): [string, string] => [
+    name,
+    typeof value === "string" ? value : jsonOf(value),
+  ]);
+  return Object.fromEntries(texts);
+}
+
+function readFields(json: ConnectValue, defaults: Defaults): SchemaField[] {
+  if (json === null || typeof json !== "object" || !isList(json))
+    throw new Error("a schema of type struct needs an array of fields");
+  const names = new Set<string>();
+  return json.map((member) => {
+    const field = isMembers(member) ? member["field"] : null;
+    if (typeof field !== "string") throw new Error("a field of a struct schema has no name; add the member `field`");
+    if (names.has(field)) throw new Error(`a struct schema has two fields named ${field}`);
+    names.add(field);
+    return { field, schema: readSchema(member, defaults) };
+  });
 }

@@ -1,85 +1,119 @@
-/** JSON, with each value's schema beside it or without: `{"schema":{...},"payload":...}`. */
-import { isMembers, jsonOf, parseJson } from "../data/json-value.ts";
-import { typedJson } from "../data/typed-json.ts";
-import { checked } from "../data/typed-value.ts";
-import type { ConverterPlugin } from "../plugin/converter.ts";
+/** JSON, either plain or with each value's schema: `{"schema":{...},"payload":...}`. */
+import { exactDigits, keepDigits } from "../data/exact-digits.ts";
+import { isMembers, jsonOf, parseJson, parseJsonData } from "../data/json-value.ts";
+import { dataJson, type JsonOptions } from "../data/typed-json.ts";
+import { checked, type Defaults } from "../data/typed-value.ts";
+import type { Converter, ConverterPlugin } from "../plugin/converter.ts";
 import type { ConnectValue, Schema, SchemaAndValue } from "../plugin/schema.ts";
-import { type JsonSchema, readSchema, writeSchema } from "./json-schema.ts";
+import { readSchema, schemaJson } from "./json-schema.ts";
 
-/** Schemas that were read or written lately; records of a topic share a few. */
-const KEPT_MAX = 1_000;
+/** Records of a topic share a few schemas. */
+const CACHED_SCHEMAS_MAX = 1_000;
 
 export const jsonConverter: ConverterPlugin = {
   type: "converter",
   name: "org.apache.kafka.connect.json.JsonConverter",
   aliases: ["JsonConverter", "Json"],
   version: "1.0",
-  doc: "JSON; with schemas.enable=true, as by default, each value carries its schema.",
+  doc: "JSON. With schemas.enable=true, the default, each value carries its schema.",
   create(settings) {
-    return (settings.get("schemas.enable") ?? "true").trim().toLowerCase() === "false" ? bare : new Enveloped();
+    const isSetTo = (name: string, wanted: string, otherwise: string) => {
+      const value = settings.get(name)?.trim().toLowerCase() ?? otherwise;
+      if (value === wanted || value === otherwise) return value === wanted;
+      throw new Error(`Invalid value ${value} for configuration ${name}: use ${otherwise} or ${wanted}`);
+    };
+    const keepsNull = isSetTo("replace.null.with.default", "false", "true");
+    const numericDecimals = isSetTo("decimal.format", "numeric", "base64");
+    const options: JsonOptions = { defaults: keepsNull ? "absent" : "null", numericDecimals };
+    if (isSetTo("schemas.enable", "false", "true")) return schemaless(options);
+    return new WithSchemas(options, keepsNull ? "none" : "null", settings.get("schema.content")?.trim() ?? "");
   },
 };
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-function parse(topic: string, bytes: Uint8Array): ConnectValue {
+function parse(topic: string, bytes: Uint8Array): SchemaAndValue {
   try {
-    return parseJson(decoder.decode(bytes));
+    return parseJsonData(decoder.decode(bytes));
   } catch (error) {
     throw new Error(
-      `a record of ${topic} is no JSON (${(error as Error).message}); choose the converter that fits, for text org.apache.kafka.connect.storage.StringConverter`,
+      `a record of ${topic} is not valid JSON (${(error as Error).message}); choose a converter for its format, such as org.apache.kafka.connect.storage.StringConverter for text`,
       { cause: error },
     );
   }
 }
 
-const bare = {
-  toConnect(topic: string, bytes: Uint8Array | null): SchemaAndValue {
-    return { schema: null, value: bytes === null ? null : parse(topic, bytes) };
-  },
-  fromConnect(_topic: string, { schema, value }: SchemaAndValue): Uint8Array | null {
-    if (value === null) return null;
-    return Buffer.from(schema ? typedJson(schema, value) : jsonOf(value));
-  },
-};
+function schemaless(options: JsonOptions): Converter {
+  return {
+    toConnect: (topic, bytes) => (bytes === null ? { schema: null, value: null } : parse(topic, bytes)),
+    fromConnect: (_topic, data) => (data.value === null ? null : Buffer.from(dataJson(data, options))),
+  };
+}
 
-class Enveloped {
+class WithSchemas implements Converter {
+  readonly #options: JsonOptions;
+  readonly #readDefaults: Defaults;
+  /** From `schema.content`: records are read as plain JSON of this schema. */
+  readonly #configured: Schema | null = null;
   readonly #written = new Map<Schema, string>();
   readonly #read = new Map<string, Schema>();
 
+  constructor(options: JsonOptions, readDefaults: Defaults, schemaContent: string) {
+    this.#options = options;
+    this.#readDefaults = readDefaults;
+    try {
+      if (schemaContent !== "") this.#configured = readSchema(parseJson(schemaContent), readDefaults);
+    } catch (error) {
+      throw new Error(`schema.content is not a valid schema: ${(error as Error).message}`, { cause: error });
+    }
+  }
+
   toConnect(topic: string, bytes: Uint8Array | null): SchemaAndValue {
     if (bytes === null) return { schema: null, value: null };
-    const whole = parse(topic, bytes);
+    const data = parse(topic, bytes);
+    const whole = data.value;
+    if (this.#configured !== null) return this.#typed(this.#configured, whole, exactDigits(data, "value"));
     const names = isMembers(whole) ? Object.keys(whole) : [];
     if (!isMembers(whole) || names.length !== 2 || !names.includes("schema") || !names.includes("payload"))
       throw new Error(
-        `a record of ${topic} is not {"schema": ..., "payload": ...}; where it is JSON without a schema, set schemas.enable=false for the converter`,
+        `a record of ${topic} is not {"schema": ..., "payload": ...}; for plain JSON, set schemas.enable=false for the converter`,
       );
-    const payload = whole["payload"] ?? null;
-    const said = whole["schema"] ?? null;
-    if (!isMembers(said)) return { schema: null, value: payload };
-    const text = jsonOf(said);
-    let schema = this.#read.get(text);
-    if (schema === undefined) {
-      schema = readSchema(said as unknown as JsonSchema);
-      if (this.#read.size >= KEPT_MAX) this.#read.clear();
-      this.#read.set(text, schema);
-    }
-    return { schema, value: checked(schema, payload) };
+    return this.#typed(
+      this.#schemaOf(whole["schema"] ?? null),
+      whole["payload"] ?? null,
+      exactDigits(whole, "payload"),
+    );
   }
 
-  fromConnect(_topic: string, { schema, value }: SchemaAndValue): Uint8Array | null {
+  fromConnect(_topic: string, data: SchemaAndValue): Uint8Array | null {
+    const { schema, value } = data;
     if (value === null && !schema) return null;
-    const known = schema ?? null;
-    const payload = known === null ? jsonOf(value) : typedJson(known, value);
-    return Buffer.from(`{"schema":${known === null ? "null" : this.#textOf(known)},"payload":${payload}}`);
+    return Buffer.from(
+      `{"schema":${schema ? this.#textOf(schema) : "null"},"payload":${dataJson(data, this.#options)}}`,
+    );
+  }
+
+  #typed(schema: Schema | null, payload: ConnectValue, digits: string | undefined): SchemaAndValue {
+    const value = schema === null ? payload : checked(schema, payload, this.#readDefaults, digits);
+    return keepDigits({ schema, value }, "value", schema === null || schema.type === "float64" ? digits : undefined);
+  }
+
+  #schemaOf(json: ConnectValue): Schema | null {
+    if (json === null) return null;
+    const text = jsonOf(json);
+    let schema = this.#read.get(text);
+    if (schema !== undefined) return schema;
+    schema = readSchema(json, this.#readDefaults);
+    if (this.#read.size >= CACHED_SCHEMAS_MAX) this.#read.clear();
+    this.#read.set(text, schema);
+    return schema;
   }
 
   #textOf(schema: Schema): string {
     let text = this.#written.get(schema);
     if (text !== undefined) return text;
-    text = jsonOf(writeSchema(schema) as unknown as ConnectValue);
-    if (this.#written.size >= KEPT_MAX) this.#written.clear();
+    text = schemaJson(schema, this.#options);
+    if (this.#written.size >= CACHED_SCHEMAS_MAX) this.#written.clear();
     this.#written.set(schema, text);
     return text;
   }

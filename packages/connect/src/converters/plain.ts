@@ -1,43 +1,23 @@
-/** Text, bytes, and single numbers as Kafka's own serializers write them. */
-import { jsonOf } from "../data/json-value.ts";
+/** Bytes, and single numbers as Kafka's serializers write them. */
+import { exactDigits } from "../data/exact-digits.ts";
+import { integerOfType, isIntegerType, shortestFloat32 } from "../data/numbers.ts";
 import { kindOf } from "../data/typed-value.ts";
 import type { ConverterPlugin } from "../plugin/converter.ts";
-import type { ConnectValue, Schema, SchemaType } from "../plugin/schema.ts";
+import type { Schema, SchemaAndValue, SchemaType } from "../plugin/schema.ts";
 
-const decoder = new TextDecoder("utf-8", { fatal: true });
-const TEXT: Schema = { type: "string", optional: true };
 const BYTES: Schema = { type: "bytes", optional: true };
-
-export const stringConverter: ConverterPlugin = {
-  type: "converter",
-  name: "org.apache.kafka.connect.storage.StringConverter",
-  aliases: ["StringConverter", "String"],
-  version: "1.0",
-  doc: "Text in UTF-8; anything else is written as JSON.",
-  create: () => ({
-    toConnect: (_topic, bytes) => ({
-      schema: TEXT,
-      value: bytes === null ? null : decoder.decode(bytes),
-    }),
-    fromConnect: (_topic, { value }) => (value === null ? null : Buffer.from(textOf(value))),
-  }),
-};
-
-function textOf(value: ConnectValue): string {
-  return typeof value === "string" ? value : jsonOf(value);
-}
 
 export const byteArrayConverter: ConverterPlugin = {
   type: "converter",
   name: "org.apache.kafka.connect.converters.ByteArrayConverter",
   aliases: ["ByteArrayConverter", "ByteArray"],
   version: "1.0",
-  doc: "The bytes as they are.",
+  doc: "The bytes, unchanged.",
   create: () => ({
     toConnect: (_topic, bytes) => ({ schema: BYTES, value: bytes }),
     fromConnect(topic, { value }) {
       if (value === null || value instanceof Uint8Array) return value;
-      throw new Error(`a record for ${topic} is ${kindOf(value)}, and ByteArrayConverter writes bytes alone`);
+      throw new Error(`a record for ${topic} is ${kindOf(value)}, but ByteArrayConverter writes only bytes`);
     },
   }),
 };
@@ -55,7 +35,10 @@ const FORMATS: readonly NumberFormat[] = [
     word: "Boolean",
     type: "boolean",
     size: 1,
-    read: (bytes) => bytes[0] !== 0,
+    read(bytes) {
+      if (bytes[0]! > 1) throw new Error(`BooleanConverter reads the byte 0 or 1, not ${bytes[0]}`);
+      return bytes[0] === 1;
+    },
     write: (bytes, value) => void bytes.writeUInt8(Number(value)),
   },
   {
@@ -86,7 +69,7 @@ const FORMATS: readonly NumberFormat[] = [
     word: "Float",
     type: "float32",
     size: 4,
-    read: (bytes) => bytes.readFloatBE(),
+    read: (bytes) => shortestFloat32(bytes.readFloatBE()),
     write: (bytes, value) => void bytes.writeFloatBE(Number(value)),
   },
   {
@@ -98,30 +81,46 @@ const FORMATS: readonly NumberFormat[] = [
   },
 ];
 
-export const numberConverters: readonly ConverterPlugin[] = FORMATS.map(({ word, type, size, read, write }) => ({
-  type: "converter",
-  name: `org.apache.kafka.connect.converters.${word}Converter`,
-  aliases: [`${word}Converter`, word],
-  version: "1.0",
-  doc: `One ${type} in ${size === 1 ? "a byte" : `${size} bytes`}, as Kafka's ${word}Serializer writes it.`,
-  create: () => ({
-    toConnect(topic, bytes) {
-      if (bytes !== null && bytes.length !== size)
-        throw new Error(`a record of ${topic} has ${bytes.length} bytes, and ${word}Converter reads ${size}`);
-      const value = bytes === null ? null : read(Buffer.from(bytes.buffer, bytes.byteOffset, size));
-      return { schema: { type, optional: true }, value };
-    },
-    fromConnect(topic, { value }) {
-      if (value === null) return null;
-      const number = typeof value === "boolean" ? Number(value) : value;
-      if (
-        (typeof number !== "number" && typeof number !== "bigint") ||
-        (type === "boolean") !== (typeof value === "boolean")
-      )
-        throw new Error(`a record for ${topic} is ${kindOf(value)}, and ${word}Converter writes ${type} alone`);
-      const bytes = Buffer.alloc(size);
-      write(bytes, number);
-      return bytes;
-    },
-  }),
-}));
+export const numberConverters: readonly ConverterPlugin[] = FORMATS.map(({ word, type, size, read, write }) => {
+  const schema: Schema = { type, optional: true };
+  return {
+    type: "converter",
+    name: `org.apache.kafka.connect.converters.${word}Converter`,
+    aliases: [`${word}Converter`, word],
+    version: "1.0",
+    doc: `One ${type} in ${size === 1 ? "a byte" : `${size} bytes`}, as Kafka's ${word}Serializer writes it.`,
+    create: () => ({
+      toConnect(topic, bytes) {
+        if (bytes !== null && bytes.length !== size)
+          throw new Error(`a record of ${topic} has ${bytes.length} bytes, but ${word}Converter reads ${size}`);
+        return { schema, value: bytes === null ? null : read(Buffer.from(bytes.buffer, bytes.byteOffset, size)) };
+      },
+      fromConnect(topic, data) {
+        const { value } = data;
+        if (value === null) return null;
+        if (!holds(type, data))
+          throw new Error(
+            `a record for ${topic} is ${kindOf(value)}, which ${word}Converter cannot write as ${type}; use Cast or another converter`,
+          );
+        const bytes = Buffer.alloc(size);
+        write(bytes, typeof value === "bigint" ? value : Number(value));
+        return bytes;
+      },
+    }),
+  };
+});
+
+/** Whether the type can represent the value without rounding. */
+function holds(type: SchemaType, data: SchemaAndValue): boolean {
+  const { schema, value } = data;
+  if (type === "boolean") return typeof value === "boolean";
+  if (typeof value !== "number" && typeof value !== "bigint") return false;
+  if (isIntegerType(type)) {
+    const isInteger =
+      typeof value === "bigint" || (Number.isInteger(value) && exactDigits(data, "value") === undefined);
+    return isInteger && integerOfType(type, BigInt(value)) !== null;
+  }
+  const nearest = type === "float32" ? Math.fround(Number(value)) : Number(value);
+  if (typeof value === "bigint") return Number.isFinite(nearest) && BigInt(nearest) === value;
+  return Object.is(nearest, value) || schema?.type === type || shortestFloat32(value) === value;
+}

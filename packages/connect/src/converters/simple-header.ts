@@ -1,28 +1,53 @@
-/** Headers as text that says by itself what it is: `12`, `true`, `{"a":1}`, anything else is text. */
-import { jsonOf, parseJson } from "../data/json-value.ts";
+/** Headers as text whose type is inferred: `12`, `true` and `{"a":1}` are parsed, and anything else is a string. */
+import { isUtf8 } from "node:buffer";
+import { parseJson } from "../data/json-value.ts";
+import { integerOfType } from "../data/numbers.ts";
+import { valueText } from "../data/value-text.ts";
 import type { ConverterPlugin } from "../plugin/converter.ts";
+import type { Schema, SchemaAndValue } from "../plugin/schema.ts";
 
-const JSON_TEXT = /^(?:-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null|[[{"][\s\S]*)$/;
+const STRING: Schema = { type: "string" };
+const BOOLEAN: Schema = { type: "boolean" };
+const BYTES: Schema = { type: "bytes" };
+const FLOAT: Schema = { type: "float64" };
+const INTEGERS: readonly Schema[] = [{ type: "int8" }, { type: "int16" }, { type: "int32" }, { type: "int64" }];
 
 export const simpleHeaderConverter: ConverterPlugin = {
   type: "converter",
   name: "org.apache.kafka.connect.storage.SimpleHeaderConverter",
   aliases: ["SimpleHeaderConverter", "SimpleHeader"],
   version: "1.0",
-  doc: "Text that says by itself what it is; the default for headers.",
+  doc: "Text whose type is inferred when it is read. The default for headers.",
   create: () => ({
     toConnect(_topic, bytes) {
       if (bytes === null) return { schema: null, value: null };
-      const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
-      if (!JSON_TEXT.test(text)) return { schema: { type: "string" }, value: text };
-      try {
-        return { schema: null, value: parseJson(text) };
-      } catch {
-        return { schema: { type: "string" }, value: text };
-      }
+      if (!isUtf8(bytes)) return { schema: BYTES, value: bytes };
+      return inferValue(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString());
     },
-    fromConnect(_topic, { value }) {
-      return value === null ? null : Buffer.from(typeof value === "string" ? value : jsonOf(value));
+    fromConnect(topic, data) {
+      if (data.value === null) return null;
+      const text = valueText(data);
+      if (text.isWellFormed()) return Buffer.from(text);
+      throw new Error(`a header for ${topic} has an unpaired surrogate, which UTF-8 cannot encode; use JsonConverter`);
     },
   }),
 };
+
+/** Text is a number only if the number prints as the same text, so `007` and `1.10` stay strings (CN53). */
+export function inferValue(text: string): SchemaAndValue {
+  if (text === "null") return { schema: null, value: null };
+  if (text === "true" || text === "false") return { schema: BOOLEAN, value: text === "true" };
+  if (/^(?:0|-?[1-9]\d{0,18})$/.test(text))
+    for (const schema of INTEGERS) {
+      const value = integerOfType(schema.type, BigInt(text));
+      if (value !== null) return { schema, value };
+    }
+  if (/^-?\d+\.\d+$/.test(text) && String(Number(text)) === text) return { schema: FLOAT, value: Number(text) };
+  if (/^[[{]/.test(text))
+    try {
+      return { schema: null, value: parseJson(text) };
+    } catch {
+      // Text that only starts like JSON.
+    }
+  return { schema: STRING, value: text };
+}

@@ -2,14 +2,15 @@
 import { ownValue } from "@vitrine/core";
 import type { ConnectValue, Schema } from "../plugin/schema.ts";
 import { isList, isMembers } from "./json-value.ts";
+import { isJsonNumber, shortestFloat32 } from "./numbers.ts";
 
 /** What a whole number has to be below, and not below the negative of. */
 const BEYOND = { int8: 2 ** 7, int16: 2 ** 15, int32: 2 ** 31, int64: 2 ** 63 } as const;
 
-/** False also where only a default is missing, or bytes are still a text. */
-export function fitsSchema(schema: Schema, value: ConnectValue | undefined): boolean {
+/** Also false if a default has to be filled in, bytes are still base64, or a number needs a special form in JSON. */
+export function fitsSchema(schema: Schema, value: ConnectValue | undefined, keepsNull: boolean): boolean {
   if (value === undefined) return false;
-  if (value === null) return schema.optional === true && schema.default === undefined;
+  if (value === null) return schema.optional === true && (keepsNull || schema.default === undefined);
   switch (schema.type) {
     case "int8":
     case "int16":
@@ -19,8 +20,10 @@ export function fitsSchema(schema: Schema, value: ConnectValue | undefined): boo
       return Number.isInteger(value) && (value as number) < beyond && (value as number) >= -beyond;
     }
     case "float32":
+      if (typeof value !== "number" || !isJsonNumber(value)) return false;
+      return Math.fround(value) === value ? shortestFloat32(value) === value : Number.isFinite(Math.fround(value));
     case "float64":
-      return typeof value === "number";
+      return typeof value === "number" && isJsonNumber(value);
     case "boolean":
     case "string":
       return typeof value === schema.type;
@@ -29,24 +32,28 @@ export function fitsSchema(schema: Schema, value: ConnectValue | undefined): boo
     case "array": {
       const { items } = schema;
       if (typeof value !== "object" || !isList(value)) return false;
-      return items === undefined || value.every((item) => fitsSchema(items, item));
+      return items === undefined || value.every((item) => fitsSchema(items, item, keepsNull));
     }
     case "map": {
       const { values } = schema;
       if (!isMembers(value)) return false;
-      return values === undefined || Object.values(value).every((member) => fitsSchema(values, member));
+      return values === undefined || Object.values(value).every((member) => fitsSchema(values, member, keepsNull));
     }
     case "struct":
-      return isMembers(value) && fitsFields(schema, value);
+      return isMembers(value) && fitsFields(schema, value, keepsNull);
   }
 }
 
 /** Its fields alone, all of them, in their order. */
-function fitsFields({ fields = [] }: Schema, value: Readonly<Record<string, ConnectValue>>): boolean {
+function fitsFields(
+  { fields = [] }: Schema,
+  value: Readonly<Record<string, ConnectValue>>,
+  keepsNull: boolean,
+): boolean {
   let at = 0;
   for (const name in value) {
     const wanted = fields[at++];
-    if (wanted?.field !== name || !fitsSchema(wanted.schema, ownValue(value, name))) return false;
+    if (wanted?.field !== name || !fitsSchema(wanted.schema, ownValue(value, name), keepsNull)) return false;
   }
   return at === fields.length;
 }

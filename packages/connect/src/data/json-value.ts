@@ -1,44 +1,90 @@
-/** Values as JSON text and back: whole numbers of 64 bits keep all their digits, bytes are base64. */
+/** Values as JSON text and back. Numbers keep all their digits, and bytes are base64. */
 import { exactNumber, objectOf, ownValue, parseExact } from "@vitrine/core";
-import type { ConnectValue } from "../plugin/schema.ts";
+import type { ConnectValue, SchemaAndValue } from "../plugin/schema.ts";
+import { exactDigits, hasExactDigits, keepDigits } from "./exact-digits.ts";
+import { isJsonNumber } from "./numbers.ts";
 
+/** ECMAScript 2026, which TypeScript's library does not have yet. */
+const json = JSON as unknown as {
+  parse(
+    text: string,
+    reviver: (this: object, name: string, value: unknown, context: { readonly source?: string }) => unknown,
+  ): ConnectValue;
+  rawJSON(text: string): unknown;
+};
+
+/** As in Kafka, NaN and the infinities are written as strings. */
 export function jsonOf(value: ConnectValue): string {
-  if (Number.isFinite(value)) return String(value as number);
-  return JSON.stringify(writable(value));
+  return JSON.stringify(isPlain(value) && !hasExactDigits(value) ? value : writable(value));
 }
 
-/** The value as `JSON.stringify` writes it; the same object where nothing in it needs a change, as in most records. */
-function writable(value: ConnectValue): unknown {
-  return isPlain(value) ? value : changed(value);
-}
-
+/** Whether `JSON.stringify` writes the value correctly, as it does for most records. */
 function isPlain(value: ConnectValue): boolean {
+  if (typeof value === "number") return isJsonNumber(value);
   if (value === null || typeof value !== "object") return typeof value !== "bigint";
   if (value instanceof Uint8Array) return false;
   if (isList(value)) return value.every(isPlain);
-  // Without a list of the members, which would cost more than the question.
+  // Object.values would cost more than the check.
   for (const name in value) if (!isPlain(ownValue(value, name) ?? null)) return false;
   return true;
 }
 
-function changed(value: ConnectValue): unknown {
+function writable(value: ConnectValue): unknown {
   if (typeof value === "bigint") return exactNumber(value);
+  if (typeof value === "number" && !isJsonNumber(value)) return value === 0 ? exactNumber("-0.0") : String(value);
   if (value === null || typeof value !== "object") return value;
-  if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
-  if (isList(value)) return value.map(writable);
-  return objectOf(Object.entries(value).map(([name, member]) => [name, writable(member)]));
+  if (value instanceof Uint8Array) return base64Of(value);
+  const member = (name: string, of: ConnectValue) => {
+    const digits = exactDigits(value, name);
+    if (digits !== undefined) return json.rawJSON(digits);
+    return isPlain(of) && !hasExactDigits(of) ? of : writable(of);
+  };
+  if (isList(value)) return value.map((item, at) => member(String(at), item));
+  return objectOf(Object.entries(value).map(([name, of]) => [name, member(name, of)]));
+}
+
+export function base64Of(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("base64");
 }
 
 export function isList(value: object): value is readonly ConnectValue[] {
   return Array.isArray(value);
 }
 
-/** An object with members: a struct, a map, or what JSON has in braces. */
+/** An object with members: a struct, a map, or a JSON object. */
 export function isMembers(value: ConnectValue): value is Readonly<Record<string, ConnectValue>> {
   return value !== null && typeof value === "object" && !(value instanceof Uint8Array) && !isList(value);
 }
 
+/** A double holds 15 digits; a number with more has at least 8 on one side of its point. */
+const MAY_BE_ROUNDED = /\.\d{8}|\d{8}[.eE]|\d[eE][+-]?\d{3,}\s*(?:[,\]}]|$)/;
+
 /** Throws SyntaxError as `JSON.parse` does. */
 export function parseJson(text: string): ConnectValue {
-  return parseExact(text) as ConnectValue;
+  if (!MAY_BE_ROUNDED.test(text) || !text.match(/\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g)!.some(isRounded))
+    return parseExact(text) as ConnectValue;
+  return json.parse(text, function (name, value, { source }) {
+    if (typeof value !== "number" || source === undefined) return value;
+    if (/^-?\d+$/.test(source)) return Number.isSafeInteger(value) ? value : BigInt(source);
+    if (isRounded(source)) keepDigits(this, name, source);
+    return value;
+  });
+}
+
+/** A schemaless key or value. Unlike `parseJson`, it also keeps the digits of a document that is a single number. */
+export function parseJsonData(text: string): SchemaAndValue {
+  const data = { schema: null, value: parseJson(text) };
+  return typeof data.value === "number" && isRounded(text.trim()) ? keepDigits(data, "value", text.trim()) : data;
+}
+
+/** Whether the nearest double prints as another number. Integer literals become bigints instead. */
+function isRounded(literal: string): boolean {
+  if (!/[.eE]/.test(literal)) return false;
+  const printed = String(Number(literal));
+  return printed !== literal && significantDigits(printed) !== significantDigits(literal);
+}
+
+function significantDigits(literal: string): string {
+  const digits = literal.split(/e/i)[0]!.replaceAll(/[-.]/g, "");
+  return /[1-9](?:\d*[1-9])?|Infinity/.exec(digits)?.[0] ?? "";
 }

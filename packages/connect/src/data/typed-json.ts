@@ -1,28 +1,87 @@
-/** The JSON of a value as its schema has it. */
-import type { ConnectValue, Schema } from "../plugin/schema.ts";
+/** The JSON of a value with a schema, as Kafka's JsonConverter writes it. */
+import { ownValue } from "@vitrine/core";
+import { type ConnectValue, DECIMAL, type Schema, type SchemaAndValue } from "../plugin/schema.ts";
+import { decimalText } from "./decimal.ts";
+import { exactDigits, hasExactDigits } from "./exact-digits.ts";
 import { fitsSchema } from "./fits-schema.ts";
-import { jsonOf } from "./json-value.ts";
-import { checked } from "./typed-value.ts";
+import { isList, jsonOf, parseJson } from "./json-value.ts";
+import { checked, type Defaults } from "./typed-value.ts";
 
-export function typedJson(schema: Schema, value: ConnectValue): string {
-  // One look at the value is enough for most.
-  if (isPlain(schema) && fitsSchema(schema, value)) return JSON.stringify(value);
-  return jsonOf(checked(schema, value));
+export interface JsonOptions {
+  readonly defaults: Defaults;
+  /** Decimals are numbers instead of base64. */
+  readonly numericDecimals: boolean;
+}
+
+export function dataJson(data: SchemaAndValue, options: JsonOptions): string {
+  const { schema, value } = data;
+  const digits = typeof value === "number" ? exactDigits(data, "value") : undefined;
+  if (!schema) return digits ?? jsonOf(value);
+  const { isPlain, hasDecimal, hasPairs } = traitsOf(schema);
+  // One pass over the value is enough for most records.
+  if (
+    isPlain &&
+    digits === undefined &&
+    fitsSchema(schema, value, options.defaults !== "null") &&
+    !hasExactDigits(value)
+  )
+    return JSON.stringify(value);
+  const valid = checked(schema, value, options.defaults, digits);
+  if (digits !== undefined && schema.type === "float64") return digits;
+  return hasPairs || (hasDecimal && options.numericDecimals) ? written(schema, valid, options) : jsonOf(valid);
+}
+
+function written(schema: Schema | undefined, value: ConnectValue, options: JsonOptions, digits?: string): string {
+  if (schema === undefined || value === null || typeof value !== "object") return digits ?? jsonOf(value);
+  if (value instanceof Uint8Array)
+    return schema.name === DECIMAL && options.numericDecimals ? decimalText(schema, value) : jsonOf(value);
+  if (isList(value))
+    return `[${value.map((item, at) => written(schema.items, item, options, exactDigits(value, String(at)))).join(",")}]`;
+  const { keys, values, fields } = schema;
+  const member = (name: string, of: Schema | undefined) =>
+    written(of, ownValue(value, name) ?? null, options, exactDigits(value, name));
+  if (fields !== undefined)
+    return `{${fields.map(({ field, schema: of }) => `${jsonOf(field)}:${member(field, of)}`).join(",")}}`;
+  const names = Object.keys(value);
+  if (keys === undefined || keys.type === "string")
+    return `{${names.map((name) => `${jsonOf(name)}:${member(name, values)}`).join(",")}}`;
+  const key = (name: string) => written(keys, checked(keys, mapKey(name), options.defaults), options);
+  return `[${names.map((name) => `[${key(name)},${member(name, values)}]`).join(",")}]`;
+}
+
+function mapKey(name: string): ConnectValue {
+  try {
+    return parseJson(name);
+  } catch {
+    return name;
+  }
+}
+
+interface Traits {
+  /** `JSON.stringify` correctly writes every value that fits the schema. */
+  readonly isPlain: boolean;
+  readonly hasDecimal: boolean;
+  /** It has a map whose keys are not strings, which is written as an array of pairs. */
+  readonly hasPairs: boolean;
 }
 
 /** Records of a topic share a few schemas. */
-const PLAIN = new WeakMap<Schema, boolean>();
+const TRAITS = new WeakMap<Schema, Traits>();
 
-/** Whether everything that fits it is what `JSON.stringify` writes as it should be: no bytes, and nothing that only its value could tell. */
-function isPlain(schema: Schema): boolean {
-  let known = PLAIN.get(schema);
-  if (known === undefined) PLAIN.set(schema, (known = look(schema)));
-  return known;
-}
-
-function look({ type, items, values, fields = [] }: Schema): boolean {
-  if (type === "bytes") return false;
-  if (type === "array") return items !== undefined && look(items);
-  if (type === "map") return values !== undefined && look(values);
-  return fields.every(({ schema }) => look(schema));
+function traitsOf(schema: Schema): Traits {
+  let traits = TRAITS.get(schema);
+  if (traits !== undefined) return traits;
+  const { type, name, items, keys, values, fields = [] } = schema;
+  const inner = [items, keys, values, ...fields.map((field) => field.schema)].flatMap((of) =>
+    of ? [traitsOf(of)] : [],
+  );
+  const hasPairs = (keys !== undefined && keys.type !== "string") || inner.some((of) => of.hasPairs);
+  const isUntyped = (type === "array" && items === undefined) || (type === "map" && values === undefined);
+  traits = {
+    isPlain: type !== "bytes" && !isUntyped && !hasPairs && inner.every((of) => of.isPlain),
+    hasDecimal: name === DECIMAL || inner.some((of) => of.hasDecimal),
+    hasPairs,
+  };
+  TRAITS.set(schema, traits);
+  return traits;
 }

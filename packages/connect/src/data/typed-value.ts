@@ -1,69 +1,145 @@
-/** Values against their schema: written to what JSON has, read back, and told where they are something else. */
-import { objectOf, ownValue } from "@vitrine/core";
-import type { ConnectValue, Schema } from "../plugin/schema.ts";
+/** Checks values against their schema, and converts JSON's forms to the schema's types. */
+import { ownValue } from "@vitrine/core";
+import { type ConnectValue, DECIMAL, type Schema } from "../plugin/schema.ts";
+import { decimalBytes, parseDecimal, rescale } from "./decimal.ts";
+import { type Entry, entriesOf, exactDigits, fromEntries, hasExactDigits, keepDigits } from "./exact-digits.ts";
 import { fitsSchema } from "./fits-schema.ts";
-import { isList, isMembers } from "./json-value.ts";
+import { isList, isMembers, jsonOf } from "./json-value.ts";
+import { integerOfType, shortestFloat32 } from "./numbers.ts";
 
-const BITS = { int8: 8, int16: 16, int32: 32, int64: 64 } as const;
+/** Which optional fields get their default value: null and absent ones, only absent ones, or none. */
+export type Defaults = "null" | "absent" | "none";
 
 /**
- * The value as its schema has it: absent fields become their default, or null; texts become bytes. It is the same object where nothing has to be
- * changed. Throws with the place in the value, `a.b[2]`, where it is something else.
+ * The value as its schema has it: absent fields become their default or null, and base64 becomes bytes. Returns the
+ * same object if nothing has to change. Throws with the path, such as `a.b[2]`, of a value that does not fit.
  */
-export function checked(schema: Schema, value: ConnectValue | undefined): ConnectValue {
-  return value !== undefined && fitsSchema(schema, value) ? value : converted(schema, value, "");
+export function checked(
+  schema: Schema,
+  value: ConnectValue | undefined,
+  defaults: Defaults = "null",
+  digits?: string,
+): ConnectValue {
+  const fits = digits === undefined && fitsSchema(schema, value, defaults !== "null") && !hasExactDigits(value!);
+  return fits ? value! : converted(schema, value, defaults, "", digits);
 }
 
-function converted(schema: Schema, value: ConnectValue | undefined, place: string): ConnectValue {
+function converted(
+  schema: Schema,
+  value: ConnectValue | undefined,
+  defaults: Defaults,
+  place: string,
+  digits: string | undefined,
+): ConnectValue {
   if (value === undefined || value === null) {
-    if (schema.default !== undefined) return schema.default;
+    const keepsNull = schema.optional === true && (defaults === "none" || (defaults === "absent" && value === null));
+    if (schema.default !== undefined && !keepsNull) return schema.default;
     if (schema.optional === true) return null;
-    throw new Error(`${place === "" ? "the value" : place} is missing, and its schema says that it must be there`);
+    throw new Error(`${place || "the value"} is missing or null, but its schema is not optional`);
   }
-  const wrong = (): never => {
-    throw new Error(`${place === "" ? "the value" : place} is ${kindOf(value)}, not ${schema.type}`);
+  const entry = (name: string, of: Schema | undefined, member: ConnectValue | undefined, exact?: string): Entry => {
+    if (of === undefined) return [name, member ?? null, exact];
+    return [
+      name,
+      converted(of, member, defaults, below(place, name), exact),
+      of.type === "float64" ? exact : undefined,
+    ];
   };
-  switch (schema.type) {
+  if (schema.type === "struct" && isMembers(value))
+    return fromEntries(
+      (schema.fields ?? []).map(({ field, schema: of }) =>
+        entry(field, of, ownValue(value, field), exactDigits(value, field)),
+      ),
+    );
+  if (schema.type === "map" && isMembers(value))
+    return fromEntries(entriesOf(value).map(([name, member, exact]) => entry(name, schema.values, member, exact)));
+  if (typeof value === "object" && isList(value)) {
+    const { items, keys, values } = schema;
+    if (schema.type === "array") {
+      if (items === undefined) return value;
+      const list: ConnectValue[] = [];
+      for (const [at, item] of value.entries()) {
+        const exact = exactDigits(value, String(at));
+        list.push(converted(items, item, defaults, `${place}[${at}]`, exact));
+        if (items.type === "float64") keepDigits(list, String(at), exact);
+      }
+      return list;
+    }
+    if (schema.type === "map" && keys !== undefined && keys.type !== "string" && value.every(isPair))
+      return fromEntries(
+        value.map((pair) => {
+          const key = converted(keys, pair[0], defaults, `a key of ${place || "the map"}`, exactDigits(pair, "0"));
+          return entry(jsonOf(key), values, pair[1], exactDigits(pair, "1"));
+        }),
+      );
+  }
+  const result = primitive(schema, value, digits);
+  if (result !== null) return result;
+  const found = digits === undefined ? kindOf(value) : `the number ${digits.slice(0, 100)}`;
+  throw new Error(`${place || "the value"} is ${found}, not ${typeName(schema)}`);
+}
+
+function isPair(value: ConnectValue): value is readonly ConnectValue[] {
+  return Array.isArray(value) && value.length === 2;
+}
+
+function typeName({ type, name, parameters }: Schema): string {
+  if (name === DECIMAL) return `a Decimal with scale ${parameters?.["scale"]} (a number, or bytes in base64)`;
+  return type === "bytes" ? "bytes in base64" : type;
+}
+
+const NOT_FINITE: ReadonlySet<ConnectValue> = new Set(["NaN", "Infinity", "-Infinity"]);
+
+/** Null if the value is not of the schema's type. */
+function primitive(schema: Schema, value: ConnectValue, digits: string | undefined): ConnectValue {
+  const isNumber = typeof value === "number" || typeof value === "bigint";
+  const { type } = schema;
+  switch (type) {
     case "int8":
     case "int16":
     case "int32":
     case "int64": {
-      if (typeof value !== "bigint" && !Number.isInteger(value)) return wrong();
-      const number = BigInt(value as number | bigint);
-      return BigInt.asIntN(BITS[schema.type], number) === number ? value : wrong();
+      if (!isNumber) return null;
+      if (digits === undefined)
+        return typeof value === "bigint" || Number.isInteger(value) ? integerOfType(type, BigInt(value)) : null;
+      const decimal = parseDecimal(digits);
+      const integer = decimal && rescale(decimal, 0);
+      return integer?.isExact ? integerOfType(type, integer.unscaled) : null;
     }
     case "float32":
-    case "float64":
-      return typeof value === "number" ? value : typeof value === "bigint" ? Number(value) : wrong();
+    case "float64": {
+      if (NOT_FINITE.has(value)) return Number(value);
+      if (!isNumber) return null;
+      const number = type === "float32" ? shortestFloat32(Number(value)) : Number(value);
+      const overflows = !Number.isFinite(number) && (digits !== undefined || !Object.is(number, value));
+      return overflows ? null : number;
+    }
     case "boolean":
-      return typeof value === "boolean" ? value : wrong();
     case "string":
-      return typeof value === "string" ? value : wrong();
+      return typeof value === type ? value : null;
     case "bytes":
       if (value instanceof Uint8Array) return value;
-      return typeof value === "string" ? Buffer.from(value, "base64") : wrong();
-    case "array": {
-      const { items } = schema;
-      if (!isList(value as object)) return wrong();
-      const list = value as readonly ConnectValue[];
-      return items === undefined ? list : list.map((item, at) => converted(items, item, `${place}[${at}]`));
-    }
-    case "map": {
-      const { values } = schema;
-      if (!isMembers(value)) return wrong();
-      if (values === undefined) return value;
-      return objectOf(
-        Object.entries(value).map(([name, member]) => [name, converted(values, member, below(place, name))]),
-      );
-    }
-    case "struct": {
-      if (!isMembers(value)) return wrong();
-      const fields = schema.fields ?? [];
-      return objectOf(
-        fields.map(({ field, schema: of }) => [field, converted(of, ownValue(value, field), below(place, field))]),
-      );
-    }
+      if (typeof value === "string") return bytesOfBase64(value, schema.name === DECIMAL);
+      return isNumber && schema.name === DECIMAL ? decimalBytes(schema, digits ?? String(value)) : null;
+    case "array":
+    case "map":
+    case "struct":
+      return null;
   }
+}
+
+/** `Buffer.from` skips invalid characters, which would turn "12.34" into another number. */
+function bytesOfBase64(text: string, isDecimal: boolean): Uint8Array | null {
+  const bytes = Buffer.from(text, "base64");
+  const canonical = bytes.toString("base64");
+  if (canonical === text) return isDecimal && text === "" ? null : bytes;
+  // Line breaks, the URL alphabet and missing padding are harmless, but "150" is more likely a number than base64.
+  const bare = (base64: string) =>
+    base64
+      .replaceAll(/\s|==?\s?$/g, "")
+      .replaceAll("-", "+")
+      .replaceAll("_", "/");
+  return !isDecimal && bare(canonical) === bare(text) ? bytes : null;
 }
 
 function below(place: string, name: string): string {

@@ -156,13 +156,19 @@ function reader(parts: readonly Part[], offsetMsAt: (timeMs: number) => number):
     const [tokens, values] = [["'at'"], ["at"]];
     let zone: string | null = null;
     let fractionMs = 0;
+    let isEndOfDay = false;
     for (const [at, field] of fields.entries()) {
       const { letter, width } = field;
       let value = match[at + 1]!;
       if (ZONE_LETTERS.includes(letter)) zone = value;
       else if (letter === "S") fractionMs = Number(value.padEnd(3, "0").slice(0, 3));
       else if (("Ei".includes(letter) && has("dD")) || (letter === "a" && has("Hk"))) continue;
-      else {
+      else if (letter === "H" && value === "24") isEndOfDay = true;
+      else if (letter === "i" && has("Y")) {
+        // With weeks that start on Sunday, date-fns needs the day counted from Sunday too.
+        tokens.push("e");
+        values.push(/^0*[1-7]$/.test(value) ? String((Number(value) % 7) + 1) : "0");
+      } else {
         if ("yY".includes(letter) && width <= 2 && value.length === 2) value = String(fullYear(Number(value)));
         const digits = "yYR".includes(letter) ? Math.max(5, value.length) : letter === "D" ? 3 : 2;
         // Without an AM/PM marker, 12 o'clock stays noon in date-fns and is midnight in Java.
@@ -181,7 +187,8 @@ function reader(parts: readonly Part[], offsetMsAt: (timeMs: number) => number):
         cause: error,
       });
     }
-    if (Number.isNaN(localMs)) return NaN;
+    if (Number.isNaN(localMs) || (isEndOfDay && localMs % DAY_MS !== 0)) return NaN;
+    if (isEndOfDay) localMs += DAY_MS;
     if (zone !== null) return localMs - parseOffsetMs(zone);
     // As in Java, a local time that occurs twice is the later one, and one that is skipped moves forward.
     const laterMs = offsetMsAt(localMs + DAY_MS);

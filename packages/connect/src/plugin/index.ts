@@ -17,6 +17,7 @@ export {
   defineSource,
 } from "./connector.ts";
 export type { Converter, ConverterPlugin } from "./converter.ts";
+export { exactDigits } from "../data/exact-digits.ts";
 export { isMembers, jsonOf, parseJson } from "../data/json-value.ts";
 export { checked, schemaOf } from "../data/typed-value.ts";
 export { type JavaDateFormat, type JavaDateOptions, javaDateFormat, javaDateFormatError } from "../java/date-format.ts";

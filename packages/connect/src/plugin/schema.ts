@@ -16,7 +16,8 @@ export type SchemaType =
 
 /**
  * A value as connectors, transforms and converters hand it on. A struct and a map are objects; a whole number beyond 2^53 is a bigint; dates, times and
- * decimals (schemas with a name) are their numbers and bytes.
+ * decimals (schemas with a name) are their numbers and bytes. In a map whose keys are not strings, each member's name
+ * is the JSON text of its key.
  */
 export type ConnectValue =
   | null

@@ -25,6 +25,8 @@ export interface SettingDef {
   readonly oneOf?: readonly string[];
   /** The value is not trimmed, because white space is data: a separator, for example. */
   readonly keepsWhiteSpace?: boolean;
+  /** Repeated items of a list are kept, because their positions matter. */
+  readonly keepsDuplicates?: boolean;
   /**
    * Defines a family of settings whose names carry parameters, such as `column.mask.with.12.chars`. The connector gets
    * a map from each given name that matches to its value. Anchor the pattern, and give the setting `default: null`.

@@ -1,7 +1,11 @@
-/** Kafka's sixteen transforms and three predicates. */
+/** Kafka's sixteen transforms and three predicates, and two of Debezium's transforms. */
 import type { TransformPlugin } from "../plugin/transform.ts";
 import { cast } from "./cast.ts";
-import { extractField, flatten, hoistField, maskField, replaceField, setSchemaMetadata } from "./fields.ts";
+import { eventRouter } from "./debezium/event-router.ts";
+import { extractNewRecordState } from "./debezium/extract-new-record-state.ts";
+import { extractField, hoistField, replaceField, setSchemaMetadata } from "./fields.ts";
+import { flatten } from "./flatten.ts";
+import { maskField } from "./mask-field.ts";
 import { dropHeaders, filter, headerFrom, insertField, insertHeader, regexRouter, valueToKey } from "./records.ts";
 import { timestampConverter, timestampRouter } from "./times.ts";
 
@@ -24,4 +28,6 @@ export const TRANSFORMS: readonly TransformPlugin[] = [
   ...timestampConverter,
   timestampRouter,
   valueToKey,
+  extractNewRecordState,
+  eventRouter,
 ];

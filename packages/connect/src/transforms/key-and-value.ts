@@ -10,7 +10,7 @@ export interface PartTransform<Defs extends SettingDefs> {
   readonly name: string;
   readonly doc: string;
   readonly config: Defs;
-  /** Makes another key or value; null leaves the record out. */
+  /** Returns the function that changes a key or value. */
   create(config: ConfigOf<Defs>): (part: SchemaAndValue, record: ConnectRecord) => SchemaAndValue;
 }
 
@@ -23,7 +23,7 @@ export function forKeyAndValue<const Defs extends SettingDefs>(transform: PartTr
       name: `${PACKAGE}.${own}`,
       aliases: [own],
       version: "1.0",
-      doc: `${doc} Of the ${of}.`,
+      doc: `${doc} Applies to the ${of}.`,
       config,
       create(settings) {
         const change = transform.create(settings);

@@ -8,7 +8,7 @@ const named = (name: string) =>
 const hasHeaderKey = definePredicate({
   ...named("HasHeaderKey"),
   doc: "The record has a header of this name.",
-  config: { name: { type: "string", doc: "the name" } },
+  config: { name: { type: "string", doc: "The header name." } },
   create:
     ({ name }) =>
     ({ headers }) =>
@@ -17,7 +17,7 @@ const hasHeaderKey = definePredicate({
 
 const recordIsTombstone = definePredicate({
   ...named("RecordIsTombstone"),
-  doc: "The record has no value.",
+  doc: "The record's value is null.",
   config: {},
   create:
     () =>
@@ -27,8 +27,8 @@ const recordIsTombstone = definePredicate({
 
 const topicNameMatches = definePredicate({
   ...named("TopicNameMatches"),
-  doc: "The whole name of the topic fits a pattern.",
-  config: { pattern: { type: "string", doc: "the pattern", check: javaPatternError } },
+  doc: "The whole topic name matches a regular expression.",
+  config: { pattern: { type: "string", doc: "A Java regular expression.", check: javaPatternError } },
   create({ pattern }) {
     const regex = javaPattern(pattern);
     return ({ topic }) => regex.matches(topic);

@@ -1,164 +1,181 @@
-/** Transforms that look at the whole record: its place and time, its headers, what goes from the value into the key. */
-import { objectOf, ownValue } from "@vitrine/core";
+/** Transforms that use the whole record: its topic, offset, timestamp, key and headers. */
+import { inferValue } from "../converters/simple-header.ts";
+import { type Entry, fromEntries } from "../data/exact-digits.ts";
 import { javaPattern, javaPatternError } from "../java/pattern.ts";
-import { parseJson } from "../data/json-value.ts";
-import { schemaOf } from "../data/typed-value.ts";
 import type { ConnectHeader, ConnectRecord } from "../plugin/record.ts";
-import { type ConnectValue, type Schema, type SchemaAndValue, TIMESTAMP } from "../plugin/schema.ts";
-import type { SettingDefs } from "../plugin/setting.ts";
+import { type ConnectValue, type Schema, TIMESTAMP } from "../plugin/schema.ts";
 import { defineTransform, type TransformPlugin } from "../plugin/transform.ts";
+import { fieldRenamer } from "./fields.ts";
 import { forKeyAndValue, PACKAGE } from "./key-and-value.ts";
-import { derivedSchema, fieldSchema, membersOf, withFields } from "./members.ts";
+import {
+  derivedSchema,
+  entryOf,
+  fieldEntries,
+  fieldOf,
+  fieldSchema,
+  headerOf,
+  membersOf,
+  NULL_SETTING,
+  optionalIf,
+  withFields,
+} from "./members.ts";
 
 const named = (name: string) =>
   ({ type: "transformation", name: `${PACKAGE}.${name}`, aliases: [name], version: "1.0" }) as const;
 
-const INSERTED = "`name!` must have a value, `name?` may have none";
-
 export const insertField = forKeyAndValue({
   name: "InsertField",
-  doc: "Adds fields that say where a record is from, and one that is always the same.",
+  doc: "Adds fields with the record's metadata, or with a fixed value.",
   config: {
-    "topic.field": { type: "string", doc: `field for the topic; ${INSERTED}`, default: null },
-    "partition.field": { type: "string", doc: "field for the partition", default: null },
-    "offset.field": { type: "string", doc: "field for the offset; only on the way to a sink", default: null },
-    "timestamp.field": { type: "string", doc: "field for the record's time", default: null },
-    "static.field": { type: "string", doc: "field for `static.value`", default: null },
-    "static.value": { type: "string", doc: "a text that is always the same", default: null },
+    "topic.field": {
+      type: "string",
+      doc: "The field for the topic. In all of these, `name!` is required and `name` or `name?` is optional.",
+      default: null,
+    },
+    "partition.field": { type: "string", doc: "The field for the partition.", default: null },
+    "offset.field": { type: "string", doc: "The field for the offset; sink connectors only.", default: null },
+    "timestamp.field": { type: "string", doc: "The field for the record's timestamp.", default: null },
+    "static.field": { type: "string", doc: "The field for `static.value`.", default: null },
+    "static.value": { type: "string", doc: "A fixed string.", default: null },
+    ...NULL_SETTING,
   },
   create(config) {
     const sources: readonly [string | null, Schema, (record: ConnectRecord) => ConnectValue][] = [
       [config["topic.field"], { type: "string" }, (record) => record.topic],
-      [config["partition.field"], { type: "int32", optional: true }, (record) => record.partition],
-      [config["offset.field"], { type: "int64" }, (record) => record.original?.offset ?? null],
-      [config["timestamp.field"], { type: "int64", name: TIMESTAMP, optional: true }, (record) => record.timestampMs],
+      [config["partition.field"], { type: "int32" }, (record) => record.partition],
+      [config["offset.field"], { type: "int64" }, offsetOf],
+      [config["timestamp.field"], { type: "int64", name: TIMESTAMP, version: 1 }, (record) => record.timestampMs],
       [config["static.field"], { type: "string" }, () => config["static.value"]],
     ];
-    const inserted = sources.flatMap(([field, schema, valueOf]) => {
-      if (field === null) return [];
-      const mark = /[!?]$/.exec(field)?.[0];
-      return [
-        {
-          field: mark === undefined ? field : field.slice(0, -1),
-          schema: { ...schema, optional: mark !== "!" },
-          valueOf,
-        },
-      ];
-    });
-    const schemaFor = derivedSchema((schema) =>
-      withFields(schema, (fields) => [...fields, ...inserted.map(({ field, schema: of }) => ({ field, schema: of }))]),
+    const inserted = sources.flatMap(([name, schema, valueOf]) =>
+      name === null
+        ? []
+        : [{ field: name.replace(/[!?]$/, ""), schema: optionalIf(!name.endsWith("!"), schema), valueOf }],
     );
-    return ({ schema, value }, record) => {
-      if (value === null) return { schema: schemaFor(schema), value };
-      const members = Object.entries(membersOf({ value }, "InsertField"));
-      const more = inserted.map(({ field, valueOf }): [string, ConnectValue] => [field, valueOf(record)]);
-      return { schema: schemaFor(schema), value: objectOf([...members, ...more]) };
+    const schemaFor = derivedSchema((schema) =>
+      withFields(schema, "InsertField", (fields) => [
+        ...fields,
+        ...inserted.map(({ field, schema: of }) => ({ field, schema: of })),
+      ]),
+    );
+    return (data, record) => {
+      if (data.value === null) return data;
+      const entries = fieldEntries(data, "InsertField", config["replace.null.with.default"]);
+      const added = inserted.map(({ field, valueOf }): Entry => [field, valueOf(record)]);
+      const kept = data.schema ? added : added.filter(([, value]) => value !== null);
+      return { schema: schemaFor(data.schema), value: fromEntries([...entries, ...kept]) };
     };
   },
 });
 
+function offsetOf({ original }: ConnectRecord): number {
+  if (original !== undefined) return original.offset;
+  throw new Error("InsertField: a source record has no offset yet; use offset.field only in a sink connector");
+}
+
 export const valueToKey = defineTransform({
   ...named("ValueToKey"),
-  doc: "Makes the key of fields of the value.",
-  config: { fields: { type: "list", doc: "the fields, in their order" } },
-  create({ fields }) {
+  doc: "Replaces the key with fields of the value.",
+  config: { fields: { type: "list", doc: "The fields, in order." }, ...NULL_SETTING },
+  create({ fields, "replace.null.with.default": replacesNull }) {
     const schemaFor = derivedSchema((schema) =>
-      withFields(schema, () =>
-        fields.map((field) => ({ field, schema: fieldSchema(schema, field) ?? { type: "string", optional: true } })),
+      withFields({ type: "struct" }, "ValueToKey", () =>
+        fields.map((field) => ({ field, schema: optionalIf(schema.type === "map", fieldSchema(schema, field)!) })),
       ),
     );
     return (record) => {
-      const members = membersOf(record.value, "ValueToKey");
-      const value = objectOf(fields.map((field) => [field, ownValue(members, field) ?? null]));
-      return { ...record, key: { schema: schemaFor(record.value.schema), value } };
+      membersOf(record.value, "ValueToKey");
+      const entries = fields.map((field) => entryOf(field, fieldOf(record.value, field, "ValueToKey", replacesNull)));
+      return { ...record, key: { schema: schemaFor(record.value.schema), value: fromEntries(entries) } };
     };
   },
 });
 
 export const filter = defineTransform({
   ...named("Filter"),
-  doc: "Leaves records out: those for which its predicate holds.",
+  doc: "Drops the records that match its predicate.",
   config: {},
   create: () => () => null,
 });
 
 export const dropHeaders = defineTransform({
   ...named("DropHeaders"),
-  doc: "Takes headers off.",
-  config: { headers: { type: "list", doc: "their names" } },
+  doc: "Removes headers.",
+  config: { headers: { type: "list", doc: "The header names." } },
   create({ headers }) {
-    const out = new Set(headers);
-    return (record) => ({ ...record, headers: record.headers.filter(({ key }) => !out.has(key)) });
+    const dropped = new Set(headers);
+    return (record) => ({ ...record, headers: record.headers.filter(({ key }) => !dropped.has(key)) });
   },
 });
 
 export const insertHeader = defineTransform({
   ...named("InsertHeader"),
-  doc: "Adds a header that is always the same.",
+  doc: "Adds a header with a fixed value.",
   config: {
-    header: { type: "string", doc: "its name" },
-    "value.literal": { type: "string", doc: "its value; JSON where it is some" },
+    header: { type: "string", doc: "The header name." },
+    "value.literal": { type: "string", doc: "The value. Numbers, booleans and JSON are parsed." },
   },
   create({ header: key, "value.literal": text }) {
-    const value = literal(text);
-    const header: ConnectHeader = { key, schema: schemaOf(value), value };
+    const header: ConnectHeader = { key, ...inferValue(text) };
     return (record) => ({ ...record, headers: [...record.headers, header] });
   },
 });
 
-function literal(text: string): ConnectValue {
-  try {
-    return parseJson(text);
-  } catch {
-    return text;
-  }
-}
-
-const HEADER_FROM = {
-  fields: { type: "list", doc: "the fields" },
-  headers: { type: "list", doc: "names of the headers, one for each field" },
-  operation: { type: "string", doc: "whether the fields stay", oneOf: ["move", "copy"] },
-} as const satisfies SettingDefs;
-
 export const headerFrom = (["key", "value"] as const).map((of): TransformPlugin => {
-  const made = defineTransform({
+  const plugin = defineTransform({
     ...named(`HeaderFrom$${of === "key" ? "Key" : "Value"}`),
-    doc: `Makes headers of fields of the ${of}.`,
-    config: HEADER_FROM,
-    create({ fields, headers, operation }) {
+    doc: `Copies or moves fields of the ${of} to headers.`,
+    config: {
+      fields: { type: "list", doc: "The fields.", keepsDuplicates: true },
+      headers: { type: "list", doc: "The header names, one for each field.", keepsDuplicates: true },
+      operation: { type: "string", doc: "Whether the fields are removed or kept.", oneOf: ["move", "copy"] },
+      ...NULL_SETTING,
+    },
+    create({ fields, headers, operation, "replace.null.with.default": replacesNull }) {
       if (fields.length !== headers.length)
         throw new Error(`HeaderFrom has ${fields.length} fields and ${headers.length} headers; each field needs one`);
-      const moved = new Set(operation === "move" ? fields : []);
-      const schemaFor = derivedSchema((schema) =>
-        withFields(schema, (all) => all.filter(({ field }) => !moved.has(field))),
-      );
+      const withoutFields = fieldRenamer("HeaderFrom", (name) => (fields.includes(name) ? null : name), replacesNull);
       return (record) => {
-        const part: SchemaAndValue = record[of];
-        const members = membersOf(part, "HeaderFrom");
-        const more = fields.map((field, at): ConnectHeader => ({
-          key: headers[at]!,
-          schema: fieldSchema(part.schema, field),
-          value: ownValue(members, field) ?? null,
-        }));
-        const rest = objectOf(Object.entries(members).filter(([name]) => !moved.has(name)));
-        const changed = moved.size === 0 ? part : { schema: schemaFor(part.schema), value: rest };
-        return { ...record, [of]: changed, headers: [...record.headers, ...more] };
+        const data = record[of];
+        membersOf(data, "HeaderFrom");
+        const added = fields.map((field, at) =>
+          headerOf(headers[at]!, fieldOf(data, field, "HeaderFrom", replacesNull)),
+        );
+        return {
+          ...record,
+          [of]: operation === "move" ? withoutFields(data) : data,
+          headers: [...record.headers, ...added],
+        };
       };
     },
   });
-  return made;
+  return plugin;
 });
 
 export const regexRouter = defineTransform({
   ...named("RegexRouter"),
-  doc: "Sends records to a topic with another name, where the whole name fits a pattern.",
+  doc: "Renames the topic if its whole name matches a regular expression.",
   config: {
-    regex: { type: "string", doc: "the pattern", check: javaPatternError },
-    replacement: { type: "string", doc: "the new name; `$1` is what the first group found" },
+    regex: { type: "string", doc: "A Java regular expression.", check: javaPatternError },
+    replacement: { type: "string", doc: "The new name; `$1` and `${name}` insert groups." },
   },
   create({ regex, replacement }) {
-    const pattern = javaPattern(regex);
-    return (record) =>
-      pattern.matches(record.topic) ? { ...record, topic: pattern.replaceFirst(record.topic, replacement) } : record;
+    const route = topicRouter(regex, replacement);
+    return (record) => ({ ...record, topic: route(record.topic) });
   },
 });
+
+const CACHED_TOPICS_MAX = 1_000;
+
+export function topicRouter(regex: string, replacement: string): (topic: string) => string {
+  const { matches, replaceFirst } = javaPattern(regex);
+  const routes = new Map<string, string>();
+  return (topic) => {
+    let routed = routes.get(topic);
+    if (routed !== undefined) return routed;
+    routed = matches(topic) ? replaceFirst(topic, replacement) : topic;
+    if (routes.size >= CACHED_TOPICS_MAX) routes.clear();
+    routes.set(topic, routed);
+    return routed;
+  };
+}

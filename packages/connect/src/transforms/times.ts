@@ -1,133 +1,156 @@
-/** Times in other forms, and topics by the day. */
-import { objectOf, ownValue } from "@vitrine/core";
+/** Transforms that convert timestamps and route by them. */
+import { parseDecimal, rescale } from "../data/decimal.ts";
+import { exactDigits } from "../data/exact-digits.ts";
+import { integerOfType } from "../data/numbers.ts";
 import { kindOf } from "../data/typed-value.ts";
-import { type ConnectValue, DATE, type Schema, TIME, TIMESTAMP } from "../plugin/schema.ts";
+import { DAY_MS } from "../data/value-text.ts";
+import { type JavaDateFormat, javaDateFormat, javaDateFormatError } from "../java/date-format.ts";
+import { type ConnectValue, DATE, type Schema, type SchemaAndValue, TIME, TIMESTAMP } from "../plugin/schema.ts";
 import { defineTransform } from "../plugin/transform.ts";
-import { type JavaDateFormat, javaDateFormat } from "../java/date-format.ts";
 import { forKeyAndValue, PACKAGE } from "./key-and-value.ts";
-import { derivedSchema, fieldSchema, membersOf, withFields } from "./members.ts";
-
-const DAY_MS = 86_400_000;
-const PRECISIONS = { seconds: 1_000, milliseconds: 1, microseconds: 1e-3, nanoseconds: 1e-6 } as const;
+import { changeFields, derivedSchema, NULL_SETTING, optionalIf, withFields } from "./members.ts";
 
 export const timestampRouter = defineTransform({
   type: "transformation",
   name: `${PACKAGE}.TimestampRouter`,
   aliases: ["TimestampRouter"],
   version: "1.0",
-  doc: "Puts the record's time into the name of its topic.",
+  doc: "Puts the record's timestamp into the topic name.",
   config: {
     "topic.format": {
       type: "string",
-      doc: "the new name, with ${topic} and ${timestamp}",
+      doc: "The new name, with ${topic} and ${timestamp}.",
       default: "${topic}-${timestamp}",
     },
     "timestamp.format": {
       type: "string",
-      doc: "Java's pattern for the time",
+      doc: "A SimpleDateFormat pattern, applied in UTC.",
       default: "yyyyMMdd",
-      check: patternFault,
+      check: javaDateFormatError,
     },
   },
   create(config) {
-    const format = javaDateFormat(config["timestamp.format"]);
+    const { format } = javaDateFormat(config["timestamp.format"]);
     return (record) => {
-      if (record.timestampMs === null) throw new Error("the record has no time to put into the name of its topic");
-      const time = format.format(record.timestampMs);
-      const topic = config["topic.format"].replaceAll("${topic}", () => record.topic).replaceAll("${timestamp}", time);
+      if (record.timestampMs === null) throw new Error("TimestampRouter needs a record with a timestamp");
+      const time = format(record.timestampMs);
+      const topic = config["topic.format"]
+        .replaceAll("${topic}", () => record.topic)
+        .replaceAll("${timestamp}", () => time);
       return { ...record, topic };
     };
   },
 });
 
-function patternFault(pattern: string): string | null {
-  try {
-    javaDateFormat(pattern);
-    return null;
-  } catch (error) {
-    return (error as Error).message;
-  }
-}
+const SCHEMAS = {
+  string: { type: "string" },
+  unix: { type: "int64" },
+  Date: { type: "int32", name: DATE, version: 1 },
+  Time: { type: "int32", name: TIME, version: 1 },
+  Timestamp: { type: "int64", name: TIMESTAMP, version: 1 },
+} as const satisfies Record<string, Schema>;
 
-type Form = "string" | "unix" | "Date" | "Time" | "Timestamp";
+/** The decimal places of a millisecond count that each unit has. */
+const SCALES = { seconds: -3, milliseconds: 0, microseconds: 3, nanoseconds: 6 } as const;
 
 export const timestampConverter = forKeyAndValue({
   name: "TimestampConverter",
-  doc: "Gives a time another form: text, number, date, time of the day.",
+  doc: "Converts a timestamp between string, Unix time, Date, Time and Timestamp.",
   config: {
-    field: { type: "string", doc: "the field; empty: the whole", default: "" },
+    field: { type: "string", doc: "The field; if empty, the whole value.", default: "" },
     "target.type": {
       type: "string",
-      doc: "the form to give it",
+      doc: "The type to convert to.",
       oneOf: ["string", "unix", "Date", "Time", "Timestamp"],
     },
-    format: { type: "string", doc: "Java's pattern where text is read or written", default: "", check: patternFault },
+    format: {
+      type: "string",
+      doc: "A SimpleDateFormat pattern for reading and writing strings, in UTC.",
+      default: "",
+      check: javaDateFormatError,
+    },
     "unix.precision": {
       type: "string",
-      doc: "what numbers count",
+      doc: "The unit of Unix times, both read and written.",
       default: "milliseconds",
       oneOf: ["seconds", "milliseconds", "microseconds", "nanoseconds"],
     },
+    ...NULL_SETTING,
   },
-  create({ field, "target.type": target, format: pattern, "unix.precision": precision }) {
-    if (target === "string" && pattern === "")
-      throw new Error("TimestampConverter writes text by `format`, which is empty");
+  create(config) {
+    const { field, "target.type": target, format: pattern, "replace.null.with.default": replacesNull } = config;
+    if (target === "string" && pattern === "") throw new Error("TimestampConverter needs a format to write strings");
     const format = pattern === "" ? null : javaDateFormat(pattern);
-    const perUnit = PRECISIONS[precision];
-    const schemaFor = derivedSchema((schema) =>
-      field === ""
-        ? schemaOfForm(target, schema)
-        : withFields(schema, (fields) =>
-            fields.map((at) => (at.field === field ? { field, schema: schemaOfForm(target, at.schema) } : at)),
-          ),
-    );
-    const convert = (schema: Schema | null, value: ConnectValue): ConnectValue =>
-      value === null ? null : write(target, readTime(schema, value, format, perUnit), format, perUnit);
-    return ({ schema = null, value }) => {
-      if (field === "") return { schema: schemaFor(schema), value: convert(schema, value) };
-      if (value === null) return { schema: schemaFor(schema), value };
-      const members = membersOf({ value }, "TimestampConverter");
-      const converted = convert(fieldSchema(schema, field), ownValue(members, field) ?? null);
-      return { schema: schemaFor(schema), value: objectOf([...Object.entries(members), [field, converted]]) };
-    };
+    const scale = SCALES[config["unix.precision"]];
+    const convert = (data: SchemaAndValue) => write(target, readMs(data, format, scale), format, scale);
+    const names = new Set([field]);
+    const convertField = (data: SchemaAndValue) =>
+      changeFields(data, names, "TimestampConverter", replacesNull, convert);
+    const retyped = ({ optional }: Schema) => optionalIf(optional, SCHEMAS[target]);
+    const schemaFor = derivedSchema((schema) => {
+      if (field === "") return retyped(schema);
+      const struct = withFields(schema, "TimestampConverter", (fields) =>
+        fields.map((at) => (at.field === field ? { field, schema: retyped(at.schema) } : at)),
+      );
+      const value = schema.default ?? null;
+      return optionalIf(
+        schema.optional,
+        value === null ? struct : { ...struct, default: convertField({ schema, value }) },
+      );
+    });
+    return (data) => ({
+      schema: schemaFor(data.schema),
+      value: data.value === null ? null : field === "" ? convert(data) : convertField(data),
+    });
   },
 });
 
-function schemaOfForm(form: Form, { optional = false }: Schema): Schema {
-  const names = { Date: DATE, Time: TIME, Timestamp: TIMESTAMP } as const;
-  const more = optional ? { optional } : {};
-  if (form === "string") return { type: "string", ...more };
-  if (form === "unix") return { type: "int64", ...more };
-  return { type: form === "Timestamp" ? "int64" : "int32", name: names[form], ...more };
+function readMs(data: SchemaAndValue, format: JavaDateFormat | null, scale: number): bigint {
+  const { schema, value } = data;
+  if (typeof value === "string") return BigInt(format === null ? parseStandardTimeMs(value) : format.parse(value));
+  const isNumber = typeof value === "number" || typeof value === "bigint";
+  const number = isNumber ? parseDecimal(exactDigits(data, "value") ?? String(value)) : null;
+  if (number === null) throw new Error(`TimestampConverter needs a string or a number, but got ${kindOf(value)}`);
+  if (schema?.name === DATE || schema?.name === "io.debezium.time.Date")
+    return rescale(number, 0).unscaled * BigInt(DAY_MS);
+  const isMs = schema?.name === TIME || schema?.name === TIMESTAMP;
+  return rescale(number, isMs ? 0 : -scale).unscaled;
 }
 
-function readTime(schema: Schema | null, value: ConnectValue, format: JavaDateFormat | null, perUnit: number): number {
-  if (typeof value === "string") {
-    const timeMs = format === null ? Date.parse(value) : format.parse(value);
-    if (Number.isNaN(timeMs))
-      throw new Error(`${JSON.stringify(value)} is no time${format === null ? "" : " of this format"}`);
-    return timeMs;
-  }
-  if (typeof value !== "number" && typeof value !== "bigint") throw new Error(`${kindOf(value)} is no time`);
-  if (schema?.name === DATE) return Number(value) * DAY_MS;
-  if (schema?.name === TIME || schema?.name === TIMESTAMP) return Number(value);
-  if (perUnit >= 1) return Number(value) * perUnit;
-  // In whole numbers: as fractions, some would be a millisecond early.
-  const whole = typeof value === "bigint" ? value : BigInt(Math.trunc(value));
-  return Number(whole / BigInt(Math.round(1 / perUnit)));
+const ISO_DATE = javaDateFormat("yyyy-MM-dd");
+
+/** ISO 8601, in UTC unless it has an offset, or RFC 2822. The result never depends on the worker's time zone. */
+export function parseStandardTimeMs(text: string): number {
+  const iso = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d(?::?\d\d)?)?)?$/i.exec(
+    text.trim(),
+  );
+  let timeMs = NaN;
+  if (iso !== null) {
+    const [, date, time = "00:00", zone = "Z"] = iso;
+    // Date.parse would turn February 30 into March 1.
+    ISO_DATE.parse(date!);
+    timeMs = Date.parse(`${date}T${time}${zone.length === 3 ? `${zone}:00` : zone}`);
+  } else if (/ \d{4} \d\d:\d\d(?::\d\d)? (?:GMT|UTC|(?:GMT)?[+-]\d{4})$/.test(text)) timeMs = Date.parse(text);
+  if (!Number.isNaN(timeMs)) return timeMs;
+  throw new Error(`${JSON.stringify(text.slice(0, 100))} is not an ISO 8601 timestamp; other forms need a format`);
 }
 
-function write(form: Form, timeMs: number, format: JavaDateFormat | null, perUnit: number): ConnectValue {
-  switch (form) {
-    case "string":
-      return format!.format(timeMs);
-    case "unix":
-      return Math.floor(timeMs / perUnit);
-    case "Date":
-      return Math.floor(timeMs / DAY_MS);
-    case "Time":
-      return ((timeMs % DAY_MS) + DAY_MS) % DAY_MS;
-    case "Timestamp":
-      return timeMs;
-  }
+function write(
+  target: keyof typeof SCHEMAS,
+  timeMs: bigint,
+  format: JavaDateFormat | null,
+  scale: number,
+): ConnectValue {
+  if (target === "string") return format!.format(Number(timeMs));
+  const dayMs = BigInt(DAY_MS);
+  const timeOfDayMs = ((timeMs % dayMs) + dayMs) % dayMs;
+  const forms = {
+    unix: rescale({ unscaled: timeMs, scale: 0 }, scale).unscaled,
+    Date: (timeMs - timeOfDayMs) / dayMs,
+    Time: timeOfDayMs,
+    Timestamp: timeMs,
+  };
+  const value = integerOfType(SCHEMAS[target].type, forms[target]);
+  if (value !== null) return value;
+  throw new Error(`the timestamp ${timeMs} ms is out of range for target.type=${target}; check unix.precision`);
 }

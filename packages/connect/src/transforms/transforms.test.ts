@@ -119,7 +119,7 @@ test("a predicate decides which records a transform sees", async () => {
 
 test("wrong settings are told before any record", async () => {
   await expect(apply("Cast$Value", { spec: "id:uuid" }, record({ value: 1 }))).rejects.toThrow(
-    "id:uuid ends in no type of",
+    "id:uuid does not end in one of the types",
   );
   await expect(apply("Nothing", {}, record({ value: 1 }))).rejects.toThrow("Nothing is no transformation here");
 });

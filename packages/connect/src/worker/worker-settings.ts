@@ -68,6 +68,8 @@ const CONVERTERS: ReadonlyMap<string, string> = new Map([
   ["key.converter", "org.apache.kafka.connect.storage.StringConverter"],
   ["value.converter", "org.apache.kafka.connect.json.JsonConverter"],
   ["value.converter.schemas.enable", "false"],
+  // Otherwise a NULL in a column that has a default would reach the topic as that default.
+  ["value.converter.replace.null.with.default", "false"],
   ["header.converter", "org.apache.kafka.connect.storage.SimpleHeaderConverter"],
 ]);
 

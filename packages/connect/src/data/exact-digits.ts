@@ -1,0 +1,47 @@
+/**
+ * JSON numbers with more digits than a double holds (CN51). Plugins see the nearest double. The original text is kept
+ * beside the object or array that holds the number, so that it can be written again without rounding.
+ */
+import { objectOf, ownValue } from "@vitrine/core";
+import type { ConnectValue } from "../plugin/schema.ts";
+
+/** A member of an object, with the original text of its number if it has one. */
+export type Entry = readonly [name: string, value: ConnectValue, digits?: string | undefined];
+
+/** Created with the first such number; until then every lookup is one comparison. */
+let known: WeakMap<object, Map<string, string>> | null = null;
+
+export function keepDigits<Holder extends object>(holder: Holder, name: string, digits: string | undefined): Holder {
+  if (digits === undefined) return holder;
+  known ??= new WeakMap();
+  known.set(holder, (known.get(holder) ?? new Map<string, string>()).set(name, digits));
+  return holder;
+}
+
+/**
+ * The original text of the number `holder[name]`, if the number is only an approximation of it. For a key or value
+ * that is itself a number, the holder is its `SchemaAndValue` and the name is `value`.
+ */
+export function exactDigits(holder: object, name: string): string | undefined {
+  const digits = known?.get(holder)?.get(name);
+  if (digits === undefined) return undefined;
+  // A plugin may have assigned another value since.
+  return ownValue(holder as Record<string, unknown>, name) === Number(digits) ? digits : undefined;
+}
+
+export function hasExactDigits(value: ConnectValue): boolean {
+  if (known === null || value === null || typeof value !== "object" || value instanceof Uint8Array) return false;
+  return known.has(value) || Object.values(value).some(hasExactDigits);
+}
+
+export function entriesOf(members: Readonly<Record<string, ConnectValue>>): Entry[] {
+  const entries = Object.entries(members);
+  return known?.has(members) ? entries.map(([name, value]) => [name, value, exactDigits(members, name)]) : entries;
+}
+
+/** The last of equal names stays. */
+export function fromEntries(entries: readonly Entry[]): Record<string, ConnectValue> {
+  const members = objectOf(entries as readonly (readonly [string, ConnectValue])[]);
+  if (known !== null) for (const [name, , digits] of entries) keepDigits(members, name, digits);
+  return members;
+}
