@@ -15,6 +15,8 @@ export interface HttpCall {
 export interface HttpAnswer {
   readonly status: number;
   readonly headers: Headers;
+  readonly bytes: Buffer;
+  /** For messages: invalid UTF-8 is replaced. */
   readonly text: string;
 }
 
@@ -39,7 +41,8 @@ export async function httpCall(call: HttpCall): Promise<HttpAnswer> {
       redirect: "manual",
       signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
     });
-    answer = { status: response.status, headers: response.headers, text: await bounded(response, call, place) };
+    const bytes = await bounded(response, call, place);
+    answer = { status: response.status, headers: response.headers, bytes, text: bytes.toString("utf8") };
   } catch (error) {
     if (error instanceof AnswerTooLong || signal.aborted) throw error;
     const { name, message, cause } = error as Error;
@@ -63,7 +66,7 @@ export function outcome({ status, headers, text }: HttpAnswer): string {
 
 class AnswerTooLong extends Error {}
 
-async function bounded(response: Response, { answerBytesMax }: HttpCall, place: string): Promise<string> {
+async function bounded(response: Response, { answerBytesMax }: HttpCall, place: string): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response.body ?? []) {
@@ -71,7 +74,7 @@ async function bounded(response: Response, { answerBytesMax }: HttpCall, place: 
     if (bytes > answerBytesMax) throw new AnswerTooLong(`${place} answers with more than ${answerBytesMax} bytes`);
     chunks.push(chunk);
   }
-  return Buffer.concat(chunks).toString("utf8");
+  return Buffer.concat(chunks);
 }
 
 function retryAfterMs(headers: Headers): number {
