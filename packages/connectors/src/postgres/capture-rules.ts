@@ -7,6 +7,8 @@ import type { PostgresSourceConfig } from "./settings.ts";
 export interface CaptureRules {
   readonly isCaptured: (table: TableName) => boolean;
   readonly isInSnapshot: (table: TableName) => boolean;
+  /** Throws if the lists select a partition differently from the partitioned table that stands for it. */
+  readonly checkPartition: (partition: TableName, root: TableName) => void;
   /** The statement that replaces the snapshot's own, if any. */
   readonly snapshotSelect: (table: TableName) => string | undefined;
   /** Columns are named `schema.table.column`. */
@@ -28,8 +30,19 @@ export function captureRules(config: PostgresSourceConfig): CaptureRules {
   }));
   const keyColumns = keyColumnPatterns(config["message.key.columns"]).map(listMatcher);
   const selects = snapshotSelects(config);
+  const isCaptured = (table: TableName) => isSchema(table.schema) && isTable(qualifiedName(table));
+  const isListed = listMatcher(config["table.include.list"]);
+  const isExcluded = listMatcher(config["table.exclude.list"]);
   return {
-    isCaptured: (table) => isSchema(table.schema) && isTable(qualifiedName(table)),
+    isCaptured,
+    checkPartition(partition, root) {
+      const [name, rootName] = [qualifiedName(partition), qualifiedName(root)];
+      const isMissed = isCaptured(partition) && isListed(name) && !isListed(rootName);
+      if (isMissed || (isCaptured(root) && isExcluded(name)))
+        throw new Error(
+          `the table lists ${isMissed ? "include" : "exclude"} the partition ${name}, but it is captured only as part of ${rootName}; list that table instead, or use a new publication with publish.via.partition.root=false`,
+        );
+    },
     isInSnapshot: (table) => isInSnapshot(qualifiedName(table)),
     snapshotSelect: (table) => selects.get(qualifiedName(table).toLowerCase()),
     isColumnIncluded: listFilter(config["column.include.list"], config["column.exclude.list"]),

@@ -27,6 +27,18 @@ export async function listTables(client: Client, viaRoot: boolean): Promise<Tabl
   return rows.map((row) => ({ ...row, oid: Number(row.oid) }));
 }
 
+/** Each partition with the partitioned table at the top of its tree. */
+export async function listPartitions(client: Client): Promise<{ partition: TableName; root: TableName }[]> {
+  const { rows } = await client.query<{ pair: string }>(`
+    WITH tables AS (
+      SELECT c.oid, relispartition, json_build_object('oid', c.oid::int8, 'schema', nspname, 'name', relname) AS name
+        FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind IN ('r', 'p')
+    )
+    SELECT json_build_object('partition', part.name, 'root', root.name) AS pair
+      FROM tables part JOIN tables root ON root.oid = pg_partition_root(part.oid) WHERE part.relispartition`);
+  return rows.map(({ pair }) => JSON.parse(pair) as { partition: TableName; root: TableName });
+}
+
 interface ColumnRow {
   readonly name: string;
   readonly type: string;

@@ -3,11 +3,13 @@ import { X509Certificate, createPrivateKey } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { ConnectionOptions } from "node:tls";
 import type { Client, ClientConfig } from "pg";
+import { firstOf } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
 import type { PostgresSourceConfig } from "./settings.ts";
 
 export const APPLICATION_NAME = "vitrine-connect";
 const CONNECT_MS = 10_000;
+const CLOSE_MS = 1_000;
 const KEEPALIVE_MS = 30_000;
 
 /** Values arrive as text in formats that do not depend on the server's settings, and a snapshot may take long. */
@@ -58,7 +60,10 @@ export class Connections {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.allSettled([...this.#clients].map((client) => client.end()));
+    const clients = [...this.#clients];
+    // An unreachable server never confirms the end.
+    await firstOf([Promise.allSettled(clients.map((client) => client.end()))], AbortSignal.timeout(CLOSE_MS));
+    for (const client of clients) client.connection.stream.destroy();
   }
 
   async #negotiate(own: ClientConfig): Promise<Client> {

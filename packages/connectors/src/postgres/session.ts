@@ -1,7 +1,7 @@
 /** Connects to the database, checks the position against it, and starts a snapshot or the replication stream. */
 import type { SourceRecord } from "@vitrine/connect/plugin";
 import type { CaptureRules } from "./capture-rules.ts";
-import { Catalog } from "./catalog.ts";
+import { Catalog, listPartitions } from "./catalog.ts";
 import type { RecordContext } from "./change-records.ts";
 import type { Connections } from "./connection.ts";
 import { lsnNumber } from "./lsn.ts";
@@ -34,6 +34,9 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
   const { config, warn } = context;
   const { "slot.name": slot, "snapshot.mode": mode } = config;
   const client = await connections.open();
+  const checkPartitions = async (viaRoot: boolean) => {
+    if (viaRoot) for (const { partition, root } of await listPartitions(client)) rules.checkPartition(partition, root);
+  };
   if (mode === "initial_only") {
     await beginSnapshot(client, null);
     const { rows } = await client.query<{ lsn: string }>(
@@ -41,6 +44,7 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
     );
     const position = plan.position ?? { lsn: lsnNumber(rows[0]!.lsn), change: 0, system: null };
     const viaRoot = config["publish.via.partition.root"];
+    await checkPartitions(viaRoot);
     return { position, snapshot: readSnapshot(client, { rules, context, viaRoot, position }) };
   }
 
@@ -65,6 +69,7 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
 
   // The publication must be older than every change that the slot decodes.
   const viaRoot = await preparePublication(client, { config, rules, connector, warn });
+  await checkPartitions(viaRoot);
   if (server.slot?.isLost) await dropSlot(replication, slot);
   const created = server.slot === null || server.slot.isLost ? await createSlot(replication, slot) : null;
   const lsn = created?.lsn ?? server.slot!.confirmedLsn;

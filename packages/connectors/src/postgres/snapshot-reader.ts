@@ -1,10 +1,11 @@
 /** Reads the existing rows of the captured tables, all as of one moment (IO50). */
 import type { SourceRecord } from "@vitrine/connect/plugin";
 import type { Client } from "pg";
+import { RetriableError } from "../retriable-error.ts";
 import { type CaptureRules, qualifiedName } from "./capture-rules.ts";
 import { Catalog, listTables } from "./catalog.ts";
 import { ChangeRecords, type RecordContext } from "./change-records.ts";
-import { quoted } from "./connection.ts";
+import { codeOf, quoted } from "./connection.ts";
 import type { SnapshotMark } from "./envelope.ts";
 import type { TableName, Tuple } from "./pgoutput.ts";
 import { type LogPosition, offsetOf } from "./position.ts";
@@ -22,6 +23,8 @@ interface Piece {
   readonly records: ChangeRecords;
   readonly rows: readonly Tuple[];
 }
+
+const UNDEFINED_TABLE = "42P01";
 
 const sqlName = ({ schema, name }: TableName) => `${quoted(schema)}.${quoted(name)}`;
 
@@ -58,13 +61,31 @@ export async function* readSnapshot(client: Client, plan: SnapshotPlan): AsyncGe
   if (held !== null) yield batch(previous, held, null);
 }
 
+/** A table that is rewritten after the snapshot's moment, as by ALTER TABLE, would look empty. */
+async function lockTables(client: Client, tables: readonly TableName[]): Promise<void> {
+  const changed = new RetriableError("a table was dropped or rewritten while the snapshot started");
+  try {
+    // Unlike LOCK TABLE, this needs only column privileges.
+    for (const table of tables) await client.query(`SELECT FROM ${sqlName(table)} LIMIT 0`);
+  } catch (error) {
+    throw codeOf(error) === UNDEFINED_TABLE ? changed : error;
+  }
+  // The catalog's rows are as of the snapshot, the function's result is current.
+  const { rows } = await client.query(
+    `SELECT FROM pg_class
+      WHERE relkind = 'r' AND relfilenode IS DISTINCT FROM pg_relation_filenode(oid)
+        AND (oid = ANY ($1) OR pg_partition_root(oid)::oid = ANY ($1))`,
+    [tables.map(({ oid }) => oid)],
+  );
+  if (rows.length > 0) throw changed;
+}
+
 async function* readPieces(client: Client, { rules, context, viaRoot }: SnapshotPlan): AsyncGenerator<Piece> {
   const { config } = context;
   const catalog = new Catalog(client);
   const all = await listTables(client, viaRoot);
   const tables = all.filter((table) => rules.isCaptured(table) && rules.isInSnapshot(table));
-  // A table that is rewritten later would look empty. Unlike LOCK TABLE, this needs only column privileges.
-  for (const table of tables) await client.query(`SELECT FROM ${sqlName(table)} LIMIT 0`);
+  await lockTables(client, tables);
   for (const table of tables) {
     const description = await catalog.describe(table);
     const records = new ChangeRecords(tableShape(description, rules, config), context);
