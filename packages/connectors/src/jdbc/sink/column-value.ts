@@ -18,8 +18,9 @@ const ROUNDED = "the column would round it; widen the column, or round the value
 
 export function binderFor(dialect: Database["dialect"], column: Column): Binder {
   const convert = dialect === "sqlite" ? sqliteConversion(column) : postgresConversion(column);
+  const isFloat = dialect === "sqlite" ? !/char|clob|text/.test(column.type) : column.type.startsWith("float");
   return (cell, origin) => {
-    const { value } = cell;
+    const value = isFloat ? cell.value : (cell.digits ?? cell.value);
     if (value === null) return null;
     try {
       if (typeof value === "string" && !value.isWellFormed()) throw new Error("it has an unpaired surrogate");

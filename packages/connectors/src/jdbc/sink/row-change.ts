@@ -1,6 +1,6 @@
 /** What a record means for a table: a row to write or delete, with its values decoded. */
 import type { ConnectValue, Schema, SchemaAndValue, SinkRecord } from "@vitrine/connect/plugin";
-import { isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
+import { exactDigits, isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
 import { type ColumnKind, type FieldType, fieldType, labelOf } from "../field-type.ts";
 import { type FieldTypes, rowSchemaOf, typesFromHeader, typesFromSchema } from "../type-headers.ts";
@@ -11,6 +11,8 @@ export interface Cell {
   /** null: neither a schema nor a header gives it. */
   readonly type: FieldType | null;
   readonly value: ConnectValue;
+  /** The text of a JSON number that `value` only approximates. */
+  readonly digits?: string | undefined;
 }
 
 export interface RowChange {
@@ -113,7 +115,12 @@ function valueCells(row: ConnectValue, types: FieldTypes | null): readonly Cell[
 }
 
 function cellsOf(row: Members, types: FieldTypes | null): readonly Cell[] {
-  const cells = Object.keys(row).map((name) => ({ name, type: types?.get(name) ?? null, value: ownValue(row, name)! }));
+  const cells = Object.keys(row).map((name) => ({
+    name,
+    type: types?.get(name) ?? null,
+    value: ownValue(row, name)!,
+    digits: exactDigits(row, name),
+  }));
   const unknown = types === null ? undefined : cells.find(({ type }) => type === null);
   if (unknown === undefined) return cells;
   // Renamed after the header was written: its number or base64 text would be stored undecoded.

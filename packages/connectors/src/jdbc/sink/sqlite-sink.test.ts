@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
+import { type ConnectValue, parseJson, type Schema } from "@vitrine/connect/plugin";
 import { startSink } from "@vitrine/connect/testing";
 import SqliteFile from "better-sqlite3";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -267,4 +267,12 @@ test("IO46 half of a key change waits, uncommitted, for the partition that has t
   expect(await sink.commit()).toMatchObject([{ offset: 3 }, { offset: 1 }]);
   await sink.stop();
   expect([sink.reported, rowsOf(path(), "SELECT * FROM orders")]).toEqual([[], [{ id: 2, large: "current" }]]);
+});
+
+test("a JSON number keeps all its digits in a column that can hold them", async () => {
+  new SqliteFile(path()).exec("CREATE TABLE orders (exact TEXT, near REAL)").close();
+  const sink = await startSink(jdbcSink, { "connection.url": `sqlite:${path()}`, topics: "orders" });
+  await sink.put([row(null, parseJson('{"exact":1234567890.123456789012,"near":0.10000000000000001}'))]);
+  await sink.stop();
+  expect(rowsOf(path(), "SELECT * FROM orders")).toEqual([{ exact: "1234567890.123456789012", near: 0.1 }]);
 });
