@@ -52,7 +52,9 @@ export function javaDateFormat(pattern: string, options: JavaDateOptions = {}): 
   const { timeZone = "UTC", dialect = "simple" } = options;
   const parts = partsOf(pattern, LETTERS[dialect]);
   const offsetMsAt = zoneOffsets(timeZone);
-  const writers = parts.map((part) => (typeof part === "string" ? () => part : writer(part, timeZone, dialect)));
+  const writers = parts.map((part) =>
+    typeof part === "string" ? () => part : reusing(part, writer(part, timeZone, dialect)),
+  );
   const read = reader(parts, offsetMsAt);
   return {
     format(timeMs) {
@@ -120,7 +122,21 @@ function isText({ letter, width }: Field): boolean {
   return "GEa".includes(letter) || (letter === "M" && width >= 3);
 }
 
-function writer(field: Field, timeZone: string, dialect: string): (timeMs: number, offsetMs: number) => string {
+type Writer = (timeMs: number, offsetMs: number) => string;
+
+/** Consecutive records mostly share their day, hour and minute, and date-fns takes microseconds for each field. */
+function reusing({ letter }: Field, write: Writer): Writer {
+  const periodMs = letter === "S" ? 1 : letter === "s" ? 1_000 : "HkKhamz".includes(letter) ? MINUTE_MS : DAY_MS;
+  let last = { period: NaN, offsetMs: NaN, text: "" };
+  return (timeMs, offsetMs) => {
+    const period = Math.floor((timeMs + offsetMs) / periodMs);
+    if (period !== last.period || offsetMs !== last.offsetMs)
+      last = { period, offsetMs, text: write(timeMs, offsetMs) };
+    return last.text;
+  };
+}
+
+function writer(field: Field, timeZone: string, dialect: string): Writer {
   const { letter, width } = field;
   const token = (text: string) => (timeMs: number, offsetMs: number) => format(timeMs + offsetMs, text, OPTIONS);
   if (letter === "z") {

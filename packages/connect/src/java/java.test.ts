@@ -62,3 +62,13 @@ test("time zones follow daylight saving time, and Joda's Y is the calendar year"
   expect(parse("2024-03-10 02:30")).toBe(Date.parse("2024-03-10T07:30Z"));
   expect(javaDateFormatError("yyyy", { timeZone: "Mars/Olympus" })).toContain("unknown time zone");
 });
+
+test("a format that is reused writes what a new one writes", () => {
+  const create = () => javaDateFormat("yyyy-MM-dd EEE hh:mm:ss.SSS a XXX", { timeZone: "Australia/Lord_Howe" });
+  const { format } = create();
+  let timeMs = Date.parse("2024-04-06T14:59:59.998Z");
+  for (const stepMs of [1, 1, 1_000, 60_000, 1_800_000, 43_200_000, -86_400_000]) {
+    timeMs += stepMs;
+    expect(format(timeMs)).toBe(create().format(timeMs));
+  }
+});
