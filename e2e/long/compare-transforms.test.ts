@@ -10,7 +10,7 @@ import { type Case, type Outcome, runOurs, runReference } from "../comparisons/t
 import { Picker } from "../comparisons/transforms/samples.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
 
-const SEED = 1;
+const SEED = 7;
 
 interface Compared {
   readonly given: Case;

@@ -20,7 +20,7 @@ function result({ key, value }: Outcome): string {
 /** Whether the outcomes are equal once each text of ours is replaced by the reference's. */
 function equalExcept(ours: Outcome, reference: Outcome, ...pairs: readonly (readonly [string, string])[]): boolean {
   const replaced = pairs.reduce((text, [from, to]) => text.replaceAll(from, to), JSON.stringify(ours));
-  return isDeepStrictEqual(JSON.parse(replaced), reference);
+  return replaced === JSON.stringify(reference);
 }
 
 const LONG_FRACTION = "0.1234567890123456789012";
@@ -225,6 +225,10 @@ const TRANSFORMS: readonly Difference[] = [
       (setting(given, "format") === "YYYY-MM-dd" && fails(ours, /the calendar year is yyyy/)),
   },
   {
+    name: "a Unix time beyond int64 is rejected",
+    applies: (_given, ours, reference) => fails(ours, /is out of range/) && result(reference) === "9223372036854775807",
+  },
+  {
     name: "S is a fraction of a second",
     applies: (given, ours, reference) =>
       (given.text.endsWith('00.5Z"') && result(ours).endsWith("600500")) ||
@@ -252,6 +256,13 @@ const DEBEZIUM: readonly Difference[] = [
       ours.value?.split('"schema":')[1] === reference.value?.split('"schema":')[1] &&
       /"[ab]":null/.test(ours.value ?? "") &&
       isDeepStrictEqual({ ...ours, value: null }, { ...reference, value: null }),
+  },
+  {
+    name: "drop.fields works with delete-to-tombstone",
+    applies: (given, ours, reference) =>
+      setting(given, "delete.tombstone.handling.mode") === "delete-to-tombstone" &&
+      ours.value === null &&
+      fails(reference, /NullPointerException.*Schema.fields/),
   },
   {
     name: "EventRouter skips truncate events",
