@@ -522,6 +522,9 @@ importers:
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../packages/protocol
+      '@vitrine/schema-registry':
+        specifier: workspace:*
+        version: link:../packages/schema-registry
       '@vitrine/sim':
         specifier: workspace:*
         version: link:../packages/sim

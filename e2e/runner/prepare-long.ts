@@ -5,6 +5,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { DUCKDB, findClients, javaProgram, pythonWith } from "../clients/available.ts";
+import { PROTOBUF_PACKAGES } from "../comparisons/protobuf/python.ts";
 import { findProgram, SERVER_PACKAGES } from "../fixtures/other-servers.ts";
 import { MAY_COMPILE } from "../native/node-binding.ts";
 import { ROOT } from "../run-command.ts";
@@ -13,6 +14,7 @@ process.env[MAY_COMPILE] = "yes";
 console.log("Preparing Kafka clients, Apache Kafka and connector servers in .cache/; the first time takes minutes.");
 await findClients();
 pythonWith([DUCKDB]);
+pythonWith(PROTOBUF_PACKAGES);
 for (const source of readdirSync(join(ROOT, "e2e/clients"), { recursive: true, encoding: "utf8" }))
   if (source.endsWith(".java")) javaProgram(source);
 for (const server of SERVER_PACKAGES.keys()) findProgram(server);

@@ -77,7 +77,7 @@ test.each([
 test("SR27 Protobuf is encoded as the message that it was, not as the first of the file", async () => {
   const eight = (text: string) => text.replace("7", "8");
   expect(await edited(PROTO, "000807", eight)).toMatchObject({ message: "shop.A", exact: true, hex: "000808" });
-  expect(await edited(PROTO, "0402000807", eight)).toMatchObject({ message: "shop.AB.C", hex: "0402000808" });
+  expect(await edited(PROTO, "0402020807", eight)).toMatchObject({ message: "shop.AB.C", hex: "0402020808" });
   expect(await edited(PROTO, "020212050a01611007", eight)).toMatchObject({ hex: "020212050a01611008" });
 });
 
@@ -88,8 +88,8 @@ test("SR27 JSON Schema text is validated and stored as typed", async () => {
   expect(await edited(JSON_SCHEMA, hexOf(text), () => '{"n":"x"}')).toHaveProperty("fault");
 });
 
-test("SR27 what JSON would drop is rejected, and another spelling of the same value is reported", async () => {
-  expect(await edited(PROTO, "0008071001")).toEqual({ fault: expect.stringContaining("does not define") as string });
+test("SR27 unknown fields survive an edit, and another spelling of the same value is reported", async () => {
+  expect(await edited(PROTO, "0008071001")).toMatchObject({ exact: true, hex: "0008071001" });
   const twoBlocks = "0202020400";
   expect(await edited({ schema: '{"type":"array","items":"int"}' }, twoBlocks)).toMatchObject({
     text: "[1,2]",

@@ -75,6 +75,14 @@ export interface EditableValue {
   readonly message: string | null;
 }
 
+/** How a schema that was sent is compared with a stored one. */
+export interface SchemaMatch {
+  /** With `normalize=true`. */
+  readonly isNormal: boolean;
+  /** false: it is being registered, and gets a new version unless it matches. */
+  readonly isLookup: boolean;
+}
+
 /** A schema that was understood. The three formats implement it. */
 export interface ParsedSchema {
   readonly type: SchemaType;
@@ -82,6 +90,10 @@ export interface ParsedSchema {
   readonly name: string | null;
   /** As it is kept: one text for all spellings with other white space and order. */
   readonly text: string;
+  /** Why it is rejected as a new version, although a stored one can be used (SR53). */
+  readonly violation?: string | null;
+  /** Whether it is the same schema as a stored one whose `text` differs (SR57). */
+  matches?(stored: ParsedSchema, match: SchemaMatch): boolean;
   /** One text for all that mean the same. */
   normalized(): string;
   /** Nothing, where this schema reads all that `writer` can write. */

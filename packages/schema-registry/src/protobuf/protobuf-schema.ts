@@ -1,59 +1,69 @@
-/** Protobuf as one of the registry's formats: a .proto file, or its descriptor in base64, as some clients send it. */
-import {
-  createFileRegistry,
-  type DescFile,
-  type DescMessage,
-  type FileRegistry,
-  fromBinary,
-  fromJson,
-  type JsonValue,
-  toBinary,
-  toJson,
-} from "@bufbuild/protobuf";
-import { type FileDescriptorProto, FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
+/** Protobuf as a format of the registry: a .proto file, or its descriptor in base64, as some clients send it. */
+import { type DescField, type DescMessage, toBinary } from "@bufbuild/protobuf";
+import { FieldOptionsSchema, type FileDescriptorProto, FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import { formatEditable } from "../value-json.ts";
 import {
   type Difference,
   type EditableValue,
   type ParsedSchema,
   type ResolvedReference,
+  type SchemaMatch,
   ValueFault,
 } from "../words.ts";
-import { COMMON, WELL_KNOWN } from "./built-in-files.ts";
+import { compile, type CompiledFile, isDescriptor } from "./compile/compile.ts";
+import { validate } from "./compile/validate.ts";
 import { protobufDifferences } from "./differences.ts";
-import { type KnownTypes, link, typesIn } from "./link.ts";
-import { findMessage, readIndexes } from "./message-indexes.ts";
-import { nameOptions } from "./named-options.ts";
-import { parseProto } from "./parse.ts";
-import { printProto } from "./print.ts";
-import { ProtoFault } from "./tokens.ts";
-
-/** A schema has no name of its own; no import can be called so. */
-const OWN_NAME = "schema.proto";
-const JSON_OPTIONS = { alwaysEmitImplicit: true, useProtoFieldName: true };
+import { formerLayout, messagePositions, sorted, withMapEntries } from "./print/layouts.ts";
+import { printProto } from "./print/print.ts";
+import { ProtoError } from "./source/tokens.ts";
+import { type Fields, ValueError } from "./values/fields.ts";
+import { fieldsFromJson } from "./values/from-json.ts";
+import { readIndexes, writeIndexes } from "./values/message-indexes.ts";
+import { fieldsToJson } from "./values/to-json.ts";
+import { decodeFields, encodeFields } from "./values/wire.ts";
 
 export class ProtobufSchema implements ParsedSchema {
   readonly type = "PROTOBUF";
   readonly name: string | null;
   readonly text: string;
+  readonly violation: string | null;
+  readonly #compiled: CompiledFile;
   readonly #proto: FileDescriptorProto;
-  readonly #types: FileRegistry;
-  readonly #file: DescFile;
+  /** Its sender counts map entries in message indexes. */
+  readonly #countsEntries: boolean;
+  /** The text spells map entries out, because the position of a message depends on them. */
+  readonly #spellsEntries: boolean;
 
-  constructor(proto: FileDescriptorProto, types: FileRegistry, text: string) {
+  constructor(compiled: CompiledFile, violation: string | null, wasDescriptor: boolean) {
+    const { proto, messages } = compiled.file;
+    this.#compiled = compiled;
     this.#proto = proto;
-    this.#types = types;
-    this.#file = types.getFile(proto.name)!;
-    this.text = text;
-    this.name = this.#file.messages[0]?.typeName ?? null;
+    this.#countsEntries = wasDescriptor || compiled.spellsEntries;
+    this.#spellsEntries =
+      compiled.spellsEntries && messagePositions(proto) !== messagePositions(withMapEntries(proto, "last"));
+    this.violation = violation;
+    this.name = messages[0]?.typeName ?? null;
+    this.text = printProto(proto, compiled, this.#spellsEntries);
   }
 
   normalized(): string {
-    return this.text;
+    return printProto(this.#normal(), this.#compiled, this.#spellsEntries);
+  }
+
+  /** SR57 */
+  matches(stored: ParsedSchema, { isNormal, isLookup }: SchemaMatch): boolean {
+    if (!(stored instanceof ProtobufSchema)) return false;
+    const own = isNormal ? this.#normal() : this.#proto;
+    const hasSameIndexes =
+      messagePositions(own) === messagePositions(stored.#proto) && (stored.#spellsEntries || !this.#spellsEntries);
+    if (!hasSameIndexes && !isLookup) return false;
+    const print = (file: FileDescriptorProto) => printProto(file, this.#compiled);
+    const neutral = (file: FileDescriptorProto) => print(withMapEntries(isNormal ? sorted(file) : file, "first"));
+    return [own, formerLayout(own)].map(neutral).includes(neutral(stored.#proto));
   }
 
   differencesFrom(writer: ParsedSchema): readonly Difference[] {
-    return writer instanceof ProtobufSchema ? protobufDifferences(this.#file, writer.#file) : [];
+    return writer instanceof ProtobufSchema ? protobufDifferences(this.#compiled.file, writer.#compiled.file) : [];
   }
 
   /** `serialized`: the descriptor in base64. */
@@ -69,15 +79,11 @@ export class ProtobufSchema implements ParsedSchema {
   }
 
   encodeEdited(value: unknown, { message: name }: Pick<EditableValue, "message">): Uint8Array | ValueFault {
-    const found = findMessage(this.#file, name ?? this.name);
-    if (found === null) return new ValueFault(`the schema has no message${name === null ? "" : ` ${name}`}`);
-    const { message, indexes } = found;
-    try {
-      const bytes = toBinary(message, fromJson(message, value as JsonValue, { registry: this.#types }));
-      return Buffer.concat([indexes, bytes]);
-    } catch (error) {
-      return new ValueFault(error instanceof Error ? error.message : String(error));
-    }
+    const message = this.message(name);
+    if (message === null) return new ValueFault(`the schema has no message${name === null ? "" : ` ${name}`}`);
+    return attempt(() =>
+      Buffer.concat([writeIndexes(message), encodeFields(fieldsFromJson(message, value, this.#compiled.types))]),
+    );
   }
 
   decode(bytes: Uint8Array): { readonly value: unknown; readonly name: string } | ValueFault {
@@ -87,96 +93,76 @@ export class ProtobufSchema implements ParsedSchema {
 
   /** By its full name; null: the first of the file. */
   message(name: string | null): DescMessage | null {
-    return findMessage(this.#file, name ?? this.name)?.message ?? null;
+    const { file, types } = this.#compiled;
+    const message = name === null ? file.messages[0] : types.getMessage(name);
+    return message?.file === file ? message : null;
   }
 
   decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault {
     const read = this.decodeMessage(bytes);
-    if (read instanceof ValueFault) return read;
-    const { message, at } = readIndexes(this.#file, bytes)!;
-    const parsed = fromBinary(message, bytes.subarray(at));
-    const edited = { text: formatEditable(read.value), message: message.typeName };
-    const encoded = this.encodeEdited(read.value, edited);
-    if (encoded instanceof ValueFault) return encoded;
-    // Compares lengths, because the order of map entries may differ.
-    if (encoded.length - readIndexes(this.#file, encoded)!.at < toBinary(message, parsed).length)
-      return new ValueFault("it has fields that its schema does not define, and JSON would drop them");
-    return edited;
+    return read instanceof ValueFault ? read : { text: formatEditable(read.value), message: read.message.typeName };
   }
 
-  /** With the message that the bytes name. */
+  /** With the message type that the bytes name. */
   decodeMessage(bytes: Uint8Array): { readonly value: unknown; readonly message: DescMessage } | ValueFault {
-    const found = readIndexes(this.#file, bytes);
-    if (found === null) return new ValueFault("the bytes name a message that the schema does not have");
-    try {
-      const message = fromBinary(found.message, bytes.subarray(found.at));
-      const value = toJson(found.message, message, { ...JSON_OPTIONS, registry: this.#types });
-      return { value, message: found.message };
-    } catch (error) {
-      return new ValueFault(error instanceof Error ? error.message : String(error));
-    }
+    return attempt(() => {
+      const fields = this.#decodeFields(bytes);
+      return { value: fieldsToJson(fields, this.#compiled.types), message: fields.type };
+    });
+  }
+
+  /** The `params` of the field's option `(confluent.field_meta)`. */
+  fieldParameters({ proto: { options } }: DescField): ReadonlyMap<string, string> {
+    const { types } = this.#compiled;
+    const extension = types.getExtension("confluent.field_meta");
+    if (options === undefined || extension?.message === undefined) return new Map();
+    const meta = decodeFields(FieldOptionsSchema, toBinary(FieldOptionsSchema, options), types).get(extension);
+    const json = meta === undefined ? {} : fieldsToJson(meta as Fields, types);
+    return new Map(Object.entries((json as { readonly params?: Record<string, string> }).params ?? {}));
+  }
+
+  /** SR55 */
+  #decodeFields(bytes: Uint8Array): Fields {
+    const { types, payload } = readIndexes(this.#compiled.file, bytes);
+    const decode = (type: DescMessage) => decodeFields(type, payload, this.#compiled.types);
+    if (types[0] === undefined)
+      throw new ValueError("the message indexes name a message that the schema does not have");
+    const fitting = types.length === 1 ? [] : types.map((type) => attempt(() => decode(type)));
+    return fitting.find((read): read is Fields => "unknown" in read && read.unknown.length === 0) ?? decode(types[0]);
+  }
+
+  /** SR54 */
+  #normal(): FileDescriptorProto {
+    return sorted(this.#countsEntries ? this.#proto : withMapEntries(this.#proto, "last"));
   }
 }
 
-/** The schema, or a sentence. */
+/** The schema, or why it cannot be used. */
 export function parseProtobufSchema(text: string, references: readonly ResolvedReference[]): ProtobufSchema | string {
+  let violation: string | null = null;
+  const report = (found: string) => void (violation ??= found);
   try {
-    const imported = new Map<string, FileDescriptorProto>();
-    for (const reference of references) {
-      const file = readProto(reference.text, reference.name);
-      link(file, visibleTypes(file, imported));
-      imported.set(reference.name, file);
-    }
-    const proto = readProto(text, OWN_NAME);
-    const visible = visibleTypes(proto, imported);
-    link(proto, visible);
-    const types = createFileRegistry(proto, (name) => fileNamed(name, imported));
-    nameOptions(proto, types);
-    return new ProtobufSchema(proto, types, printProto(proto, visible));
+    const wasDescriptor = isDescriptor(text);
+    let compiled = compile(text, references, report);
+    // A descriptor is stored as text, so it is the text that has to be valid.
+    if (wasDescriptor) compiled = compile(printProto(compiled.file.proto, compiled), references, report);
+    validate(compiled.file, report);
+    return new ProtobufSchema(compiled, violation, wasDescriptor);
   } catch (error) {
-    // The library that takes descriptors throws plain errors, with sentences.
-    return error instanceof ProtoFault || error instanceof Error ? error.message : String(error);
+    // Of the errors that are thrown for broken descriptors, an earlier violation is usually the cause.
+    return error instanceof ProtoError ? error.message : (violation ?? messageOf(error));
   }
 }
 
-function readProto(text: string, name: string): FileDescriptorProto {
-  const packed = text.replaceAll(/\s/g, "");
-  // No .proto file is a single word.
-  if (!/^[A-Za-z0-9+/]+={0,2}$/.test(packed)) return parseProto(text, name);
+/** The library's reader throws plain errors for malformed bytes. */
+function attempt<Result>(convert: () => Result): Result | ValueFault {
   try {
-    return Object.assign(fromBinary(FileDescriptorProtoSchema, Buffer.from(packed, "base64")), { name });
-  } catch {
-    throw new ProtoFault("the schema is neither a .proto file nor a descriptor of one in base64");
+    return convert();
+  } catch (error) {
+    return new ValueFault(messageOf(error));
   }
 }
 
-/** Those of the file, of what it imports, and of what that imports publicly. */
-function visibleTypes(file: FileDescriptorProto, imported: ReadonlyMap<string, FileDescriptorProto>): KnownTypes {
-  const types = typesIn(file);
-  const seen = new Set<string>();
-  const add = (name: string) => {
-    if (seen.has(name)) return;
-    seen.add(name);
-    const found = fileNamed(name, imported);
-    const other = found !== undefined && "proto" in found ? found.proto : found;
-    if (other === undefined)
-      throw new ProtoFault(`it imports ${name}, which is none of its references; name a subject that has it`);
-    for (const [type, kind] of typesIn(other)) types.set(type, kind);
-    for (const at of other.publicDependency) add(other.dependency[at]!);
-  };
-  for (const name of file.dependency) add(name);
-  return types;
-}
-
-const common = new Map<string, FileDescriptorProto>();
-
-/** A referred schema may take the name of a file that everybody has. */
-function fileNamed(name: string, imported: ReadonlyMap<string, FileDescriptorProto>) {
-  const known = imported.get(name) ?? WELL_KNOWN.get(name) ?? common.get(name);
-  const text = known === undefined ? COMMON.get(name) : undefined;
-  if (text === undefined) return known;
-  const file = parseProto(text, name);
-  link(file, visibleTypes(file, new Map()));
-  common.set(name, file);
-  return file;
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }

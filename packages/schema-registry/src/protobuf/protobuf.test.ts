@@ -1,7 +1,7 @@
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import { expect, test } from "vitest";
-import { COMMON } from "./built-in-files.ts";
+import { COMMON } from "./compile/built-in-files.ts";
 import { parseProtobufSchema, ProtobufSchema } from "./protobuf-schema.ts";
 
 function parse(text: string, references: Parameters<typeof parseProtobufSchema>[1] = []): ProtobufSchema {
@@ -118,7 +118,7 @@ test("SR50 common types are there without a reference, as serializers expect", (
     phone: { short_code: { region_code: "DE", number: "112" }, extension: "" },
     exact: { value: "AQ==", precision: 3, scale: 2 },
   };
-  expect(schema.decode(schema.encode(value) as Uint8Array)).toEqual({ value });
+  expect(schema.decode(schema.encode(value) as Uint8Array)).toEqual({ value, name: "Bill" });
 });
 
 test("SR50 options of others are kept, also where they come in a descriptor as numbers", () => {
@@ -152,11 +152,11 @@ test("SR50 every common file is a schema by itself", () => {
 });
 
 test.each([
-  ["message A { int32 a = 1 }", /line 1: "}" stands where ; belongs/],
-  ["message A { B b = 1; }", /shop\.A\.b: there is no type B/],
+  ["message A { int32 a = 1 }", /line 1: expected ";", found "}"/],
+  ["message A { B b = 1; }", /shop\.A\.b: unknown type B/],
   ['import "x.proto";', /imports x\.proto/],
-  ["message A { int32 a = 0; }", /0 is no whole number from 1/],
-])("SR50 %s is refused with its place", (body, why) => {
+  ["message A { int32 a = 0; }", /expected an integer from 1 to .*"0"/],
+])("SR50 %s is rejected with its position", (body, why) => {
   expect(parseProtobufSchema(proto(body), [])).toMatch(why);
 });
 
@@ -307,8 +307,8 @@ test("SR52 values are of the first message, and read as the one that they name",
   const bytes = schema.encode(value) as Uint8Array;
   expect(bytes[0]).toBe(0);
   expect(schema.decode(bytes)).toMatchObject({ value });
-  // Order.Line, the first message inside the first one.
-  expect(schema.decode(Buffer.from([4, 0, 0, 8, 7]))).toEqual({ value: { count: 7 } });
+  // Order.Line, counted without the map entry before it.
+  expect(schema.decode(Buffer.from([4, 0, 0, 8, 7]))).toEqual({ value: { count: 7 }, name: "shop.Order.Line" });
   expect(schema.decode(Buffer.from([2, 8, 8, 7]))).toHaveProperty("detail");
   expect(schema.encode({ id: "x" })).toHaveProperty("detail");
   expect(schema.encode({ wrong: 1 })).toHaveProperty("detail");

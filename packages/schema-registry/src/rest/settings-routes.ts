@@ -35,8 +35,9 @@ export const checkCompatibility: Route = (call) => {
     const rows = said === "" ? registry.liveVersions(subject) : versionsNamed(registry, subject, said);
     if (rows instanceof Refusal) return rows;
     const read = readSchema(registry, subject, { content: sent, normalize: flagIfSaid(call.query, "normalize") });
-    // Whoever asks for reasons gets this one too.
-    if (read instanceof Refusal) return isVerbose ? { is_compatible: false, messages: [read.message] } : read;
+    const reject = (refusal: Refusal) => (isVerbose ? { is_compatible: false, messages: [refusal.message] } : refusal);
+    if (read instanceof Refusal) return reject(read);
+    if (read.schema.violation !== null) return reject(refusals.invalidSchema(read.schema.violation));
     const reasons = hindrances(registry, read.schema, rows, registry.settingsFor(subject));
     return { is_compatible: reasons.length === 0, ...(isVerbose ? { messages: reasons } : {}) };
   });

@@ -41,7 +41,7 @@ export const findSchema: Route = (call) => {
     if (rows.length === 0) return refusals.unknownSubject(subject);
     const read = readSchema(registry, subject, { content: sent, normalize: flagIfSaid(call.query, "normalize") });
     if (read instanceof Refusal) return read;
-    const row = findVersion(registry, rows, read.schema, read.content);
+    const row = findVersion(registry, rows, read, "lookup");
     return row === undefined
       ? refusals.unknownSchema(`like this in subject ${subject}`)
       : tellVersion(registry, row, tellingOf(call));

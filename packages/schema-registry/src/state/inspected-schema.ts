@@ -2,7 +2,7 @@
 import type { SchemaSource } from "../work/schema-source.ts";
 import type { Work } from "../work/schema-work.ts";
 import type { TaskInput, TaskName, TaskOutput } from "../work/tasks.ts";
-import type { Difference, RegistrySettings, SchemaType } from "../words.ts";
+import type { Difference, RegistrySettings, SchemaMatch, SchemaType } from "../words.ts";
 
 /** May throw to abandon the decision. */
 export type RunTask = <Name extends TaskName>(
@@ -15,6 +15,8 @@ export interface InspectedSchema {
   readonly source: SchemaSource;
   readonly type: SchemaType;
   readonly text: string;
+  readonly violation: string | null;
+  matches(stored: InspectedSchema, match: SchemaMatch): boolean;
   normalized(): string;
   differencesFrom(writer: InspectedSchema, settings: RegistrySettings): readonly Difference[];
   formatted(format: string): string | null;
@@ -28,6 +30,11 @@ export function inspect(source: SchemaSource, run: RunTask): InspectedSchema | s
     source,
     type: source.type,
     text: described.text,
+    violation: described.violation,
+    matches(stored, match) {
+      const found = run({ task: "match", schema: source, other: stored.source }, match);
+      return "isSame" in found && found.isSame;
+    },
     normalized() {
       const normal = run({ task: "normalize", schema: source }, null);
       return "fault" in normal ? described.text : normal.text;

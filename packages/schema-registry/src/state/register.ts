@@ -1,6 +1,7 @@
 /** A schema becomes a version of a subject, or is one already. */
 import { checkSubject, contextOf, DEFAULT_CONTEXT, subjectIn } from "../qualified-subject.ts";
 import { Refusal, refusals } from "../refusal.ts";
+import { stableJson } from "../stable-json.ts";
 import type { SchemaContent, SchemaReference } from "../words.ts";
 import { hindrances } from "./compatibility.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
@@ -29,6 +30,13 @@ export interface Registered {
   readonly content: SchemaContent;
 }
 
+interface SentSchema {
+  readonly schema: InspectedSchema;
+  /** As it would be stored. */
+  readonly content: SchemaContent;
+  readonly isNormal: boolean;
+}
+
 export function register(registry: Registry, asked: Registration): Decision<Registered> | Refusal {
   const { subject } = asked;
   const wrong = checkSubject(subject);
@@ -47,13 +55,14 @@ export function register(registry: Registry, asked: Registration): Decision<Regi
   if (read instanceof Refusal) return read;
   const { schema, content } = read;
   const context = contextOf(subject);
-  if (isImport) return importAs(registry, subject, content, { id: asked.id, version: asked.version });
+  if (isImport) return importAs(registry, subject, read, { id: asked.id, version: asked.version });
 
-  const same = findVersion(registry, registry.liveVersions(subject), schema, content);
+  const same = findVersion(registry, registry.liveVersions(subject), read, "registration");
   if (same !== undefined) {
     const { id, version } = same;
     return { records: [], reply: { id, subject, version, content: registry.contentOf(same) } };
   }
+  if (schema.violation !== null) return refusals.invalidSchema(schema.violation);
   const settings = registry.settingsFor(subject);
   const group = settings.compatibilityGroup;
   const comparable = registry
@@ -70,7 +79,7 @@ export function readSchema(
   registry: Registry,
   subject: string,
   { content: sent, normalize }: Pick<Registration, "content" | "normalize">,
-): { readonly schema: InspectedSchema; readonly content: SchemaContent } | Refusal {
+): SentSchema | Refusal {
   const context = contextOf(subject);
   const references: SchemaReference[] = [];
   for (const reference of sent.references) {
@@ -83,43 +92,60 @@ export function readSchema(
   const schema = registry.parse(context, { ...sent, references });
   if (typeof schema === "string") return refusals.invalidSchema(schema);
   const isNormal = normalize ?? registry.settingsFor(subject).normalize ?? false;
-  return { schema, content: { ...sent, references, text: isNormal ? schema.normalized() : schema.text } };
+  return { schema, isNormal, content: { ...sent, references, text: isNormal ? schema.normalized() : schema.text } };
 }
 
-/** The version that has this very schema. Other registries may have written the same one down differently. */
+/** The version that has this schema. Another registry or an earlier release may have stored another text (SR57). */
 export function findVersion(
   registry: Registry,
   versions: readonly SchemaVersion[],
-  schema: InspectedSchema,
-  content: SchemaContent,
+  sent: SentSchema,
+  purpose: "lookup" | "registration",
 ): SchemaVersion | undefined {
   const newestFirst = versions.toReversed();
   const [first] = newestFirst;
   if (first === undefined) return undefined;
-  const id = registry.state.idOf(contextOf(first.subject), content);
+  const context = contextOf(first.subject);
+  const id = registry.state.idOf(context, sent.content);
   const byId = newestFirst.find((row) => row.id === id);
   if (byId !== undefined) return byId;
-  return newestFirst.find((row) => {
-    const other = registry.contentOf(row);
-    if (other.type !== schema.type || hasMore(other) || hasMore(content) || other.text === content.text) return false;
-    const parsed = registry.parsed(contextOf(row.subject), other);
-    return typeof parsed !== "string" && (parsed.text === schema.text || parsed.text === content.text);
+  const candidates = newestFirst.flatMap((row) => {
+    const stored = comparableTo(registry, context, registry.contentOf(row), sent.content);
+    return stored === null ? [] : [{ row, stored }];
   });
+  const match = { isNormal: sent.isNormal, isLookup: purpose === "lookup" };
+  const found =
+    candidates.find(({ stored }) => hasSameText(stored, sent)) ??
+    candidates.find(({ stored }) => sent.schema.matches(stored, match));
+  return found?.row;
 }
 
-function hasMore({ references, metadata, ruleSet }: SchemaContent): boolean {
-  return references.length > 0 || metadata !== null || ruleSet !== null;
+/** The stored schema, if it differs from the sent one in nothing but its text. */
+function comparableTo(registry: Registry, context: string, stored: SchemaContent, sent: SchemaContent) {
+  const rest = ({ type, references, metadata, ruleSet }: SchemaContent) =>
+    stableJson([type, references.map((reference) => stableJson(reference)).toSorted(), metadata, ruleSet]);
+  const parsed = rest(stored) === rest(sent) ? registry.parsed(context, stored) : null;
+  return typeof parsed === "string" ? null : parsed;
+}
+
+function hasSameText({ text }: InspectedSchema, { schema, content }: SentSchema): boolean {
+  return text === schema.text || text === content.text;
 }
 
 function importAs(
   registry: Registry,
   subject: string,
-  content: SchemaContent,
+  sent: SentSchema,
   { id, version }: { readonly id: number; readonly version: number | null },
 ): Decision<Registered> | Refusal {
-  const known = registry.state.schema(contextOf(subject), id);
-  if (known !== undefined && (known.content.text !== content.text || known.content.type !== content.type))
-    return refusals.idDiffers(`id ${id} belongs to another schema already`);
+  const context = contextOf(subject);
+  const known = registry.state.schema(context, id)?.content;
+  if (known !== undefined && (known.text !== sent.content.text || known.type !== sent.content.type)) {
+    const stored = comparableTo(registry, context, known, sent.content);
+    if (stored === null || !hasSameText(stored, sent))
+      return refusals.idDiffers(`id ${id} belongs to another schema already`);
+  }
+  const content = { ...sent.content, text: (known ?? sent.content).text };
   return write(registry, { subject, version: version ?? nextVersion(registry, subject), id, content });
 }
 

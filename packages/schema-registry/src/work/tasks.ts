@@ -6,7 +6,14 @@ import { parseExact } from "@vitrine/core";
 import { type Cells, typedCells } from "../cells/typed-cells.ts";
 import { DIFFERENCES_MAX, truncated } from "../error-size.ts";
 import { formatEditable } from "../value-json.ts";
-import { type Difference, type EditableValue, type ParsedSchema, type RegistrySettings, ValueFault } from "../words.ts";
+import {
+  type Difference,
+  type EditableValue,
+  type ParsedSchema,
+  type RegistrySettings,
+  type SchemaMatch,
+  ValueFault,
+} from "../words.ts";
 
 /** The schema or the value is invalid. */
 export interface Invalid {
@@ -17,7 +24,14 @@ type Encoded = { readonly bytes: Uint8Array } | Invalid;
 
 /** The bytes in these tasks have no frame. */
 export const TASKS = {
-  describe: ({ name, text }: ParsedSchema, _input: null) => ({ name, text }),
+  describe: ({ name, text, violation }: ParsedSchema, _input: null) => ({
+    name,
+    text,
+    violation: violation ? truncated(violation) : null,
+  }),
+  match: (sent: ParsedSchema, match: SchemaMatch, stored: ParsedSchema) => ({
+    isSame: sent.matches?.(stored, match) ?? false,
+  }),
   normalize: (schema: ParsedSchema, _input: null) => ({ text: schema.normalized() }),
   format: (schema: ParsedSchema, format: string) => ({ text: schema.formatted(format) }),
   compare,

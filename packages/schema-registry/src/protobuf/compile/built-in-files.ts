@@ -1,12 +1,16 @@
-/** Files that every schema may import: serializers register none of them, because their programs bring them along. */
+/** Files that any schema can import without a reference. Serializers do not register them. */
 import type { DescFile } from "@bufbuild/protobuf";
 import {
   file_google_protobuf_any,
   file_google_protobuf_api,
+  file_google_protobuf_compiler_plugin,
+  file_google_protobuf_cpp_features,
   file_google_protobuf_descriptor,
   file_google_protobuf_duration,
   file_google_protobuf_empty,
   file_google_protobuf_field_mask,
+  file_google_protobuf_go_features,
+  file_google_protobuf_java_features,
   file_google_protobuf_source_context,
   file_google_protobuf_struct,
   file_google_protobuf_timestamp,
@@ -19,10 +23,14 @@ export const WELL_KNOWN: ReadonlyMap<string, DescFile> = new Map(
   [
     file_google_protobuf_any,
     file_google_protobuf_api,
+    file_google_protobuf_compiler_plugin,
+    file_google_protobuf_cpp_features,
     file_google_protobuf_descriptor,
     file_google_protobuf_duration,
     file_google_protobuf_empty,
     file_google_protobuf_field_mask,
+    file_google_protobuf_go_features,
+    file_google_protobuf_java_features,
     file_google_protobuf_source_context,
     file_google_protobuf_struct,
     file_google_protobuf_timestamp,
