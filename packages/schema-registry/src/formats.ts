@@ -16,6 +16,8 @@ export { isJsonObject, parseJsonExactly } from "./json-schema/exact-json.ts";
 export { doubleOf, ExactNumber, isNumber, type JsonNumber } from "./json-schema/exact-number.ts";
 export type { JsonSchemaText } from "./json-schema/json-schema.ts";
 export type { ProtobufSchema } from "./protobuf/protobuf-schema.ts";
+export { hasPresence } from "./protobuf/values/fields.ts";
+export { formatEditable } from "./value-json.ts";
 export { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 export { truncated } from "./error-size.ts";
 export { bounded, timed } from "./work/bounded.ts";

@@ -2,6 +2,7 @@
 import type { ConverterPlugin } from "@vitrine/connect/plugin";
 import { readAvroOptions } from "./avro/avro-options.ts";
 import { readJsonOptions } from "./json/json-options.ts";
+import { readProtobufOptions } from "./protobuf/protobuf-options.ts";
 import { registryConverter } from "./registry-converter.ts";
 
 const converters: readonly ConverterPlugin[] = [
@@ -27,7 +28,10 @@ const converters: readonly ConverterPlugin[] = [
     name: "io.confluent.connect.protobuf.ProtobufConverter",
     aliases: ["ProtobufConverter", "Protobuf"],
     doc: "Protobuf, with the schema in a schema registry.",
-    configure: () => async () => (await import("./protobuf/protobuf-format.ts")).protobufFormat,
+    configure(settings) {
+      const options = readProtobufOptions(settings);
+      return async () => (await import("./protobuf/protobuf-format.ts")).protobufFormat(options);
+    },
   }),
 ];
 export default converters;

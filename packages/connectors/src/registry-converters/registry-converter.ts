@@ -109,7 +109,7 @@ class RegistryConverter implements Converter {
     const writer = this.#writers.get(key);
     if (writer !== undefined && (writer.expiresMs === null || performance.now() < writer.expiresMs))
       return this.#write(writer, subject, schema, value);
-    return this.#writerOf(this.#loaded, subject, text).then((found) => {
+    return this.#writerOrFormer(this.#loaded, subject, text, schema).then((found) => {
       keep(this.#writers, key, found);
       return this.#write(found, subject, schema, value);
     });
@@ -174,6 +174,19 @@ class RegistryConverter implements Converter {
       );
     } catch (error) {
       throw explained(formats, `the value does not fit the schema ${id} of ${subject}`, error);
+    }
+  }
+
+  async #writerOrFormer(loaded: Loaded, subject: string, text: string | null, schema: Schema | null): Promise<Writer> {
+    try {
+      return await this.#writerOf(loaded, subject, text);
+    } catch (error) {
+      const former = text === null || schema === null ? text : (loaded.format.formerTextOf?.(schema) ?? text);
+      const rejection = error instanceof Refused ? error : (error as Error).cause;
+      if (former === text || !(rejection instanceof Refused) || ![404, 409].includes(rejection.status)) throw error;
+      return this.#writerOf(loaded, subject, former).catch((second: unknown) => {
+        throw second instanceof RetriableError ? second : error;
+      });
     }
   }
 

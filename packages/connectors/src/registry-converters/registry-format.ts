@@ -6,6 +6,8 @@ export interface RegistryFormat {
   readonly type: SchemaType;
   /** The schema as the registry gets it. */
   textOf(schema: Schema): string;
+  /** As earlier releases registered it; used where a subject of theirs rejects `textOf`. */
+  formerTextOf?(schema: Schema): string;
   /** Writes values by a schema of the registry; they may come with one of Connect's. */
   writer(registered: ParsedSchema): WritesValue;
   reader(registered: ParsedSchema): ReadsValue;

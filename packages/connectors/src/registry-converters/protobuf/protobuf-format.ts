@@ -1,26 +1,51 @@
-/** Protobuf as converters need it. */
-import { checked } from "@vitrine/connect/plugin";
-import { type ProtobufSchema, ValueFault } from "@vitrine/schema-registry/formats";
+/** Protobuf as a format of the registry converter. */
+import { checked, type Schema } from "@vitrine/connect/plugin";
+import { type DescMessage, type ProtobufSchema, ValueFault } from "@vitrine/schema-registry/formats";
+import { withoutOptionalDefaults } from "../avro/value-to-avro.ts";
 import type { RegistryFormat } from "../registry-format.ts";
 import { protoOf } from "./connect-to-proto.ts";
-import { connectValue, MessageSchemas } from "./proto-to-connect.ts";
-import { protoValue } from "./value-to-proto.ts";
+import { MessageReaders } from "./proto-to-connect.ts";
+import type { ProtobufOptions } from "./protobuf-options.ts";
+import { ValueWriter } from "./value-to-proto.ts";
 
-export const protobufFormat: RegistryFormat = {
-  type: "PROTOBUF",
-  textOf: protoOf,
-  writer: (registered) => (schema, value) => {
-    const bytes = registered.encode(protoValue(schema, schema === null ? value : checked(schema, value)));
-    if (bytes instanceof ValueFault) throw new Error(bytes.detail);
-    return bytes;
-  },
-  reader(registered) {
-    const schemas = new MessageSchemas();
-    return (bytes) => {
-      const read = (registered as ProtobufSchema).decodeMessage(bytes);
-      if (read instanceof ValueFault) throw new Error(read.detail);
-      const schema = schemas.of(read.message);
-      return { schema, value: connectValue(schema, read.value) };
-    };
-  },
-};
+export function protobufFormat(options: ProtobufOptions): RegistryFormat {
+  return {
+    type: "PROTOBUF",
+    textOf: (schema) => protoOf(schema, options, "messages"),
+    formerTextOf: (schema) => protoOf(schema, options, "plain"),
+    writer(parsed) {
+      const registered = parsed as ProtobufSchema;
+      const writer = new ValueWriter(options);
+      const prepared = new WeakMap<Schema, Schema>();
+      const prepare = (schema: Schema) => {
+        if (!prepared.has(schema)) prepared.set(schema, options.keepsNulls ? withoutOptionalDefaults(schema) : schema);
+        return prepared.get(schema)!;
+      };
+      return (schema, value) => {
+        const message = messageFor(registered, schema?.name);
+        const complete = schema === null ? value : checked(prepare(schema), value);
+        const json = writer.json({ message }, schema ?? undefined, complete);
+        const bytes = registered.encodeEdited(json, { message: message.typeName });
+        if (bytes instanceof ValueFault) throw new Error(bytes.detail);
+        return bytes;
+      };
+    },
+    reader(parsed) {
+      const registered = parsed as ProtobufSchema;
+      const readers = new MessageReaders(registered, options);
+      return (bytes) => {
+        const decoded = registered.decodeMessage(bytes);
+        if (decoded instanceof ValueFault) throw new Error(decoded.detail);
+        const { schema, read } = readers.of(decoded.message);
+        return { schema, value: read(decoded.value) };
+      };
+    },
+  };
+}
+
+/** The message that is named like the struct, or else the first. */
+function messageFor(registered: ProtobufSchema, name: string | undefined): DescMessage {
+  const message = registered.message(name ?? null) ?? registered.message(null);
+  if (message === null) throw new Error("the schema has no message");
+  return message;
+}

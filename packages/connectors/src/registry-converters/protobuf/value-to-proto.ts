@@ -1,30 +1,151 @@
-/** Values of Connect as Protobuf's JSON. */
-import { type ConnectValue, type Schema, TIMESTAMP } from "@vitrine/connect/plugin";
-import { objectOf } from "@vitrine/core";
+/** Connect values as the JSON of a Protobuf message. The encoder rejects whatever is passed on and does not fit. */
+import { type ConnectValue, DATE, DECIMAL, isMembers, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
+import { objectOf, parseExact } from "@vitrine/core";
+import {
+  type DescField,
+  type DescMessage,
+  formatDecimal,
+  ScalarType,
+  unscaledOf,
+} from "@vitrine/schema-registry/formats";
+import { scrubbed } from "../avro/names.ts";
+import {
+  DATE_MESSAGE,
+  DAY_MS,
+  DECIMAL_MESSAGE,
+  isJsonText,
+  PRECISION,
+  TIME_MESSAGE,
+  TIMESTAMP_MESSAGE,
+  WRAPPER,
+} from "./names.ts";
+import type { ProtobufOptions } from "./protobuf-options.ts";
 
-type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
+/** What a field holds; empty inside a `Struct`, `Value` or `Any`, where any JSON fits. */
+type Target = Partial<Pick<DescField, "message" | "enum" | "scalar">>;
 
-/** `schema` null: the value came without, and the encoder says what does not fit. */
-export function protoValue(schema: Schema | null, value: ConnectValue): Json {
-  if (value === null || typeof value === "boolean" || typeof value === "string") return value;
-  if (typeof value === "number" || typeof value === "bigint") {
-    if (schema?.name === TIMESTAMP) return timeOf(Number(value));
-    return typeof value === "bigint" || !Number.isFinite(value) ? String(value) : value;
+export class ValueWriter {
+  readonly #scrubsNames: boolean;
+  readonly #targets = new WeakMap<DescMessage, ReadonlyMap<string, DescField>>();
+  readonly #members = new WeakMap<Schema, ReadonlyMap<string, Schema>>();
+
+  constructor({ scrubsNames }: ProtobufOptions) {
+    this.#scrubsNames = scrubsNames;
   }
-  if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
-  if (Array.isArray(value))
-    return (value as readonly ConnectValue[]).map((item) => protoValue(schema?.items ?? null, item));
-  const fields = new Map(schema?.fields?.map(({ field, schema: of }) => [field, of]));
-  return objectOf(
-    Object.entries(value as { readonly [name: string]: ConnectValue }).map(([name, member]) => [
-      name,
-      protoValue(fields.get(name) ?? schema?.values ?? null, member),
-    ]),
-  );
+
+  /** `schema` is undefined for a value without one. Throws where the value would change. */
+  json(target: Target, schema: Schema | undefined, value: ConnectValue, path = ""): unknown {
+    if (value === null || typeof value === "boolean") return value;
+    if (target.message !== undefined && WRAPPER.test(target.message.typeName))
+      return this.json(target.message.fields[0]!, schema, value, path);
+    if (typeof value === "string") return stringJson(target, schema, value, path);
+    if (typeof value === "number" || typeof value === "bigint") return numberJson(target, schema, value, path);
+    if (value instanceof Uint8Array) return bytesJson(target, schema, value, path);
+    if (!isMembers(value))
+      return (value as readonly ConnectValue[]).map((item) => this.json(target, schema?.items, item, path));
+    const fields =
+      target.message === undefined || isJsonText(target.message.typeName) ? null : this.#fields(target.message);
+    const schemas = schema === undefined ? undefined : this.#schemas(schema);
+    return objectOf(
+      Object.entries(value).map(([name, member]) => {
+        const fieldName = this.#scrubsNames && fields !== null ? scrubbed(name) : name;
+        const field = fields?.get(fieldName);
+        const of = schemas?.get(name) ?? schema?.values;
+        const own = `${path}/${name}`;
+        if (field?.fieldKind !== "map" || !isMembers(member))
+          return [fieldName, this.json(field ?? {}, of, member, own)];
+        const entries = Object.entries(member).map(
+          ([key, item]) => [key, this.json(field, of?.values, item, own)] as const,
+        );
+        return [fieldName, objectOf(entries)];
+      }),
+    );
+  }
+
+  #fields(message: DescMessage): ReadonlyMap<string, DescField> {
+    let fields = this.#targets.get(message);
+    if (fields === undefined) {
+      const byJsonName = message.fields.map((field) => [field.jsonName, field] as const);
+      fields = new Map([...byJsonName, ...message.fields.map((field) => [field.name, field] as const)]);
+      this.#targets.set(message, fields);
+    }
+    return fields;
+  }
+
+  #schemas(struct: Schema): ReadonlyMap<string, Schema> {
+    let schemas = this.#members.get(struct);
+    if (schemas === undefined)
+      this.#members.set(struct, (schemas = new Map(struct.fields?.map(({ field, schema }) => [field, schema]))));
+    return schemas;
+  }
 }
 
-function timeOf(timeMs: number): string {
-  const time = new Date(timeMs);
-  if (Number.isNaN(time.getTime())) throw new Error(`${timeMs} is no time in milliseconds`);
-  return time.toISOString();
+function stringJson(target: Target, schema: Schema | undefined, value: string, path: string): unknown {
+  // Without a schema, a string in a bytes field is base64, as in JSON.
+  if (target.scalar === ScalarType.BYTES && schema !== undefined)
+    throw new Error(`${path}: expected bytes, found a string`);
+  if (target.enum !== undefined && /^-?\d+$/.test(value)) return Number(value);
+  const name = target.message?.typeName;
+  return name !== undefined && name === schema?.name && isJsonText(name) ? parseExact(value) : value;
+}
+
+function numberJson(target: Target, schema: Schema | undefined, value: number | bigint, path: string): unknown {
+  const message = target.message?.typeName;
+  const number = Number(value);
+  if (schema?.name === TIMESTAMP && (message === TIMESTAMP_MESSAGE || target.scalar === ScalarType.STRING))
+    return dateOf(number, path).toISOString();
+  if (schema?.name === DATE && message === DATE_MESSAGE) {
+    const date = dateOf(number * DAY_MS, path);
+    return { year: date.getUTCFullYear(), month: date.getUTCMonth() + 1, day: date.getUTCDate() };
+  }
+  if (schema?.name === TIME && message === TIME_MESSAGE) {
+    if (number < 0 || number > DAY_MS) throw new Error(`${path}: ${value} ms is not a time of day`);
+    const [hours, minutes, seconds] = [number / 3_600_000, (number / 60_000) % 60, (number / 1000) % 60].map(
+      Math.floor,
+    );
+    return { hours, minutes, seconds, nanos: (number % 1000) * 1e6 };
+  }
+  if (!Number.isFinite(number)) return String(value);
+  const isFloat = target.scalar === ScalarType.FLOAT;
+  // A float gives back seven digits, and the float32 of Connect is one already.
+  const isRounded = isFloat && schema?.type !== "float32" && !survivesFloat(number);
+  if (
+    isRounded ||
+    ((isFloat || target.scalar === ScalarType.DOUBLE) && typeof value === "bigint" && BigInt(number) !== value)
+  )
+    throw new Error(`${path}: ${value} has more digits than a ${isFloat ? "float" : "double"} holds`);
+  return value;
+}
+
+function survivesFloat(value: number): boolean {
+  const rounded = Math.fround(value);
+  return rounded === value || [6, 7, 8, 9].some((digits) => Number(rounded.toPrecision(digits)) === value);
+}
+
+function dateOf(timeMs: number, path: string): Date {
+  const date = new Date(timeMs);
+  const year = date.getUTCFullYear();
+  if (year >= 1 && year <= 9999) return date;
+  throw new Error(`${path}: ${timeMs} ms since 1970 is outside the years 1 to 9999 of Protobuf`);
+}
+
+function bytesJson(target: Target, schema: Schema | undefined, value: Uint8Array, path: string): unknown {
+  const base64 = Buffer.from(value.buffer, value.byteOffset, value.length).toString("base64");
+  if (target.scalar === ScalarType.BYTES) return base64;
+  if (schema?.name !== DECIMAL) {
+    if (target.scalar !== undefined || target.enum !== undefined)
+      throw new Error(`${path}: the field cannot hold bytes`);
+    return base64;
+  }
+  const { scale = "0", [PRECISION]: precision } = schema.parameters ?? {};
+  const decimal = { unscaled: unscaledOf(value), scale: Number(scale) };
+  if (target.message?.typeName === DECIMAL_MESSAGE) {
+    // Readers round to the precision, so it must not be lower than the number of digits.
+    const digits = String(decimal.unscaled).replace("-", "").length;
+    return { value: base64, precision: Math.max(digits, Number(precision) || 0), scale: decimal.scale };
+  }
+  if (target.scalar === ScalarType.FLOAT || target.scalar === ScalarType.DOUBLE)
+    throw new Error(`${path}: a Decimal would be rounded in this field; convert it with the transform Cast`);
+  const text = formatDecimal(decimal);
+  return target.message?.typeName === "google.type.Decimal" ? { value: text } : text;
 }

@@ -68,6 +68,11 @@ export function isImplicit(field: Field): boolean {
   return field.presence === Presence.IMPLICIT && !isRepeated(field);
 }
 
+/** Whether a valid message may lack the field. */
+export function hasPresence(field: Field): boolean {
+  return field.presence === Presence.EXPLICIT;
+}
+
 export function zeroOf(type: ItemType): Item {
   if (type.message !== undefined) return new Fields(type.message);
   switch (type.scalar) {

@@ -1,0 +1,117 @@
+import { type ConnectValue, DATE, DECIMAL, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
+import { framed, parseSchemaText } from "@vitrine/schema-registry/formats";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { type RegistryServer, serveRegistry } from "../../../test/registry-server.ts";
+import converters from "../index.ts";
+
+type Settings = Readonly<Record<string, string>>;
+
+let server: RegistryServer;
+beforeAll(async () => void (server = await serveRegistry()));
+afterAll(() => server[Symbol.asyncDispose]());
+
+const open = (settings: Settings = {}) =>
+  converters
+    .find(({ aliases }) => aliases?.includes("Protobuf"))!
+    .create(new Map(Object.entries({ "schema.registry.url": server.url, ...settings })), "value");
+
+const PRICE: Schema = { type: "bytes", name: DECIMAL, version: 1, parameters: { scale: "2" } };
+const row = (schema: Schema, v: ConnectValue) =>
+  ({ schema: { type: "struct", name: "Row", fields: [{ field: "v", schema }] }, value: { v } }) as const;
+
+let topics = 0;
+
+/** Registers a message with the one field `v` for a new topic. */
+async function register(field: string, imports: readonly string[] = [], syntax = "proto3") {
+  const topic = `t${topics++}`;
+  const head = `syntax = "${syntax}"; ${imports.map((name) => `import "${name}.proto";`).join(" ")}`;
+  const text = `${head} message Row { ${field}; }`;
+  const [, reply] = await server.registry.call("POST", `/subjects/${topic}-value/versions`, {
+    schemaType: "PROTOBUF",
+    schema: text,
+  });
+  const { id } = reply as { id: number };
+  const schema = parseSchemaText("PROTOBUF", text, []) as Exclude<ReturnType<typeof parseSchemaText>, string>;
+  return {
+    topic,
+    id,
+    read: async (json: object, settings?: Settings) =>
+      open(settings).toConnect(topic, framed(id, schema.encode(json) as Uint8Array)),
+    write: async (data: ReturnType<typeof row>) => {
+      const bytes = await open({ "use.latest.version": "true" }).fromConnect(topic, data);
+      return schema.decode(bytes!.subarray(5));
+    },
+  };
+}
+
+test("IO98 what Connect's types cannot hold is rejected with the setting that helps", async () => {
+  const big = await register("uint64 v = 1");
+  await expect(big.read({ v: 2n ** 63n })).rejects.toThrow(/Row\.v is 9223372036854775808.*uint64\.handling\.mode/);
+  expect(await big.read({ v: 255 }, { "uint64.handling.mode": "decimal" })).toMatchObject({
+    schema: { fields: [{ schema: { name: DECIMAL } }] },
+    value: { v: Buffer.from([0, 255]) },
+  });
+  const time = await register("google.protobuf.Timestamp v = 1", ["google/protobuf/timestamp"]);
+  const v = "1970-01-01T00:00:00.001500Z";
+  await expect(time.read({ v })).rejects.toThrow(/only milliseconds; set timestamp\.handling\.mode/);
+  expect((await time.read({ v }, { "timestamp.handling.mode": "truncate" })).value).toEqual({ v: 1 });
+  expect((await time.read({ v }, { "timestamp.handling.mode": "string" })).value).toEqual({ v });
+  const unknown = { v: 1, "@unknown": "EAE=" };
+  await expect(big.read(unknown)).rejects.toThrow("ignore.unknown.fields=true");
+  expect((await big.read(unknown, { "ignore.unknown.fields": "true" })).value).toEqual({ v: 1 });
+});
+
+test("IO98 a decimal is rescaled to the scale of its field, unless digits would be lost", async () => {
+  const { read } = await register(
+    'confluent.type.Decimal v = 1 [(confluent.field_meta) = { params: { key: "scale" value: "2" } }]',
+    ["confluent/meta", "confluent/type/decimal"],
+  );
+  expect(await read({ v: { value: "AQ==", scale: 1 } })).toEqual(row({ ...PRICE, optional: true }, Buffer.from([10])));
+  await expect(read({ v: { value: "AQ==", scale: 3 } })).rejects.toThrow("cannot hold");
+});
+
+test("IO98 an absent proto2 field is null in an optional field, and enums can be numbers", async () => {
+  const { read } = await register("optional int32 v = 1", [], "proto2");
+  expect(await read({})).toEqual(row({ type: "int32", optional: true }, null));
+  const choice = await register("enum E { A = 0; B = 5; } E v = 1");
+  expect((await choice.read({ v: "B" }, { "int.for.enums": "true" })).value).toEqual({ v: 5 });
+});
+
+test.each<readonly [string, Schema, ConnectValue, unknown]>([
+  ["string", PRICE, Buffer.from([4, 210]), "12.34"],
+  ["int64", { type: "int64", name: TIMESTAMP }, 5, "5"],
+  ["float", { type: "float64" }, 0.5, 0.5],
+  ["double", PRICE, Buffer.from([4, 210]), /would be rounded/],
+  ["int32", PRICE, Buffer.from([4, 210]), /expected an integer/],
+  ["string", { type: "bytes" }, Buffer.from([255]), /cannot hold bytes/],
+  ["bytes", { type: "string" }, "text", /expected bytes/],
+  ["float", { type: "float64" }, 16_777_217, /more digits than a float/],
+  ["double", { type: "int64" }, 2n ** 53n + 1n, /more digits than a double/],
+  ["uint64", { type: "int64" }, -1, /expected an integer from 0/],
+])("IO98 a registered %s field takes %j only unchanged", async (type, schema, value, result) => {
+  const written = (await register(`${type} v = 1`)).write(row(schema, value));
+  if (result instanceof RegExp) await expect(written).rejects.toThrow(result);
+  else expect(await written).toMatchObject({ value: { v: result } });
+});
+
+test("IO98 dates and times that Protobuf's types do not have are rejected", async () => {
+  const write = async (name: string, value: number) => open().fromConnect(name, row({ type: "int32", name }, value));
+  await expect(write(DATE, -719_163)).rejects.toThrow("outside the years 1 to 9999");
+  await expect(write(TIME, -1)).rejects.toThrow("not a time of day");
+});
+
+test.each(["true", "false"])(
+  "IO98 a subject with a Decimal as bytes keeps its schema (auto: %s)",
+  async (registers) => {
+    const { topic, id } = await register("bytes v = 1");
+    const bytes = await open({ "auto.register.schemas": registers }).fromConnect(topic, row(PRICE, Buffer.from([7])));
+    expect(Buffer.from(bytes!)).toEqual(Buffer.from(framed(id, Uint8Array.of(0, 10, 1, 7))));
+  },
+);
+
+test("IO98 names that differ only in JSON stay apart, and invalid ones can be scrubbed", async () => {
+  const converter = open({ "scrub.invalid.names": "true" });
+  const bytes = await converter.fromConnect("names", { value: { order_id: 1, orderId: "a", "a-b": true } });
+  expect((await converter.toConnect("names", bytes)).value).toEqual({ order_id: 1, orderId: "a", a_b: true });
+  expect(() => open({ "flatten.unions": "false" })).toThrow("flatten.unions=false is not supported");
+});
