@@ -1,5 +1,5 @@
 /** Values of schemas as JSON: whole numbers keep all their digits, NaN and the infinities are texts. */
-import { exactNumber } from "@vitrine/core";
+import { exactNumber, ownValue } from "@vitrine/core";
 
 export function formatExact(value: unknown): string {
   return JSON.stringify(value, exactMember);
@@ -7,9 +7,19 @@ export function formatExact(value: unknown): string {
 
 /** Also keeps the sign of a floating-point zero. */
 export function formatEditable(value: unknown): string {
+  // A replacer makes it several times slower.
+  if (isPlain(value)) return JSON.stringify(value);
   return JSON.stringify(value, (name, member: unknown) =>
     Object.is(member, -0) ? exactNumber("-0.0") : exactMember(name, member),
   );
+}
+
+function isPlain(value: unknown): boolean {
+  if (typeof value === "number") return Number.isFinite(value) && !Object.is(value, -0);
+  if (typeof value !== "object" || value === null) return typeof value !== "bigint";
+  if (Array.isArray(value)) return value.every(isPlain);
+  for (const name in value) if (!isPlain(ownValue(value as Record<string, unknown>, name))) return false;
+  return true;
 }
 
 function exactMember(_name: string, member: unknown): unknown {

@@ -54,7 +54,8 @@ type Input = { readonly json: string; readonly isCells: boolean } | { readonly f
 
 function inputOf(bytes: Uint8Array | null, isCells: boolean): Input {
   if (bytes === null) return null;
-  return isUtf8(bytes) ? { json: Buffer.from(bytes).toString(), isCells } : { fault: "the JSON is not valid UTF-8" };
+  if (!isUtf8(bytes)) return { fault: "the JSON is not valid UTF-8" };
+  return { json: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString(), isCells };
 }
 
 /** A key from `?key=` or from a CSV column is text, and takes its type from the schema. */
@@ -69,9 +70,8 @@ async function encodeInputs(
   inputs: readonly Input[],
   infers: boolean,
 ): Promise<(Encoded | null)[]> {
-  const jsonsOf = (isCells: boolean) =>
-    inputs.flatMap((one) => (one !== null && "json" in one && one.isCells === isCells ? one.json : []));
-  const [jsons, rows] = [jsonsOf(false), jsonsOf(true)];
+  const [jsons, rows]: [string[], string[]] = [[], []];
+  for (const one of inputs) if (one !== null && "json" in one) (one.isCells ? rows : jsons).push(one.json);
   const plain = (jsons.length === 0 ? [] : await writer.encode(jsons)).values();
   const cells = (rows.length === 0 ? [] : await writer.encodeCells(rows, infers)).values();
   return inputs.map((one) => (one === null || "fault" in one ? one : (one.isCells ? cells : plain).next().value!));

@@ -245,8 +245,12 @@ export class TopicSearch {
           signal,
         });
         if (!outcome.ok) return { partition: first, error: outcome.reason };
-        for (const { records } of outcome.chunks) await this.#plan.decoder?.learn(records);
         const chunks = new Map(outcome.chunks.map((chunk) => [chunk.partition, chunk]));
+        // A fetch may bring far more than the window.
+        for (const { window, range } of group)
+          await this.#plan.decoder?.learn(
+            (chunks.get(window.partition)?.records ?? []).filter(({ offset }) => offset < range.until),
+          );
         // An answer without errors that brings nothing to anybody has waited for the disk: there is nothing up to the end.
         const isAllRead = group.every(({ window, next }) => {
           const chunk = chunks.get(window.partition);

@@ -14,26 +14,26 @@ export interface ExactJson {
 type Reviver = (name: string, value: unknown, context: { readonly source: string }) => unknown;
 const parseWithSource = JSON.parse as unknown as (text: string, reviver: Reviver) => unknown;
 
-/** A double holds every number with up to 15 digits and a small exponent. Strings may match too, which only costs time. */
-const MAYBE_INEXACT = /[\d.]{16}|\d[eE][+-]?\d{3}/;
-const [SPACE, QUOTE, COLON, BACKSLASH] = [0x20, 0x22, 0x3a, 0x5c];
+/** A double holds every number of this length that has no exponent. */
+const EXACT_CHARS = 15;
+const [SPACE, QUOTE, DOT, ZERO, NINE, COLON, BACKSLASH] = [0x20, 0x22, 0x2e, 0x30, 0x39, 0x3a, 0x5c];
+const [UPPER_E, LOWER_E] = [0x45, 0x65];
 
 /** Throws SyntaxError as `JSON.parse` does. */
 export function readJson(text: string): ExactJson {
-  const value = parseJsonExactly(text);
-  const { compact, members } = compacted(text);
+  const rounded: unknown = JSON.parse(text);
+  const { compact, members, isExact } = scan(text);
+  const value = isExact ? rounded : parseWithSource(text, exactMember);
   // Only the last of duplicate names is validated, so only that one may be kept.
   return { value, compact: members === membersIn(value) ? compact : JSON.stringify(value) };
 }
 
-/** The `value` of `readJson` alone. */
 export function parseJsonExactly(text: string): unknown {
-  return MAYBE_INEXACT.test(text)
-    ? parseWithSource(text, (_name, member, { source }) =>
-        typeof member === "number" ? numberOf(source, member) : member,
-      )
-    : JSON.parse(text);
+  return readJson(text).value;
 }
+
+const exactMember: Reviver = (_name, member, { source }) =>
+  typeof member === "number" ? numberOf(source, member) : member;
 
 export function isJsonObject(value: unknown): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof ExactNumber);
@@ -49,11 +49,18 @@ export function equalityKey(value: unknown): string {
 }
 
 /** `text` is valid JSON. */
-function compacted(text: string): { readonly compact: string; readonly members: number } {
-  let [compact, copied, members] = ["", 0, 0];
+function scan(text: string): { readonly compact: string; readonly members: number; readonly isExact: boolean } {
+  let compact = "";
+  let copied = 0;
+  let members = 0;
+  let digits = 0;
+  let isExact = true;
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at);
-    if (code === COLON) members++;
+    if (digits > 0 && (code === LOWER_E || code === UPPER_E)) isExact = false;
+    digits = (code >= ZERO && code <= NINE) || code === DOT ? digits + 1 : 0;
+    if (digits > EXACT_CHARS) isExact = false;
+    else if (code === COLON) members++;
     else if (code <= SPACE) {
       compact += text.slice(copied, at);
       copied = at + 1;
@@ -67,17 +74,13 @@ function compacted(text: string): { readonly compact: string; readonly members: 
       copied = at + 1;
     }
   }
-  return { compact: compact + text.slice(copied), members };
+  return { compact: compact + text.slice(copied), members, isExact };
 }
 
 function membersIn(value: unknown): number {
+  if (typeof value !== "object" || value === null || value instanceof ExactNumber) return 0;
   let count = 0;
-  const open = [value];
-  while (open.length > 0) {
-    const next = open.pop();
-    const inside: readonly unknown[] = Array.isArray(next) ? next : isJsonObject(next) ? Object.values(next) : [];
-    if (inside !== next) count += inside.length;
-    for (const member of inside) if (typeof member === "object") open.push(member);
-  }
+  if (Array.isArray(value)) for (const item of value) count += membersIn(item);
+  else for (const name in value) count += 1 + membersIn(ownValue(value as JsonObject, name));
   return count;
 }

@@ -33,7 +33,8 @@ export function isNumber(value: unknown): value is JsonNumber {
 /** `double` is the parsed `text`. */
 export function numberOf(text: string, double: number): JsonNumber {
   const exact = new ExactNumber(text);
-  return Math.abs(double) <= Number.MAX_SAFE_INTEGER && compareNumbers(exact, double) === 0 ? double : exact;
+  if (Math.abs(double) > Number.MAX_SAFE_INTEGER) return exact;
+  return String(double) === text || compareNumbers(exact, double) === 0 ? double : exact;
 }
 
 /** The double that was printed as this number, with however many digits; null if there is none. */

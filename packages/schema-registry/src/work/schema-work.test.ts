@@ -23,7 +23,7 @@ test("SR61 a timeout counts against the input only if the input had its CPU time
 });
 
 test("SR60 a long job yields to the event loop and to other jobs, and keeps its order", async () => {
-  const numbers = Array.from({ length: 5_000 }, (_, at) => String(at));
+  const numbers = Array.from({ length: 13_000 }, (_, at) => String(at));
   const finished: string[] = [];
   const long = schemaWork.run(work("a", "JSON", { type: "integer" }), numbers).finally(() => finished.push("long"));
   await Promise.all([

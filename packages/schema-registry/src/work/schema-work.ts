@@ -21,7 +21,7 @@ const THREADS_MAX = 2;
 /** For all steps of a job that moved to a thread, waiting included. */
 const SLOW_JOB_WITHIN_MS = 20_000;
 const SLOW_JOBS_PER_OWNER_MAX = 1_000;
-const BATCH_MAX_STEPS = 1_000;
+const BATCH_MAX_STEPS = 4_000;
 const BATCH_MAX_BYTES = 1024 * 1024;
 
 export interface Work<Name extends TaskName> {
