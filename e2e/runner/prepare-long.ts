@@ -6,6 +6,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { DUCKDB, findClients, javaProgram, pythonWith } from "../clients/available.ts";
 import { PROTOBUF_PACKAGES } from "../comparisons/protobuf/python.ts";
+import { JSON_SCHEMA_PACKAGES } from "../comparisons/json-schema/python-packages.ts";
 import { findProgram, SERVER_PACKAGES } from "../fixtures/other-servers.ts";
 import { MAY_COMPILE } from "../native/node-binding.ts";
 import { ROOT } from "../run-command.ts";
@@ -13,6 +14,7 @@ import { ROOT } from "../run-command.ts";
 process.env[MAY_COMPILE] = "yes";
 console.log("Preparing Kafka clients, Apache Kafka and connector servers in .cache/; the first time takes minutes.");
 await findClients();
+pythonWith(JSON_SCHEMA_PACKAGES);
 pythonWith([DUCKDB]);
 pythonWith(PROTOBUF_PACKAGES);
 for (const source of readdirSync(join(ROOT, "e2e/clients"), { recursive: true, encoding: "utf8" }))
