@@ -86,21 +86,21 @@ function unwrapCase(pick: Picker): Case {
 }
 
 const PAYLOADS = [
-  ...[
-    '{"id":1,"big":9007199254740993,"price":12.5,"ok":true,"name":"é","none":null}',
-    '{"a":{"b":{"c":[1,2]}},"m":[[1],[2]]}',
-  ],
-  ...[
-    '{"lines":[{"sku":"a","n":1},{"sku":"b","n":2}]}',
-    '{"tags":["a",null]}',
-    '{"mixed":[1,"a"]}',
-    "{}",
-    "{broken",
-    "plain",
-    "",
-    " ",
-  ],
-  ...['{"tags":[]}', '{"prices":[1,2.5]}', '[{"a":1}]', '{"exact":0.1234567890123456789012}', null],
+  '{"id":1,"big":9007199254740993,"price":12.5,"ok":true,"name":"é","none":null}',
+  '{"a":{"b":{"c":[1,2]}},"m":[[1],[2]]}',
+  '{"lines":[{"sku":"a","n":1},{"sku":"b","n":2}]}',
+  '{"tags":["a",null]}',
+  '{"mixed":[1,"a"]}',
+  "{}",
+  "{broken",
+  "plain",
+  "",
+  " ",
+  '{"tags":[]}',
+  '{"prices":[1,2.5]}',
+  '[{"a":1}]',
+  '{"exact":0.1234567890123456789012}',
+  null,
 ];
 
 function outboxCase(pick: Picker): Case {

@@ -233,7 +233,7 @@ const TRANSFORMS: readonly Difference[] = [
     applies: (given, ours, reference) =>
       (given.text.endsWith('00.5Z"') && result(ours).endsWith("600500")) ||
       (given.text.endsWith('.123456"') && result(ours).endsWith("600123")) ||
-      (/^ss\.S/.test(setting(given, "timestamp.format")) &&
+      (setting(given, "timestamp.format").startsWith("ss.S") &&
         Math.round(Number.parseFloat(ours.topic!) * 1_000) === given.timestampMs! % 60_000 &&
         succeeds(reference)),
   },

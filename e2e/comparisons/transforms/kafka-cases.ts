@@ -220,14 +220,17 @@ function fieldCases(pick: Picker): Case[] {
 }
 
 const PATTERNS = [
-  ...["yyyyMMdd", "yyyyMMddHHmmss", "yyyy-MM-dd'T'HH:mm:ss.SSSXXX", "yyyy-MM-dd HH:mm:ssZ", "d/M/y H:m:s", "HH:mm:ss"],
-  ...[
-    "yyyy-MM-dd hh:mm a",
-    "EEE, dd MMM yyyy HH:mm:ss z",
-    "EEEE MMMM d, yyyy G",
-    "yyyy-DDD kk 'o''clock'",
-    "yyyy.LL K a",
-  ],
+  "yyyyMMdd",
+  "yyyyMMddHHmmss",
+  "yyyy-MM-dd'T'HH:mm:ss.SSSXXX",
+  "yyyy-MM-dd HH:mm:ssZ",
+  "d/M/y H:m:s",
+  "HH:mm:ss",
+  "yyyy-MM-dd hh:mm a",
+  "EEE, dd MMM yyyy HH:mm:ss z",
+  "EEEE MMMM d, yyyy G",
+  "yyyy-DDD kk 'o''clock'",
+  "yyyy.LL K a",
 ];
 
 function timeCases(pick: Picker): Case[] {
@@ -322,24 +325,20 @@ function timeCases(pick: Picker): Case[] {
 
 function routingCases(): Case[] {
   const patterns = [
-    ...[
-      ".*",
-      "(.*)",
-      "(.*?)",
-      "orders",
-      String.raw`(?<db>[^.]+)\.([^.]+)\.(.*)`,
-      String.raw`(?i)ORDERS\-(\p{Alpha}+)`,
-      "(?!shop)(.*)",
-    ],
-    ...[
-      String.raw`\Qshop.\E(.*)(?<!dlq)`,
-      String.raw`(\w+)\_\1`,
-      "([a-f[m-t]]+)(x)?",
-      "(o|orders)",
-      "(",
-      "(.*+)",
-      "([a-z&&[^b]]+)",
-    ],
+    ".*",
+    "(.*)",
+    "(.*?)",
+    "orders",
+    String.raw`(?<db>[^.]+)\.([^.]+)\.(.*)`,
+    String.raw`(?i)ORDERS\-(\p{Alpha}+)`,
+    "(?!shop)(.*)",
+    String.raw`\Qshop.\E(.*)(?<!dlq)`,
+    String.raw`(\w+)\_\1`,
+    "([a-f[m-t]]+)(x)?",
+    "(o|orders)",
+    "(",
+    "(.*+)",
+    "([a-z&&[^b]]+)",
   ];
   const topics = ["orders", "orders-eu", "shop.public.orders", "shop.dlq", "a_a"];
   const routed = patterns.flatMap((regex) =>

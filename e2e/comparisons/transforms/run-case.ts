@@ -131,7 +131,7 @@ function normalized(written: Outcome, { write }: Case): Outcome {
   };
 }
 
-const exactJson = JSON as unknown as { rawJSON(text: string): unknown };
+export const exactJson = JSON as unknown as { rawJSON(text: string): unknown };
 
 export function normalizedJson(text: string): string {
   const reviver = (_name: string, value: unknown, context?: { readonly source: string }) => {

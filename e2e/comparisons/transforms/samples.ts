@@ -1,6 +1,6 @@
 /** Schemas and values, as JSON text so that no digit is lost on the way to either side. */
 import { randomBelow, seededRandom } from "@vitrine/core";
-import { type Case, TYPED } from "./run-case.ts";
+import { type Case, exactJson, TYPED } from "./run-case.ts";
 
 export type JsonSchema = Readonly<Record<string, unknown>>;
 
@@ -66,9 +66,23 @@ export const SAMPLES: readonly Sample[] = TYPES.flatMap(([type, schema, texts]) 
 );
 
 export const SCHEMALESS: readonly string[] = [
-  ...["null", "true", "0", "-7", "300", "9007199254740993", "0.1", "-12.75", "1.5e-7", "2.0"],
-  ...["0.1234567890123456789012", "123456789012345678901234567890", "[]", '[1,"a",null]', "{}"],
-  ...['{"x":{"y":[1]},"z":null}', ...quoted("", "42", "12.5", "true", "é😀")],
+  "null",
+  "true",
+  "0",
+  "-7",
+  "300",
+  "9007199254740993",
+  "0.1",
+  "-12.75",
+  "1.5e-7",
+  "2.0",
+  "0.1234567890123456789012",
+  "123456789012345678901234567890",
+  "[]",
+  '[1,"a",null]',
+  "{}",
+  '{"x":{"y":[1]},"z":null}',
+  ...quoted("", "42", "12.5", "true", "é😀"),
 ];
 
 export function envelope(schema: JsonSchema | null, payload: string): string {
@@ -115,10 +129,8 @@ export class Picker {
   field(samples: readonly Sample[] = SAMPLES): { type: string; schema: JsonSchema; text: string | undefined } {
     const { type, schema, text } = this.one(samples);
     if (this.below(3) === 0) return { type, schema, text };
-    const raw = (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON;
-    // Kafka's JsonConverter cannot read a default that contains a struct.
     const hasDefault = this.below(2) === 0 && !/^[[{]/.test(text);
-    const optional = { ...schema, optional: true, ...(hasDefault && { default: raw(text) }) };
+    const optional = { ...schema, optional: true, ...(hasDefault && { default: exactJson.rawJSON(text) }) };
     return { type, schema: optional, text: this.one([text, text, "null", undefined]) };
   }
 }
