@@ -7,18 +7,20 @@ export class AppendedFile {
   readonly #path: string;
   #handle: FileHandle | null = null;
   #inode = 0n;
+  /** Size and ctime after the last append. If they differ, another program has written to the file. */
+  #version = "";
 
   constructor(path: string) {
     this.#path = path;
   }
 
-  /** Opens what the name stands for now. `isOther`: it was not open before. What it holds ends with a whole line then. */
+  /** Opens what the name stands for now. `isOther`: it is new, or was changed by another program. It then ends with a complete line. */
   async prepare(): Promise<{ readonly isEmpty: boolean; readonly isOther: boolean }> {
     const found = await inodeOf(this.#path);
     if (this.#handle !== null && found !== this.#inode) await this.close();
-    const isOther = this.#handle === null;
     this.#handle ??= await open(this.#path, "a+");
-    const { ino, size } = await this.#handle.stat({ bigint: true });
+    const { ino, size, ctimeNs } = await this.#handle.stat({ bigint: true });
+    const isOther = ino !== this.#inode || `${size} ${ctimeNs}` !== this.#version;
     this.#inode = ino;
     if (size === 0n) return { isEmpty: true, isOther };
     const { bytesRead, buffer } = await this.#handle.read(Buffer.alloc(1), 0, 1, Number(size) - 1);
@@ -30,11 +32,13 @@ export class AppendedFile {
   /** The first line, as far as `bytesMax`. */
   async firstLine(bytesMax: number): Promise<string> {
     const { bytesRead, buffer } = await this.#handle!.read(Buffer.alloc(bytesMax), 0, bytesMax, 0);
-    return buffer.toString("utf8", 0, bytesRead).split("\n", 1)[0]!;
+    return buffer.toString("utf8", 0, bytesRead).split(/[\r\n]/, 1)[0]!;
   }
 
-  async append(text: string): Promise<void> {
-    await this.#handle!.appendFile(text);
+  async append(data: string | Uint8Array): Promise<void> {
+    await this.#handle!.appendFile(data);
+    const { size, ctimeNs } = await this.#handle!.stat({ bigint: true });
+    this.#version = `${size} ${ctimeNs}`;
   }
 
   async sync(): Promise<void> {

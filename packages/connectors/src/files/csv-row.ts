@@ -19,6 +19,7 @@ export function valueRow(value: ConnectValue, columns: readonly string[], separa
 
 function cell(value: ConnectValue | undefined, separator: string): string {
   if (value === undefined || value === null) return "";
+  if (value instanceof Uint8Array) return quoted(harmless(Buffer.from(value).toString("base64")), separator);
   if (typeof value !== "string") return quoted(typeof value === "object" ? jsonOf(value) : String(value), separator);
   // An empty text is not the same as nothing.
   return value === "" ? '""' : quoted(harmless(value), separator);

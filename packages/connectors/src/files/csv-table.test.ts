@@ -39,6 +39,9 @@ test.each([
   ["Excel's first line", 'sep=;\r\nid;Name, Vorname\r\n1;"Müller; Zoë"\r\n'],
   ["empty rows above and between, as spreadsheets write them", ';\n;\nid;Name, Vorname\n;\n1;"Müller; Zoë"\n'],
   ["a blank after each separator", 'id; "Name, Vorname"\n1; "Müller; Zoë"\n'],
+  ["CR alone as the line break", 'id;Name, Vorname\r1;"Müller; Zoë"\r'],
+  ["a title", 'Members\nid;Name, Vorname\n1;"Müller; Zoë"'],
+  ["padded titles and an empty row", 'Members, all;\nExported: today;\n;\nid;Name, Vorname\n1;"Müller; Zoë"\n'],
   ["a separator at the end of each row", 'id;Name, Vorname;;\n1;"Müller; Zoë";;\n'],
 ])("IO17 a CSV with %s is read as it was meant", async (_, text) => {
   expect(await rows(text, 1)).toEqual([ZOE]);
@@ -55,10 +58,22 @@ test("IO17 the separator holds for line breaks in cells, and after a restart", a
   await again.stop();
 });
 
-test("IO17 a title above the names is told", async () => {
-  await expect(rows("Members\n\nid,name\n1,a\n", 1)).rejects.toThrow(
-    "it has 2 cells, and the first row has one; if that is a title, take it out",
-  );
+test("IO17 a first row that may be a title or a single column's name is not guessed", async () => {
+  const text = "Members\nname,city\nAda,Rome\n";
+  await expect(rows(text, 1)).rejects.toThrow("it has 2 cells, but the header row has 1; if title rows precede");
+  expect(await rows(text, 1, { "csv.skip.lines": "1" })).toEqual([{ name: "Ada", city: "Rome" }]);
+  expect(await rows("tags\na;b\nc;d\n", 2)).toEqual([{ tags: "a;b" }, { tags: "c;d" }]);
+  const numbered = { "csv.skip.lines": "2", "csv.first.row.as.header": "false" };
+  expect(await rows(text, 1, numbered)).toEqual([{ column01: "Ada", column02: "Rome" }]);
+});
+
+test.each(["\t", "9", "\\t"])("IO17 the separator %j is a tab", async (separator) => {
+  expect(await rows("a,b\tc\n1,2\t3\n", 1, { "csv.separator.char": separator })).toEqual([{ "a,b": "1,2", c: "3" }]);
+});
+
+test("IO17 another quote character, and empty cells as null", async () => {
+  const settings = { "csv.quote.char": "39", "csv.null.field.indicator": "empty_separators" };
+  expect(await rows("a,b,c\n'x,\n''y',,''\n", 1, settings)).toEqual([{ a: "x,\n'y", b: null, c: "" }]);
 });
 
 test("IO17 two columns of one name are told, not made one", async () => {
@@ -80,21 +95,27 @@ test.each([
   expect(JSON.stringify(value)).toMatch(/ß|ë/);
 });
 
-test.each([
-  ["a packed file", gzipSync("id;name\n1;a\n"), "it is no text; unpack the file"],
-  ["CR alone", "id;name\r1;a\r2;b\r", "its lines end with CR alone"],
-])("IO18 %s is told, though no line of it ends", async (_, bytes, told) => {
-  await expect(rows(bytes, 1)).rejects.toThrow(told);
+test("IO18 a compressed file is rejected, although no line of it ends", async () => {
+  await expect(rows(gzipSync("id;name\n1;a\n"), 1)).rejects.toThrow("it is not text; decompress the file");
 });
 
 test("IO13 JSON over several lines is told as such", async () => {
   const text = JSON.stringify([{ id: 1 }], null, 2);
-  await expect(rows(text, 1, { format: "ndjson" })).rejects.toThrow("each line has to be a value of its own, as jq -c");
+  await expect(rows(text, 1, { format: "ndjson" })).rejects.toThrow(
+    "each line must be a complete value: convert an array with jq -c",
+  );
 });
 
-test("IO18 UTF-16 is told, in the file and in the settings; a log goes on over an odd byte", async () => {
+test("IO18 UTF-16 is rejected, in the file and in the settings", async () => {
   const utf16 = Buffer.from("\uFEFFid;name\n1;a\n", "utf16le");
   await expect(rows(utf16, 1)).rejects.toThrow("the file is UTF-16; save it as UTF-8");
   await expect(start({ "file.charset": "utf-16le" })).rejects.toThrow("UTF-16 is not read");
-  expect(await rows(Buffer.from("a\xffb\nc\n", "latin1"), 2, { format: "lines" })).toEqual(["a\uFFFDb", "c"]);
+});
+
+test("IO18 a line with invalid bytes is rejected, skipped or copied, but never changed", async () => {
+  const bytes = Buffer.from("a\xffb\nc\n", "latin1");
+  await expect(rows(bytes, 1, { format: "lines" })).rejects.toThrow(/it is not UTF-8.*format=bytes/);
+  await expect(rows(bytes, 1, { format: "lines", "file.charset": "shift_jis" })).rejects.toThrow("not valid shift_jis");
+  expect(await rows(bytes, 1, { format: "lines", "halt.on.error": "false" })).toEqual(["c"]);
+  expect(await rows(bytes, 2, { format: "bytes" })).toEqual([bytes.subarray(0, 3), Buffer.from("c")]);
 });

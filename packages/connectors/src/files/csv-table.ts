@@ -1,98 +1,56 @@
-/** Rows of a CSV as objects, by the names in its first row. */
-import type { ConnectValue } from "@vitrine/connect/plugin";
+/** Converts CSV rows to objects whose keys are the names in the header row. */
 import { objectOf } from "@vitrine/core";
-import { parse } from "csv-parse/sync";
+import { type CsvDialect, type IsNull, parseRows } from "./csv-dialect.ts";
 
-/** What stands between cells, the likeliest first. */
-export const SEPARATORS = [",", ";", "\t", "|"] as const;
+export type CsvRow = Readonly<Record<string, string | null>>;
 
-/** The one that the row of names is cut at. */
-export function separatorOf(header: string): string {
-  const bare = withoutQuoted(header);
-  const [first = ",", ...others] = SEPARATORS.filter((separator) => bare.includes(separator));
-  // "Name, first;City": with a blank after each, commas are part of the names.
-  return first === "," && others.length > 0 && !/,(?! )/.test(bare) ? others[0]! : first;
-}
-
-/** Whether a blank follows each separator, as people type: it is no part of the cells then. */
-function isSpaced(header: string, separator: string): boolean {
-  const [, ...later] = withoutQuoted(header).split(separator);
-  return later.length > 0 && later.every((cell) => cell.startsWith(" "));
-}
-
-function withoutQuoted(header: string): string {
-  return header.replaceAll(/"[^"]*"/g, "");
-}
-
-/** Rows without any text may stand above the names, and Excel's line `sep=;`. */
-export function holdsNames(row: Buffer): boolean {
-  return !/^(?:\xEF\xBB\xBF)?(?:"?sep=."?|[\s",;|]*)$/i.test(row.toString("latin1"));
-}
-
-/** `header` null: the columns have no names. */
+/** `header` is null if the columns have no names. An empty row gives undefined. */
 export function readRows(
   rows: readonly string[],
   header: string | null,
-  separator: string,
-): (ConnectValue | undefined | Error)[] {
-  const options = { delimiter: separator, ltrim: header !== null && isSpaced(header, separator) };
-  const names = header === null ? null : namesOf(cells([header], options)?.[0] ?? []);
+  dialect: CsvDialect,
+  isNull?: IsNull,
+): (CsvRow | undefined | Error)[] {
+  const names = header === null ? null : namesOf(parseRows([header], dialect)?.[0] ?? []);
   if (names instanceof Error) return rows.map(() => names);
-  // A parser for each row costs more than the row.
-  const all = cells(rows, options);
+  // Creating a parser costs more than parsing a row.
+  const all = parseRows(rows, dialect, isNull);
   return rows.map((row, i) => {
-    if (row.trim() === "") return undefined;
-    const found = all?.[i] ?? cells([row], options)?.[0];
-    if (found === undefined) return new Error("a quote in it is not closed, or text follows a closed one");
-    // Spreadsheets write empty rows as separators alone.
-    return found.length > 1 && found.every((cell) => cell === "") ? undefined : named(found, names);
+    if (row.trim() === "" && !row.includes(dialect.separator)) return undefined;
+    const cells = all?.[i] ?? parseRows([row], dialect, isNull)?.[0];
+    if (cells === undefined) return new Error("a quote in it is not closed, or text follows a closing quote");
+    // Spreadsheets write an empty row as separators only.
+    return cells.length > 1 && cells.every(isEmpty) ? undefined : named(cells, names);
   });
 }
 
-/** Many programs end each row with a separator: what has no name at the end is no column. */
-function namesOf(header: readonly string[]): readonly string[] | Error {
-  const all = header.map((name) => name.trim());
+const isEmpty = (cell: string | null) => cell === "" || cell === null;
+
+/** Many programs end each row with a separator, so unnamed columns at the end are dropped. */
+function namesOf(header: readonly (string | null)[]): readonly string[] | Error {
+  const all = header.map((name) => (name ?? "").trim());
   const names = all.slice(0, Math.max(1, all.findLastIndex((name) => name !== "") + 1));
-  const places = new Map<string, number>();
+  const indexes = new Map<string, number>();
   for (const [i, name] of names.entries()) {
-    const before = places.get(name);
+    const before = indexes.get(name);
     if (before !== undefined)
       return new Error(
-        `columns ${before + 1} and ${i + 1} of the file ${name === "" ? "have no name" : `are both called ${JSON.stringify(name)}`}; give each a name of its own in the first row, or read the columns by number with csv.first.row.as.header=false`,
+        `columns ${before + 1} and ${i + 1} of the file ${name === "" ? "have no name" : `are both called ${JSON.stringify(name)}`}; give each a unique name in the header row, or read the columns by number with csv.first.row.as.header=false`,
       );
-    places.set(name, i);
+    indexes.set(name, i);
   }
   return names;
 }
 
-function cells(
-  rows: readonly string[],
-  options: { readonly delimiter: string; readonly ltrim: boolean },
-): string[][] | null {
-  try {
-    const parsed = parse(rows.join("\n"), {
-      ...options,
-      record_delimiter: "\n",
-      relax_quotes: true,
-      relax_column_count: true,
-    }) as string[][];
-    return parsed.length === rows.length ? parsed : null;
-  } catch {
-    return null;
-  }
-}
-
-function named(found: readonly string[], names: readonly string[] | null): ConnectValue | Error {
-  if (names !== null && found.slice(names.length).some((cell) => cell !== ""))
+function named(cells: readonly (string | null)[], names: readonly string[] | null): CsvRow | Error {
+  if (names !== null && !cells.slice(names.length).every(isEmpty))
     return new Error(
-      names.length === 1
-        ? `it has ${found.length} cells, and the first row has one; if that is a title, take it out, so that the names of the columns come first`
-        : `it has ${found.length} cells, and the first row names ${names.length} columns`,
+      `it has ${cells.length} cells, but the header row has ${names.length}; if title rows precede the header row, set csv.skip.lines to their number`,
     );
   return objectOf(
-    Array.from({ length: names?.length ?? found.length }, (_, i): [string, string] => [
+    Array.from({ length: names?.length ?? cells.length }, (_, i): [string, string | null] => [
       names?.[i] ?? `column${String(i + 1).padStart(2, "0")}`,
-      found[i] ?? "",
+      i < cells.length ? (cells[i] as string | null) : "",
     ]),
   );
 }

@@ -1,57 +1,145 @@
-/** What the bytes of a record say, by the format of its file. */
-import type { ConnectValue } from "@vitrine/connect/plugin";
-import { parseJson } from "@vitrine/connect/plugin";
+/** Turns the bytes of records into keys and values, according to the connector's settings. */
+import type { ConnectValue, Schema, SchemaAndValue } from "@vitrine/connect/plugin";
+import { isMembers, parseJson } from "@vitrine/connect/plugin";
+import { type CsvSettings, dialectOf, HEADER_ROWS_MAX, headerIndex, type IsNull, SEPARATORS } from "./csv-dialect.ts";
 import { readRows } from "./csv-table.ts";
-import { type FileText, textReader } from "./file-text.ts";
-import type { FileRecord } from "./record-cutter.ts";
+import { characterOf, type FileSourceConfig, formatOf } from "./file-source-settings.ts";
+import { type FileText, textReader, withoutMark } from "./file-text.ts";
+import type { HeaderSearch } from "./followed-file.ts";
+import { joinedLines } from "./joined-lines.ts";
+import { csvCutter, type FileRecord, lineCutter, type RecordCutter } from "./record-cutter.ts";
+import { parseRowSchema, stringSchema, typedRow } from "./row-schema.ts";
 
-export type FileFormat = "lines" | "ndjson" | "csv";
+/** Undefined for a record without content. An `Error` says what is wrong with this one record. */
+type Reading<Value> = Value | undefined | Error;
 
-/** `undefined`: a line that holds nothing. An `Error` says what is wrong with this one record. */
-export type Reading = ConnectValue | undefined | Error;
-
-export interface FormatOptions {
-  readonly format: FileFormat;
-  readonly charset: string;
-  readonly separator: string;
-  /** Told of a line that is taken although some of its characters cannot be read. */
-  readonly onGarbled: (fault: string) => void;
+interface KeyAndValue {
+  readonly key?: SchemaAndValue;
+  readonly value: SchemaAndValue;
 }
 
-/** The values of records that were cut from one file; `header` is the row of names of a CSV, or null. */
-export function readValues(records: readonly FileRecord[], header: Buffer | null, options: FormatOptions): Reading[] {
-  const read = textReader(options.charset);
-  const texts = records.map(({ bytes }) => read(bytes));
-  switch (options.format) {
-    case "lines":
-      // Of a log, a line with an odd byte is better than none.
-      for (const { fault } of texts) if (fault !== null) options.onGarbled(fault);
-      return texts.map(({ text }) => text);
-    case "ndjson":
-      return texts.map((line) => faultOf(line) ?? readJson(line.text));
-    case "csv": {
-      const names = header === null ? null : read(header);
-      const fault = names === null ? null : faultOf(names);
-      if (fault !== null) return texts.map(() => fault);
-      const rows = texts.map(({ text }) => text);
-      return readRows(rows, names?.text ?? null, options.separator).map((row, i) => faultOf(texts[i]!) ?? row);
+const BYTES: Schema = { type: "bytes" };
+
+const NULL_INDICATORS: ReadonlyMap<string, IsNull> = new Map<string, IsNull>([
+  ["EMPTY_SEPARATORS", (isQuoted) => !isQuoted],
+  ["EMPTY_QUOTES", (isQuoted) => isQuoted],
+  ["BOTH", () => true],
+]);
+
+export class FileFormat {
+  readonly #config: FileSourceConfig;
+  readonly #format: FileSourceConfig["format"];
+  readonly #csv: CsvSettings;
+  readonly #decode: (bytes: Buffer) => FileText;
+  readonly #isBeginning: ((line: string) => boolean) | null;
+  readonly #keySchema: Schema | null;
+  readonly #valueSchema: Schema | null;
+  #generated: { readonly names: string; readonly schema: Schema } | null = null;
+
+  constructor(config: FileSourceConfig, isBeginning: ((line: string) => boolean) | null) {
+    const { "csv.separator.char": separator, "key.schema": key, "value.schema": value } = config;
+    const keyFields = config["schema.generation.key.fields"];
+    this.#config = config;
+    this.#format = formatOf(config);
+    this.#csv = {
+      separator: separator === null ? null : characterOf(separator),
+      quote: characterOf(config["csv.quote.char"])!,
+    };
+    this.#decode = textReader(config["csv.file.charset"] ?? config["file.charset"]);
+    this.#isBeginning = isBeginning;
+    const generatedKey = keyFields.length > 0 ? stringSchema(config["schema.generation.key.name"], keyFields) : null;
+    this.#keySchema = key ? parseRowSchema(key) : generatedKey;
+    this.#valueSchema = value ? parseRowSchema(value) : null;
+  }
+
+  cutter(position: number, header: Buffer | null): RecordCutter {
+    const isBeginning = this.#isBeginning;
+    if (this.#format !== "csv") {
+      const lines = lineCutter(position);
+      return isBeginning ? joinedLines(lines, { isBeginning, bytesMax: this.#config["record.max.bytes"] }) : lines;
     }
+    const dialect = this.#dialect(header);
+    const isUnknown = header === null && this.#csv.separator === null && this.#config["csv.first.row.as.header"];
+    return csvCutter(position, isUnknown ? SEPARATORS : [dialect.separator], dialect);
+  }
+
+  /** Null if every record is data. */
+  get headerSearch(): HeaderSearch | null {
+    const { "csv.first.row.as.header": hasHeader, "csv.skip.lines": skipLines } = this.#config;
+    const skipped = skipLines ?? 0;
+    if (this.#format !== "csv" || (!hasHeader && skipped === 0)) return null;
+    return {
+      recordsMax: skipped + HEADER_ROWS_MAX,
+      find: (records, isResumed) => {
+        if (!hasHeader) return records.length > skipped ? records[skipped - 1]! : null;
+        const rows = records.slice(skipped).map(({ bytes }) => bytes.toString("utf8"));
+        const index = headerIndex(rows, this.#csv, skipLines === null && !isResumed);
+        return index === null ? null : records[skipped + index]!;
+      },
+    };
+  }
+
+  /** `records` are from one file, and `header` is what `headerSearch` found in it. */
+  read(records: readonly FileRecord[], header: Buffer | null): Reading<KeyAndValue>[] {
+    if (this.#format === "bytes") return records.map(({ bytes }) => ({ value: { schema: BYTES, value: bytes } }));
+    return this.#values(records, header).map((value) => {
+      if (value === undefined || value instanceof Error) return value;
+      try {
+        return this.#format === "lines" ? { value: { value } } : this.#withSchemas(value);
+      } catch (error) {
+        return error as Error;
+      }
+    });
+  }
+
+  #values(records: readonly FileRecord[], header: Buffer | null): Reading<ConnectValue>[] {
+    const decoded = records.map(({ bytes }) => this.#decode(bytes));
+    const texts = decoded.map(({ text }, i) => (records[i]!.start === 0 ? withoutMark(text) : text));
+    if (this.#format === "lines")
+      return texts.map((text, i) => faultOf(decoded[i]!, ", or format=bytes to copy lines unchanged") ?? text);
+    if (this.#format === "ndjson") return texts.map((text, i) => faultOf(decoded[i]!) ?? readJson(withoutMark(text)));
+    const names = header !== null && this.#config["csv.first.row.as.header"] ? this.#decode(header) : null;
+    const fault = names && faultOf(names);
+    if (fault !== null) return texts.map(() => fault);
+    const isNull = NULL_INDICATORS.get(this.#config["csv.null.field.indicator"]);
+    const rows = readRows(texts, names && withoutMark(names.text), this.#dialect(header), isNull);
+    return rows.map((row, i) => faultOf(decoded[i]!) ?? row);
+  }
+
+  #dialect(header: Buffer | null) {
+    const hasNames = header !== null && this.#config["csv.first.row.as.header"];
+    return dialectOf(hasNames ? this.#decode(header).text : null, this.#csv);
+  }
+
+  #withSchemas(row: ConnectValue): KeyAndValue {
+    const schema = this.#valueSchema ?? this.#generatedSchema(row);
+    const value = schema === null ? { value: row } : typedRow(row, schema);
+    return this.#keySchema === null ? { value } : { key: typedRow(row, this.#keySchema), value };
+  }
+
+  #generatedSchema(row: ConnectValue): Schema | null {
+    if (!this.#config["schema.generation.enabled"] || !isMembers(row)) return null;
+    const fields = Object.keys(row);
+    const names = JSON.stringify(fields);
+    if (this.#generated?.names !== names)
+      this.#generated = { names, schema: stringSchema(this.#config["schema.generation.value.name"], fields) };
+    return this.#generated.schema;
   }
 }
 
-function faultOf({ fault }: FileText): Error | null {
-  return fault === null ? null : new Error(fault);
+function faultOf({ fault }: FileText, otherFix = ""): Error | null {
+  return fault === null ? null : new Error(fault + otherFix);
 }
 
-function readJson(line: string): Reading {
+function readJson(line: string): Reading<ConnectValue> {
   if (line.trim() === "") return undefined;
   try {
     return parseJson(line);
   } catch (error) {
-    // As files are that hold one value over many lines.
+    // This is how a pretty-printed document starts.
     const hint = /^\s*[[{]\s*$/.test(line)
-      ? "; each line has to be a value of its own, as jq -c '.[]' FILE makes them of a list, and jq -c . FILE of other JSON"
+      ? "; each line must be a complete value: convert an array with jq -c '.[]' FILE, other JSON with jq -c . FILE"
       : "";
-    return new Error(`it is no JSON: ${(error as Error).message}${hint}`);
+    return new Error(`it is not valid JSON: ${(error as Error).message}${hint}`);
   }
 }

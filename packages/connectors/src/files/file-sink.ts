@@ -2,11 +2,15 @@
 import type { ConnectValue, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
 import { defineSink, isMembers, jsonOf } from "@vitrine/connect/plugin";
 import { parse } from "csv-parse/sync";
+import { wellFormed } from "../exact-bytes.ts";
 import { RetriableError } from "../retriable-error.ts";
 import { AppendedFile } from "./appended-file.ts";
 import { headerRow, valueRow } from "./csv-row.ts";
+import { characterOf } from "./file-source-settings.ts";
+import { isTransient } from "./found-files.ts";
 
 const HEADER_BYTES_MAX = 64 * 1024;
+const LINE_BREAK = Buffer.from("\n");
 
 interface FileSinkConfig {
   readonly file: string;
@@ -18,12 +22,14 @@ interface FileSinkConfig {
 class FileSinkTask implements SinkTask {
   readonly #config: FileSinkConfig;
   readonly #file: AppendedFile;
+  readonly #separator: string;
   #context: SinkContext | null = null;
   /** Of the CSV that is open; null: it has still to be looked at. */
   #header: readonly string[] | null = null;
 
   constructor(config: FileSinkConfig) {
     this.#config = config;
+    this.#separator = characterOf(config["csv.separator.char"])!;
     this.#file = new AppendedFile(config.file);
   }
 
@@ -33,13 +39,13 @@ class FileSinkTask implements SinkTask {
 
   async put(records: readonly SinkRecord[]): Promise<void> {
     if (records.length === 0) return;
-    const { isEmpty, isOther } = await this.#told(() => this.#file.prepare());
+    const { isEmpty, isOther } = await this.#onFile(() => this.#file.prepare());
     const known = isEmpty || isOther ? null : this.#header;
     const columns = this.#config.format === "csv" ? (known ?? (await this.#columns(isEmpty, records))) : [];
     // Where it cannot be written now, nobody knows what of it will stand there.
     this.#header = null;
-    const lines: string[] = [];
-    if (isEmpty && columns.length > 0) lines.push(headerRow(columns, this.#config["csv.separator.char"]));
+    const lines: (string | Uint8Array)[] = [];
+    if (isEmpty && columns.length > 0) lines.push(headerRow(columns, this.#separator));
     for (const record of records) {
       try {
         lines.push(this.#line(record.value.value, columns));
@@ -47,12 +53,12 @@ class FileSinkTask implements SinkTask {
         await this.#context!.report(record, error as Error);
       }
     }
-    if (lines.length > 0) await this.#told(() => this.#file.append(`${lines.join("\n")}\n`));
+    if (lines.length > 0) await this.#onFile(() => this.#file.append(joined(lines)));
     this.#header = columns;
   }
 
   async commit(): Promise<void> {
-    await this.#told(() => this.#file.sync());
+    await this.#onFile(() => this.#file.sync());
   }
 
   stop(): Promise<void> {
@@ -62,36 +68,41 @@ class FileSinkTask implements SinkTask {
   /** As configured, as the file begins, or as the first record has them. */
   async #columns(isEmpty: boolean, records: readonly SinkRecord[]): Promise<readonly string[]> {
     if (!isEmpty) {
-      const delimiter = this.#config["csv.separator.char"];
-      const [names = []] = parse(await this.#file.firstLine(HEADER_BYTES_MAX), { delimiter }) as string[][];
-      return names;
+      const delimiter = this.#separator;
+      const [names = []] = parse(await this.#file.firstLine(HEADER_BYTES_MAX), { delimiter, bom: true }) as string[][];
+      // The header row was written with the same protection against formulas as any other row.
+      return names.map((name) => name.replace(/^'(?=[=+\-@])/, ""));
     }
     if (this.#config["csv.columns"].length > 0) return this.#config["csv.columns"];
     const first = records.find(({ value }) => isMembers(value.value))?.value.value;
     return first === undefined || !isMembers(first) ? [] : Object.keys(first);
   }
 
-  #line(value: ConnectValue, columns: readonly string[]): string {
+  #line(value: ConnectValue, columns: readonly string[]): string | Uint8Array {
     switch (this.#config.format) {
       case "lines":
-        if (typeof value === "string") return value;
-        return value instanceof Uint8Array ? Buffer.from(value).toString("utf8") : jsonOf(value);
+        if (typeof value === "string") return wellFormed(value);
+        return value instanceof Uint8Array ? value : jsonOf(value);
       case "ndjson":
         return jsonOf(value);
       case "csv":
-        return valueRow(value, columns, this.#config["csv.separator.char"]);
+        return wellFormed(valueRow(value, columns, this.#separator));
     }
   }
 
-  async #told<T>(work: () => Promise<T>): Promise<T> {
+  async #onFile<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work();
     } catch (error) {
-      const { code = "", message } = error as NodeJS.ErrnoException;
-      const told = `${this.#config.file} cannot be written: ${message}`;
-      throw code === "ENOSPC" || code === "EDQUOT" || code === "EMFILE" ? new RetriableError(told) : new Error(told);
+      const message = `${this.#config.file} cannot be written: ${(error as Error).message}`;
+      throw isTransient(error) ? new RetriableError(message) : new Error(message);
     }
   }
+}
+
+function joined(lines: readonly (string | Uint8Array)[]): string | Uint8Array {
+  if (lines.every((line) => typeof line === "string")) return `${lines.join("\n")}\n`;
+  return Buffer.concat(lines.flatMap((line) => [typeof line === "string" ? Buffer.from(line) : line, LINE_BREAK]));
 }
 
 export const fileSink = defineSink({
@@ -111,9 +122,11 @@ export const fileSink = defineSink({
     },
     "csv.separator.char": {
       type: "string",
-      doc: "The character between two cells.",
+      doc: "The character between cells, or its code (9 for a tab).",
       default: ",",
-      check: (value) => (/^[^"\r\n]$/.test(value) ? null : "must be one character"),
+      keepsWhiteSpace: true,
+      check: (value) =>
+        (characterOf(value) ?? '"') === '"' ? "must be one character or its code (9 for a tab)" : null,
     },
     "csv.columns": {
       type: "list",

@@ -1,63 +1,65 @@
-/** Lines, NDJSON or CSV from files that others write: one by name with what is rotated away from it, or all of a directory. */
+/** Reads lines, NDJSON or CSV from one file and its rotated copies, or from all files of a directory. */
 import type { SourceContext, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
 import { defineSource } from "@vitrine/connect/plugin";
+import { unlink } from "node:fs/promises";
 import { basename } from "node:path";
 import { RE2JS } from "re2js";
 import { pause } from "../pause.ts";
-import { holdsNames, SEPARATORS, separatorOf } from "./csv-table.ts";
-import { readValues } from "./file-format.ts";
-import { isCutAtBytes, lineBreakFault } from "./file-text.ts";
-import { absence, type FoundFile, findFiles, findWithRotated, isPacked } from "./found-files.ts";
-import { type FilePosition, FollowedFile } from "./followed-file.ts";
-import { joinedLines } from "./joined-lines.ts";
-import { type FileRecord, type RecordCutter, csvCutter, lineCutter } from "./record-cutter.ts";
+import { RetriableError } from "../retriable-error.ts";
+import { FileFormat } from "./file-format.ts";
+import { type FilePosition, filePositionOf } from "./file-position.ts";
+import {
+  cleanupOf,
+  FILE_SOURCE_SETTINGS,
+  fileNameMatcher,
+  type FileSourceConfig,
+  SPOOL_DIR_CLASSES,
+  validateFileSource,
+} from "./file-source-settings.ts";
+import { binaryFault } from "./file-text.ts";
+import { moveInto } from "./finished-files.ts";
+import { FollowedFile } from "./followed-file.ts";
+import { absence, type FoundFile, findFiles, findWithRotated, isPacked, isTransient, seen } from "./found-files.ts";
+import type { FileRecord } from "./record-cutter.ts";
 
-/** A look at a directory may take a tenth of the time. */
-const LOOK_SHARE = 10;
-/** Files that are held open, so that what is deleted can still be read to its end. */
+/** Directory scans may take a tenth of the time. */
+const SCAN_SHARE = 10;
+/** Files that are held open, so that a deleted one can still be read to its end. */
 const OPEN_MAX = 256;
+const NO_KEY = { value: null };
 
-export interface FileSourceConfig {
-  readonly topic: string;
-  readonly file: string | null;
-  readonly "input.path": string | null;
-  readonly "input.file.pattern": string;
-  readonly format: "lines" | "ndjson" | "csv";
-  readonly "file.charset": string;
-  readonly "record.start.pattern": string | null;
-  readonly "csv.separator.char": string | null;
-  readonly "csv.first.row.as.header": boolean;
-  readonly "halt.on.error": boolean;
-  readonly "batch.size": number;
-  readonly "record.max.bytes": number;
-  readonly "poll.interval.ms": number;
-  readonly "last.line.wait.ms": number;
+interface Source {
+  readonly file: FollowedFile;
+  /** From the latest scan. */
+  found: FoundFile;
+  /** It has not been modified for `last.line.wait.ms`, and its end has not been handled since that scan. */
+  isQuiet: boolean;
 }
 
 class FileSourceTask implements SourceTask {
   readonly #config: FileSourceConfig;
-  /** By inode, in the order of reading. */
-  #files = new Map<string, FollowedFile>();
+  readonly #format: FileFormat;
+  readonly #accepts: (name: string) => boolean;
+  /** By inode, in reading order. */
+  #sources = new Map<string, Source>();
   #context: SourceContext | null = null;
-  #nextLookMs = 0;
-  /** The log has said that there is no file. */
-  #isMissed = false;
-  /** Rotated away before anybody asked for the file. */
-  readonly #strangers = new Set<string>();
-  /** Not written to for a while. */
-  readonly #quiet = new Set<string>();
-  /** Of which the log has said that they are no text, or in another charset. */
-  readonly #garbled = new Set<string>();
-
-  /** null: each line is a record. */
-  readonly #isBeginning: ((line: string) => boolean) | null;
+  #nextScanMs = 0;
+  #isMissing = false;
+  /** Inodes of files that were rotated before the connector was created. */
+  readonly #ignored = new Set<string>();
+  /** The file of each batch that is not written yet, oldest first. */
+  readonly #inFlight: FollowedFile[] = [];
+  /** Only defined if files are moved or deleted, because each call costs a message between threads. */
+  readonly written?: () => void;
 
   constructor(config: FileSourceConfig) {
     this.#config = config;
     const pattern = config["record.start.pattern"];
-    // In linear time, whatever others write into their logs.
+    // RE2 matches in linear time, whatever the log contains.
     const beginning = pattern === null ? null : RE2JS.compile(pattern);
-    this.#isBeginning = beginning && ((line) => beginning.matcher(line).find());
+    this.#format = new FileFormat(config, beginning && ((line) => beginning.matcher(line).find()));
+    this.#accepts = fileNameMatcher(config["input.file.pattern"]);
+    if (cleanupOf(config) !== "NONE" || config["error.path"]) this.written = () => void this.#inFlight.shift();
   }
 
   start(context: SourceContext): void {
@@ -65,82 +67,129 @@ class FileSourceTask implements SourceTask {
   }
 
   async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
-    while (!signal.aborted) {
-      if (performance.now() >= this.#nextLookMs) await this.#look();
-      for (const [inode, file] of this.#files) {
-        if (!file.hasMore) continue;
-        const records = await this.#records(inode, file, await file.read(this.#config["batch.size"]));
-        if (records.length > 0) return records;
+    try {
+      while (!signal.aborted) {
+        if (performance.now() >= this.#nextScanMs) await this.#scan();
+        for (const source of this.#sources.values()) {
+          const records = await this.#next(source);
+          if (records.length === 0) continue;
+          if (this.written !== undefined) this.#inFlight.push(source.file);
+          return records;
+        }
+        await pause(Math.max(1, this.#nextScanMs - performance.now()), signal);
       }
-      for (const inode of this.#quiet) {
-        this.#quiet.delete(inode);
-        const file = this.#files.get(inode);
-        if (file === undefined) continue;
-        const last = file.takeLast();
-        if (last !== null) return await this.#records(inode, file, [last]);
-        const fault = file.openHeader === null ? null : lineBreakFault(file.openHeader);
-        if (fault !== null && this.#isNews(inode)) this.#refuse(`${file.path}: ${fault}`);
-      }
-      await pause(Math.max(1, this.#nextLookMs - performance.now()), signal);
+      return [];
+    } catch (error) {
+      throw isTransient(error) ? new RetriableError((error as Error).message) : error;
     }
-    return [];
   }
 
   async stop(): Promise<void> {
-    await Promise.all([...this.#files.values()].map((file) => file.close()));
+    await Promise.all([...this.#sources.values()].map(({ file }) => file.close()));
   }
 
-  async #look(): Promise<void> {
-    const startedMs = performance.now();
-    const found = await this.#find();
-    const { file: path } = this.#config;
-    if (path !== null && found.length === 0 && !this.#isMissed) this.#context!.log("warn", await absence(path));
-    this.#isMissed = found.length === 0;
-    const files = new Map<string, FollowedFile>();
-    for (const { path, inode, sizeBytes, modifiedMs } of found) {
-      const file = this.#files.get(inode) ?? (await this.#follow(path, inode));
-      if (file === null) continue;
-      file.path = path;
-      file.noteSize(sizeBytes);
-      files.set(inode, file);
-      if (Date.now() - modifiedMs >= this.#config["last.line.wait.ms"]) this.#quiet.add(inode);
+  async #next(source: Source): Promise<SourceRecord[]> {
+    const { file } = source;
+    if (file.hasMore) {
+      do {
+        const records = this.#records(source, await file.read(this.#config["batch.size"]));
+        if (records.length > 0) return records;
+      } while (file.hasMore);
+      if (this.#sources.size > OPEN_MAX && source.isQuiet) await file.close();
     }
-    for (const [inode, file] of this.#files) {
-      if (files.has(inode)) continue;
-      // Deleted: what is left of it can still be read while it is held open.
-      if (file.isOpen && file.hasMore) files.set(inode, file);
+    if (!source.isQuiet) return [];
+    source.isQuiet = false;
+    if (!file.hasOpenRecord && file.headless === null && this.written === undefined) return [];
+    // The scan may be old, and a writer may have resumed since.
+    const now = await seen(file.path);
+    if (now?.inode === source.found.inode && now.changedMs !== source.found.changedMs) return [];
+    const last = file.takeLast();
+    if (last !== null) {
+      source.isQuiet = true;
+      return this.#records(source, [last]);
+    }
+    const fault = file.headless === null || file.hasErrors ? null : binaryFault(file.headless);
+    if (fault !== null) this.#reject(file, `${file.path}: ${fault}`);
+    const isFinished = now?.inode === source.found.inode && file.isReadAt(now.changedMs);
+    if (isFinished && !this.#inFlight.includes(file)) await this.#cleanUp(source);
+    return [];
+  }
+
+  async #cleanUp({ file, found }: Source): Promise<void> {
+    const { "finished.path": finishedPath, "error.path": errorPath } = this.#config;
+    const cleanup = cleanupOf(this.#config);
+    if (file.hasErrors && errorPath) await moveInto(file.path, errorPath);
+    else if (cleanup === "MOVE") await moveInto(file.path, finishedPath!);
+    // The skipped records exist nowhere else.
+    else if (cleanup === "DELETE" && !file.hasErrors) await unlink(file.path);
+    else return;
+    await file.close();
+    this.#sources.delete(found.inode);
+  }
+
+  async #scan(): Promise<void> {
+    const startedMs = performance.now();
+    const all = await this.#find();
+    await this.#reportMissing(all.length === 0);
+    const present = new Set(all.map(({ inode }) => inode));
+    const sources = new Map<string, Source>();
+    for (const [inode, source] of this.#sources) {
+      if (present.has(inode)) continue;
+      // A deleted file can be read to its end while it is open.
+      source.isQuiet = true;
+      const { file } = source;
+      file.noteDeleted();
+      if (file.isOpen && (file.hasMore || file.hasOpenRecord)) sources.set(inode, source);
       else await file.close();
     }
-    this.#files = files;
-    const open = [...files.values()].filter((file) => file.isOpen && !file.hasMore);
-    for (const file of open.slice(0, Math.max(0, open.length - OPEN_MAX))) await file.close();
+    for (const found of all) {
+      const ageMs = Math.max(0, Date.now() - found.modifiedMs);
+      const known = this.#sources.get(found.inode)?.file;
+      if (known === undefined && ageMs < this.#config["file.minimum.age.ms"]) continue;
+      const file = known ?? (await this.#follow(found));
+      if (file === null) continue;
+      file.path = found.path;
+      file.noteStatus(found.sizeBytes, found.changedMs);
+      const source = { file, found, isQuiet: ageMs >= this.#config["last.line.wait.ms"] };
+      sources.set(found.inode, source);
+      // Also tracked here, so that `stop` closes it if this scan fails.
+      this.#sources.set(found.inode, source);
+      if (all.length - sources.size >= OPEN_MAX && (known === undefined || !file.hasMore)) await file.close();
+    }
+    this.#sources = sources;
     const tookMs = performance.now() - startedMs;
-    this.#nextLookMs = performance.now() + Math.max(this.#config["poll.interval.ms"], tookMs * LOOK_SHARE);
+    this.#nextScanMs =
+      performance.now() + Math.max(this.#config["poll.interval.ms"], Math.min(tookMs * SCAN_SHARE, 10_000));
+  }
+
+  async #reportMissing(isMissing: boolean): Promise<void> {
+    const { file } = this.#config;
+    if (file === null || isMissing === this.#isMissing) return;
+    const problem = isMissing ? await absence(file) : null;
+    if (problem !== null) this.#context!.log("warn", problem);
+    this.#context!.reportConnection(problem);
+    this.#isMissing = isMissing;
   }
 
   async #find(): Promise<FoundFile[]> {
-    const { file, "input.path": directory, "input.file.pattern": pattern } = this.#config;
-    if (directory !== null) {
-      const accepted = new RegExp(`^(?:${pattern})$`);
-      return await findFiles(directory, (name) => accepted.test(name) && !isPacked(name));
-    }
+    const { file, "input.path": directory } = this.#config;
+    if (directory !== null) return await findFiles(directory, (name) => this.#accepts(name) && !isPacked(name));
     return await findWithRotated(file!, async ({ inode }) => {
-      if (this.#files.has(inode)) return true;
-      if (this.#strangers.has(inode)) return false;
-      const isKnown = (await this.#kept(inode)) !== null;
-      if (!isKnown) this.#strangers.add(inode);
+      if (this.#sources.has(inode)) return true;
+      if (this.#ignored.has(inode)) return false;
+      const isKnown = (await this.#stored(inode)) !== null;
+      if (!isKnown) this.#ignored.add(inode);
       return isKnown;
     });
   }
 
-  async #follow(path: string, inode: string): Promise<FollowedFile | null> {
-    const { format, "csv.first.row.as.header": hasHeader } = this.#config;
+  async #follow({ path, inode }: FoundFile): Promise<FollowedFile | null> {
     try {
-      return await FollowedFile.follow(path, await this.#kept(inode), {
-        cutter: (position, header) =>
-          format === "csv" ? csvCutter(position, this.#separators(header)) : this.#lines(position),
-        isHeader: format === "csv" && hasHeader ? holdsNames : null,
+      return await FollowedFile.follow(path, await this.#stored(inode), {
+        cutter: (position, header) => this.#format.cutter(position, header),
+        header: this.#format.headerSearch,
         recordBytesMax: this.#config["record.max.bytes"],
+        onOverwritten: (now) => this.#context!.log("info", `${now} has new content and is read from its beginning`),
       });
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
@@ -148,179 +197,59 @@ class FileSourceTask implements SourceTask {
     }
   }
 
-  /** Several while the names that tell which one it is are not known. */
-  #separators(header: Buffer | null): readonly string[] {
-    const { "csv.separator.char": separator, "csv.first.row.as.header": hasHeader } = this.#config;
-    if (separator !== null) return [separator];
-    if (header !== null) return [separatorOf(header.toString("latin1"))];
-    return hasHeader ? SEPARATORS : [","];
+  async #stored(inode: string): Promise<FilePosition | null> {
+    const [stored = null] = await this.#context!.offsets([{ inode }]);
+    return stored && filePositionOf(stored);
   }
 
-  #lines(position: number): RecordCutter {
-    const isBeginning = this.#isBeginning;
-    if (isBeginning === null) return lineCutter(position);
-    return joinedLines(lineCutter(position), { isBeginning, bytesMax: this.#config["record.max.bytes"] });
-  }
-
-  async #kept(inode: string): Promise<FilePosition | null> {
-    const [kept = null] = await this.#context!.offsets([{ inode }]);
-    if (kept === null) return null;
-    const { position = 0, headBytes = 0, headCrc32 = 0 } = kept;
-    return { position: Number(position), headBytes: Number(headBytes), headCrc32: Number(headCrc32) };
-  }
-
-  async #records(inode: string, file: FollowedFile, cut: readonly FileRecord[]): Promise<SourceRecord[]> {
-    const { topic, format, "file.charset": charset } = this.#config;
-    const [separator = ","] = this.#separators(file.header);
-    const onGarbled = (fault: string) => this.#noteGarbled(inode, file.path, fault);
-    const values = readValues(cut, file.header, { format, charset, separator, onGarbled });
-    const positions = await file.positionsOf(cut);
-    const filename = file.path;
-    const headers = this.#config["input.path"] === null ? [] : [{ key: "file.name", value: basename(filename) }];
+  #records({ file, found }: Source, cut: readonly FileRecord[]): SourceRecord[] {
+    if (cut.length === 0) return [];
+    const { path: filename, header } = file;
+    if (header !== null && header.start > 0 && cut[0]!.start === header.end)
+      this.#context!.log("info", `${filename}: skipped ${header.start} bytes above the header row`);
+    const { topic, "input.path": directory, "timestamp.mode": timestampMode } = this.#config;
+    const headers = directory === null ? [] : [{ key: "file.name", value: basename(filename) }];
+    const timestampMs = timestampMode === "FILE_TIME" ? found.modifiedMs : null;
+    const sourcePartition = { inode: found.inode };
     const records: SourceRecord[] = [];
-    for (const [i, value] of values.entries()) {
-      if (value === undefined) continue;
-      const sourceOffset = { filename, ...positions[i]! };
-      if (value instanceof Error)
-        this.#refuse(`${filename}, the record that ends at byte ${sourceOffset.position}: ${value.message}`);
-      else records.push({ topic, value: { value }, headers, sourcePartition: { inode }, sourceOffset });
+    for (const [i, reading] of this.#format.read(cut, header?.bytes ?? null).entries()) {
+      if (reading instanceof Error)
+        this.#reject(file, `${filename}, the record that ends at byte ${cut[i]!.end}: ${reading.message}`);
+      else if (reading !== undefined) {
+        const { key = NO_KEY, value } = reading;
+        records.push({
+          topic,
+          key,
+          value,
+          headers,
+          timestampMs,
+          sourcePartition,
+          sourceOffset: file.positionAfter(cut[i]!),
+        });
+      }
     }
     return records;
   }
 
-  #noteGarbled(inode: string, path: string, fault: string): void {
-    if (this.#isNews(inode))
-      this.#context!.log("warn", `${path} has lines that cannot be read whole, this one first: ${fault}`);
-  }
-
-  #isNews(inode: string): boolean {
-    const isNews = !this.#garbled.has(inode);
-    this.#garbled.add(inode);
-    return isNews;
-  }
-
-  #refuse(message: string): void {
+  #reject(file: FollowedFile, message: string): void {
     if (this.#config["halt.on.error"])
-      throw new Error(`${message}; mend the file, or skip such records with halt.on.error=false`);
-    this.#context!.log("warn", `left out ${message}`);
+      throw new Error(`${message}; correct the file, or skip such records with halt.on.error=false`);
+    file.hasErrors = true;
+    this.#context!.log("warn", `skipped ${message}`);
   }
 }
 
-const isCharset = (value: string) => {
-  try {
-    return isCutAtBytes(value)
-      ? null
-      : "UTF-16 is not read; save the files as UTF-8, for example with iconv -f UTF-16 -t UTF-8";
-  } catch {
-    return "no character set that is known here; try utf-8, windows-1252 or shift_jis";
-  }
-};
-
-const isRe2 = (value: string) => {
-  try {
-    RE2JS.compile(value);
-    return null;
-  } catch (error) {
-    return (error as Error).message;
-  }
-};
-
-const isPattern = (value: string) => {
-  try {
-    new RegExp(value);
-    return null;
-  } catch (error) {
-    return (error as Error).message;
-  }
-};
-
 export const fileSource = defineSource({
   name: "FileStreamSource",
-  aliases: ["FileStreamSourceConnector", "org.apache.kafka.connect.file.FileStreamSourceConnector"],
+  aliases: [
+    "FileStreamSourceConnector",
+    "org.apache.kafka.connect.file.FileStreamSourceConnector",
+    ...SPOOL_DIR_CLASSES,
+  ],
   version: "1.0",
   type: "source",
   doc: "Reads lines, NDJSON or CSV from a file or a directory, as they are written.",
-  config: {
-    topic: { type: "string", doc: "The topic to write to.", importance: "high" },
-    file: {
-      type: "string",
-      doc: "The file to read; what is rotated away from it (app.log.1) is read to its end.",
-      default: null,
-      importance: "high",
-    },
-    "input.path": {
-      type: "string",
-      doc: "The directory whose files are read, instead of one file; new files are found.",
-      default: null,
-      importance: "high",
-    },
-    "input.file.pattern": {
-      type: "string",
-      doc: "Regular expression that a whole file name in input.path must match.",
-      default: ".*",
-      check: isPattern,
-    },
-    format: {
-      type: "string",
-      doc: "lines: each line is a text; ndjson: each line is JSON; csv: each row is an object by column.",
-      default: "lines",
-      oneOf: ["lines", "ndjson", "csv"],
-      importance: "high",
-    },
-    "record.start.pattern": {
-      type: "string",
-      doc: "Regular expression of lines that begin a record, for example ^\\d{4}-; others belong to the one before, as a stack does to its error.",
-      default: null,
-      check: isRe2,
-    },
-    "file.charset": { type: "string", doc: "The character set of the files.", default: "UTF-8", check: isCharset },
-    "csv.separator.char": {
-      type: "string",
-      doc: "The character between two cells; without it the comma, semicolon, tab or bar between the names in the first row, and a comma where there are no names.",
-      default: null,
-      check: (value) =>
-        /^[^"\r\n]$/.test(value) && value.charCodeAt(0) < 128 ? null : "must be one character of ASCII",
-    },
-    "csv.first.row.as.header": {
-      type: "boolean",
-      doc: "The first row has the names of the columns; otherwise they are column01, column02 and so on.",
-      default: true,
-    },
-    "halt.on.error": {
-      type: "boolean",
-      doc: "A record that cannot be read ends the task; false: it is left out, and the log says which.",
-      default: true,
-    },
-    "batch.size": { type: "int", doc: "Records that are read at once.", default: 2000, min: 1, max: 100_000 },
-    "record.max.bytes": {
-      type: "int",
-      doc: "The longest line or row.",
-      default: 1_048_576,
-      min: 1,
-      max: 104_857_600,
-      importance: "low",
-    },
-    "poll.interval.ms": {
-      type: "long",
-      doc: "Time between two looks for new data.",
-      default: 500,
-      min: 1,
-      max: 3_600_000,
-      importance: "low",
-    },
-    "last.line.wait.ms": {
-      type: "long",
-      doc: "A last line without a line break counts as complete once its file has not changed for this long.",
-      default: 10_000,
-      min: 0,
-      importance: "low",
-    },
-  },
-  validate({ file, "input.path": directory }) {
-    const message = "say what to read: either file, or input.path for a directory";
-    return (file === null) === (directory === null)
-      ? [{ setting: file === null ? "file" : "input.path", message }]
-      : [];
-  },
+  config: FILE_SOURCE_SETTINGS,
+  validate: validateFileSource,
   task: (config) => new FileSourceTask(config),
 });

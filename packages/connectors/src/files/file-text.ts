@@ -12,26 +12,27 @@ const SHOWN_AROUND = 12;
 
 // oxlint-disable-next-line no-control-regex
 const NOT_IN_TEXT = /[\0-\x08\x0E-\x1A\x1C-\x1F]/;
-const NO_TEXT = "it is no text; unpack the file, or save it as text, a spreadsheet as CSV";
+const NO_TEXT = "it is not text; decompress the file, or save it as text (a spreadsheet as CSV)";
 
-/** Why all of a file that nobody writes to any more is one line; null: it may have no more. */
-export function lineBreakFault(bytes: Buffer): string | null {
-  const text = bytes.toString("latin1");
-  if (NOT_IN_TEXT.test(text)) return NO_TEXT;
-  return /\r./.test(text) ? "its lines end with CR alone, as on old Macs; save it with LF or CR LF" : null;
+/** Why the start of a file cannot be a CSV header row, or null. */
+export function binaryFault(bytes: Buffer): string | null {
+  return NOT_IN_TEXT.test(bytes.toString("latin1")) ? NO_TEXT : null;
 }
 
 export function textReader(charset: string): (bytes: Buffer) => FileText {
-  if (/^utf-?8$/i.test(charset))
+  const decoder = new TextDecoder(charset, { fatal: true });
+  if (decoder.encoding === "utf-8")
     return (bytes) => {
       const text = bytes.toString("utf8");
-      return {
-        text: withoutMark(text),
-        fault: text.includes("\uFFFD") && !isUtf8(bytes) ? notUtf8(bytes, text) : null,
-      };
+      return { text, fault: text.includes("\uFFFD") && !isUtf8(bytes) ? notUtf8(bytes, text) : null };
     };
-  const decoder = new TextDecoder(charset);
-  return (bytes) => ({ text: withoutMark(decoder.decode(bytes)), fault: null });
+  return (bytes) => {
+    try {
+      return { text: decoder.decode(bytes), fault: null };
+    } catch {
+      return { text: "", fault: `it is not valid ${charset}; set file.charset to the character set of the file` };
+    }
+  };
 }
 
 /** Line breaks are looked for as bytes, and in UTF-16 these are half a character. */
@@ -39,8 +40,8 @@ export function isCutAtBytes(charset: string): boolean {
   return !new TextDecoder(charset).encoding.startsWith("utf-16");
 }
 
-/** Programs of Windows begin a file with a byte-order mark. */
-function withoutMark(text: string): string {
+/** Windows programs start a file with a byte order mark. */
+export function withoutMark(text: string): string {
   return text.charCodeAt(0) === 0xfeff ? text.slice(1) : text;
 }
 

@@ -191,7 +191,7 @@ test("IO13 a record that cannot be read ends the task in words, or is left out",
   const settings = { ...quick, file: path("a.ndjson"), format: "ndjson" };
   const source = await startSource(fileSource, settings);
   await expect(source.next(1)).rejects.toThrow(
-    /a\.ndjson, the record that ends at byte 34: it is no JSON.*halt\.on\.error=false/,
+    /a\.ndjson, the record that ends at byte 34: it is not valid JSON.*halt\.on\.error=false/,
   );
   await source.stop();
   const lenient = await startSource(fileSource, { ...settings, "halt.on.error": "false" });

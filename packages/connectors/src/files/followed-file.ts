@@ -1,74 +1,70 @@
-/** One file that is read while others write to it, whatever it is called by then. */
+/** One file that is read while others append to it, rename it or overwrite it. */
 import { type FileHandle, open } from "node:fs/promises";
-import { crc32 } from "node:zlib";
-import type { FileRecord, RecordCutter } from "./record-cutter.ts";
+import type { Position } from "@vitrine/connect/plugin";
+import type { FilePosition } from "./file-position.ts";
+import { type Checksums, extended, matchesHead, matchesTail, NO_CHECKSUMS, readAt } from "./fingerprint.ts";
+import { millisOf } from "./found-files.ts";
+import { CR, type FileRecord, LF, type RecordCutter } from "./record-cutter.ts";
 
 const CHUNK_BYTES = 256 * 1024;
-/** As many bytes at the beginning tell a file from another that has got its inode. */
-const HEAD_BYTES_MAX = 1024;
-const LF = 0x0a;
-const CR = 0x0d;
+/** A file that changes all the time is reread at this average rate at most; its tail is verified on every change. */
+const VERIFIED_BYTES_PER_MS = 10_000;
+const ALWAYS_VERIFIED_BYTES = 1024 * 1024;
 
-/** How far a file was read, and how it began. */
-export interface FilePosition {
-  readonly position: number;
-  readonly headBytes: number;
-  readonly headCrc32: number;
+export interface HeaderSearch {
+  /** The number of leading records that `find` needs. */
+  readonly recordsMax: number;
+  /** Picks the header row. With `isResumed`, records were already written without a stored header position. */
+  readonly find: (records: readonly FileRecord[], isResumed: boolean) => FileRecord | null;
 }
 
 export interface FollowOptions {
-  /** `header`: null while it is looked for, and where there is none. */
+  /** `header` is null while it is being searched for, and if there is none. */
   readonly cutter: (position: number, header: Buffer | null) => RecordCutter;
-  /** The first record that it takes holds names; neither that nor what stands above is data. null: all is. */
-  readonly isHeader: ((record: Buffer) => boolean) | null;
+  /** Neither the header row nor the rows above it are data. Null if all records are data. */
+  readonly header: HeaderSearch | null;
   readonly recordBytesMax: number;
-}
-
-interface FilePlace {
-  readonly path: string;
-  readonly inode: number;
+  readonly onOverwritten?: (path: string) => void;
 }
 
 export class FollowedFile {
   path: string;
+  /** Records of the current content were skipped. */
+  hasErrors = false;
   readonly #options: FollowOptions;
-  #handle: FileHandle | null = null;
-  readonly #inode: number;
+  readonly #inode: bigint;
+  #handle: FileHandle | null;
   #cutter: RecordCutter;
-  /** After the last byte that was read. */
-  #readTo: number;
-  /** Cut, and not yet handed out: of one chunk at most. */
+  /** Position after the last byte that was read. */
+  #readTo = 0;
+  /** Records not yet returned, from one chunk at most. */
   #ready: FileRecord[] = [];
-  #head: Buffer = Buffer.alloc(0);
   #header: FileRecord | null = null;
-  /** What is there of a header that no line break ends yet. */
-  openHeader: Buffer | null = null;
-  #sizeBytes = 0;
-  /** The last record was taken without its line break, which may still come. */
-  #mayBreak = false;
+  #storedHeaderEnd: number | null = null;
+  #headless: Buffer | null = null;
+  #checksums: Checksums = NO_CHECKSUMS;
+  /** The ctime at which the checksums last matched; null if they must be verified. */
+  #verifiedChangeMs: number | null = null;
+  #nextVerificationMs = 0;
+  #mustRead = true;
+  #isDeleted = false;
+  /** The last record ended with a CR or with nothing, so the next bytes may belong to it. */
+  #seam: { readonly isAfterCr: boolean; readonly openStart: number | null } | null = null;
 
-  private constructor({ path, inode }: FilePlace, position: number, options: FollowOptions) {
+  private constructor(path: string, handle: FileHandle, inode: bigint, options: FollowOptions) {
     this.path = path;
+    this.#handle = handle;
     this.#inode = inode;
     this.#options = options;
-    this.#readTo = position;
-    this.#cutter = options.cutter(position, null);
+    this.#cutter = options.cutter(0, null);
   }
 
-  /** Goes on where `from` ended, or begins anew where the file is another one, or was cut, since. */
+  /** Resumes at `from`, or starts at the beginning if the content has been replaced since. */
   static async follow(path: string, from: FilePosition | null, options: FollowOptions): Promise<FollowedFile> {
     const handle = await open(path, "r");
     try {
-      const head = await readAt(handle, 0, HEAD_BYTES_MAX);
-      const { size, ino: inode } = await handle.stat();
-      const goesOn =
-        from !== null &&
-        size >= from.position &&
-        head.length >= from.headBytes &&
-        crc32(head.subarray(0, from.headBytes)) === from.headCrc32;
-      const file = new FollowedFile({ path, inode }, goesOn ? from.position : 0, options);
-      if (goesOn && from.position > 0) file.#mayBreak = (await readAt(handle, from.position - 1, 1))[0] !== LF;
-      file.#handle = handle;
+      const file = new FollowedFile(path, handle, (await handle.stat({ bigint: true })).ino, options);
+      if (from !== null) await file.#resume(handle, from);
       return file;
     } catch (error) {
       await handle.close();
@@ -82,67 +78,79 @@ export class FollowedFile {
 
   /** Whether `read` has something to do. */
   get hasMore(): boolean {
-    return this.#ready.length > 0 || this.#sizeBytes > this.#readTo;
+    return this.#ready.length > 0 || this.#mustRead;
   }
 
-  /** The record that holds names; null while it is incomplete. */
-  get header(): Buffer | null {
-    return this.#header?.bytes ?? null;
+  /** Whether `takeLast` may have something to return. */
+  get hasOpenRecord(): boolean {
+    return this.#cutter.isHolding;
   }
 
-  /** What a look at the directory found. A file that shrank was emptied by its writer (`copytruncate`) and begins anew. */
-  noteSize(sizeBytes: number): void {
-    this.#sizeBytes = sizeBytes;
-    if (sizeBytes >= this.#readTo) return;
-    this.#header = null;
-    this.#begin(0);
-    this.#head = Buffer.alloc(0);
+  /** Null until a row follows the header row. */
+  get header(): FileRecord | null {
+    return this.#header;
   }
 
-  /** The next records, `max` at most; none when all that is complete has been handed out. */
+  /** The first record of a file in which no header row with data below it was found. */
+  get headless(): Buffer | null {
+    return this.#headless;
+  }
+
+  /** Whether the file, with this ctime, is known to have been read to its end. */
+  isReadAt(changedMs: number): boolean {
+    return !this.hasMore && changedMs === this.#verifiedChangeMs;
+  }
+
+  /** Takes the result of a directory scan. */
+  noteStatus(sizeBytes: number, changedMs: number): void {
+    this.#isDeleted = false;
+    const isWaitingForHeader = this.#options.header !== null && this.#header === null;
+    if (changedMs !== this.#verifiedChangeMs || (sizeBytes !== this.#readTo && !isWaitingForHeader))
+      this.#mustRead = true;
+  }
+
+  /** The file has no name any more. What was appended since the last scan is still read. */
+  noteDeleted(): void {
+    if (!this.#isDeleted) this.#mustRead = true;
+    this.#isDeleted = true;
+  }
+
+  /** The next records, `max` at most; none once every complete record has been returned. */
   async read(max: number): Promise<FileRecord[]> {
-    this.#handle ??= await this.#reopen();
-    if (this.#handle === null) {
-      // It has another name by now, which the next look finds.
-      this.#sizeBytes = this.#readTo;
-      return [];
-    }
-    const { isHeader } = this.#options;
-    if (isHeader !== null && this.#header === null && !(await this.#readHeader(this.#handle, isHeader))) return [];
-    while (this.#ready.length === 0) {
-      const chunk = await readAt(this.#handle, this.#readTo, CHUNK_BYTES);
-      if (chunk.length === 0) {
-        this.#sizeBytes = this.#readTo;
-        return [];
-      }
-      const from = this.#readTo;
-      this.#readTo += chunk.length;
-      const skipped = this.#mayBreak ? lineBreakBytes(chunk) : 0;
-      this.#mayBreak = false;
-      if (skipped > 0) this.#cutter = this.#options.cutter(from + skipped, this.header);
-      this.#ready = this.#cutter.push(chunk.subarray(skipped));
-      this.#checkOpen();
-    }
+    const handle = (this.#handle ??= await this.#reopen());
+    // Without a handle the file has been renamed, and the next scan finds it.
+    if (handle === null) this.#mustRead = false;
+    while (handle !== null && this.#mustRead && this.#ready.length === 0) await this.#readChunk(handle);
     return this.#ready.splice(0, max);
   }
 
-  /** What stands at the end without a line break, once all before it has been handed out; null where there is nothing. */
+  /** The record at the end that has no line break, once all others have been returned; otherwise null. */
   takeLast(): FileRecord | null {
-    if (this.hasMore || (this.#options.isHeader !== null && this.#header === null)) return null;
+    if (this.hasMore) return null;
     const last = this.#cutter.last();
-    if (last !== null) {
-      this.#begin(last.end);
-      this.#mayBreak = last.isOpen === true;
-    }
+    if (last === null) return null;
+    const isAtEnd = last.end === this.#readTo;
+    this.#seek(last.end);
+    this.#mustRead = !isAtEnd;
+    if (last.isOpen || last.endsWithCr) this.#seam = { isAfterCr: last.endsWithCr === true, openStart: last.start };
     return last;
   }
 
-  /** What to remember of `records`, which were handed out together: the head they all share, and each one's end. */
-  async positionsOf(records: readonly FileRecord[]): Promise<FilePosition[]> {
-    const headBytes = Math.min(HEAD_BYTES_MAX, records[0]?.end ?? 0);
-    if (this.#head.length < headBytes) this.#head = await readAt(this.#handle!, 0, HEAD_BYTES_MAX);
-    const headCrc32 = crc32(this.#head.subarray(0, headBytes));
-    return records.map(({ end }) => ({ position: end, headBytes, headCrc32 }));
+  /** The offset to store once `record`, from the latest `read` or `takeLast`, is written. */
+  positionAfter({ start, end, isOpen }: FileRecord): Position {
+    const { headBytes, headCrc32, tailEnd, tailCrc32 } = this.#checksums;
+    return {
+      filename: this.path,
+      position: end,
+      headBytes,
+      headCrc32,
+      tailEnd,
+      tailCrc32,
+      changedMs: this.#verifiedChangeMs,
+      headerEnd: this.#header?.end ?? null,
+      openStart: isOpen === true ? start : null,
+      hasErrors: this.hasErrors,
+    };
   }
 
   async close(): Promise<void> {
@@ -151,11 +159,89 @@ export class FollowedFile {
     await handle?.close();
   }
 
-  /** null: its name stands for another file, or for none. */
+  async #resume(handle: FileHandle, from: FilePosition): Promise<void> {
+    const { position, changedMs, headerEnd, openStart, hasErrors, ...checksums } = from;
+    this.#checksums = checksums;
+    this.#verifiedChangeMs = changedMs;
+    this.#storedHeaderEnd = headerEnd;
+    this.hasErrors = hasErrors;
+    this.#seek(position);
+    if (!(await this.#isIntact(handle, checksums))) return this.#restart();
+    this.#checksums = await extended(handle, checksums, position, Buffer.alloc(0));
+    const previous = position === 0 ? LF : (await readAt(handle, position - 1, 1))[0];
+    if (previous !== LF) this.#seam = { isAfterCr: previous === CR, openStart };
+  }
+
+  /** Verifies after reading, so that bytes of a newer version of the file are never taken for a continuation. */
+  async #readChunk(handle: FileHandle): Promise<void> {
+    const search = this.#header === null ? this.#options.header : null;
+    const from = search === null ? this.#readTo : 0;
+    const chunk = search === null ? await readAt(handle, from, CHUNK_BYTES) : await this.#readStart(handle, search);
+    // The new checksums include the chunk, in case the file was overwritten right after it was read.
+    const checksums = await extended(handle, this.#checksums, from + chunk.length, chunk);
+    if (!(await this.#isIntact(handle, checksums))) return this.#restart();
+    this.#checksums = checksums;
+    if (search !== null) this.#findHeader(chunk, search);
+    else if (chunk.length === 0) this.#mustRead = false;
+    else this.#cut(chunk);
+  }
+
+  #cut(chunk: Buffer): void {
+    const seam = this.#seam;
+    this.#seam = null;
+    if (seam !== null && (chunk[0] === LF || (chunk[0] === CR && !seam.isAfterCr))) {
+      this.#seek(this.#readTo + 1);
+      if (chunk[0] === CR) this.#seam = { isAfterCr: true, openStart: null };
+    } else if (seam !== null && !seam.isAfterCr && seam.openStart !== null) {
+      // The writer continued a line that was taken as complete. Its rest alone would be a wrong record (IO10).
+      this.#seek(seam.openStart);
+    } else {
+      this.#readTo += chunk.length;
+      this.#ready = this.#cutter.push(chunk);
+      if (this.#cutter.openBytes > this.#options.recordBytesMax) this.#tooLong(this.#readTo - this.#cutter.openBytes);
+    }
+  }
+
+  async #isIntact(handle: FileHandle, checksums: Checksums): Promise<boolean> {
+    const nowMs = Date.now();
+    const { size, ctimeNs } = await handle.stat({ bigint: true });
+    const ctimeMs = millisOf(ctimeNs);
+    if (size < this.#readTo) return false;
+    if (ctimeMs === this.#verifiedChangeMs) return true;
+    this.#verifiedChangeMs = null;
+    if (!(await matchesTail(handle, this.#checksums)) || !(await matchesTail(handle, checksums))) return false;
+    const { headBytes } = checksums;
+    if (headBytes > ALWAYS_VERIFIED_BYTES && performance.now() < this.#nextVerificationMs) return true;
+    if (!(await matchesHead(handle, checksums))) return false;
+    this.#nextVerificationMs = performance.now() + headBytes / VERIFIED_BYTES_PER_MS;
+    // A write within the same tick of the file system's clock would not change the ctime.
+    const tickMs = ctimeMs % 1000 === 0 ? 2000 : 20;
+    if (Math.abs(nowMs - ctimeMs) > tickMs) this.#verifiedChangeMs = ctimeMs;
+    return true;
+  }
+
+  #restart(): void {
+    if (this.#readTo > 0) this.#options.onOverwritten?.(this.path);
+    this.#header = null;
+    this.#storedHeaderEnd = null;
+    this.#checksums = NO_CHECKSUMS;
+    this.#verifiedChangeMs = null;
+    this.hasErrors = false;
+    this.#seek(0);
+  }
+
+  #seek(position: number): void {
+    this.#readTo = position;
+    this.#ready = [];
+    this.#cutter = this.#options.cutter(position, this.#header?.bytes ?? null);
+    this.#seam = null;
+  }
+
+  /** Null if its name now stands for another file, or for none. */
   async #reopen(): Promise<FileHandle | null> {
     try {
       const handle = await open(this.path, "r");
-      if ((await handle.stat()).ino === this.#inode) return handle;
+      if ((await handle.stat({ bigint: true })).ino === this.#inode) return handle;
       await handle.close();
       return null;
     } catch (error) {
@@ -164,34 +250,32 @@ export class FollowedFile {
     }
   }
 
-  #begin(position: number): void {
-    this.#readTo = position;
-    this.#ready = [];
-    this.#cutter = this.#options.cutter(position, this.header);
-    this.#mayBreak = false;
-  }
-
-  async #readHeader(handle: FileHandle, isHeader: (record: Buffer) => boolean): Promise<boolean> {
+  /** Enough of the start of the file to find its header row. */
+  async #readStart(handle: FileHandle, { recordsMax }: HeaderSearch): Promise<Buffer> {
     const cutter = this.#options.cutter(0, null);
-    for (let at = 0; this.#header === null;) {
+    const chunks: Buffer[] = [];
+    for (let at = 0, count = 0; count < recordsMax;) {
       const chunk = await readAt(handle, at, CHUNK_BYTES);
-      at += chunk.length;
-      this.#header = cutter.push(chunk).find(({ bytes }) => isHeader(bytes)) ?? null;
-      if (cutter.openBytes > this.#options.recordBytesMax) this.#tooLong(0);
       if (chunk.length === 0) break;
+      chunks.push(chunk);
+      at += chunk.length;
+      count += cutter.push(chunk).length;
+      if (cutter.openBytes <= this.#options.recordBytesMax) continue;
+      if (count < 2) this.#tooLong(at - cutter.openBytes);
+      break;
     }
-    this.openHeader = this.#header === null ? (cutter.last()?.bytes ?? null) : null;
-    if (this.#header === null) {
-      this.#sizeBytes = this.#readTo;
-      return false;
-    }
-    if (this.#readTo < this.#header.end) this.#begin(this.#header.end);
-    else this.#cutter = this.#options.cutter(this.#readTo, this.header);
-    return true;
+    return Buffer.concat(chunks);
   }
 
-  #checkOpen(): void {
-    if (this.#cutter.openBytes > this.#options.recordBytesMax) this.#tooLong(this.#readTo - this.#cutter.openBytes);
+  #findHeader(start: Buffer, { find }: HeaderSearch): void {
+    const cutter = this.#options.cutter(0, null);
+    const records = [...cutter.push(start), cutter.last()].filter((record) => record !== null);
+    const stored = records.find(({ end }) => end === this.#storedHeaderEnd);
+    this.#header = stored ?? find(records, this.#readTo > 0);
+    this.#headless = this.#header === null ? (records[0]?.bytes ?? null) : null;
+    if (this.#header === null) this.#mustRead = false;
+    else if (this.#readTo < this.#header.end) this.#seek(this.#header.end);
+    else this.#cutter = this.#options.cutter(this.#readTo, this.#header.bytes);
   }
 
   #tooLong(position: number): never {
@@ -199,15 +283,4 @@ export class FollowedFile {
       `${this.path} has no line break in ${this.#options.recordBytesMax} bytes from byte ${position} on; if its records are that long, raise record.max.bytes`,
     );
   }
-}
-
-function lineBreakBytes(chunk: Buffer): number {
-  if (chunk[0] === LF) return 1;
-  return chunk[0] === CR && chunk[1] === LF ? 2 : 0;
-}
-
-async function readAt(handle: FileHandle, position: number, bytes: number): Promise<Buffer> {
-  const buffer = Buffer.allocUnsafe(bytes);
-  const { bytesRead } = await handle.read(buffer, 0, bytes, position);
-  return buffer.subarray(0, bytesRead);
 }

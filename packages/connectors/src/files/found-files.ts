@@ -7,6 +7,8 @@ export interface FoundFile {
   readonly inode: string;
   readonly sizeBytes: number;
   readonly modifiedMs: number;
+  /** The ctime, which unlike the mtime also changes when a copy preserves times. */
+  readonly changedMs: number;
 }
 
 /** More would take longer to look at than to read. */
@@ -25,12 +27,30 @@ export async function findFiles(directory: string, accepts: (name: string) => bo
     .toSorted((a, b) => a.modifiedMs - b.modifiedMs || (a.path < b.path ? -1 : 1));
 }
 
+const TRANSIENT_CODES = new Set([
+  "EMFILE",
+  "ENFILE",
+  "EIO",
+  "ESTALE",
+  "EAGAIN",
+  "EBUSY",
+  "ETIMEDOUT",
+  "ENOSPC",
+  "EDQUOT",
+]);
+
+/** Whether a file system error may go away without a change of the configuration. */
+export function isTransient(error: unknown): boolean {
+  const { code = "", cause } = error as NodeJS.ErrnoException;
+  return TRANSIENT_CODES.has(code) || (cause instanceof Error && isTransient(cause));
+}
+
 async function namesIn(directory: string): Promise<string[]> {
   try {
     return await readdir(directory);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    const why = code === "ENOENT" ? "it does not exist on this machine; create it, or mend the path" : message;
+    const why = code === "ENOENT" ? "it does not exist on this machine; create it, or correct the path" : message;
     throw new Error(`the directory ${directory} cannot be read: ${why}`, { cause: error });
   }
 }
@@ -46,11 +66,24 @@ export async function absence(path: string): Promise<string> {
   return `there is no file ${resolve(path)} on this machine yet; it is read as soon as it is there`;
 }
 
-async function seen(path: string): Promise<FoundFile | null> {
+/** Keeps microseconds, which a double holds exactly enough to compare. */
+export function millisOf(timeNs: bigint): number {
+  return Number(timeNs / 1000n) / 1000;
+}
+
+/** Null if there is no regular file at `path`. */
+export async function seen(path: string): Promise<FoundFile | null> {
   try {
-    const { ino, size, mtimeMs, ...stats } = await stat(path, { bigint: true });
-    if ((stats.mode & 0o170000n) !== 0o100000n) return null;
-    return { path, inode: String(ino), sizeBytes: Number(size), modifiedMs: Number(mtimeMs) };
+    const stats = await stat(path, { bigint: true });
+    if (!stats.isFile()) return null;
+    const { ino, size, mtimeMs, ctimeNs } = stats;
+    return {
+      path,
+      inode: String(ino),
+      sizeBytes: Number(size),
+      modifiedMs: Number(mtimeMs),
+      changedMs: millisOf(ctimeNs),
+    };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
     throw error;

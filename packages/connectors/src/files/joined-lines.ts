@@ -18,9 +18,10 @@ export function joinedLines(lines: RecordCutter, { isBeginning, bytesMax }: Join
     const last = held.at(-1);
     if (last === undefined) return [];
     const bytes = held.flatMap((line, i) => (i === 0 ? [line.bytes] : [LF, line.bytes]));
+    const { start } = held[0]!;
     held = [];
     heldBytes = 0;
-    return [{ ...last, bytes: Buffer.concat(bytes) }];
+    return [{ ...last, start, bytes: Buffer.concat(bytes) }];
   }
 
   function add(line: FileRecord): FileRecord[] {
@@ -35,6 +36,9 @@ export function joinedLines(lines: RecordCutter, { isBeginning, bytesMax }: Join
     push: (chunk) => lines.push(chunk).flatMap(add),
     get openBytes() {
       return lines.openBytes;
+    },
+    get isHolding() {
+      return held.length > 0 || lines.isHolding;
     },
     last() {
       const line = lines.last();

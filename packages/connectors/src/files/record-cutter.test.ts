@@ -27,7 +27,7 @@ test("IO10 lines end with LF or CRLF, and each knows where the next begins", () 
 });
 
 test("IO10 the same records come out however the bytes arrive", () => {
-  const text = fc.array(fc.constantFrom("a", "ü", "\n", "\r\n", '"', ",", '""')).map((parts) => parts.join(""));
+  const text = fc.array(fc.constantFrom("a", "ü", "\n", "\r\n", "\r", '"', ",", '""')).map((parts) => parts.join(""));
   fc.assert(
     fc.property(text, fc.array(fc.integer({ min: 0, max: 5 })), (whole, sizes) => {
       const bytes = Buffer.from(whole);

@@ -1,98 +1,134 @@
-/** Bytes of a file cut into records at their line breaks, each with the position after it: there reading goes on after a stop. */
+/** Splits the bytes of a file into records at LF, CR LF or CR. Each record knows where reading resumes after it. */
 
 export interface FileRecord {
   /** Without its line break. */
   readonly bytes: Buffer;
-  /** Of the byte after its line break. */
+  /** Position of its first byte. */
+  readonly start: number;
+  /** Position of the byte after its line break. */
   readonly end: number;
-  /** It was taken without its line break, which may still come. */
+  /** It was taken without a line break, so the writer may still continue it. */
   readonly isOpen?: true;
+  /** It ends with the last byte of the file, a CR, whose LF may still come. */
+  readonly endsWithCr?: true;
 }
 
 export interface RecordCutter {
-  /** What the chunk completes. */
+  /** The records that this chunk completes. */
   push(chunk: Buffer): FileRecord[];
-  /** Bytes held back, because their record has no line break yet. */
+  /** Bytes held back because their record has no line break yet. */
   readonly openBytes: number;
-  /** The first record that is held back, where the file ends; null: none. What follows it is to be cut anew. */
+  /** Whether anything is held back. */
+  readonly isHolding: boolean;
+  /** The first record that is held back at the end of the file, or null. A new cutter must read what follows it. */
   last(): FileRecord | null;
 }
 
-const LF = 0x0a;
-const CR = 0x0d;
-const QUOTE = 0x22;
+export const LF = 0x0a;
+export const CR = 0x0d;
+const SPACE = 0x20;
+const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
 
-/** Finds where records end; lines and CSV differ in nothing else. */
-interface LineBreaks {
-  /** Index of the line break that ends a record at or after `from`, or -1. */
-  next(bytes: Buffer, from: number): number;
-}
+/** Returns the index of the CR or LF that ends a record at or after `from`, or -1. `at` is the chunk's position. */
+type FindBreak = (chunk: Buffer, from: number, at: number) => number;
 
 class Cutter implements RecordCutter {
-  readonly #breaks: LineBreaks;
-  /** Of the first byte of what is open. */
+  readonly #findBreak: FindBreak;
+  /** Position of the first byte that is held back. */
   #position: number;
   #open: Buffer[] = [];
+  /** The last chunk ended with a CR, and the next one may start with its LF. */
+  #endsWithCr = false;
   openBytes = 0;
 
-  constructor(position: number, breaks: LineBreaks) {
+  constructor(position: number, findBreak: FindBreak) {
     this.#position = position;
-    this.#breaks = breaks;
+    this.#findBreak = findBreak;
+  }
+
+  get isHolding(): boolean {
+    return this.openBytes > 0 || this.#endsWithCr;
   }
 
   push(chunk: Buffer): FileRecord[] {
+    if (chunk.length === 0) return [];
     const records: FileRecord[] = [];
     let from = 0;
-    for (;;) {
-      const at = this.#breaks.next(chunk, from);
-      if (at === -1) break;
-      records.push(this.#close(chunk.subarray(from, at), 1));
-      from = at + 1;
+    if (this.#endsWithCr) {
+      from = chunk[0] === LF ? 1 : 0;
+      records.push(this.#close(chunk.subarray(0, 0), 1 + from));
     }
-    if (from < chunk.length) {
-      this.#open.push(chunk.subarray(from));
-      this.openBytes += chunk.length - from;
+    const at = this.#position + this.openBytes - from;
+    let end = this.#findBreak(chunk, from, at);
+    for (; end !== -1; end = this.#findBreak(chunk, from, at)) {
+      this.#endsWithCr = chunk[end] === CR && end === chunk.length - 1;
+      if (this.#endsWithCr) break;
+      const breakBytes = chunk[end] === CR && chunk[end + 1] === LF ? 2 : 1;
+      records.push(this.#close(chunk.subarray(from, end), breakBytes));
+      from = end + breakBytes;
     }
+    const rest = chunk.subarray(from, this.#endsWithCr ? end : chunk.length);
+    if (rest.length > 0) this.#open.push(rest);
+    this.openBytes += rest.length;
     return records;
   }
 
   last(): FileRecord | null {
+    if (this.#endsWithCr) return { ...this.#close(Buffer.alloc(0), 1), endsWithCr: true };
     return this.openBytes === 0 ? null : { ...this.#close(Buffer.alloc(0), 0), isOpen: true };
   }
 
   #close(rest: Buffer, breakBytes: number): FileRecord {
     const bytes = this.openBytes === 0 ? rest : Buffer.concat([...this.#open, rest]);
+    const start = this.#position;
     this.#open = [];
     this.openBytes = 0;
+    this.#endsWithCr = false;
     this.#position += bytes.length + breakBytes;
-    return { bytes: bytes.at(-1) === CR ? bytes.subarray(0, -1) : bytes, end: this.#position };
+    return { bytes, start, end: this.#position };
   }
 }
 
 export function lineCutter(position: number): RecordCutter {
-  return new Cutter(position, { next: (bytes, from) => bytes.indexOf(LF, from) });
+  // Most files have only one kind of line break, so the search for the other kind runs once per chunk.
+  let [searchedAt, lf, cr] = [-1, -1, -1];
+  return new Cutter(position, (chunk, from, at) => {
+    const isNewChunk = at !== searchedAt;
+    searchedAt = at;
+    if (isNewChunk || (lf !== -1 && lf < from)) lf = chunk.indexOf(LF, from);
+    if (isNewChunk || (cr !== -1 && cr < from)) cr = chunk.indexOf(CR, from);
+    return lf === -1 || cr === -1 ? Math.max(lf, cr) : Math.min(lf, cr);
+  });
 }
 
-/** A line break between quotes belongs to its cell. Position must be the beginning of a row. `separators`: each may stand between cells. */
-export function csvCutter(position: number, separators: readonly string[]): RecordCutter {
+export interface CsvQuoting {
+  /** Default `"`. */
+  readonly quote?: string;
+  /** Spaces may precede the opening quote of a cell. */
+  readonly isSpaced?: boolean;
+}
+
+/** A line break between quotes belongs to its cell. `position` must be the start of a row. */
+export function csvCutter(position: number, separators: readonly string[], quoting: CsvQuoting = {}): RecordCutter {
+  const quote = (quoting.quote ?? '"').charCodeAt(0);
+  const isSpaced = quoting.isSpaced ?? false;
   const separates = new Uint8Array(256);
   for (const separator of separators) separates[separator.charCodeAt(0)] = 1;
-  let quoted = false;
-  /** Before a quote that opens a cell, or the second of a doubled one. */
+  let isQuoted = false;
+  /** A quote here would open a cell, or be the second of a doubled quote. */
   let mayOpen = true;
-  return new Cutter(position, {
-    next(bytes, from) {
-      for (let i = from; i < bytes.length; i++) {
-        const byte = bytes[i];
-        if (byte === QUOTE) {
-          if (quoted || mayOpen) quoted = !quoted;
-          mayOpen = true;
-        } else if (byte === LF && !quoted) {
-          mayOpen = true;
-          return i;
-        } else mayOpen = separates[byte!] === 1;
-      }
-      return -1;
-    },
+  return new Cutter(position, (chunk, from, at) => {
+    for (let i = from; i < chunk.length; i++) {
+      const byte = chunk[i]!;
+      if (byte === quote) {
+        mayOpen ||= isQuoted;
+        if (mayOpen) isQuoted = !isQuoted;
+      } else if ((byte === LF || byte === CR) && !isQuoted) {
+        mayOpen = true;
+        return i;
+      } else if (separates[byte] === 1) mayOpen = true;
+      else mayOpen &&= (isSpaced && byte === SPACE) || (at + i < 3 && byte === BYTE_ORDER_MARK[at + i]);
+    }
+    return -1;
   });
 }
