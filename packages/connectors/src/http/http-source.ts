@@ -1,141 +1,232 @@
-/** Asks a server again and again, and writes what is new in its answers. */
+/** Polls a list over HTTP, page by page, and writes its new items. */
 import type { ConnectValue, Position, SourceContext, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
-import { defineSource, parseJson } from "@vitrine/connect/plugin";
+import { defineSource, jsonOf } from "@vitrine/connect/plugin";
+import { objectOf, ownValue } from "@vitrine/core";
 import { crc32 } from "node:zlib";
 import { pause } from "../pause.ts";
-import { fillAddress } from "./address-template.ts";
-import { type HttpAnswer, checkHeaders, checkUrl, headersOf, httpCall, outcome } from "./http-call.ts";
-import { checkPointer, valueAt } from "./json-pointer.ts";
-import { BEGINNING, type ListPosition, newItems } from "./new-items.ts";
+import { epochNanosOf } from "../time-text.ts";
+import {
+  HTTP_SOURCE_SETTINGS,
+  type HttpSourceConfig,
+  type OffsetFields,
+  offsetFieldsOf,
+  validateHttpSource,
+} from "./http-source-settings.ts";
+import { valueAt } from "./json-pointer.ts";
+import { fetchPage, firstRequest, type ListPage, type ListRequest } from "./list-request.ts";
+import { type ItemBatch, ListTraversal, PageTrail } from "./list-traversal.ts";
+import { BEGINNING, type ListPosition } from "./new-items.ts";
 
-const NOT_MODIFIED = 304;
+/** Items of this many full-size responses are held in memory. */
+const HELD_RESPONSES = 4;
 
-interface HttpSourceConfig {
-  readonly "http.request.url": string;
-  readonly "http.request.method": "GET" | "POST";
-  readonly "http.request.headers": readonly string[];
-  readonly "http.request.body": string | null;
-  readonly "http.headers.authorization": string | null;
-  readonly "http.response.list.pointer": string;
-  readonly "http.response.record.key.pointer": string | null;
-  readonly "http.response.record.offset.pointer": string | null;
-  readonly "http.offset.initial": string;
-  readonly "http.timer.interval.millis": number;
-  readonly "http.client.read.timeout.millis": number;
-  readonly "http.response.max.bytes": number;
-  readonly "kafka.topic": string;
+/** The source offset. */
+interface Progress extends ListPosition {
+  /** The other named offset fields of the newest item. */
+  readonly values?: Readonly<Record<string, string>>;
+  /** Without an offset field: the checksum of the list that was last written completely. */
+  readonly sum?: number | null;
+}
+
+/** A list without an offset field, which is written completely whenever it changes. */
+interface Snapshot {
+  url: string | null;
+  readonly trail: PageTrail;
+  items: ConnectValue[];
+  heldBytes: number;
+  sum: number;
 }
 
 class HttpSourceTask implements SourceTask {
   readonly #config: HttpSourceConfig;
-  #position: ListPosition = BEGINNING;
-  /** Of the last answer that was read whole, and the address that gave it: to another it says nothing. */
-  #etag: { readonly value: string; readonly url: string } | null = null;
-  #sum: number | null = null;
+  readonly #fields: OffsetFields;
+  readonly #partition: Position;
+  /** Stored with the position: a checksum of the settings other than the URL that select the list, and its order. */
+  readonly #identity: { readonly list: number; readonly markPointer: string | null };
+  #progress: Progress = BEGINNING;
+  /** Of a list with a single page. An ETag is only sent with the request that returned it. */
+  #etag: (ListRequest & { readonly value: string }) | null = null;
+  /** The poll in progress. After a transient error it continues with the page that failed. */
+  #current: { readonly first: ListRequest; readonly pages: ListTraversal | Snapshot; count: number } | null = null;
+  #ready: SourceRecord[][] = [];
   #nextMs = 0;
 
   constructor(config: HttpSourceConfig) {
     this.#config = config;
+    this.#fields = offsetFieldsOf(config);
+    this.#partition = { url: config["http.request.url"] };
+    const { "http.request.params": params, "http.request.body": body, "http.response.list.pointer": list } = config;
+    this.#identity = { list: crc32(JSON.stringify([params, body, list])), markPointer: this.#markPointer };
   }
 
-  async start({ offsets }: SourceContext): Promise<void> {
-    const [kept = null] = await offsets([this.#partition]);
-    if (kept === null) return;
-    const { mark = null, seen = [], etag = null, sum = null } = kept;
-    this.#position = { mark: mark as ListPosition["mark"], seen: seen as number[] };
-    // With ${offset} it came from the address before this one.
-    if (etag !== null && !this.#config["http.request.url"].includes("${offset}"))
-      this.#etag = { value: etag as string, url: this.#url };
-    this.#sum = sum as number | null;
-  }
-
-  get #partition(): Position {
-    return { url: this.#config["http.request.url"] };
-  }
-
-  get #url(): string {
-    const offset = String(this.#position.mark ?? this.#config["http.offset.initial"]);
-    return fillAddress(this.#config["http.request.url"], () => offset);
+  async start({ offsets, log }: SourceContext): Promise<void> {
+    const [stored = null] = await offsets([this.#partition]);
+    if (stored === null) return;
+    const { list, markPointer } = this.#identity;
+    // Offsets of earlier releases have neither field.
+    const isSameField = markPointer === null || (stored["markPointer"] ?? markPointer) === markPointer;
+    if ((stored["list"] ?? list) === list && isSameField) this.#progress = { ...BEGINNING, ...stored };
+    else log("info", "the request or its pointers have changed, so the list is read from http.offset.initial");
   }
 
   async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
+    const intervalMs = this.#config["http.timer.interval.millis"];
+    if (this.#ready.length > 0) return this.#ready.shift()!;
     await pause(Math.max(0, this.#nextMs - performance.now()), signal);
     if (signal.aborted) return [];
-    // Also after a failure: a server in trouble is not asked more often.
-    this.#nextMs = performance.now() + this.#config["http.timer.interval.millis"];
-    const url = this.#url;
-    const answer = await this.#ask(url, signal);
-    if (answer === null) return [];
-    const etag = answer.headers.get("etag");
-    const sum = crc32(answer.text);
-    if (sum === this.#sum) return [];
-    const records = this.#recordsOf(answer.text, { etag, sum });
-    this.#etag = etag === null ? null : { value: etag, url };
-    this.#sum = sum;
-    return records;
-  }
-
-  async #ask(url: string, signal: AbortSignal): Promise<HttpAnswer | null> {
-    const { "http.request.method": method, "http.request.body": body } = this.#config;
-    const answer = await httpCall({
-      url,
-      method,
-      headers: {
-        Accept: "application/json",
-        ...headersOf(this.#config["http.request.headers"], this.#config["http.headers.authorization"]),
-        ...(this.#etag?.url === url ? { "If-None-Match": this.#etag.value } : {}),
-      },
-      body: method === "GET" ? null : body,
-      timeoutMs: this.#config["http.client.read.timeout.millis"],
-      answerBytesMax: this.#config["http.response.max.bytes"],
-      signal,
-    }).catch((error: unknown) => {
-      if (signal.aborted) return null;
-      throw error;
-    });
-    if (answer === null || answer.status === NOT_MODIFIED) return null;
-    if (answer.status >= 300) throw new Error(`${new URL(url).origin} ${outcome(answer)}`);
-    return answer;
-  }
-
-  /** The answer counts as read once its last record is written. */
-  #recordsOf(text: string, read: { readonly etag: string | null; readonly sum: number }): SourceRecord[] {
-    const { "http.response.list.pointer": pointer, "http.response.record.offset.pointer": offsetPointer } =
-      this.#config;
-    const found = this.#parse(text, pointer);
-    const items = Array.isArray(found) ? (found as readonly ConnectValue[]) : [found];
-    const fresh =
-      offsetPointer === null
-        ? items.map((item) => ({ item, position: BEGINNING }))
-        : newItems(items, offsetPointer, this.#position);
-    this.#position = fresh.at(-1)?.position ?? this.#position;
-    return fresh.map(({ item, position }, i) => ({
-      topic: this.#config["kafka.topic"],
-      key: { value: this.#keyOf(item) },
-      value: { value: item },
-      sourcePartition: this.#partition,
-      sourceOffset: { ...position, ...(i === fresh.length - 1 ? read : {}) },
-    }));
-  }
-
-  #keyOf(item: ConnectValue): ConnectValue {
-    const pointer = this.#config["http.response.record.key.pointer"];
-    return pointer === null ? null : (valueAt(item, pointer) ?? null);
-  }
-
-  #parse(text: string, pointer: string): ConnectValue {
-    const place = new URL(this.#config["http.request.url"].replaceAll(/\$\{[\w.]+\}/g, "x")).origin;
-    let document: ConnectValue;
+    // A server that fails is not polled more often than one that works.
+    this.#nextMs = performance.now() + intervalMs;
+    const isOverlap = (this.#progress.overlap ?? null) !== null;
     try {
-      document = parseJson(text);
+      do await this.#readPage(signal);
+      while (this.#current !== null && this.#ready.length === 0);
     } catch (error) {
-      throw new Error(`${place} answers with what is no JSON: ${(error as Error).message}`, { cause: error });
+      if (signal.aborted) return [];
+      throw error;
     }
-    const found = valueAt(document, pointer);
-    if (found === undefined)
-      throw new Error(`the answer of ${place} has nothing at ${pointer}; look at http.response.list.pointer`);
-    return found;
+    const catchUpMs = this.#config["http.timer.catchup.interval.millis"];
+    if (this.#current !== null) this.#nextMs = 0;
+    else if (this.#ready.length > 0 && catchUpMs !== null) this.#nextMs = performance.now() + catchUpMs;
+    else if (this.#ready.length === 0 && isOverlap) this.#endOverlap();
+    return this.#ready.shift() ?? [];
   }
+
+  get #markPointer(): string | null {
+    const { markName, pointers } = this.#fields;
+    return markName === null ? null : pointers.get(markName)!;
+  }
+
+  /** The overlapping request found nothing, so the one from the newest mark follows at once. */
+  #endOverlap(): void {
+    const overlapping = this.#firstRequest();
+    this.#progress = { ...this.#progress, overlap: null };
+    if (!isSame(overlapping, this.#firstRequest())) this.#nextMs = 0;
+  }
+
+  #firstRequest(): ListRequest {
+    const { initial } = this.#fields;
+    const markName = this.#fields.markName ?? "";
+    const { mark, overlap, values = {} } = this.#progress;
+    return firstRequest(this.#config, (name = markName) => {
+      const stored = name === markName ? (overlap ?? mark) : ownValue(values, name);
+      return String(stored ?? initial.get(name) ?? "");
+    });
+  }
+
+  async #readPage(signal: AbortSignal): Promise<void> {
+    const current = (this.#current ??= this.#begin());
+    const { first, pages } = current;
+    const isFirst = current.count === 0;
+    const etag = isFirst && this.#etag !== null && isSame(this.#etag, first) ? this.#etag.value : null;
+    const page = await fetchPage(this.#config, { ...first, url: pages.url! }, etag, signal);
+    current.count++;
+    if (page === null && etag === null)
+      throw new Error(`${new URL(first.url).origin} responded 304 to a request without an ETag`);
+    if (page !== null) {
+      this.#etag = isFirst && page.nextUrl === null && page.etag !== null ? { ...first, value: page.etag } : null;
+      if (pages instanceof ListTraversal) this.#takeNew(pages, page);
+      else this.#takeAll(pages, page);
+    }
+    if (page === null || pages.url === null) this.#current = null;
+  }
+
+  #begin() {
+    const first = this.#firstRequest();
+    const markPointer = this.#markPointer;
+    const pages: ListTraversal | Snapshot =
+      markPointer === null
+        ? { url: first.url, trail: new PageTrail(), items: [], heldBytes: 0, sum: 0 }
+        : new ListTraversal({
+            firstUrl: first.url,
+            from: this.#progress,
+            markPointer,
+            isNewestFirst: this.#config["http.response.list.order.direction"] === "DESC",
+            heldBytesMax: this.#config["http.response.max.bytes"] * HELD_RESPONSES,
+          });
+    return { first, pages, count: 0 };
+  }
+
+  #takeNew(traversal: ListTraversal, { items, nextUrl, unfollowed }: ListPage): void {
+    if (unfollowed !== null && traversal.leavesGap(items)) throw unreadPages(unfollowed);
+    for (const batch of traversal.take(items, nextUrl)) {
+      const items = batch.items.map(({ item }) => item);
+      this.#emit(items, this.#progressAfter(batch));
+    }
+  }
+
+  #progressAfter({ items, position }: ItemBatch): Progress {
+    const { mark, seen, overlap = null } = position;
+    const { pointers, markName } = this.#fields;
+    const last = items.at(-1)!;
+    if (last.mark !== mark) return { ...this.#progress, mark, seen, overlap };
+    const others = [...pointers].filter(([name]) => name !== markName);
+    const values = others.map(([name, pointer]): [string, string] => {
+      const value = valueAt(last.item, pointer) ?? "";
+      return [name, typeof value === "string" ? value : jsonOf(value)];
+    });
+    return { mark, seen, overlap, values: objectOf(values) };
+  }
+
+  #takeAll(snapshot: Snapshot, { items, nextUrl, unfollowed, text }: ListPage): void {
+    if (unfollowed !== null) throw unreadPages(unfollowed);
+    snapshot.url = snapshot.trail.follow(snapshot.url!, nextUrl, items.length);
+    // A page's cursor may differ each time, although its items are the same.
+    snapshot.sum = crc32(nextUrl === null ? text : jsonOf(items), snapshot.sum);
+    for (const item of items) snapshot.items.push(item);
+    snapshot.heldBytes += text.length;
+    if (snapshot.url === null) {
+      if (snapshot.sum !== this.#progress.sum) this.#emit(snapshot.items, { ...BEGINNING, sum: snapshot.sum });
+    } else if (snapshot.heldBytes > this.#config["http.response.max.bytes"] * HELD_RESPONSES) {
+      this.#emit(snapshot.items.splice(0), BEGINNING);
+      snapshot.heldBytes = 0;
+    }
+  }
+
+  /** Only the last record moves the offset. */
+  #emit(items: readonly ConnectValue[], progress: Progress): void {
+    const before = { ...this.#progress, sum: null, ...this.#identity };
+    const after = { ...progress, ...this.#identity };
+    const records = items.map((item, i) => this.#record(item, i === items.length - 1 ? after : before));
+    if (records.length > 0) this.#ready.push(records);
+    this.#progress = progress;
+  }
+
+  #record(item: ConnectValue, sourceOffset: Position): SourceRecord {
+    const { "http.response.record.pointer": valuePointer, "http.response.record.timestamp.pointer": timePointer } =
+      this.#config;
+    const keyPointer = this.#config["http.response.record.key.pointer"] ?? this.#fields.pointers.get("key");
+    const value = valueAt(item, valuePointer);
+    if (value === undefined)
+      throw new Error(
+        `an item has nothing at ${valuePointer} (http.response.record.pointer): ${jsonOf(item).slice(0, 200)}`,
+      );
+    return {
+      topic: this.#config["kafka.topic"],
+      key: { value: keyPointer === undefined ? null : (valueAt(item, keyPointer) ?? null) },
+      value: { value },
+      timestampMs: timePointer === null ? null : timestampOf(valueAt(item, timePointer) ?? null),
+      sourcePartition: this.#partition,
+      sourceOffset,
+    };
+  }
+}
+
+const isSame = (a: ListRequest, b: ListRequest) => a.url === b.url && a.body === b.body;
+
+function unreadPages(pointer: string): Error {
+  return new Error(
+    `the response announces more pages at ${pointer}, whose items would be skipped; set http.response.next.page.pointer and http.request.cursor.parameter, or http.response.next.page.pointer=none to read only the first page`,
+  );
+}
+
+function timestampOf(value: ConnectValue): number | null {
+  if (value === null) return null;
+  const text = typeof value === "string" ? value : jsonOf(value);
+  const nanos = /^\d{1,15}$/.test(text) ? BigInt(text) * 1_000_000n : epochNanosOf(text);
+  if (nanos !== null && nanos >= 0n) return Number(nanos / 1_000_000n);
+  throw new Error(
+    `${text.slice(0, 100)} (http.response.record.timestamp.pointer) is not a time since 1970 in ISO 8601, RFC 1123 or milliseconds`,
+  );
 }
 
 export const httpSource = defineSource({
@@ -143,75 +234,8 @@ export const httpSource = defineSource({
   aliases: ["HttpSourceConnector", "com.github.castorm.kafka.connect.http.HttpSourceConnector"],
   version: "1.0",
   type: "source",
-  doc: "Asks a server by HTTP again and again, and writes what is new.",
-  config: {
-    "kafka.topic": { type: "string", doc: "The topic to write to.", importance: "high" },
-    "http.request.url": {
-      type: "string",
-      doc: "The address to ask; ${offset} stands for how far the list was read.",
-      importance: "high",
-      check: (value) => {
-        const odd = /\$\{(?!offset\})[^}]*\}?/.exec(value)?.[0];
-        return odd === undefined ? checkUrl(value) : `${odd} is unknown; there is \${offset}`;
-      },
-    },
-    "http.request.method": { type: "string", doc: "How it is asked.", default: "GET", oneOf: ["GET", "POST"] },
-    "http.request.headers": {
-      type: "list",
-      doc: "Headers to send, each as Name: value.",
-      default: [],
-      check: checkHeaders,
-    },
-    "http.request.body": { type: "string", doc: "What a POST says.", default: null },
-    "http.headers.authorization": {
-      type: "password",
-      doc: "The Authorization header, for example Bearer and a token.",
-      default: null,
-    },
-    "http.response.list.pointer": {
-      type: "string",
-      doc: "Where the list stands in the answer, as a JSON pointer; each of its items becomes a record.",
-      default: "/",
-      check: checkPointer,
-      importance: "high",
-    },
-    "http.response.record.key.pointer": {
-      type: "string",
-      doc: "Where an item has what makes the record's key.",
-      default: null,
-      check: checkPointer,
-    },
-    "http.response.record.offset.pointer": {
-      type: "string",
-      doc: "Where an item has an id or a time that grows; without it all items are written whenever the answer changes.",
-      default: null,
-      check: checkPointer,
-      importance: "high",
-    },
-    "http.offset.initial": { type: "string", doc: "What ${offset} stands for at first.", default: "" },
-    "http.timer.interval.millis": {
-      type: "long",
-      doc: "Time between two calls.",
-      default: 60_000,
-      min: 1,
-      max: 86_400_000,
-    },
-    "http.client.read.timeout.millis": {
-      type: "int",
-      doc: "Time until a call counts as failed.",
-      default: 30_000,
-      min: 1,
-      max: 600_000,
-      importance: "low",
-    },
-    "http.response.max.bytes": {
-      type: "int",
-      doc: "The longest answer that is read.",
-      default: 16_777_216,
-      min: 1,
-      max: 268_435_456,
-      importance: "low",
-    },
-  },
+  doc: "Polls a list over HTTP and writes its new items.",
+  config: HTTP_SOURCE_SETTINGS,
+  validate: validateHttpSource,
   task: (config) => new HttpSourceTask(config),
 });

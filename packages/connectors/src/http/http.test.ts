@@ -154,7 +154,7 @@ test("IO30 the offset goes into the address, and an answer that did not change i
 test.each([
   [{ status: 404, body: "no such list" }, "answered 404: no such list"],
   [{ status: 302, headers: { location: "http://elsewhere/" } }, "points to http://elsewhere/"],
-  [{ body: "<html>" }, "what is no JSON"],
+  [{ body: "<html>" }, "is not valid JSON"],
   [{ body: `"${"x".repeat(100)}"` }, "more than 100 bytes"],
   [{ body: '{"other":1}' }, "has nothing at /data"],
 ])("IO5 an answer that will not do ends the task in words: %j", async (answer, words) => {

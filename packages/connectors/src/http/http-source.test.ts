@@ -1,0 +1,131 @@
+import { crc32 } from "node:zlib";
+import { startSource, type TestedSource } from "@vitrine/connect/testing";
+import { expect, test } from "vitest";
+import { startListServer } from "../../test/list-server.ts";
+import { httpSource } from "./http-source.ts";
+
+const start = (url: string, more: Record<string, string> = {}, offsets: TestedSource["offsets"] = new Map()) => {
+  const common = {
+    "kafka.topic": "t",
+    "http.timer.interval.millis": "1",
+    "http.response.record.offset.pointer": "/id",
+  };
+  return startSource(httpSource, { ...common, "http.request.url": url, ...more }, { offsets });
+};
+const ids = async (source: TestedSource, count: number) =>
+  (await source.next(count)).map(({ value }) => (value.value as { id: unknown }).id);
+const json = (value: unknown) => ({ body: JSON.stringify(value) });
+
+test("IO34 a next link to another origin is not requested", async () => {
+  await using other = await startListServer(() => json([]));
+  await using server = await startListServer(() => ({ headers: { link: `<${other.url}/2>; rel=next` }, body: "[]" }));
+  const source = await start(server.url, { "http.headers.authorization": "Bearer secret" });
+  await expect(source.next(1)).rejects.toThrow(`links to a next page at ${other.url}, which is not followed`);
+  expect(other.requests).toEqual([]);
+  await source.stop();
+});
+
+test("IO34 pages that are announced but cannot be requested fail the task, unless paging is off", async () => {
+  await using server = await startListServer(() => json({ data: [{ id: 9 }, { id: 8 }], meta: { next_cursor: "x" } }));
+  const settings = { "http.response.list.pointer": "/data" };
+  await expect((await start(server.url, settings)).next(1)).rejects.toThrow("more pages at /meta/next_cursor");
+  expect(await ids(await start(server.url, { ...settings, "http.response.next.page.pointer": "none" }), 2)).toEqual([
+    8, 9,
+  ]);
+});
+
+test("IO34 with DESC, pages behind the stored position are not requested", async () => {
+  let newest = 6;
+  await using server = await startListServer(({ url }) => {
+    const from = Number(url.searchParams.get("before") ?? newest + 1) - 1;
+    const link =
+      from > 2 ? { link: `</a,b>; title="rel=next, x"; rel="prev", <?before=${from - 1}>; rel="last next"` } : {};
+    return { headers: link, ...json([{ id: from }, { id: from - 1 }]) };
+  });
+  const source = await start(server.url, { "http.response.list.order.direction": "desc" });
+  expect(await ids(source, 6)).toEqual([1, 2, 3, 4, 5, 6]);
+  newest = 8;
+  server.requests.length = 0;
+  expect(await ids(source, 2)).toEqual([7, 8]);
+  expect(server.requests.map(({ url }) => url.search)).toEqual(["", "?before=7"]);
+});
+
+test("IO34 a list without an offset field is written with all its pages when one of them changes", async () => {
+  let last = "c";
+  await using server = await startListServer(({ url }) =>
+    json(url.search === "" ? { results: [{ id: "a" }], next: "?page=2" } : { results: [{ id: last }], next: null }),
+  );
+  const settings = { "kafka.topic": "t", "http.request.url": server.url, "http.timer.interval.millis": "1" };
+  const source = await startSource(httpSource, { ...settings, "http.response.list.pointer": "/results" });
+  expect(await ids(source, 2)).toEqual(["a", "c"]);
+  const next = ids(source, 2);
+  await expect.poll(() => server.requests.length, { interval: 5 }).toBeGreaterThan(5);
+  last = "b";
+  expect(await next).toEqual(["a", "b"]);
+});
+
+test("IO36 an item that moves to an earlier page between two requests is not skipped", async () => {
+  const list = [1, 2, 3, 4].map((id) => ({ id }));
+  await using server = await startListServer(({ url }) => {
+    if (url.search === "") return { headers: { link: "<?page=2>; rel=next" }, ...json(list.slice(0, 2)) };
+    if (list[0]!.id === 1) list.shift();
+    return json(list.slice(2));
+  });
+  expect(await ids(await start(server.url), 1)).toEqual([1, 2, 3, 4]);
+});
+
+test("IO35 equal times on both sides of a page limit are read from a server that excludes the given time", async () => {
+  const list = [1, 2, 3, 3, 4, 5].map((second, id) => ({ id, at: `2026-01-01T00:00:0${second}Z` }));
+  await using server = await startListServer(({ url }) =>
+    json(list.filter(({ at }) => at > url.searchParams.get("after")!).slice(0, 3)),
+  );
+  const source = await start(`${server.url}/?after=\${offset}`, { "http.response.record.offset.pointer": "/at" });
+  expect(await ids(source, 6)).toEqual([0, 1, 2, 3, 4, 5]);
+});
+
+test("IO37 a position of the previous release resumes; one of another request does not", async () => {
+  await using server = await startListServer(() => json([{ id: 1 }, { id: 2 }, { id: 3 }]));
+  const stored = { mark: 2, seen: [crc32('{"id":2}')], etag: null, sum: 1 };
+  const first = await start(server.url, {}, new Map([[JSON.stringify({ url: server.url }), stored]]));
+  expect(await ids(first, 1)).toEqual([3]);
+  expect(await ids(await start(`${server.url}/other`, {}, first.offsets), 1)).toEqual([1, 2, 3]);
+  expect(await ids(await start(server.url, { "http.request.params": "shop=2" }, first.offsets), 1)).toEqual([1, 2, 3]);
+});
+
+test("castorm's named offsets, parameters, body template and Basic authentication", async () => {
+  await using server = await startListServer(({ body }) =>
+    json({
+      hits: [body.includes('"0"') ? { _id: 'a"', t: 5, _source: { id: 1 } } : { _id: "b", t: 6, _source: { id: 2 } }],
+    }),
+  );
+  const source = await start(server.url, {
+    "http.request.method": "POST",
+    "http.request.params": "q=updated >= ${offset.timestamp} & size=1",
+    "http.request.body": '{"after":[${offset.timestamp},"${offset.key}"]}',
+    "http.offset.initial": "timestamp=1, key=0",
+    "http.response.list.pointer": "/hits",
+    "http.response.record.pointer": "/_source",
+    "http.response.record.offset.pointer": "key=/_id, timestamp=/t",
+    "http.auth.type": "Basic",
+    "http.auth.user": "u",
+    "http.auth.password": "p",
+  });
+  expect((await source.next(2)).map(({ key, value }) => [key!.value, value.value])).toEqual([
+    ['a"', { id: 1 }],
+    ["b", { id: 2 }],
+  ]);
+  expect(server.requests.map(({ url, body, headers }) => [url.search, body, headers.authorization])).toEqual([
+    ["?q=updated%20%3E%3D%201&size=1", '{"after":[1,"0"]}', "Basic dTpw"],
+    ["?q=updated%20%3E%3D%205&size=1", '{"after":[5,"a\\""]}', "Basic dTpw"],
+  ]);
+});
+
+test("IO30 a body is decoded by its charset or rejected", async () => {
+  const body = Buffer.from('[{"id":"é"}]', "latin1");
+  await using server = await startListServer(({ url }) => ({
+    body,
+    headers: { "content-type": `text/json; ${url.search.slice(1)}` },
+  }));
+  await expect((await start(server.url)).next(1)).rejects.toThrow("is not valid utf-8");
+  expect(await ids(await start(`${server.url}/?charset=iso-8859-1`), 1)).toEqual(["é"]);
+});
