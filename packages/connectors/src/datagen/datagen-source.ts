@@ -3,14 +3,14 @@ import type { Position, Schema, SourceContext, SourceRecord, SourceTask } from "
 import { defineSource } from "@vitrine/connect/plugin";
 import { ownValue, randomBelow, seededRandom } from "@vitrine/core";
 import { pause } from "../pause.ts";
-import { QUICKSTARTS, type Quickstart } from "./quickstarts.ts";
+import type { RecordSet } from "./quickstarts.ts";
+import { QUICKSTARTS, type RecordSetConfig, RecordSetError, recordSetOf } from "./record-set.ts";
 
 /** Few enough to be gone before memory is cleared up. */
 const BATCH_MAX = 2_000;
 
-interface DatagenConfig {
+interface DatagenConfig extends RecordSetConfig {
   readonly "kafka.topic": string;
-  readonly quickstart: string;
   readonly "max.interval": number;
   readonly iterations: number;
   readonly "random.seed": number;
@@ -18,8 +18,8 @@ interface DatagenConfig {
 
 class DatagenTask implements SourceTask {
   readonly #config: DatagenConfig;
-  readonly #quickstart: Quickstart;
-  readonly #keySchema: Schema;
+  #set: RecordSet | null = null;
+  #keySchema: Schema = { type: "string", optional: true };
   #task = 0;
   #partition: Position = {};
   #iteration = 0;
@@ -27,12 +27,12 @@ class DatagenTask implements SourceTask {
 
   constructor(config: DatagenConfig) {
     this.#config = config;
-    this.#quickstart = QUICKSTARTS.find(({ name }) => name === config.quickstart)!;
-    const { schema, keyField } = this.#quickstart;
-    this.#keySchema = schema.fields!.find(({ field }) => field === keyField)!.schema;
   }
 
   async start({ task, offsets }: SourceContext): Promise<void> {
+    this.#set = await recordSetOf(this.#config);
+    const { schema, keyField } = this.#set;
+    this.#keySchema = schema.fields!.find(({ field }) => field === keyField)?.schema ?? this.#keySchema;
     this.#task = task;
     this.#partition = { "task.id": task };
     const [kept] = await offsets([this.#partition]);
@@ -62,12 +62,12 @@ class DatagenTask implements SourceTask {
   }
 
   #record(random: ReturnType<typeof seededRandom>): SourceRecord {
-    const { schema, keyField, make } = this.#quickstart;
+    const { schema, keyField, make } = this.#set!;
     const value = make(random, { iteration: this.#iteration, nowMs: Date.now() });
     this.#iteration += 1;
     return {
       topic: this.#config["kafka.topic"],
-      key: { schema: this.#keySchema, value: ownValue(value, keyField)! },
+      key: { schema: this.#keySchema, value: keyField === null ? null : (ownValue(value, keyField) ?? null) },
       value: { schema, value },
       sourcePartition: this.#partition,
       sourceOffset: { "current.iteration": this.#iteration },
@@ -85,10 +85,14 @@ export const datagenSource = defineSource({
     "kafka.topic": { type: "string", doc: "The topic to write to.", importance: "high" },
     quickstart: {
       type: "string",
-      doc: "What the records are like.",
+      doc: "A built-in set of records; alternatively set schema.string or schema.filename.",
+      default: null,
       oneOf: QUICKSTARTS.map(({ name }) => name),
       importance: "high",
     },
+    "schema.string": { type: "string", doc: "An Avro record schema with arg.properties.", default: null },
+    "schema.filename": { type: "string", doc: "A file on the worker that contains such a schema.", default: null },
+    "schema.keyfield": { type: "string", doc: "The field that becomes the record key.", default: null },
     "max.interval": {
       type: "long",
       doc: "The longest time between two records of a task, in milliseconds; half of it on average; 0: as fast as it goes.",
@@ -106,9 +110,17 @@ export const datagenSource = defineSource({
       type: "long",
       doc: "The same number makes the same records.",
       default: 0,
-      min: 0,
       importance: "low",
     },
+  },
+  async validate(config) {
+    try {
+      await recordSetOf(config);
+      return [];
+    } catch (error) {
+      if (error instanceof RecordSetError) return [{ setting: error.setting, message: error.message }];
+      throw error;
+    }
   },
   plan: (_config, maxTasks) => Array.from({ length: maxTasks }, () => ({})),
   task: (config) => new DatagenTask(config),

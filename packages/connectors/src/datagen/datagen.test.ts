@@ -4,7 +4,7 @@ import { ownValue } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { documented } from "../../test/documented.ts";
 import { datagenSource } from "./datagen-source.ts";
-import { QUICKSTARTS } from "./quickstarts.ts";
+import { QUICKSTARTS } from "./record-set.ts";
 
 const fast = { "max.interval": "0" };
 
@@ -47,5 +47,8 @@ function fits(value: unknown, schema: Schema): void {
       fits(ownValue(value as Record<string, unknown>, field), inner);
   } else if (schema.type === "string") expect(typeof value).toBe("string");
   else if (schema.type.startsWith("int")) expect(Number.isSafeInteger(value)).toBe(true);
+  else if (schema.type === "array") for (const item of value as unknown[]) fits(item, schema.items!);
+  else if (schema.type === "map") for (const item of Object.values(value as object)) fits(item, schema.values!);
+  else if (schema.type === "bytes") expect(value).toBeInstanceOf(Uint8Array);
   else expect(typeof value).toBe("number");
 }

@@ -8,15 +8,19 @@ export interface Moment {
   readonly nowMs: number;
 }
 
-export interface Quickstart {
-  readonly name: string;
+export interface RecordSet {
   readonly schema: Schema;
-  /** Field that makes the key. */
-  readonly keyField: string;
+  /** The field that is the key; null if records have none. */
+  readonly keyField: string | null;
   readonly make: (random: Random, moment: Moment) => { readonly [name: string]: ConnectValue };
 }
 
-function struct(name: string, fields: Readonly<Record<string, SchemaType | Schema>>): Schema {
+export interface Quickstart extends RecordSet {
+  readonly name: string;
+  readonly keyField: string;
+}
+
+export function struct(name: string, fields: Readonly<Record<string, SchemaType | Schema>>): Schema {
   return {
     type: "struct",
     name,
@@ -27,10 +31,10 @@ function struct(name: string, fields: Readonly<Record<string, SchemaType | Schem
   };
 }
 
-const between = (random: Random, from: number, to: number) => from + randomBelow(random, to - from + 1);
-const oneOf = <T>(random: Random, words: readonly T[]) => words[randomBelow(random, words.length)]!;
+export const between = (random: Random, from: number, to: number) => from + randomBelow(random, to - from + 1);
+export const oneOf = <T>(random: Random, words: readonly T[]) => words[randomBelow(random, words.length)]!;
 
-export const QUICKSTARTS: readonly Quickstart[] = [
+export const BASIC_QUICKSTARTS: readonly Quickstart[] = [
   {
     name: "orders",
     keyField: "orderid",
