@@ -180,7 +180,7 @@ withProgram("mosquitto", (path) => {
     await using server = await startMosquitto(path);
     const tested = await startSink(sink("MqttSink"), documented("MqttSink", { "mqtt.server.uri": urlOf(server) }));
     await tested.put([{ key: { value: "#" }, value: { value: "x" } }]);
-    expect(tested.reported[0]?.error.message).toBe('"devices/#/commands" is no topic that MQTT can publish to');
+    expect(tested.reported[0]?.error.message).toBe('"devices/#/commands" is not a valid MQTT topic to publish to');
     await tested.stop();
   });
 });

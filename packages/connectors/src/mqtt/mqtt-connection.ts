@@ -2,7 +2,7 @@
  * MQTT 3.1.1 over one connection, with the acknowledgements in the caller's hands: `mqtt.js` gives the next message only after it has acknowledged the
  * one before, so that each would cost a write of its own.
  */
-import { type Socket, connect } from "node:net";
+import { type Socket, connect, isIP } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { type IPublishPacket, type Packet, generate, parser } from "mqtt-packet";
 import { firstOf } from "../pause.ts";
@@ -21,28 +21,32 @@ export interface MqttPlace {
 
 /** Messages that were received and not taken; the socket is not read beyond that. */
 const QUEUE_MAX = 1000;
+/** More than a broker can have in flight, because message ids have 16 bits. */
+const BACKLOG_MAX = 70_000;
 const MESSAGE_ID_MAX = 0xffff;
 
 const REFUSALS = [
   "",
-  "it speaks another version of MQTT",
-  "it refuses the client id",
+  "it does not support MQTT 3.1.1",
+  "it rejected the client id",
   "it is not available",
   "user or password is wrong",
   "the user may not connect",
 ];
 
 export class MqttError extends Error {
-  /** Whether the same may work later. */
-  readonly isPassing: boolean;
+  /** Whether a retry may succeed. */
+  readonly isTransient: boolean;
 
-  constructor(message: string, isPassing: boolean) {
+  constructor(message: string, isTransient: boolean) {
     super(message);
-    this.isPassing = isPassing;
+    this.isTransient = isTransient;
   }
 }
 
 export class MqttConnection {
+  /** The broker had a session for this client id, with its subscriptions and queued messages. */
+  isResumed = false;
   readonly #socket: Socket;
   readonly #place: MqttPlace;
   readonly #queue: IPublishPacket[] = [];
@@ -51,6 +55,7 @@ export class MqttConnection {
   #failure: MqttError | null = null;
   #wake: (() => void) | null = null;
   #lastId = 0;
+  #awaitedResponses = 0;
   #heardMs = performance.now();
   #timer: NodeJS.Timeout | null = null;
 
@@ -66,7 +71,9 @@ export class MqttConnection {
       host: hostname.replaceAll(/[[\]]/g, ""),
       port: Number(port || (isTls ? 8883 : 1883)),
     };
-    const socket = isTls ? connectTls({ ...options, servername: hostname }) : connect(options as { port: number });
+    const socket = isTls
+      ? connectTls({ ...options, ...(isIP(options.host!) === 0 && { servername: hostname }) })
+      : connect(options as { port: number });
     const connection = new MqttConnection(socket, place);
     try {
       await connection.#begin(isTls ? "secureConnect" : "connect");
@@ -79,21 +86,29 @@ export class MqttConnection {
 
   async subscribe(topics: readonly string[], qos: 0 | 1): Promise<void> {
     const subscriptions = topics.map((topic) => ({ topic, qos }));
-    const { timeoutMs } = this.#place;
-    const late = setTimeout(() => this.#fail(new MqttError(`no answer within ${timeoutMs} ms`, true)), timeoutMs);
-    const answer = await this.#ask((messageId) => ({ cmd: "subscribe", messageId, subscriptions })).finally(() =>
-      clearTimeout(late),
-    );
+    const answer = await this.#askInTime((messageId) => ({ cmd: "subscribe", messageId, subscriptions }));
     const granted = answer.cmd === "suback" ? answer.granted : [];
     const refused = topics.filter((_, i) => Number(granted[i]) > 2);
-    if (refused.length > 0) throw new MqttError(`it refuses the subscription of ${refused.join(", ")}`, false);
+    if (refused.length > 0) throw new MqttError(`it rejected the subscription to ${refused.join(", ")}`, false);
   }
 
-  /** Resolves when the broker has it; with qos 0 when it is on its way. */
-  async publish(topic: string, payload: Buffer, qos: 0 | 1, retain: boolean): Promise<void> {
-    if (qos === 1)
+  async unsubscribe(filters: readonly string[]): Promise<void> {
+    await this.#askInTime((messageId) => ({ cmd: "unsubscribe", messageId, unsubscriptions: [...filters] }));
+  }
+
+  get clientId(): string {
+    return this.#place.clientId;
+  }
+
+  /** Resolves when the broker has acknowledged it; with QoS 0, when the socket has taken it. */
+  async publish(topic: string, payload: Buffer, qos: 0 | 1 | 2, retain: boolean): Promise<void> {
+    if (qos > 0)
       await this.#ask((messageId) => ({ cmd: "publish", messageId, topic, payload, qos, retain, dup: false }));
-    else this.#send({ cmd: "publish", topic, payload, qos, retain, dup: false });
+    else {
+      const bytes = generate({ cmd: "publish", topic, payload, qos, retain, dup: false });
+      const error = await new Promise<Error | null | undefined>((resolve) => this.#socket.write(bytes, resolve));
+      if (error) throw this.#failure ?? new MqttError(error.message, true);
+    }
   }
 
   /** Messages that are at hand, `max` at most; waits for the first of them until `signal`. */
@@ -134,10 +149,10 @@ export class MqttConnection {
     const accepted = Promise.withResolvers<Packet>();
     // The answer to the first packet has no id.
     this.#waiting.set(0, accepted);
-    const late = setTimeout(() => this.#fail(new MqttError(`no answer within ${timeoutMs} ms`, true)), timeoutMs);
+    const late = setTimeout(() => this.#fail(new MqttError(`no response within ${timeoutMs} ms`, true)), timeoutMs);
     const reader = parser({ protocolVersion: 4 });
     reader.on("packet", (packet) => this.#take(packet));
-    reader.on("error", (error) => this.#fail(new MqttError(`it does not speak MQTT: ${error.message}`, false)));
+    reader.on("error", (error) => this.#fail(new MqttError(`it sent an invalid MQTT packet: ${error.message}`, false)));
     this.#socket.on("data", (chunk) => void reader.parse(chunk));
     this.#socket.on("error", (error) => this.#fail(new MqttError(error.message || String(error), true)));
     this.#socket.on("close", () => this.#fail(new MqttError("the connection ended", true)));
@@ -156,7 +171,8 @@ export class MqttConnection {
     try {
       const answer = await accepted.promise;
       const code = answer.cmd === "connack" ? (answer.returnCode ?? 0) : 0;
-      if (code !== 0) throw new MqttError(REFUSALS[code] ?? `it refuses the connection with code ${code}`, code === 3);
+      this.isResumed = answer.cmd === "connack" && answer.sessionPresent;
+      if (code !== 0) throw new MqttError(REFUSALS[code] ?? `it rejected the connection with code ${code}`, code === 3);
     } finally {
       clearTimeout(late);
     }
@@ -167,8 +183,22 @@ export class MqttConnection {
     // Nobody reads while the queue is full: that silence is ours.
     if (this.#socket.isPaused()) this.#heardMs = performance.now();
     if (performance.now() - this.#heardMs > this.#place.keepaliveS * 1500)
-      this.#fail(new MqttError(`it has said nothing for ${this.#place.keepaliveS * 1.5} s`, true));
+      this.#fail(new MqttError(`it has been silent for ${this.#place.keepaliveS * 1.5} s`, true));
     else this.#send({ cmd: "pingreq" });
+  }
+
+  /** The response may follow a backlog of queued messages, so the socket is read until it arrives. */
+  async #askInTime(packetOf: (messageId: number) => Packet): Promise<Packet> {
+    const { timeoutMs } = this.#place;
+    const late = setTimeout(() => this.#fail(new MqttError(`no response within ${timeoutMs} ms`, true)), timeoutMs);
+    this.#awaitedResponses++;
+    this.#socket.resume();
+    try {
+      return await this.#ask(packetOf);
+    } finally {
+      this.#awaitedResponses--;
+      clearTimeout(late);
+    }
   }
 
   #ask(packetOf: (messageId: number) => Packet): Promise<Packet> {
@@ -189,9 +219,10 @@ export class MqttConnection {
     this.#heardMs = performance.now();
     if (packet.cmd === "publish") {
       this.#queue.push(packet);
-      if (this.#queue.length >= QUEUE_MAX) this.#socket.pause();
+      if (this.#queue.length >= (this.#awaitedResponses > 0 ? BACKLOG_MAX : QUEUE_MAX)) this.#socket.pause();
       this.#wake?.();
-    } else if (packet.cmd === "connack" || packet.cmd === "suback" || packet.cmd === "puback") {
+    } else if (packet.cmd === "pubrec") this.#send({ cmd: "pubrel", messageId: packet.messageId! });
+    else if (["connack", "suback", "unsuback", "puback", "pubcomp"].includes(packet.cmd)) {
       const id = packet.messageId ?? 0;
       this.#waiting.get(id)?.resolve(packet);
       this.#waiting.delete(id);

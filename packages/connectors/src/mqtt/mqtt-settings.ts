@@ -1,30 +1,37 @@
-/** What both connectors for MQTT need to reach a broker, by the names of Confluent's. */
+/** Connection settings of both MQTT connectors, named as in Confluent's. */
 import type { ConfigOf, SettingDefs } from "@vitrine/connect/plugin";
+import { unsupportedSetting } from "@vitrine/connect/plugin";
 import { RetriableError } from "../retriable-error.ts";
 import type { MqttConnection } from "./mqtt-connection.ts";
 
-export const MQTT_PLACE = {
+const parseUri = (uri: string) => URL.parse(uri.replace(/^tcp:/i, "mqtt:").replace(/^(?:ssl|tls):/i, "mqtts:"));
+
+function checkUri(value: string): string | null {
+  const url = parseUri(value);
+  if (url === null || !/^mqtts?:$/.test(url.protocol) || !/^[^,]+$/.test(url.hostname))
+    return "must be one URI of the form mqtt://host:port or mqtts://host:port";
+  if (url.username !== "" || url.password !== "") return "put the credentials into mqtt.username and mqtt.password";
+  const rest = url.pathname.replace(/^\/$/, "") + url.search + url.hash;
+  return rest === "" ? null : `${rest} is not supported in the URI; use the mqtt.* settings`;
+}
+
+export const MQTT_CONNECTION = {
   "mqtt.server.uri": {
     type: "string",
-    doc: "The broker: mqtt://host:1883, or mqtts:// with TLS.",
+    doc: "The broker: mqtt://host:1883, or mqtts:// for TLS.",
     importance: "high",
-    check: (value: string) => {
-      const url = URL.parse(value.replace(/^tcp:/, "mqtt:").replace(/^ssl:/, "mqtts:"));
-      return url !== null && /^mqtts?:$/.test(url.protocol) && url.hostname !== ""
-        ? null
-        : "must be mqtt://host:port or mqtts://host:port";
-    },
+    check: checkUri,
   },
-  "mqtt.username": { type: "string", doc: "Who the connector is to the broker.", default: null },
+  "mqtt.username": { type: "string", doc: "The user to connect as.", default: null },
   "mqtt.password": { type: "password", doc: "The password of that user.", default: null },
   "mqtt.client.id": {
     type: "string",
-    doc: "What the broker knows the connector by; without it, its name. No two clients may share one.",
+    doc: "The start of the client id, by default vitrine; the connector name and the task number are appended.",
     default: null,
   },
   "mqtt.connect.timeout.seconds": {
     type: "int",
-    doc: "Time to connect.",
+    doc: "The connection timeout.",
     default: 30,
     min: 1,
     max: 600,
@@ -32,42 +39,66 @@ export const MQTT_PLACE = {
   },
   "mqtt.keepalive.interval.seconds": {
     type: "int",
-    doc: "A broker that is silent for one and a half times as long counts as gone.",
+    doc: "The connection is reopened when the broker is silent for one and a half times this long.",
     default: 60,
     min: 1,
     max: 3600,
     importance: "low",
   },
+  "mqtt.ssl.trust.store.path": unsupportedSetting("start the worker with the CA certificate in NODE_EXTRA_CA_CERTS"),
+  "mqtt.ssl.key.store.path": unsupportedSetting("authenticate with mqtt.username and mqtt.password"),
 } as const satisfies SettingDefs;
 
-export interface Client {
+type Config = ConfigOf<typeof MQTT_CONNECTION>;
+
+export interface TaskName {
   readonly connector: string;
   readonly task: number;
-  readonly isClean: boolean;
 }
 
-export async function openMqtt(config: ConfigOf<typeof MQTT_PLACE>, client: Client): Promise<MqttConnection> {
-  const { MqttConnection: Connection } = await import("./mqtt-connection.ts");
-  return told(config["mqtt.server.uri"], () =>
-    Connection.open({
-      url: config["mqtt.server.uri"].replace(/^tcp:/, "mqtt:").replace(/^ssl:/, "mqtts:"),
-      username: config["mqtt.username"],
-      password: config["mqtt.password"],
-      clientId: `${config["mqtt.client.id"] ?? `vitrine-${client.connector}`}-${client.task}`,
-      isClean: client.isClean,
-      keepaliveS: config["mqtt.keepalive.interval.seconds"],
-      timeoutMs: config["mqtt.connect.timeout.seconds"] * 1000,
-    }),
-  );
+/** A broker disconnects a client when another uses its id, so the id names the connector and the task (IO73). */
+export function clientIdOf(config: Config, { connector, task }: TaskName): string {
+  return `${config["mqtt.client.id"] ?? "vitrine"}-${connector}-${task}`;
 }
 
-/** Errors of the connection say whose they are, and whether to try again. */
-export async function told<T>(uri: string, work: () => Promise<T>): Promise<T> {
+/** The id that earlier releases used. Stored sessions and broker ACLs may depend on it. */
+export function shortClientIdOf(config: Config, { connector, task }: TaskName): string {
+  return `${config["mqtt.client.id"] ?? `vitrine-${connector}`}-${task}`;
+}
+
+/** Connects with the first of `clientIds` that the broker accepts. */
+export async function openMqtt(
+  config: Config,
+  clientIds: readonly string[],
+  isClean: boolean,
+): Promise<MqttConnection> {
+  const { MqttConnection: Connection, MqttError } = await import("./mqtt-connection.ts");
+  const open = async ([clientId, ...others]: readonly string[]): Promise<MqttConnection> => {
+    try {
+      return await Connection.open({
+        url: parseUri(config["mqtt.server.uri"])!.href,
+        username: config["mqtt.username"],
+        password: config["mqtt.password"],
+        clientId: clientId!,
+        isClean,
+        keepaliveS: config["mqtt.keepalive.interval.seconds"],
+        timeoutMs: config["mqtt.connect.timeout.seconds"] * 1000,
+      });
+    } catch (error) {
+      if (others.length === 0 || !(error instanceof MqttError) || error.isTransient) throw error;
+      return open(others);
+    }
+  };
+  return onBroker(config, () => open([...new Set(clientIds)]));
+}
+
+/** Adds the broker's address to connection errors, and marks the transient ones as retriable. */
+export async function onBroker<T>({ "mqtt.server.uri": uri }: Config, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    const { message, isPassing = false } = error as Error & { isPassing?: boolean };
+    const { message, isTransient = false } = error as Error & { isTransient?: boolean };
     const text = `the MQTT broker at ${URL.parse(uri)?.host ?? uri}: ${message}`;
-    throw isPassing ? new RetriableError(text) : new Error(text, { cause: error });
+    throw isTransient ? new RetriableError(text) : new Error(text, { cause: error });
   }
 }

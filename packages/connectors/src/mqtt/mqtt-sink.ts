@@ -1,16 +1,17 @@
 /** Records as messages of an MQTT broker. */
-import type { SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
+import type { ConfigOf, SettingDefs, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
 import { defineSink } from "@vitrine/connect/plugin";
-import { bytesOf, textOf } from "../plain-bytes.ts";
+import { exactBytes, textOrBytes } from "../exact-bytes.ts";
 import type { MqttConnection } from "./mqtt-connection.ts";
-import { MQTT_PLACE, openMqtt, told } from "./mqtt-settings.ts";
+import { clientIdOf, MQTT_CONNECTION, onBroker, openMqtt, shortClientIdOf } from "./mqtt-settings.ts";
+import { isValidTopic } from "./topic-filters.ts";
 
-/** Messages on their way to the broker; it has to hold them too. */
 const IN_FLIGHT_MAX = 100;
-const TOPIC_BYTES_MAX = 65_535;
+/** Mosquitto accepts 20 unreleased messages by default. */
+const QOS_2_IN_FLIGHT_MAX = 10;
 
 const CONFIG = {
-  ...MQTT_PLACE,
+  ...MQTT_CONNECTION,
   "mqtt.topic": {
     type: "string",
     doc: "Where records are published; ${topic} and ${key} stand for those of the record.",
@@ -20,19 +21,19 @@ const CONFIG = {
   },
   "mqtt.qos": {
     type: "int",
-    doc: "1: the broker confirms each message; 0: it may be lost.",
+    doc: "1 or 2: the broker acknowledges each message; 0: it may be lost.",
     default: 1,
     min: 0,
-    max: 1,
+    max: 2,
   },
   "mqtt.retained.enabled": {
     type: "boolean",
     doc: "The broker keeps the last message of each topic for those who subscribe later.",
     default: false,
   },
-} as const satisfies Parameters<typeof defineSink>[0]["config"];
+} as const satisfies SettingDefs;
 
-type Config = Parameters<ReturnType<typeof defineSink<typeof CONFIG>>["task"]>[0];
+type Config = ConfigOf<typeof CONFIG>;
 
 class MqttSinkTask implements SinkTask {
   readonly #config: Config;
@@ -43,31 +44,36 @@ class MqttSinkTask implements SinkTask {
     this.#config = config;
   }
 
-  start(context: SinkContext): void {
+  /** Connects at once, so that an unreachable broker shows in the status before the first record. */
+  async start(context: SinkContext): Promise<void> {
     this.#context = context;
+    await this.#connected().catch((error: Error & { retriable?: boolean }) => {
+      if (error.retriable !== true) throw error;
+      context.reportConnection(error.message);
+    });
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
-    const qos = this.#config["mqtt.qos"] === 0 ? 0 : 1;
+    const qos = this.#config["mqtt.qos"] as 0 | 1 | 2;
     const retain = this.#config["mqtt.retained.enabled"];
     const messages: { readonly topic: string; readonly payload: Buffer }[] = [];
+    const rejected: { readonly record: SinkRecord; readonly error: Error }[] = [];
     for (const record of records) {
-      const topic = this.#config["mqtt.topic"].replaceAll(/\$\{(topic|key)\}/g, (_place, name) =>
-        name === "topic" ? record.topic : textOf(record.key.value ?? ""),
-      );
-      if (/[+#\0]/.test(topic) || topic === "" || Buffer.byteLength(topic) > TOPIC_BYTES_MAX)
-        await this.#context!.report(
-          record,
-          new Error(`${JSON.stringify(topic.slice(0, 100))} is no topic that MQTT can publish to`),
-        );
-      else messages.push({ topic, payload: bytesOf(record.value.value) });
+      try {
+        messages.push({ topic: topicOf(this.#config["mqtt.topic"], record), payload: exactBytes(record.value.value) });
+      } catch (error) {
+        rejected.push({ record, error: error as Error });
+      }
     }
     const connection = await this.#connected();
-    for (let from = 0; from < messages.length; from += IN_FLIGHT_MAX)
-      await told(this.#config["mqtt.server.uri"], async () => {
-        const sent = messages.slice(from, from + IN_FLIGHT_MAX);
+    const inFlightMax = qos === 2 ? QOS_2_IN_FLIGHT_MAX : IN_FLIGHT_MAX;
+    for (let from = 0; from < messages.length; from += inFlightMax)
+      await onBroker(this.#config, async () => {
+        const sent = messages.slice(from, from + inFlightMax);
         await Promise.all(sent.map(({ topic, payload }) => connection.publish(topic, payload, qos, retain)));
       });
+    // Reported last, so that a retry of the batch does not report them twice.
+    for (const { record, error } of rejected) await this.#context!.report(record, error);
   }
 
   async stop(): Promise<void> {
@@ -76,10 +82,23 @@ class MqttSinkTask implements SinkTask {
 
   async #connected(): Promise<MqttConnection> {
     if (this.#connection?.isOpen === true) return this.#connection;
-    const { connector, task } = this.#context!;
-    this.#connection = await openMqtt(this.#config, { connector, task, isClean: true });
+    const [config, context] = [this.#config, this.#context!];
+    this.#connection = await openMqtt(config, [clientIdOf(config, context), shortClientIdOf(config, context)], true);
+    context.reportConnection(null);
     return this.#connection;
   }
+}
+
+function topicOf(template: string, record: SinkRecord): string {
+  const topic = template.replaceAll(/\$\{(topic|key)\}/g, (_placeholder, name) => {
+    const text = name === "topic" ? record.topic : textOrBytes(exactBytes(record.key.value));
+    if (typeof text === "string") return text;
+    throw new Error(`the key 0x${text.toString("hex", 0, 50)} is not UTF-8, which an MQTT topic requires`);
+  });
+  // Brokers reserve topics that start with $, and discard messages for them.
+  const isReserved = topic.startsWith("$") && template.startsWith("${");
+  if (isValidTopic(topic) && !isReserved) return topic;
+  throw new Error(`${JSON.stringify(topic.slice(0, 100))} is not a valid MQTT topic to publish to`);
 }
 
 export const mqttSink = defineSink({

@@ -9,6 +9,6 @@ test("IO7 a subscription that is refused leaves no connection open", async () =>
     if (packet.cmd === "subscribe") send({ cmd: "suback", messageId: packet.messageId!, granted: [0x80] });
   }, closed.resolve);
   const settings = { "mqtt.server.uri": broker.url, "mqtt.topics": "secret/#" };
-  await expect(startSource(mqttSource, settings)).rejects.toThrow("it refuses the subscription of secret/#");
+  await expect(startSource(mqttSource, settings)).rejects.toThrow("it rejected the subscription to secret/#");
   await closed.promise;
 });

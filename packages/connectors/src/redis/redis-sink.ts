@@ -1,119 +1,176 @@
-/** Records as commands of Redis: keys with values, hashes, streams, lists, sets, messages. */
-import type { ConnectValue, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
+/** Writes records to Redis as strings, hashes, stream entries, list or set members, or messages. */
+import type { ConfigOf, ConnectValue, SettingDefs, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
 import { defineSink, isMembers } from "@vitrine/connect/plugin";
-import { bytesOf, textOf } from "../plain-bytes.ts";
-import { REDIS_PLACE, type RedisClient, type RedisPlace, isRefusal, openRedis, redisError } from "./redis-settings.ts";
+import { exactBytes } from "../exact-bytes.ts";
+import {
+  isRecordError,
+  openRedis,
+  REDIS_CONNECTION,
+  type RedisClient,
+  type RedisCommand,
+  redisError,
+} from "./redis-settings.ts";
 
-const COMMANDS = ["SET", "HSET", "XADD", "RPUSH", "LPUSH", "SADD", "PUBLISH"] as const;
-
-/** On their way at once, and so many answers waited for. */
 const IN_FLIGHT_MAX = 1000;
 
-interface RedisSinkConfig extends RedisPlace {
-  readonly "redis.command": (typeof COMMANDS)[number];
-  readonly "redis.key": string;
-  readonly "redis.separator": string;
+/** Older versions of the original choose the command by `redis.type`. */
+const COMMAND_OF_TYPE = new Map([
+  ["STRING", "SET"],
+  ["HASH", "HSET"],
+  ["STREAM", "XADD"],
+  ["LIST", "LPUSH"],
+  ["SET", "SADD"],
+]);
+
+const CONFIG = {
+  ...REDIS_CONNECTION,
+  "redis.command": {
+    type: "string",
+    doc: "SET and HSET store the latest value of each key; XADD, RPUSH, LPUSH and SADD add to one key; PUBLISH notifies subscribers.",
+    default: "SET",
+    oneOf: ["SET", "HSET", "XADD", "RPUSH", "LPUSH", "SADD", "PUBLISH"],
+    importance: "high",
+  },
+  "redis.key": {
+    type: "string",
+    doc: "The key, or for SET and HSET the prefix of the record's key; ${topic} stands for the topic.",
+    default: "${topic}",
+    importance: "high",
+  },
+  "redis.separator": { type: "string", doc: "Between the prefix and the record's key.", default: ":" },
+  "redis.key.ttl": {
+    type: "long",
+    doc: "Seconds after its last write at which a key expires; -1: never.",
+    default: -1,
+    min: -1,
+    max: 2_000_000_000,
+    importance: "low",
+  },
+  "redis.type": {
+    type: "string",
+    doc: "Replaces redis.command.",
+    default: null,
+    oneOf: [...COMMAND_OF_TYPE.keys()],
+    hidden: true,
+  },
+  "redis.push.direction": {
+    type: "string",
+    doc: "For redis.type=LIST.",
+    default: "LEFT",
+    oneOf: ["LEFT", "RIGHT"],
+    hidden: true,
+  },
+  "redis.keyspace": { type: "string", doc: "Replaces redis.key.", default: null, hidden: true },
+} as const satisfies SettingDefs;
+
+type Config = ConfigOf<typeof CONFIG>;
+
+interface Write {
+  readonly record: SinkRecord;
+  readonly commands: readonly RedisCommand[];
 }
 
-type Command = [string, ...(string | Buffer)[]];
-
 class RedisSinkTask implements SinkTask {
-  readonly #config: RedisSinkConfig;
+  readonly #config: Config;
   #context: SinkContext | null = null;
   #client: RedisClient | null = null;
 
-  constructor(config: RedisSinkConfig) {
+  constructor(config: Config) {
     this.#config = config;
   }
 
-  start(context: SinkContext): void {
+  /** Connects at once, so that an unreachable server shows in the status before the first record. */
+  async start(context: SinkContext): Promise<void> {
     this.#context = context;
+    await this.#connected().catch((error: Error & { retriable?: boolean }) => {
+      if (error.retriable !== true) throw error;
+      context.reportConnection(error.message);
+    });
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
-    const commands: { readonly record: SinkRecord; readonly commands: readonly Command[] }[] = [];
+    const writes: Write[] = [];
+    const rejected: { readonly record: SinkRecord; readonly error: Error }[] = [];
     for (const record of records) {
       try {
-        commands.push({ record, commands: commandsOf(record, this.#config) });
+        writes.push({ record, commands: commandsOf(record, this.#config) });
       } catch (error) {
-        await this.#context!.report(record, error as Error);
+        rejected.push({ record, error: error as Error });
       }
     }
-    if (this.#client?.isReady !== true) {
-      this.#disconnect();
-      this.#client = await openRedis(this.#config);
+    const client = await this.#connected();
+    for (let from = 0; from < writes.length; from += IN_FLIGHT_MAX) {
+      const batch = writes.slice(from, from + IN_FLIGHT_MAX);
+      // Pipelined in order over one connection.
+      const errors = await Promise.all(batch.map(({ commands }) => run(client, commands)));
+      const failure = errors.find((error) => error !== null && !isRecordError(error));
+      if (failure !== undefined) {
+        // After a failover, the same name may lead to the new primary.
+        this.stop();
+        throw redisError(this.#config, failure);
+      }
+      for (const [i, error] of errors.entries())
+        if (error !== null) rejected.push({ record: batch[i]!.record, error: redisError(this.#config, error) });
     }
-    for (let from = 0; from < commands.length; from += IN_FLIGHT_MAX)
-      await this.#send(this.#client, commands.slice(from, from + IN_FLIGHT_MAX));
+    // Reported last, so that a retry of the batch does not report them twice.
+    for (const { record, error } of rejected) await this.#context!.report(record, error);
   }
 
   stop(): void {
-    this.#disconnect();
-  }
-
-  async #send(
-    client: RedisClient,
-    batch: readonly { readonly record: SinkRecord; readonly commands: readonly Command[] }[],
-  ): Promise<void> {
-    // In their order over one connection, without waiting for each answer.
-    const answers = await Promise.all(
-      batch.map(async ({ record, commands }) => {
-        try {
-          await run(client, commands);
-          return null;
-        } catch (error) {
-          return { record, error: error instanceof AggregateError ? (error.errors[0] as unknown) : error };
-        }
-      }),
-    );
-    const failures = answers.filter((answer) => answer !== null);
-    const passing = failures.find(({ error }) => !isRefusal(error));
-    if (passing !== undefined) throw redisError(this.#config, passing.error);
-    for (const { record, error } of failures) await this.#context!.report(record, redisError(this.#config, error));
-  }
-
-  #disconnect(): void {
-    if (this.#client?.isOpen === true) this.#client.destroy();
+    this.#client?.close();
     this.#client = null;
   }
+
+  async #connected(): Promise<RedisClient> {
+    if (this.#client?.isReady() === true) return this.#client;
+    this.stop();
+    this.#client = await openRedis(this.#config);
+    this.#context!.reportConnection(null);
+    return this.#client;
+  }
 }
 
-/** Several are one step to those who read. */
-async function run(client: RedisClient, commands: readonly Command[]): Promise<void> {
-  const [only, ...more] = commands;
-  if (only === undefined) return;
-  if (more.length === 0) return void (await client.sendCommand(only));
-  const transaction = client.multi();
-  for (const command of commands) transaction.addCommand(command);
-  await transaction.exec();
+/** Returns the error, or null. Several commands run atomically. */
+async function run(client: RedisClient, commands: readonly RedisCommand[]): Promise<Error | null> {
+  try {
+    const replies = await (commands.length > 1 ? client.transact(commands) : Promise.all(commands.map(client.send)));
+    return replies.find((reply) => reply instanceof Error) ?? null;
+  } catch (error) {
+    return error as Error;
+  }
 }
 
-function commandsOf({ topic, key, value: { value } }: SinkRecord, config: RedisSinkConfig): readonly Command[] {
-  const { "redis.command": name, "redis.separator": separator } = config;
-  const base = config["redis.key"].replaceAll("${topic}", () => topic);
+function commandNameOf(config: Config): string {
+  const name = COMMAND_OF_TYPE.get(config["redis.type"] ?? "") ?? config["redis.command"];
+  return config["redis.type"] === "LIST" && config["redis.push.direction"] === "RIGHT" ? "RPUSH" : name;
+}
+
+function commandsOf({ topic, key, value: { value } }: SinkRecord, config: Config): readonly RedisCommand[] {
+  const name = commandNameOf(config);
+  const base = (config["redis.keyspace"] ?? config["redis.key"]).replaceAll("${topic}", () => topic);
+  const ttlS = name === "PUBLISH" ? -1 : config["redis.key.ttl"];
+  const expiry = (target: string | Buffer) => (ttlS > 0 ? [["EXPIRE", target, String(ttlS)]] : []);
   if (name !== "SET" && name !== "HSET") {
     if (value === null) return [];
-    if (name !== "XADD") return [[name, base, bytesOf(value)]];
-    return [[name, base, "*", ...(isMembers(value) ? fieldsOf(value) : [textOf(key.value ?? ""), bytesOf(value)])]];
+    if (name !== "XADD") return [[name, base, exactBytes(value)], ...expiry(base)];
+    const fields = isMembers(value) ? fieldsOf(value) : [exactBytes(key.value), exactBytes(value)];
+    if (fields.length === 0)
+      throw new Error("the record's value has only null fields, but a stream entry needs a field");
+    return [[name, base, "*", ...fields], ...expiry(base)];
   }
-  if (key.value === null) throw new Error(`the record has no key, which redis.command=${name} needs`);
-  const own = `${base}${base === "" ? "" : separator}${textOf(key.value)}`;
+  if (key.value === null) throw new Error(`the record has no key, which redis.command=${name} requires`);
+  const own = Buffer.concat([Buffer.from(base === "" ? "" : base + config["redis.separator"]), exactBytes(key.value)]);
   if (value === null) return [["DEL", own]];
-  if (name === "SET") return [[name, own, bytesOf(value)]];
-  if (!isMembers(value)) throw new Error("the record's value is no object, whose fields redis.command=HSET needs");
+  if (name === "SET") return [[name, own, exactBytes(value)], ...expiry(own)];
+  if (!isMembers(value)) throw new Error("the record's value is not an object, which redis.command=HSET requires");
   const fields = fieldsOf(value);
-  // Fields that the record no longer has go with the old hash.
-  return fields.length === 0
-    ? [["DEL", own]]
-    : [
-        ["DEL", own],
-        [name, own, ...fields],
-      ];
+  // Deleting the old hash removes the fields that the record no longer has.
+  return [["DEL", own], ...(fields.length === 0 ? [] : [[name, own, ...fields], ...expiry(own)])];
 }
 
-function fieldsOf(value: { readonly [name: string]: ConnectValue }): (string | Buffer)[] {
+function fieldsOf(value: { readonly [name: string]: ConnectValue }): Buffer[] {
   const fields = Object.entries(value).filter(([, member]) => member !== null);
-  return fields.flatMap(([name, member]) => [name, bytesOf(member)]);
+  return fields.flatMap(([name, member]) => [exactBytes(name), exactBytes(member)]);
 }
 
 export const redisSink = defineSink({
@@ -121,23 +178,7 @@ export const redisSink = defineSink({
   aliases: ["RedisSinkConnector", "com.redis.kafka.connect.RedisSinkConnector"],
   version: "1.0",
   type: "sink",
-  doc: "Keeps records in Redis: as values, hashes, streams, lists, sets or messages.",
-  config: {
-    ...REDIS_PLACE,
-    "redis.command": {
-      type: "string",
-      doc: "What becomes of a record: SET and HSET keep the latest of each key, XADD, RPUSH, LPUSH and SADD add to one key, PUBLISH tells subscribers.",
-      default: "SET",
-      oneOf: COMMANDS,
-      importance: "high",
-    },
-    "redis.key": {
-      type: "string",
-      doc: "The key, or what stands before that of the record; ${topic} stands for its topic.",
-      default: "${topic}",
-      importance: "high",
-    },
-    "redis.separator": { type: "string", doc: "Between the two, for SET and HSET.", default: ":" },
-  },
+  doc: "Writes records to Redis as strings, hashes, streams, lists, sets or messages.",
+  config: CONFIG,
   task: (config) => new RedisSinkTask(config),
 });

@@ -1,80 +1,220 @@
-/** The entries of a Redis stream, in their order. The place in it is kept here: no consumer group is needed. */
-import type { SourceContext, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
-import { defineSource } from "@vitrine/connect/plugin";
+/** Reads the entries of a Redis stream in order. The position is a source offset, so no consumer group is needed. */
+import type {
+  ConfigOf,
+  ConnectValue,
+  SettingDefs,
+  SourceContext,
+  SourceRecord,
+  SourceTask,
+} from "@vitrine/connect/plugin";
+import { defineSource, unsupportedSetting } from "@vitrine/connect/plugin";
 import { objectOf } from "@vitrine/core";
-import { REDIS_PLACE, type RedisClient, type RedisPlace, openRedis, redisError } from "./redis-settings.ts";
+import { crc32 } from "node:zlib";
+import { textOrBytes } from "../exact-bytes.ts";
+import { openRedis, REDIS_CONNECTION, type RedisClient, redisError } from "./redis-settings.ts";
+import {
+  checkStream,
+  entriesReadAfter,
+  STREAM_START,
+  type StreamInfo,
+  type StreamPosition,
+} from "./stream-position.ts";
 
-/** A read that waits longer than this keeps a pause waiting. */
+/** Pausing the task waits for a blocked read. */
 const BLOCK_MS = 500;
 
-interface RedisSourceConfig extends RedisPlace {
-  readonly "redis.stream.name": string;
-  readonly "redis.stream.offset": string;
-  readonly "batch.size": number;
-  readonly topic: string;
-}
+const CONFIG = {
+  ...REDIS_CONNECTION,
+  "redis.stream.name": { type: "string", doc: "The key of the stream.", importance: "high" },
+  topic: {
+    type: "string",
+    doc: "The topic to write to; ${stream} stands for the name of the stream.",
+    default: "${stream}",
+    importance: "high",
+  },
+  "redis.stream.offset": {
+    type: "string",
+    doc: "The entry after which a new connector starts; 0-0 reads the whole stream.",
+    default: "0-0",
+    check: (value) => (/^\d+(?:-\d+)?$/.test(value) ? null : "must be the id of an entry, for example 0-0"),
+  },
+  "fail.on.data.loss": {
+    type: "boolean",
+    doc: "The task fails if entries were trimmed before they were read; false: it logs that and continues.",
+    default: true,
+  },
+  "batch.size": {
+    type: "int",
+    doc: "Entries that are read at once.",
+    default: 500,
+    min: 1,
+    max: 100_000,
+    importance: "low",
+  },
+  "redis.stream.consumer.group": unsupportedSetting(
+    "the connector reads every entry without a consumer group; remove this setting",
+    "kafka-consumer-group",
+  ),
+} as const satisfies SettingDefs;
 
-interface StreamReply {
-  readonly messages: readonly { readonly id: string; readonly message: Readonly<Record<string, string>> }[];
+type Config = ConfigOf<typeof CONFIG>;
+
+/** An id, and names and values in turn. */
+type Entry = readonly [Buffer, readonly Buffer[]];
+
+interface StreamRead {
+  readonly entries: readonly Entry[];
+  /** Null if the stream does not exist, or the user may not inspect it. */
+  readonly info: StreamInfo | null;
+  /** The entry that has the id of the position. */
+  readonly stored: Entry | undefined;
 }
 
 class RedisSourceTask implements SourceTask {
-  readonly #config: RedisSourceConfig;
+  readonly #config: Config;
+  readonly #key: string;
+  #context: SourceContext | null = null;
   #client: RedisClient | null = null;
-  #id: string;
+  #position: StreamPosition;
+  /** The position is that of an entry that was read, and not the configured start. */
+  #hasRead = false;
+  #mayInspect = true;
+  #lastWarning = "";
 
-  constructor(config: RedisSourceConfig) {
+  constructor(config: Config) {
     this.#config = config;
-    this.#id = config["redis.stream.offset"];
+    this.#key = config["redis.stream.name"];
+    this.#position = { id: config["redis.stream.offset"], crc32: null, entriesRead: null };
   }
 
-  async start({ offsets }: SourceContext): Promise<void> {
-    const [kept] = await offsets([this.#partition]);
-    if (typeof kept?.["id"] === "string") this.#id = kept["id"];
-  }
-
-  get #partition() {
-    return { stream: this.#config["redis.stream.name"] };
+  async start(context: SourceContext): Promise<void> {
+    this.#context = context;
+    const [stored] = await context.offsets([{ stream: this.#key }]);
+    if (typeof stored?.["id"] !== "string") return;
+    this.#position = { crc32: null, entriesRead: null, ...stored, id: stored["id"] };
+    this.#hasRead = true;
   }
 
   async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
-    const { "redis.stream.name": key, "batch.size": COUNT } = this.#config;
+    let read: StreamRead;
+    const client = (this.#client ??= await openRedis(this.#config));
     try {
-      this.#client ??= await openRedis(this.#config);
-      while (!signal.aborted) {
-        const streams = await this.#client.xRead({ key, id: this.#id }, { COUNT, BLOCK: BLOCK_MS });
-        const messages = (streams as readonly StreamReply[] | null)?.[0]?.messages ?? [];
-        if (messages.length > 0) return messages.map(({ id, message }) => this.#record(id, message));
-      }
-      return [];
+      read = await this.#read(client);
+      // Only waits: the next poll reads the entry together with the state of the stream.
+      if (read.entries.length === 0)
+        await client.send(["XREAD", "COUNT", "1", "BLOCK", String(BLOCK_MS), "STREAMS", this.#key, this.#position.id]);
     } catch (error) {
-      this.#disconnect();
+      this.stop();
       if (signal.aborted) return [];
-      throw (error as { retriable?: unknown }).retriable === true ? error : redisError(this.#config, error);
+      throw redisError(this.#config, error);
     }
+    return this.#canContinue(read) ? this.#records(read) : [];
   }
 
   stop(): void {
-    this.#disconnect();
-  }
-
-  #record(id: string, message: Readonly<Record<string, string>>): SourceRecord {
-    this.#id = id;
-    return {
-      topic: this.#config.topic.replaceAll("${stream}", () => this.#config["redis.stream.name"]),
-      key: { value: id },
-      value: { value: objectOf(Object.entries(message)) },
-      // An id begins with the time of the entry, unless its writer chose another.
-      timestampMs: /^\d{12,14}-/.test(id) ? Number(id.split("-")[0]) : null,
-      sourcePartition: this.#partition,
-      sourceOffset: { id },
-    };
-  }
-
-  #disconnect(): void {
-    if (this.#client?.isOpen === true) this.#client.destroy();
+    this.#client?.close();
     this.#client = null;
   }
+
+  async #read(client: RedisClient): Promise<StreamRead> {
+    const [key, { id }] = [this.#key, this.#position];
+    const xread = ["XREAD", "COUNT", String(this.#config["batch.size"]), "STREAMS", key, id];
+    const entriesOf = (reply: unknown) => (reply as readonly (readonly [Buffer, Entry[]])[] | null)?.[0]?.[1] ?? [];
+    if (!this.#mayInspect) return { entries: entriesOf(await client.send(xread)), info: null, stored: undefined };
+    try {
+      const [read, info, range] = await client.transact([
+        xread,
+        ["XINFO", "STREAM", key],
+        ["XRANGE", key, id, id, "COUNT", "1"],
+      ]);
+      if (read instanceof Error) throw read;
+      return {
+        entries: entriesOf(read),
+        info: info instanceof Error ? null : infoOf(info),
+        stored: (range as Entry[])[0],
+      };
+    } catch (error) {
+      if (!(error as Error).message.startsWith("NOPERM")) throw error;
+      this.#mayInspect = false;
+      this.#warn(`trimming of ${key} cannot be detected without MULTI, XINFO and XRANGE: ${(error as Error).message}`);
+      return this.#read(client);
+    }
+  }
+
+  /** False if the position was reset, so that the entries must be read again. */
+  #canContinue({ info, stored }: StreamRead): boolean {
+    if (info === null || !this.#hasRead) return true;
+    const { id } = this.#position;
+    const check = checkStream(this.#position, info, stored === undefined ? null : checksumOf(stored));
+    if (check.state === "recreated") {
+      this.#warn(`the stream ${this.#key} is not the one that was read up to ${id}; reading it from its beginning`);
+      this.#position = STREAM_START;
+      return false;
+    }
+    if (check.state === "uncertain")
+      this.#warn(`entries of the stream ${this.#key} after ${id} may have been removed unread`);
+    if (check.state !== "trimmed") return true;
+    const loss = `${check.lost} entries of the stream ${this.#key} after ${id} were trimmed before they were read`;
+    if (this.#config["fail.on.data.loss"])
+      throw new Error(`${loss}; to continue without them, set fail.on.data.loss=false`);
+    this.#warn(loss);
+    return true;
+  }
+
+  #warn(message: string): void {
+    if (message !== this.#lastWarning) this.#context!.log("warn", message);
+    this.#lastWarning = message;
+  }
+
+  #records({ entries, info }: StreamRead): SourceRecord[] {
+    if (entries.length === 0) return [];
+    const ids = entries.map(([id]) => id.toString());
+    const entriesRead = info && entriesReadAfter(this.#position, info, ids);
+    const topic = this.#config.topic.replaceAll("${stream}", () => this.#key);
+    const sourcePartition = { stream: this.#key };
+    this.#hasRead = true;
+    return entries.map((entry, i) => {
+      const id = ids[i]!;
+      // Only the last count is certain, because entries between the others may have been deleted.
+      this.#position = { id, crc32: checksumOf(entry), entriesRead: i === entries.length - 1 ? entriesRead : null };
+      return {
+        topic,
+        key: { value: id },
+        value: { value: valueOf(entry) },
+        // An id starts with the time of the entry, unless its writer chose the id.
+        timestampMs: /^\d{12,14}-/.test(id) ? Number(id.split("-")[0]) : null,
+        sourcePartition,
+        sourceOffset: { ...this.#position },
+      };
+    });
+  }
+}
+
+function pairsOf<Item>(items: readonly Item[]): (readonly [Item, Item])[] {
+  return Array.from({ length: items.length / 2 }, (_, i) => [items[2 * i]!, items[2 * i + 1]!]);
+}
+
+function infoOf(reply: unknown): StreamInfo {
+  const fields = new Map(pairsOf(reply as readonly unknown[]).map(([name, value]) => [String(name), value]));
+  const idOf = (value: unknown) => (value as Buffer | undefined)?.toString() ?? null;
+  return {
+    length: fields.get("length") as number,
+    firstId: idOf((fields.get("first-entry") as Entry | null)?.[0]),
+    lastGeneratedId: idOf(fields.get("last-generated-id"))!,
+    entriesAdded: (fields.get("entries-added") as number | undefined) ?? null,
+    maxDeletedId: idOf(fields.get("max-deleted-entry-id")),
+  };
+}
+
+function checksumOf([, fields]: Entry): number {
+  return fields.reduce((sum, field) => crc32(field, sum), 0);
+}
+
+/** An object, or a list of pairs if a name is repeated or binary. Values that are not UTF-8 stay bytes (IO63). */
+function valueOf([, fields]: Entry): ConnectValue {
+  const pairs = pairsOf(fields.map(textOrBytes));
+  const names = new Set(pairs.map(([name]) => name).filter((name) => typeof name === "string"));
+  return names.size === pairs.length ? objectOf(pairs as (readonly [string, ConnectValue])[]) : pairs;
 }
 
 export const redisSource = defineSource({
@@ -83,30 +223,7 @@ export const redisSource = defineSource({
   version: "1.0",
   type: "source",
   doc: "Writes the entries of a Redis stream.",
-  config: {
-    ...REDIS_PLACE,
-    "redis.stream.name": { type: "string", doc: "The key of the stream.", importance: "high" },
-    topic: {
-      type: "string",
-      doc: "The topic to write to; ${stream} stands for the name of the stream.",
-      default: "${stream}",
-      importance: "high",
-    },
-    "redis.stream.offset": {
-      type: "string",
-      doc: "The entry after which a new connector begins: 0-0 for the first.",
-      default: "0-0",
-      check: (value) => (/^\d+(?:-\d+)?$/.test(value) ? null : "must be the id of an entry, for example 0-0"),
-    },
-    "batch.size": {
-      type: "int",
-      doc: "Entries that are read at once.",
-      default: 500,
-      min: 1,
-      max: 100_000,
-      importance: "low",
-    },
-  },
+  config: CONFIG,
   plan: () => [{}],
   task: (config) => new RedisSourceTask(config),
 });
