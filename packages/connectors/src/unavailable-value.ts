@@ -6,10 +6,12 @@ import { objectOf } from "@vitrine/core";
 export const UNAVAILABLE = "__debezium_unavailable_value";
 
 /** The placeholder as a value of this schema; null: the schema has no room for it. */
-export function unavailableValue({ type, name, items }: Schema, placeholder: string): ConnectValue {
+export function unavailableValue({ type, name, items, parameters }: Schema, placeholder: string): ConnectValue {
   const bytes = Buffer.from(placeholder);
   if (type === "string") return name === "io.debezium.data.Uuid" ? nameUuid(bytes) : placeholder;
-  if (type === "bytes") return bytes;
+  // Avro rejects a decimal that exceeds its precision.
+  const precision = Number(parameters?.["connect.decimal.precision"] ?? Infinity);
+  if (type === "bytes") return precision < bytes.length * Math.log10(256) ? null : bytes;
   if (type === "map") return objectOf([[placeholder, placeholder]]);
   if (name === "io.debezium.data.VariableScaleDecimal") return { scale: 0, value: bytes };
   if (items === undefined) return null;

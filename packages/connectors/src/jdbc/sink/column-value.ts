@@ -1,9 +1,9 @@
 /** Binds a value for the column that receives it, or rejects it if the column would silently change it (IO45). */
 import type { ConnectValue } from "@vitrine/connect/plugin";
-import { isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
+import { exactDigits, isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
 import type { Column, Database, SqlValue } from "../database.ts";
 import { bytesOf } from "../field-type.ts";
-import { dateText, decimalText, isSameNumber, parseNumber, shortestFloat32 } from "../value-text.ts";
+import { dateText, decimalText, isSameNumber, parseNumber } from "../value-text.ts";
 import { type Cell, type RowChange, excerpt } from "./row-change.ts";
 import { RecordError } from "./sink-options.ts";
 
@@ -18,9 +18,8 @@ const ROUNDED = "the column would round it; widen the column, or round the value
 
 export function binderFor(dialect: Database["dialect"], column: Column): Binder {
   const convert = dialect === "sqlite" ? sqliteConversion(column) : postgresConversion(column);
-  const isFloat = dialect === "sqlite" ? !/char|clob|text/.test(column.type) : column.type.startsWith("float");
   return (cell, origin) => {
-    const value = isFloat ? cell.value : (cell.digits ?? cell.value);
+    const { value } = cell;
     if (value === null) return null;
     try {
       if (typeof value === "string" && !value.isWellFormed()) throw new Error("it has an unpaired surrogate");
@@ -53,7 +52,7 @@ function postgresConversion(column: Column): Conversion {
   const literal = (value: ConnectValue, cell: Cell, origin: RowChange["origin"]): string => {
     if (value === null) return "NULL";
     if (Array.isArray(value))
-      return `{${value.map((item: ConnectValue) => literal(item, cell, origin)).join(delimiter)}}`;
+      return `{${value.map((item: ConnectValue, at) => literal(exactDigits(value, String(at)) ?? item, cell, origin)).join(delimiter)}}`;
     const bound = element(value, cell, origin);
     const text = bound instanceof Uint8Array ? `\\x${Buffer.from(bound).toString("hex")}` : String(bound);
     return `"${text.replaceAll(/["\\]/g, "\\$&")}"`;
@@ -76,9 +75,9 @@ function postgresScalar(column: Column): Conversion {
     case "numeric":
       return (value, cell, origin) => numericText(value, column.scale, cell.type === null && origin === "envelope");
     case "float4":
-      return (value) => floatText(value, shortestFloat32);
+      return (value) => floatText(value, Math.fround);
     case "float8":
-      return (value) => floatText(value, (number) => number);
+      return (value) => floatText(value, Number);
     case "date":
     case "time":
     case "timetz":
@@ -109,13 +108,15 @@ function numericText(value: Exclude<ConnectValue, null>, scale: number | null, i
   return text;
 }
 
-function floatText(value: Exclude<ConnectValue, null>, shortest: (number: number) => number): string {
+/** Whether the float prints as the text, with as many digits as the text has. */
+function isKeptAs(text: string, float: number): boolean {
+  const digits = parseNumber(text)!.digits.replace("-", "").length;
+  return isSameNumber(text, String(float)) || (digits <= 100 && isSameNumber(text, float.toPrecision(digits)));
+}
+
+function floatText(value: Exclude<ConnectValue, null>, round: (number: number) => number): string {
   const text = textOf(value);
-  if (parseNumber(text) === null) return text;
-  const number = Number(text);
-  const stored = shortest === shortestFloat32 ? Math.fround(number) : number;
-  if (stored === value || isSameNumber(text, String(stored)) || isSameNumber(text, String(shortest(stored))))
-    return text;
+  if (parseNumber(text) === null || isKeptAs(text, round(Number(text)))) return text;
   throw new Error(ROUNDED);
 }
 
@@ -171,15 +172,9 @@ function sqliteConversion({ type }: Column): Conversion {
         if (isNumeric && parseNumber(value) !== null) checkSqliteNumber(value, isReal, cell);
         return value;
       default:
-        return value instanceof Uint8Array ? value : jsonOf(nonFiniteAsText(value));
+        return value instanceof Uint8Array ? value : jsonOf(value);
     }
   };
-}
-
-/** JSON would have null in their place. */
-function nonFiniteAsText(value: ConnectValue): ConnectValue {
-  if (Array.isArray(value)) return value.map(nonFiniteAsText);
-  return typeof value === "number" && !Number.isFinite(value) ? String(value) : value;
 }
 
 const isInt64 = (value: bigint) => BigInt.asIntN(64, value) === value;
@@ -194,6 +189,5 @@ function checkSqliteNumber(text: string, isReal: boolean, { type }: Cell): void 
   if (type?.kind !== "decimal" && /^\s*(?:\+|-?0\d)/.test(text))
     throw new Error("the column would store it as a number, without its leading zeros or sign; use a TEXT column");
   const isInteger = !isReal && /^-?\d+$/.test(text) && isInt64(BigInt(text));
-  if (!isInteger && !isSameNumber(text, String(Number(text))))
-    throw new Error("the column would round it; use a TEXT column");
+  if (!isInteger && !isKeptAs(text, Number(text))) throw new Error("the column would round it; use a TEXT column");
 }

@@ -11,8 +11,6 @@ export interface Cell {
   /** null: neither a schema nor a header gives it. */
   readonly type: FieldType | null;
   readonly value: ConnectValue;
-  /** The text of a JSON number that `value` only approximates. */
-  readonly digits?: string | undefined;
 }
 
 export interface RowChange {
@@ -34,6 +32,8 @@ type Members = { readonly [name: string]: ConnectValue };
 
 const KAFKA_COLUMNS = ["__connect_topic", "__connect_partition", "__connect_offset"];
 const KAFKA_TYPES = ["string", "int32", "int64"].map((label) => fieldType(label));
+/** A decimal that is text already, such as a JSON number that a double would round. */
+const DIGITS: FieldType = { kind: "decimal", isArray: false, isEncoded: false, decode: (value) => value };
 const NONE: readonly Cell[] = [];
 
 /** null: the record changes no row. Throws if the record lacks what the settings require. */
@@ -115,12 +115,13 @@ function valueCells(row: ConnectValue, types: FieldTypes | null): readonly Cell[
 }
 
 function cellsOf(row: Members, types: FieldTypes | null): readonly Cell[] {
-  const cells = Object.keys(row).map((name) => ({
-    name,
-    type: types?.get(name) ?? null,
-    value: ownValue(row, name)!,
-    digits: exactDigits(row, name),
-  }));
+  const cells = Object.keys(row).map((name): Cell => {
+    const value = ownValue(row, name)!;
+    const digits = typeof value === "number" ? exactDigits(row, name) : undefined;
+    return digits === undefined
+      ? { name, type: types?.get(name) ?? null, value }
+      : { name, type: DIGITS, value: digits };
+  });
   const unknown = types === null ? undefined : cells.find(({ type }) => type === null);
   if (unknown === undefined) return cells;
   // Renamed after the header was written: its number or base64 text would be stored undecoded.
@@ -196,7 +197,9 @@ function recordKey(record: SinkRecord, origin: RowChange["origin"], options: Sin
   if (keyFields.length !== 1)
     throw new RecordError(`the record's key is a single value; name its column in ${names.keyFields}`);
   const type = types?.get("");
-  if (type === undefined) return [plainCell(keyFields[0]!, record.key)];
+  if (type === undefined || (type.kind === "bytes" && schema)) return [plainCell(keyFields[0]!, record.key)];
+  // StringConverter writes bytes unchanged, a decimal as its digits, and Debezium's dates and times as their numbers.
+  if (type.kind === "decimal" && schema?.type === "string") return [{ name: keyFields[0]!, type: DIGITS, value }];
   const isCount = typeof value === "string" && /^(?:date|time|timestamp)$/.test(type.kind) && /^-?\d+$/.test(value);
   return [{ name: keyFields[0]!, type, value: isCount ? BigInt(value) : value }];
 }

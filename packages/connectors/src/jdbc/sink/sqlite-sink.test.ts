@@ -188,6 +188,13 @@ test("IO45 a value that its column would change is rejected", async () => {
   expect(rowsOf(path(), "SELECT n, r FROM orders")).toEqual([{ n: 12.5, r: "NaN" }]);
 });
 
+test("IO45 a JSON number keeps the digits that a double would lose", async () => {
+  const sink = await sinkFor();
+  await sink.put([row("1", parseJson('{"n":0.12345678901234567891}'))]);
+  await sink.stop();
+  expect(rowsOf(path(), "SELECT n FROM orders")).toEqual([{ n: "0.12345678901234567891" }]);
+});
+
 const event = (op: string, id: number, large: string | null, otherKey?: number): TestRecord => ({
   ...row(`{"id":${id}}`, { after: op === "d" ? null : { id, large }, source: {}, op }),
   headers:
