@@ -1,5 +1,6 @@
 /** The Schema Registry, through the gateway: its REST API is Confluent's. */
-import type { DecodeReply, EncodeBody, EncodeReply } from "@vitrine/api";
+import type { DecodeBody, DecodeReply, EncodeBody, EncodeReply, ReadRecord } from "@vitrine/api";
+import { memberSlices } from "@vitrine/live-client";
 import { http } from "./http.ts";
 
 const registry = "/services/schema_registry";
@@ -66,71 +67,95 @@ export function registerSchema(subject: string, body: SchemaBody): Promise<{ rea
   return http.json("POST", registerPath(subject), { json: body });
 }
 
-export interface DecodedValue {
-  /** By which it was read; null: it names none, or `fault` says why not. */
-  readonly schema: {
-    readonly id: number;
-    readonly subject: string;
-    readonly version: number;
-    readonly name: string | null;
-  } | null;
+export interface DecodedPart {
+  /** null: it names none, or `fault` explains why it was not decoded. */
+  readonly schema: NonNullable<ReadRecord["schema"]> | null;
   readonly fault: string | null;
-  /** The value as JSON, with all its digits. */
+  /** As JSON, with all its digits. */
   readonly text: string;
 }
 
-/** One value, read with the schema that it names. */
+/** One record's key and value, decoded with the schemas that they name. */
 export async function readDecoded(
   { topic, partition, offset }: { readonly topic: string; readonly partition: number; readonly offset: number },
   signal: AbortSignal,
-): Promise<DecodedValue> {
-  const path = `/topics/${encodeURIComponent(topic)}/partitions/${partition}`;
+): Promise<{ readonly key: DecodedPart; readonly value: DecodedPart }> {
+  const path = `/topics/${encodeURIComponent(topic)}/partitions/${partition}/records/${offset}`;
   const query = { value_format: "schema" };
-  const record = await http.json<{ schema?: NonNullable<DecodedValue["schema"]>; schema_fault?: string }>(
-    "GET",
-    `${path}/records/${offset}`,
-    { query, signal },
-  );
-  const { schema = null, schema_fault: fault = null } = record;
-  if (schema === null) return { schema, fault, text: "" };
-  const text = await http.text("GET", `${path}/values`, {
-    query: { ...query, offset, limit: 1 },
-    accept: "application/x-ndjson",
-    signal,
+  const members = memberSlices(await http.text("GET", path, { query, accept: "application/json", signal }), 0);
+  const part = (json: string, schema: string): DecodedPart => ({
+    schema: JSON.parse(members.get(schema) ?? "null") as DecodedPart["schema"],
+    fault: JSON.parse(members.get(`${schema}_fault`) ?? "null") as string | null,
+    text: members.get(json) ?? "",
   });
-  return { schema, fault, text: text.trimEnd() };
+  return { key: part("key_json", "key_schema"), value: part("value", "schema") };
+}
+
+export type RecordPart = "key" | "value";
+
+/** The record header in which a serializer may name the schema, instead of in a prefix. */
+export function schemaHeaderName(part: RecordPart): string {
+  return `__${part}_schema_id`;
+}
+
+/** As `/encode` takes it. An id is unique only within its context. */
+export function schemaSelector({ id, subject, version }: Pick<SchemaVersion, "id" | "subject" | "version">): string {
+  return subject.startsWith(":.") ? `${subject}:${version}` : String(id);
 }
 
 const itemsMax = 1_000; // of one request
 
-/** Keys or values, in base64, as text for editing. Only those that begin with a zero byte can name a schema. */
+/** A key or value and its record's schema id header, both in base64. */
+export interface StoredBytes {
+  readonly base64: string | null;
+  readonly header: string | null;
+}
+
+/** As text for editing. Without a header, only what begins with a 0 or a 1 can name a schema. */
 export async function decodeForEdit(
   topic: string,
-  values: readonly (string | null)[],
+  part: RecordPart,
+  stored: readonly StoredBytes[],
   signal?: AbortSignal,
 ): Promise<DecodeReply["items"]> {
-  const isFramed = (base64: string | null) => base64 !== null && /^A[A-P]/.test(base64);
-  const decoded = (await convert<DecodeReply>(topic, "decode", values.filter(isFramed), signal)).values();
-  return values.map((base64) => (isFramed(base64) ? (decoded.next().value ?? null) : null));
+  const isFramed = ({ base64, header }: StoredBytes) =>
+    base64 !== null && (header !== null || /^A[A-Za-f]/.test(base64));
+  const bodyOf = (some: readonly StoredBytes[]): DecodeBody => ({
+    part,
+    items: some.map(({ base64 }) => base64!),
+    schema_headers: some.map(({ header }) => header),
+  });
+  const decoded = (
+    await convert<DecodeReply>(topic, "decode", batches(stored.filter(isFramed)).map(bodyOf), signal)
+  ).values();
+  return stored.map((one) => (isFramed(one) ? (decoded.next().value ?? null) : null));
 }
 
 export function encodeEdited(
   topic: string,
+  part: RecordPart,
   items: EncodeBody["items"],
   signal?: AbortSignal,
 ): Promise<EncodeReply["items"]> {
-  return convert<EncodeReply>(topic, "encode", items, signal);
+  const bodies = batches(items).map((some) => ({ part, items: some }));
+  return convert<EncodeReply>(topic, "encode", bodies, signal);
+}
+
+function batches<Item>(items: readonly Item[]): Item[][] {
+  return Array.from({ length: Math.ceil(items.length / itemsMax) }, (_, at) =>
+    items.slice(at * itemsMax, (at + 1) * itemsMax),
+  );
 }
 
 async function convert<Reply extends DecodeReply | EncodeReply>(
   topic: string,
   route: "decode" | "encode",
-  items: readonly unknown[],
+  bodies: readonly (DecodeBody | EncodeBody)[],
   signal: AbortSignal | undefined,
 ): Promise<Reply["items"][number][]> {
   const results: Reply["items"][number][] = [];
-  for (let at = 0; at < items.length; at += itemsMax) {
-    const options = { json: { items: items.slice(at, at + itemsMax) }, ...(signal && { signal }) };
+  for (const json of bodies) {
+    const options = { json, ...(signal && { signal }) };
     results.push(...(await http.json<Reply>("POST", `/topics/${encodeURIComponent(topic)}/${route}`, options)).items);
   }
   return results;

@@ -87,9 +87,9 @@ export function searchPath(search: Search): string {
   ]);
 }
 
-/** Address of all that a search finds, as a file: the oldest first. */
+/** Address of all that a search finds, as a file: the oldest first. Rows are decoded; envelopes keep their bytes. */
 export function foundPath(search: Search, kind: "ndjson" | "csv"): string {
-  return `${searchPath(search)}&order=oldest&download=${kind}`;
+  return `${searchPath(search)}&order=oldest&download=${kind}${kind === "csv" ? "&value_format=schema" : ""}`;
 }
 
 /** The lines of a search's response. A POST, because cursors of thousands of partitions are too long for an address. */

@@ -258,8 +258,16 @@ function useTail(topic: string, range: SearchRange, from: string, isMerged: bool
   return session;
 }
 
-function filtered({ partition, offset, key, value, headers }: TailRecord): FilteredRecord {
-  return new FilteredRecord({ partition, offset, key: () => key, value: () => value, headers: () => headers });
+function filtered({ partition, offset, key, keyJson, value, headers, schema }: TailRecord): FilteredRecord {
+  const isDecoded = schema !== null || keyJson !== undefined;
+  return new FilteredRecord({
+    partition,
+    offset,
+    isDecoded,
+    key: () => keyJson ?? key,
+    value: () => value,
+    headers: () => headers,
+  });
 }
 
 function upperFirst(text: string): string {

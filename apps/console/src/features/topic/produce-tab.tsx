@@ -9,13 +9,13 @@ import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Field } from "../../ui/field.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { isUntouched, newPart, type Part, type PartFormat, withFormat } from "./draft-part.ts";
+import { isUntouched, newPart, type PartFormat, withFormat } from "./draft-part.ts";
 import { blankDraft, checkDraft, envelopeText } from "./envelope.ts";
 import type { Draft } from "./envelope.ts";
 import { keepDraft, keptDraft } from "./kept-drafts.ts";
 import { FormatSelect, PartText, PartWarning, SchemaSelect } from "./part-fields.tsx";
 import { type Receipt, Receipts } from "./produce-receipts.tsx";
-import { encodePart } from "./record-draft.ts";
+import { encodePart, withEncoded } from "./record-draft.ts";
 import { useEncodedPart } from "./use-encoded-part.ts";
 
 /** How long the cluster may try before it says why it could not: a person waits, so less than Kafka's 30 s. */
@@ -41,22 +41,18 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
   const [acks, setAcks] = useState("all");
   const [receipts, setReceipts] = useState<readonly Receipt[]>([]);
   const errors = checkDraft(draft);
-  const key = useEncodedPart(topic, draft.key);
-  const value = useEncodedPart(topic, draft.value);
-  const body = key.encoded && value.encoded && envelopeText({ ...draft, key: key.encoded, value: value.encoded });
+  const key = useEncodedPart(topic, draft, "key");
+  const value = useEncodedPart(topic, draft, "value");
+  const body = key.encoded && value.encoded && envelopeText(withEncoded(draft, key.encoded, value.encoded));
   const path = `/topics/${encodeURIComponent(topic)}/records`;
   const query = { ...(acks === "all" ? {} : { acks }), timeout: ackTimeout };
-  const encoded = async (part: Part) => {
-    const result = await encodePart(topic, part);
+  const encoded = async (name: "key" | "value") => {
+    const result = await encodePart(topic, draft, name);
     if ("fault" in result) throw new Error(`Nothing was sent: ${result.fault}`);
     return result;
   };
   const produce = async () =>
-    http.produce(
-      topic,
-      envelopeText({ ...draft, key: await encoded(draft.key), value: await encoded(draft.value) }),
-      query,
-    );
+    http.produce(topic, envelopeText(withEncoded(draft, await encoded("key"), await encoded("value"))), query);
   const send = useMutation({
     mutationFn: async () => {
       const started = performance.now();

@@ -17,8 +17,8 @@ import { DownloadLink } from "../../ui/download-link.tsx";
 import { JsonView } from "../../ui/json-view.tsx";
 import { Tag } from "../../ui/status.tsx";
 import { RecordActs } from "./record-acts.tsx";
+import { RecordKey } from "./record-key.tsx";
 import { SchemaValue, mayHaveSchema } from "./schema-value.tsx";
-import { SameKey } from "./same-key.tsx";
 
 const BytesView = lazy(() => import("./bytes-view.tsx"));
 
@@ -128,25 +128,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
         <dd className="mono">
           {formatDateTime(record.timestampMs, zone)} <span className="text-ink-3">({record.timestampMs})</span>
         </dd>
-        <dt className="text-ink-3">Key</dt>
-        <dd className="flex min-w-0 items-center gap-1">
-          {record.key === null ? (
-            <span className="text-ink-3">none</span>
-          ) : (
-            <>
-              <code className="mono break-all" data-testid="record-key">
-                {record.key}
-              </code>
-              {record.keyBase64 && <Tag>base64</Tag>}
-              <CopyButton text={record.key} label="Copy the key" />
-            </>
-          )}
-        </dd>
-        {record.key !== null && !record.keyBase64 && (
-          <dd className="col-start-2">
-            <SameKey topic={topic} record={record} text={record.key} />
-          </dd>
-        )}
+        <RecordKey topic={topic} record={record} />
       </dl>
       <section>
         <h3 className="mb-1 text-xs font-medium text-ink-3">Headers</h3>
@@ -201,7 +183,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
             <Tag tone="note">tombstone</Tag>{" "}
             <span className="ml-1 text-ink-2">No value: it deletes its key on a compacted topic.</span>
           </p>
-        ) : mayHaveSchema(record) ? (
+        ) : mayHaveSchema(record, "value") ? (
           <SchemaValue topic={topic} record={record}>
             {asWritten(body)}
           </SchemaValue>

@@ -3,8 +3,8 @@
  * `value_schema`, which only the console knows, and is encoded again before it is sent.
  */
 import { memberSlices } from "@vitrine/live-client";
-import { base64Of } from "../../format/read-bytes.ts";
-import { decodeForEdit, encodeEdited } from "../../rest/schemas.ts";
+import { decodeForEdit, encodeEdited, schemaHeaderName, schemaSelector } from "../../rest/schemas.ts";
+import { type Header, schemaHeaderOf, textAsBase64 } from "./stored-headers.ts";
 
 type Members = Map<string, string>;
 
@@ -20,18 +20,25 @@ export async function decodeEnvelopes(topic: string, lines: readonly string[], s
   for (const { name, asText, asBase64 } of parts) {
     const stored = envelopes.map((members) => {
       const text = members.get(asText);
-      if (text === undefined) return JSON.parse(members.get(asBase64) ?? "null") as string | null;
-      return text.startsWith('"\\u0000') ? base64Of(new TextEncoder().encode(JSON.parse(text) as string)) : null;
+      const header = schemaHeaderOf(headersOf(members), name);
+      if (text === undefined) {
+        // With its schema in a header, a value's bytes may happen to be JSON.
+        const json = header === null || members.has("tombstone") ? null : (members.get(name) ?? null);
+        return { base64: (JSON.parse(members.get(asBase64) ?? "null") as string | null) ?? textAsBase64(json), header };
+      }
+      const mayBeFramed = header !== null || /^"\\u000[01]/.test(text);
+      return { base64: mayBeFramed ? textAsBase64(JSON.parse(text) as string) : null, header };
     });
-    for (const [at, decoded] of (await decodeForEdit(topic, stored, signal)).entries()) {
+    for (const [at, decoded] of (await decodeForEdit(topic, name, stored, signal)).entries()) {
       if (decoded === null) continue;
       const members = envelopes[at]!;
-      members.delete(asText);
-      members.delete(asBase64);
-      if ("fault" in decoded || !decoded.exact) members.set(asBase64, JSON.stringify(stored[at]));
+      for (const member of [name, asText, asBase64]) members.delete(member);
+      if ("fault" in decoded || !decoded.exact) members.set(asBase64, JSON.stringify(stored[at]!.base64));
       else {
         const { schema, message, text } = decoded;
-        members.set(`${name}_schema`, JSON.stringify({ id: schema.id, message: message ?? undefined }));
+        const selector = schemaSelector(schema);
+        const id = selector === String(schema.id) ? schema.id : selector;
+        members.set(`${name}_schema`, JSON.stringify({ id, message: message ?? undefined }));
         // A JSON Schema value keeps its line breaks inside a string.
         if (/^\s|\s$|[\r\n]/.test(text)) members.set(`${name}_text`, JSON.stringify(text));
         else members.set(name, text);
@@ -52,18 +59,36 @@ export async function encodeEnvelopes(topic: string, lines: readonly string[], s
     const items = edited.map((members) => {
       const schema = JSON.parse(members.get(`${name}_schema`)!) as { id?: unknown; message?: string } | null;
       const text: unknown = members.get(name) ?? JSON.parse(members.get(`${name}_text`) ?? "null");
-      if (typeof schema?.id !== "number" || typeof text !== "string" || members.has(asBase64))
+      const id = schema?.id;
+      if ((typeof id !== "number" && typeof id !== "string") || typeof text !== "string" || members.has(asBase64))
         throw wrong(members, `write "${name}_schema":{"id":7} beside "${name}", and no "${asBase64}"`);
-      return { schema: String(schema.id), message: schema.message ?? null, text };
+      const isInHeader = headersOf(members).some(([header]) => header === schemaHeaderName(name));
+      return { schema: String(id), message: schema?.message ?? null, text, in_header: isInHeader };
     });
-    for (const [at, encoded] of (await encodeEdited(topic, items, signal)).entries()) {
+    for (const [at, encoded] of (await encodeEdited(topic, name, items, signal)).entries()) {
       const members = edited[at]!;
       if ("fault" in encoded) throw wrong(members, encoded.fault);
       for (const member of [name, `${name}_text`, `${name}_schema`]) members.delete(member);
+      const { schema_header: header } = encoded;
+      if (header !== undefined) {
+        const replaced = (one: Header) => (one[0] === schemaHeaderName(name) ? [one[0], header, "base64"] : one);
+        members.set("headers", JSON.stringify(headersOf(members).map(replaced)));
+      }
       changed.add(members.set(asBase64, JSON.stringify(encoded.base64)));
     }
   }
   return envelopes.map((members, at) => (changed.has(members) ? lineOf(members) : lines[at]!));
+}
+
+/** Downloads have pairs; a person may have typed an object. */
+function headersOf(members: Members): readonly Header[] {
+  const headers = JSON.parse(members.get("headers") ?? "[]") as
+    | readonly Header[]
+    | Record<string, string | null>
+    | null;
+  return Array.isArray(headers)
+    ? (headers as readonly Header[])
+    : Object.entries((headers ?? {}) as Record<string, string | null>);
 }
 
 function lineOf(members: Members): string {

@@ -139,7 +139,11 @@ const columns: readonly Column<TailRecord>[] = [
     grow: 0.4,
     priority: 1,
     cell: (record) =>
-      record.key === null ? <span className="text-ink-3">none</span> : <span className="mono">{record.key}</span>,
+      record.key === null ? (
+        <span className="text-ink-3">none</span>
+      ) : (
+        <span className="mono">{record.keyJson ?? record.key}</span>
+      ),
   },
   {
     id: "value",
