@@ -10,6 +10,8 @@ export interface Candidate {
   readonly row: SchemaVersion;
   /** Whether the row is in the topic's own subject, in whichever context. */
   readonly isOwn: boolean;
+  /** Whether all its subjects end in `-value`. */
+  readonly isForValues: boolean;
 }
 
 /**
@@ -51,7 +53,11 @@ function candidateIn(registry: Registry, context: string, schema: IdentifiedSche
   const own = registry.behindAlias(subjectIn(context, subject));
   const rows = [...schema.versions];
   const row = rows.find((one) => one.subject === own);
-  return { row: row ?? rows[0]!, isOwn: row !== undefined };
+  return {
+    row: row ?? rows[0]!,
+    isOwn: row !== undefined,
+    isForValues: rows.every((one) => one.subject.endsWith("-value")),
+  };
 }
 
 /** `selector`: `latest` of the topic's own subject, an id, or `SUBJECT:VERSION`. */

@@ -177,7 +177,9 @@ export class SchemaValues {
       // Many binary values begin with a 1, and a long key with zeros. Without further evidence they are just that.
       const isChance = (at: number) =>
         !headers[at] &&
-        (typeof id === "string" ? found.length === 0 : part === "key" && values[at]!.length === 8 && !found[0]?.isOwn);
+        (typeof id === "string"
+          ? found.length === 0
+          : part === "key" && values[at]!.length === 8 && found.every((one) => one.isForValues && !one.isOwn));
       const indexes = groups.get(id)!.filter((at) => !isChance(at));
       const group = indexes.map((at) => frames[at]!);
       const tried = await Promise.all(found.map((one) => decodeWith(this.#registry.known, one, task, group, toRead)));
