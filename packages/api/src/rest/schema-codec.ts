@@ -26,6 +26,7 @@ export const DecodeBody = Type.Object(
   },
   closed,
 );
+export type DecodeBody = Static<typeof DecodeBody>;
 
 export const DecodeReply = Type.Object({
   items: Type.Array(

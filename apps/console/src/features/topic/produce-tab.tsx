@@ -9,7 +9,7 @@ import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Field } from "../../ui/field.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { isUntouched, newPart, type PartFormat, withFormat } from "./draft-part.ts";
+import { isUntouched, newPart, type Part, type PartFormat, withFormat } from "./draft-part.ts";
 import { blankDraft, checkDraft, envelopeText } from "./envelope.ts";
 import type { Draft } from "./envelope.ts";
 import { keepDraft, keptDraft } from "./kept-drafts.ts";
