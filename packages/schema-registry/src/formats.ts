@@ -9,7 +9,7 @@ export { formatDecimal, parseDecimal, rescaled, twosComplement, unscaledOf } fro
 export { decodeAvro } from "./avro/decode-value.ts";
 export { invalidDefault } from "./avro/default-value.ts";
 export { encodeAvro } from "./avro/encode-value.ts";
-export { type AvroInput, ScaledBytes } from "./avro/input.ts";
+export { type AvroInput, Numeral, ScaledBytes } from "./avro/input.ts";
 export type * from "./avro/types.ts";
 export type { Documents, JsonSchema, Located } from "./json-schema/documents.ts";
 export { isJsonObject, parseJsonExactly } from "./json-schema/exact-json.ts";

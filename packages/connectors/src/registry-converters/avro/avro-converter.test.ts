@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { type ConnectValue, type Converter, DECIMAL, type Schema, TIMESTAMP } from "@vitrine/connect/plugin";
+import { type ConnectValue, type Converter, DECIMAL, parseJson, type Schema, TIMESTAMP } from "@vitrine/connect/plugin";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type RegistryServer, serveRegistry } from "../../../test/registry-server.ts";
 import converters from "../index.ts";
@@ -92,6 +92,8 @@ test("IO101 IO102 use.schema.id writes with that schema, and rescales exactly or
   );
   const plain = await roundTrip(converter, "other", null, { sum: "0.12", at: null });
   expect(plain.value).toEqual({ sum: Buffer.of(120), at: null });
+  const long = parseJson('{"sum":0.12000000000000000001,"at":null}');
+  await expect(roundTrip(converter, "other", null, long)).rejects.toThrow("more decimal places");
 });
 
 test("IO101 latest.cache.ttl.sec picks up a new version", async () => {

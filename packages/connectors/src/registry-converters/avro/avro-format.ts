@@ -6,7 +6,7 @@ import type { AvroOptions } from "./avro-options.ts";
 import { ConnectReader } from "./avro-to-connect.ts";
 import { avroSchemaOf } from "./connect-to-avro.ts";
 import { checkTimeUnits } from "./time-units.ts";
-import { avroValue, withoutOptionalDefaults } from "./value-to-avro.ts";
+import { avroValue } from "./value-to-avro.ts";
 
 export function avroFormat(options: AvroOptions): RegistryFormat {
   return {
@@ -14,15 +14,15 @@ export function avroFormat(options: AvroOptions): RegistryFormat {
     textOf: (schema) => jsonOf(avroSchemaOf(schema, options)),
     writer(registered) {
       const { root } = registered as AvroSchema;
-      const prepared = new WeakMap<Schema, Schema>();
+      const accepted = new WeakSet<Schema>();
+      const defaults = options.keepsNulls ? "absent" : "null";
       return (schema, value) => {
         if (schema === null) return encodeAvro(root, avroValue(null, value, options), "named");
-        let target = prepared.get(schema);
-        if (target === undefined) {
+        if (!accepted.has(schema)) {
           checkTimeUnits(schema, root);
-          prepared.set(schema, (target = options.keepsNulls ? withoutOptionalDefaults(schema) : schema));
+          accepted.add(schema);
         }
-        return encodeAvro(root, avroValue(schema, checked(target, value), options), "named");
+        return encodeAvro(root, avroValue(schema, checked(schema, value, defaults), options), "named");
       };
     },
     reader(registered) {

@@ -112,7 +112,9 @@ class AvroWriter {
         return {
           name: this.#options.scrubsNames ? scrubbed(field) : identifier(field, `${place}/${field}`, "Avro"),
           type: this.type(of, `${place}/${field}`),
-          ...(value === undefined ? {} : { default: this.#default(of, value === null ? null : checked(of, value)) }),
+          ...(value === undefined
+            ? {}
+            : { default: this.#default(of, value === null ? null : checked(of, value, "absent")) }),
         };
       }),
       ...this.#notes({ ...schema, doc: "" }),

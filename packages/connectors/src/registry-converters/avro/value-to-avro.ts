@@ -1,7 +1,7 @@
 /** Connect's values as input for Avro's encoder: a decimal has its scale, and a union names its branch. */
-import { type ConnectValue, DECIMAL, type Schema, type SchemaField } from "@vitrine/connect/plugin";
+import { type ConnectValue, DECIMAL, exactDigits, type Schema } from "@vitrine/connect/plugin";
 import { objectOf, ownValue } from "@vitrine/core";
-import { type AvroInput, ScaledBytes } from "@vitrine/schema-registry/formats";
+import { type AvroInput, Numeral, ScaledBytes } from "@vitrine/schema-registry/formats";
 import type { AvroOptions } from "./avro-options.ts";
 import { ENUM, FIXED_NAME, FIXED_SIZE, scrubbed, scrubbedFullName, UNION } from "./names.ts";
 
@@ -9,16 +9,19 @@ type Members = { readonly [name: string]: ConnectValue };
 
 /** `schema` null: the value has none, and the encoder reports what does not fit. */
 export function avroValue(schema: Schema | null, value: ConnectValue, options: AvroOptions): AvroInput {
+  if (typeof value === "number" && schema?.type === "float32") return Math.fround(value);
   if (value === null || typeof value !== "object") return value;
   if (value instanceof Uint8Array)
     return schema?.name === DECIMAL ? new ScaledBytes(value, scaleOf(schema, "")) : value;
-  if (Array.isArray(value))
-    return (value as readonly ConnectValue[]).map((item) => avroValue(schema?.items ?? null, item, options));
+  const part = (of: Schema | undefined, name: string | number, item: ConnectValue) => {
+    // Without a schema, a number with more digits than a double may be meant for a decimal.
+    const digits = of === undefined && typeof item === "number" ? exactDigits(value, String(name)) : undefined;
+    return digits === undefined ? avroValue(of ?? null, item, options) : new Numeral(digits);
+  };
+  if (Array.isArray(value)) return (value as readonly ConnectValue[]).map((item, at) => part(schema?.items, at, item));
   const members = value as Members;
   if (schema === null || schema.type !== "struct")
-    return objectOf(
-      Object.entries(members).map(([name, item]) => [name, avroValue(schema?.values ?? null, item, options)]),
-    );
+    return objectOf(Object.entries(members).map(([name, item]) => [name, part(schema?.values, name, item)]));
   const fields = schema.fields ?? [];
   if (schema.name !== UNION)
     return objectOf(
@@ -39,26 +42,6 @@ export function scaleOf({ parameters = {} }: Schema, path: string): number {
   const scale = Number(ownValue(parameters, "scale") ?? Number.NaN);
   if (!Number.isInteger(scale)) throw new Error(`${path || "the schema"}: a Decimal needs the parameter scale`);
   return scale;
-}
-
-/** Checking a value against this schema does not replace null with a default. A struct may contain itself. */
-export function withoutOptionalDefaults(
-  schema: Schema,
-  copies = new Map<readonly SchemaField[], readonly SchemaField[]>(),
-): Schema {
-  const { default: _default, ...withoutDefault } = schema;
-  const { fields, items, values } = schema;
-  if (fields !== undefined && !copies.has(fields)) {
-    const copy: SchemaField[] = [];
-    copies.set(fields, copy);
-    for (const { field, schema: of } of fields) copy.push({ field, schema: withoutOptionalDefaults(of, copies) });
-  }
-  return {
-    ...(schema.optional === true ? withoutDefault : schema),
-    ...(fields && { fields: copies.get(fields)! }),
-    ...(items && { items: withoutOptionalDefaults(items, copies) }),
-    ...(values && { values: withoutOptionalDefaults(values, copies) }),
-  };
 }
 
 const KINDS: Readonly<Partial<Record<Schema["type"], string>>> = {
