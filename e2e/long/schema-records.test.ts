@@ -112,6 +112,25 @@ test("a Protobuf record keeps its message type, with the schema in a prefix or i
   );
 });
 
+test("a cached record is decoded again once an alias selects its context", async () => {
+  await create("staged");
+  for (const name of ["Salary", "Weather"])
+    await register(`:.${name}:staged-value`, "AVRO", record(name, { [name]: "long" }));
+  await write("staged", "schema=:.Weather:staged-value:1", { value: { Weather: 21 } });
+  const path = "/topics/staged/partitions/0/records/0?value_format=schema";
+  const ambiguous = await cluster.fetch(path);
+  expect(await ambiguous.json()).toMatchObject({
+    schema_fault: expect.stringContaining("different schemas") as string,
+  });
+  await cluster.fetch(
+    "/services/schema_registry/config/staged-value",
+    json("PUT", { alias: ":.Weather:staged-value" }),
+  );
+  const headers = { "if-none-match": ambiguous.headers.get("etag")! };
+  const again = async () => (await cluster.fetch(path, { headers })).text();
+  await expect.poll(again, { timeout: 30_000, interval: 500 }).toContain('"value":{"Weather":21}');
+});
+
 const nullable = (type: string) => ({ type: [type, "null"] });
 test.each([
   [

@@ -58,7 +58,7 @@ export interface DecodeOptions {
 }
 
 /** Another context may get the same id later, so what an id means in a topic is checked again in the background. */
-const RECHECK_MS = 5_000;
+const RECHECK_MS = 1_000;
 const CHECKED_MAX = 10_000;
 
 type DecodeTask = "decode" | "decodeForEdit";

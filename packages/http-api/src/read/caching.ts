@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import type { FastifyReply } from "fastify";
 import type { TopicInfo } from "@vitrine/engine";
+import type { DecodedRecord } from "../schemas/decoded-records.ts";
 import type { ReadOptions } from "./read-options.ts";
 import type { ReadResult } from "./read-records.ts";
 
@@ -36,7 +37,7 @@ export function cacheHeaders(
     options.limit,
     options.bytes,
     options.isolation,
-    format,
+    format + decodingTag(part.records),
     // Every replica compacts at its own time: which records are left is what tells one answer from another.
     ...(compacted ? part.records.map(({ offset }) => offset) : []),
   ].join("-");
@@ -47,6 +48,16 @@ export function cacheHeaders(
     "cache-control": ASK_AGAIN,
   });
   return true;
+}
+
+/** How stored records decode changes with the registry: a schema may be restored, or a context selected. */
+export function decodingTag(records: readonly DecodedRecord[]): string {
+  const results = records.flatMap(({ offset, schema, schemaFault, decodedKey }) => {
+    const key = decodedKey && ("fault" in decodedKey ? decodedKey.fault : decodedKey.schema);
+    return (schema ?? schemaFault ?? key) === undefined ? [] : [[offset, schema ?? schemaFault, key]];
+  });
+  if (results.length === 0) return "";
+  return `-${createHash("sha256").update(JSON.stringify(results)).digest("base64url").slice(0, 22)}`;
 }
 
 /** Sets the headers of one record: what is at an offset changes only with the topic, or when an election cut the log back. */

@@ -11,7 +11,7 @@ import { isNotModified } from "../etag.ts";
 import type { HttpContext } from "../options.ts";
 import { refuse } from "../problem-error.ts";
 import { checkQuota } from "../quota.ts";
-import { recordCacheHeaders } from "../read/caching.ts";
+import { decodingTag, recordCacheHeaders } from "../read/caching.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord } from "../read/record-json.ts";
 import { readOptions, ReadQuery } from "../read/read-options.ts";
@@ -51,9 +51,9 @@ export function oneRecordRoutes(app: FastifyInstance, context: HttpContext, gate
       checkQuota(context.engine, reply, "fetch");
       const { record, epoch } = await oneRecord(context, info, partition, offset, gate.signalOf(reply));
       const format = (request.query.value_format ?? "auto") as ValueFormat;
-      recordCacheHeaders(reply, info, { partition, offset, epoch }, format);
-      if (isNotModified(request, reply)) return reply.code(304).send();
       const [shown = record] = await inFormat(context, info.name, format, [record]);
+      recordCacheHeaders(reply, info, { partition, offset, epoch }, format + decodingTag([shown]));
+      if (isNotModified(request, reply)) return reply.code(304).send();
       return reply.type("application/json; charset=utf-8").send(`${readRecord(shown, partition, format)}\n`);
     },
   );
