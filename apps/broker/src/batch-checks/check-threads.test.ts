@@ -32,7 +32,7 @@ const open = () =>
     schemaRefusal: ({ topic }, ids) => schemaRefusal({ unregistered }, { topic, keys: false, values: true }, ids),
   });
 /** Schema 7 is the only one. */
-const unregistered = (_subject: string, ids: readonly number[]) => Promise.resolve(ids.filter((id) => id !== 7));
+const unregistered = <Id>(_subject: string, ids: readonly Id[]) => Promise.resolve(ids.filter((id) => id !== 7));
 const threads = open();
 afterAll(() => threads.close());
 
