@@ -1,7 +1,6 @@
 /** Protobuf as a format of the registry converter. */
-import { checked, type Schema } from "@vitrine/connect/plugin";
+import { checked } from "@vitrine/connect/plugin";
 import { type DescMessage, type ProtobufSchema, ValueFault } from "@vitrine/schema-registry/formats";
-import { withoutOptionalDefaults } from "../avro/value-to-avro.ts";
 import type { RegistryFormat } from "../registry-format.ts";
 import { protoOf } from "./connect-to-proto.ts";
 import { MessageReaders } from "./proto-to-connect.ts";
@@ -16,14 +15,10 @@ export function protobufFormat(options: ProtobufOptions): RegistryFormat {
     writer(parsed) {
       const registered = parsed as ProtobufSchema;
       const writer = new ValueWriter(options);
-      const prepared = new WeakMap<Schema, Schema>();
-      const prepare = (schema: Schema) => {
-        if (!prepared.has(schema)) prepared.set(schema, options.keepsNulls ? withoutOptionalDefaults(schema) : schema);
-        return prepared.get(schema)!;
-      };
+      const defaults = options.keepsNulls ? "absent" : "null";
       return (schema, value) => {
         const message = messageFor(registered, schema?.name);
-        const complete = schema === null ? value : checked(prepare(schema), value);
+        const complete = schema === null ? value : checked(schema, value, defaults);
         const json = writer.json({ message }, schema ?? undefined, complete);
         const bytes = registered.encodeEdited(json, { message: message.typeName });
         if (bytes instanceof ValueFault) throw new Error(bytes.detail);
