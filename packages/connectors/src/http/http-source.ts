@@ -175,9 +175,9 @@ class HttpSourceTask implements SourceTask {
     for (const item of items) snapshot.items.push(item);
     snapshot.heldBytes += text.length;
     if (snapshot.url === null) {
-      if (snapshot.sum !== this.#progress.sum) this.#emit(snapshot.items, { ...BEGINNING, sum: snapshot.sum });
+      if (snapshot.sum !== this.#progress.sum) this.#emit(snapshot.items, { ...this.#progress, sum: snapshot.sum });
     } else if (snapshot.heldBytes > this.#config["http.response.max.bytes"] * HELD_RESPONSES) {
-      this.#emit(snapshot.items.splice(0), BEGINNING);
+      this.#emit(snapshot.items.splice(0), { ...this.#progress, sum: null });
       snapshot.heldBytes = 0;
     }
   }
