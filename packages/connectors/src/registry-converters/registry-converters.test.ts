@@ -1,4 +1,4 @@
-import { type ConnectValue, type Converter, type Schema, TIMESTAMP } from "@vitrine/connect/plugin";
+import { checked, type ConnectValue, type Converter, type Schema, TIMESTAMP } from "@vitrine/connect/plugin";
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { anyRecord } from "../../test/any-record.ts";
@@ -29,7 +29,9 @@ test.each(["Avro", "JsonSchema"])("IO93 %s: what was written comes back with its
   await fc.assert(
     fc.asyncProperty(anyRecord, async (given) => {
       const topic = `${name}-${topics++}`;
-      expect(await converter.toConnect(topic, await converter.fromConnect(topic, given))).toEqual(given);
+      const read = await converter.toConnect(topic, await converter.fromConnect(topic, given));
+      // JSON has the shortest digits of a float32, which is the form that `checked` gives it.
+      expect(read).toEqual(name === "Avro" ? given : { ...given, value: checked(given.schema!, given.value) });
     }),
     { numRuns: 40 },
   );
