@@ -123,11 +123,11 @@ describeWith(pythonWith(PROTOBUF_PACKAGES), "Protobuf values with Confluent's Py
       await post(`/topics/second/records?schema=${idOf(records[start]!)}&message=${name}`, values);
       start = end;
     }
-    const again = await get<{ value_b64: string }>(`/topics/second/records?value_format=base64&limit=${CASES.length}`);
+    const again = await get<{ value: string }>(`/topics/second/records?value_format=base64&limit=${CASES.length}`);
     // Python's JSON parser takes `fooBar` for `foo_bar`.
     const standard = [...decoded.keys()].filter((at) => at >= WRITTEN.length && CASES[at]!.type !== "two.Old");
     const results = await read([
-      ...again.map(({ value_b64: record }) => record),
+      ...again.map(({ value }) => value),
       ...standard.map((at) => ({ type: CASES[at]!.type, json: JSON.stringify(decoded[at]!.value) })),
     ]);
     expect(results).toEqual([...expected, ...standard.map((at) => expected[at])]);

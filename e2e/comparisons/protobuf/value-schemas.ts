@@ -11,6 +11,8 @@ const fields = (first: number, types: readonly string[]) =>
   types.map((type, at) => `${type} f_${first + at} = ${first + at};`).join(" ");
 const each = (types: readonly string[], make: (type: string) => string) => types.map(make);
 const known = each([...WELL_KNOWN, ...WRAPPERS], (name) => `google.protobuf.${name}`);
+/** Python's JSON parser rejects a list of NullValue. */
+const listable = known.filter((type) => !type.endsWith(".NullValue"));
 const imports = "any timestamp duration field_mask struct empty wrappers"
   .split(" ")
   .map((name) => `import "google/protobuf/${name}.proto";`);
@@ -49,7 +51,7 @@ export const VALUE_SCHEMAS: Readonly<Record<string, string>> = {
     }
     message Known { ${fields(1, known)} ${fields(
       30,
-      each(known, (type) => `repeated ${type}`),
+      each(listable, (type) => `repeated ${type}`),
     )} }
     message Order { common.Money sum = 1; repeated common.Line lines = 2; Order next = 3; }
     message Names { string __proto__ = 1; string constructor = 2; int64 to_string = 3 [json_name = "x", jstype = JS_STRING]; }

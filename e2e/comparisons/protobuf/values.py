@@ -79,7 +79,8 @@ def fill(message, depth):
         json_format.ParseDict(any_json(2), message)
     else:
         for field in message.DESCRIPTOR.fields:
-            if field.is_required or rng.random() < (0.15 if field.containing_oneof and len(field.containing_oneof.fields) > 1 else 0.6):
+            is_choice = field.containing_oneof and len(field.containing_oneof.fields) > 1
+            if field.is_required or rng.random() < (0.15 if is_choice else 0.6):
                 fill_field(message, field, depth)
     return message
 
@@ -131,6 +132,8 @@ def served_type(record):
 
 
 deserializers = {}
+# With it, the content of an Any is printed as bytes, which may be malformed.
+NO_TYPES = descriptor_pool.DescriptorPool()
 
 
 def deserializer(kind):
@@ -142,8 +145,9 @@ def deserializer(kind):
 
 def describe(message):
     """The bytes tell apart what the text does not, such as unknown fields."""
-    text = text_format.MessageToString(message, as_one_line=True, as_utf8=True)
-    return {"type": message.DESCRIPTOR.full_name, "text": text, "hex": message.SerializeToString(deterministic=True).hex()}
+    text = text_format.MessageToString(message, as_one_line=True, as_utf8=True, descriptor_pool=NO_TYPES)
+    encoded = message.SerializeToString(deterministic=True)
+    return {"type": message.DESCRIPTOR.full_name, "text": text, "hex": encoded.hex()}
 
 
 def read():

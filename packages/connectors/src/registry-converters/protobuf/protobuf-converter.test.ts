@@ -1,4 +1,4 @@
-import { type ConnectValue, DATE, DECIMAL, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
+import { type ConnectValue, DATE, DECIMAL, parseJson, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
 import { framed, parseSchemaText } from "@vitrine/schema-registry/formats";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RegistryServer, serveRegistry } from "../../../test/registry-server.ts";
@@ -108,6 +108,12 @@ test.each(["true", "false"])(
     expect(Buffer.from(bytes!)).toEqual(Buffer.from(framed(id, Uint8Array.of(0, 10, 1, 7))));
   },
 );
+
+test("IO98 a JSON number with more digits than a double is rejected", async () => {
+  const write = async (json: string) => open().fromConnect("digits", { value: parseJson(json) });
+  await expect(write('{"a":0.10000000000000001}')).resolves.toBeInstanceOf(Uint8Array);
+  await expect(write('{"a":0.12345678901234567891}')).rejects.toThrow("/a: 0.12345678901234567891 would be rounded");
+});
 
 test("IO98 names that differ only in JSON stay apart, and invalid ones can be scrubbed", async () => {
   const converter = open({ "scrub.invalid.names": "true" });

@@ -1,5 +1,14 @@
 /** Connect values as the JSON of a Protobuf message. The encoder rejects whatever is passed on and does not fit. */
-import { type ConnectValue, DATE, DECIMAL, isMembers, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
+import {
+  type ConnectValue,
+  DATE,
+  DECIMAL,
+  exactDigits,
+  isMembers,
+  type Schema,
+  TIME,
+  TIMESTAMP,
+} from "@vitrine/connect/plugin";
 import { objectOf, parseExact } from "@vitrine/core";
 import {
   type DescField,
@@ -41,25 +50,30 @@ export class ValueWriter {
     if (typeof value === "string") return stringJson(target, schema, value, path);
     if (typeof value === "number" || typeof value === "bigint") return numberJson(target, schema, value, path);
     if (value instanceof Uint8Array) return bytesJson(target, schema, value, path);
+    const child = (of: Target, type: Schema | undefined, holder: object, name: string, member: ConnectValue) => {
+      if (typeof member === "number") checkDigits(of, exactDigits(holder, name), `${path}/${name}`);
+      return this.json(of, type, member, `${path}/${name}`);
+    };
     if (!isMembers(value))
-      return (value as readonly ConnectValue[]).map((item) => this.json(target, schema?.items, item, path));
-    const fields =
-      target.message === undefined || isJsonText(target.message.typeName) ? null : this.#fields(target.message);
+      return (value as readonly ConnectValue[]).map((item, at) => child(target, schema?.items, value, `${at}`, item));
+    const isMessage = target.message !== undefined && !isJsonText(target.message.typeName);
+    const fields = isMessage ? this.#fields(target.message) : null;
     const schemas = schema === undefined ? undefined : this.#schemas(schema);
-    return objectOf(
-      Object.entries(value).map(([name, member]) => {
-        const fieldName = this.#scrubsNames && fields !== null ? scrubbed(name) : name;
-        const field = fields?.get(fieldName);
-        const of = schemas?.get(name) ?? schema?.values;
-        const own = `${path}/${name}`;
-        if (field?.fieldKind !== "map" || !isMembers(member))
-          return [fieldName, this.json(field ?? {}, of, member, own)];
+    const members: (readonly [string, unknown])[] = [];
+    for (const [name, member] of Object.entries(value)) {
+      const fieldName = this.#scrubsNames && isMessage ? scrubbed(name) : name;
+      const field = fields?.get(fieldName);
+      const of = schemas?.get(name) ?? schema?.values;
+      // In JSON, null would set a field of the type Value.
+      if (member === null && field !== undefined && of !== undefined) continue;
+      if (field?.fieldKind === "map" && isMembers(member)) {
         const entries = Object.entries(member).map(
-          ([key, item]) => [key, this.json(field, of?.values, item, own)] as const,
+          ([key, item]) => [key, child(field, of?.values, member, key, item)] as const,
         );
-        return [fieldName, objectOf(entries)];
-      }),
-    );
+        members.push([fieldName, objectOf(entries)]);
+      } else members.push([fieldName, child(field ?? {}, of, value, name, member)]);
+    }
+    return objectOf(members);
   }
 
   #fields(message: DescMessage): ReadonlyMap<string, DescField> {
@@ -107,7 +121,6 @@ function numberJson(target: Target, schema: Schema | undefined, value: number | 
   }
   if (!Number.isFinite(number)) return String(value);
   const isFloat = target.scalar === ScalarType.FLOAT;
-  // A float gives back seven digits, and the float32 of Connect is one already.
   const isRounded = isFloat && schema?.type !== "float32" && !survivesFloat(number);
   if (
     isRounded ||
@@ -115,6 +128,15 @@ function numberJson(target: Target, schema: Schema | undefined, value: number | 
   )
     throw new Error(`${path}: ${value} has more digits than a ${isFloat ? "float" : "double"} holds`);
   return value;
+}
+
+/** `digits`: the JSON number that the value only approximates. A double may be printed with up to 17. */
+function checkDigits({ scalar }: Target, digits: string | undefined, path: string): void {
+  if (digits === undefined) return;
+  const significant = /[1-9](?:\d*[1-9])?/.exec(digits.split(/e/i)[0]!.replace(".", ""))?.[0] ?? "";
+  const isInteger = scalar !== undefined && scalar !== ScalarType.DOUBLE && scalar !== ScalarType.FLOAT;
+  if (isInteger || significant.length > 17)
+    throw new Error(`${path}: ${digits.slice(0, 100)} would be rounded; send it as a string or a Decimal`);
 }
 
 function survivesFloat(value: number): boolean {

@@ -150,6 +150,7 @@ class JsonReader {
       typeof json === "string" ? NUMBER.test(json) : typeof json === "number" || typeof json === "bigint";
     const value = !isNumber ? Number.NaN : type === ScalarType.FLOAT ? Math.fround(Number(json)) : Number(json);
     if (!Number.isFinite(value)) throw this.#expected(type === ScalarType.FLOAT ? "a float" : "a double", json);
+    if (changesInteger(json, value)) throw this.#expected("an integer that the floating-point type can hold", json);
     return value;
   }
 
@@ -186,9 +187,6 @@ class JsonReader {
         if (typeof json !== "string" || json.includes("_")) throw this.#expected('paths like "a.fooBar,b"', json);
         return this.#field(into, first, json === "" ? [] : json.split(",").map(snakeCase));
       case "Value": {
-        // A number with more digits than a double holds would come back as another number.
-        if (typeof json === "bigint" && String(Number(json)) !== String(json) && BigInt(Number(json)) !== json)
-          throw this.#expected("a number that a double can hold; send it as a string", json);
         const kind = json === null ? "null" : Array.isArray(json) ? "list" : (KINDS.get(typeof json) ?? "struct");
         return this.#field(into, fieldsByName(into.type).get(`${kind}_value`)!, json);
       }
@@ -241,6 +239,13 @@ const KINDS: ReadonlyMap<string, string> = new Map([
 function takesNull(field: Field): boolean {
   const name = (field.message ?? field.enum)?.typeName;
   return !isRepeated(field) && (name === "google.protobuf.Value" || name === "google.protobuf.NullValue");
+}
+
+/** A fraction becomes the nearest value of its type, but an integer must not come back as another one. */
+function changesInteger(json: unknown, stored: number): boolean {
+  if (typeof json !== "bigint" && !Number.isSafeInteger(json)) return false;
+  const integer = BigInt(json as bigint | number);
+  return ![BigInt(stored), integerOf(String(stored)), integerOf(stored.toPrecision(6))].includes(integer);
 }
 
 /** `1e3` and `"5.0"` are integers too. */

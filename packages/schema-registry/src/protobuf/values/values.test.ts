@@ -32,7 +32,8 @@ test.each<readonly [unknown, string]>([
   [{ took: "1.0000000001s" }, "/took: expected a duration"],
   [{ took: "5sec" }, "/took: expected a duration"],
   [{ any: { "@type": "x/Other", a: 1 } }, "the schema does not import x/Other"],
-  [{ value: 2n ** 53n + 1n }, "/value: expected a number that a double can hold"],
+  [{ value: 2n ** 53n + 1n }, "/value: expected an integer that the floating-point type can hold"],
+  [{ f: 2 ** 24 + 1 }, "/f: expected an integer that the floating-point type can hold"],
   [{ "@unknown": "CA==" }, "/@unknown: expected encoded Protobuf fields"],
   [{ i: 1, "@unknown": "CAI=" }, "i is also set in @unknown"],
 ])("SR56 %o is rejected", (value, why) => {
