@@ -64,6 +64,8 @@ const PYTHON_ENV = join(ROOT, ".cache", `confluent-kafka-${CONFLUENT_KAFKA_VERSI
 
 /** Reads what the S3 sink writes. */
 export const DUCKDB = "duckdb==2.0.1";
+/** The reference of the Avro comparison. */
+export const AVRO_PACKAGES = ["confluent-kafka[schemaregistry,avro]", "fastavro==1.14.0"];
 
 /** A Python with these packages, confluent-kafka among them, or why there is none. */
 export function pythonWith(packages: readonly string[]): { ok: true; program: string } | { ok: false; reason: string } {

@@ -4,7 +4,7 @@
  */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { DUCKDB, findClients, javaProgram, pythonWith } from "../clients/available.ts";
+import { AVRO_PACKAGES, DUCKDB, findClients, javaProgram, pythonWith } from "../clients/available.ts";
 import { PROTOBUF_PACKAGES } from "../comparisons/protobuf/python.ts";
 import { JSON_SCHEMA_PACKAGES } from "../comparisons/json-schema/python-packages.ts";
 import { findProgram, SERVER_PACKAGES } from "../fixtures/other-servers.ts";
@@ -16,6 +16,7 @@ console.log("Preparing Kafka clients, Apache Kafka and connector servers in .cac
 await findClients();
 pythonWith(JSON_SCHEMA_PACKAGES);
 pythonWith([DUCKDB]);
+pythonWith(AVRO_PACKAGES);
 pythonWith(PROTOBUF_PACKAGES);
 for (const source of readdirSync(join(ROOT, "e2e/clients"), { recursive: true, encoding: "utf8" }))
   if (source.endsWith(".java")) javaProgram(source);
