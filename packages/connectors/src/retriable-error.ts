@@ -1,4 +1,6 @@
-/** An error that may pass by itself: the runtime tries again until it has. */
+/** A transient error: the runtime retries the call. */
 export class RetriableError extends Error {
   readonly retriable = true;
+  /** The runtime waits at least this long before the retry. */
+  retryAfterMs = 0;
 }

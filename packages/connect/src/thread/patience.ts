@@ -2,6 +2,7 @@
 import { isRetriable } from "./call-port.ts";
 
 const FIRST_DELAY_MS = 300;
+const RETRY_AFTER_MS_MAX = 3_600_000;
 
 export interface Patience {
   readonly delayMaxMs: number;
@@ -23,7 +24,9 @@ export async function patiently<Result>(
     } catch (error) {
       if (!isRetriable(error) || signal.aborted || performance.now() >= deadline) throw error;
       onRetry(error);
-      await pause(Math.min(delayMs, deadline - performance.now()), signal);
+      const askedMs = Math.min(RETRY_AFTER_MS_MAX, Number((error as { retryAfterMs?: unknown }).retryAfterMs) || 0);
+      await pause(Math.min(Math.max(delayMs, askedMs), deadline - performance.now()), signal);
+      if (signal.aborted && askedMs > 0) throw error;
     }
   }
 }

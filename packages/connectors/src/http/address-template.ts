@@ -1,12 +1,14 @@
 /** Addresses with places for values: `https://shop/orders/${key}`. A value stays one piece of the address, whatever it holds. */
 
-export function fillAddress(template: string, value: (name: string) => string): string {
+export function fillAddress(template: string, value: (name: string) => string | Uint8Array): string {
   const queryAt = template.indexOf("?");
   return template.replaceAll(/\$\{([\w.]+)\}/g, (_place, name: string, at: number) => {
-    const text = value(name);
+    const given = value(name);
+    const text = typeof given === "string" ? given : Buffer.from(given).toString("latin1");
     // Two dots are a way up even when they are encoded, and nothing is no piece.
     if ((queryAt === -1 || at < queryAt) && /^\.{0,2}$/.test(text))
       throw new Error(`the ${name} ${JSON.stringify(text)} cannot be a piece of an address`);
-    return encodeURIComponent(text);
+    if (typeof given === "string") return encodeURIComponent(text);
+    return text.replaceAll(/[^\w.!~*'()-]/g, (byte) => `%${Buffer.from(byte, "latin1").toString("hex").toUpperCase()}`);
   });
 }

@@ -1,5 +1,4 @@
 /** One call to a server that may be slow, gone or talkative. */
-import { pause } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
 
 export interface HttpCall {
@@ -9,6 +8,8 @@ export interface HttpCall {
   readonly body: string | Uint8Array<ArrayBuffer> | null;
   readonly timeoutMs: number;
   readonly answerBytesMax: number;
+  /** A longer response is cut off instead of being an error. */
+  readonly truncates?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -20,10 +21,11 @@ export interface HttpAnswer {
   readonly text: string;
 }
 
-/** Passes by itself, as a rule: too many requests, and whatever is wrong on the other side; but not what a server cannot do at all. */
-const isPassing = (status: number) =>
-  [408, 425, 429].includes(status) || (status >= 500 && status !== 501 && status !== 505);
-const RETRY_AFTER_MS_MAX = 60_000;
+/** Rate limits, server errors other than "not implemented", and a request with the same key that is still in flight. */
+const isTransient = ({ status, headers }: HttpAnswer) =>
+  [408, 425, 429].includes(status) ||
+  (status >= 500 && status !== 501 && status !== 505) ||
+  (status === 409 && headers.has("retry-after"));
 /** Of an answer in an error message. */
 const SHOWN_MAX = 200;
 
@@ -50,9 +52,10 @@ export async function httpCall(call: HttpCall): Promise<HttpAnswer> {
       name === "TimeoutError" ? `no answer within ${timeoutMs} ms` : ((cause as Error | undefined)?.message ?? message);
     throw new RetriableError(`${place} failed: ${why}`);
   }
-  if (!isPassing(answer.status)) return answer;
-  await pause(retryAfterMs(answer.headers), signal);
-  throw new RetriableError(`${place} ${outcome(answer)}`);
+  if (!isTransient(answer)) return answer;
+  throw Object.assign(new RetriableError(`${place} ${outcome(answer)}`), {
+    retryAfterMs: retryAfterMs(answer.headers),
+  });
 }
 
 /** `answered 404: no such thing`, as the end of a sentence. */
@@ -66,20 +69,24 @@ export function outcome({ status, headers, text }: HttpAnswer): string {
 
 class AnswerTooLong extends Error {}
 
-async function bounded(response: Response, { answerBytesMax }: HttpCall, place: string): Promise<Buffer> {
+async function bounded(response: Response, { answerBytesMax, truncates }: HttpCall, place: string): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response.body ?? []) {
     bytes += chunk.length;
+    if (bytes > answerBytesMax && truncates === true) break;
     if (bytes > answerBytesMax) throw new AnswerTooLong(`${place} answers with more than ${answerBytesMax} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
 }
 
+/** `Retry-After` is seconds or a date. A date is compared with the server's own clock, which may differ from ours. */
 function retryAfterMs(headers: Headers): number {
-  const seconds = Number(headers.get("retry-after") ?? 0);
-  return Number.isFinite(seconds) ? Math.min(RETRY_AFTER_MS_MAX, Math.max(0, seconds * 1000)) : 0;
+  const value = headers.get("retry-after") ?? "";
+  if (/^\d+(?:\.\d+)?$/.test(value)) return Number(value) * 1000;
+  const dateMs = (text: string) => Date.parse(/GMT|UTC|Z$|[+-]\d{4}$/.test(text) ? text : `${text} GMT`);
+  return Math.max(0, dateMs(value) - (dateMs(headers.get("date") ?? "") || Date.now())) || 0;
 }
 
 /** Without user, password and query, which may be secrets. */

@@ -1,133 +1,170 @@
-/** Each record, or several together, as a call to a server: webhooks, and the APIs of others. */
-import type { ConnectValue, SinkContext, SinkRecord, SinkTask, TopicPartition } from "@vitrine/connect/plugin";
+/** Each record, or a batch of them, as an HTTP request: for webhooks and APIs. */
+import { createHash } from "node:crypto";
+import type { SinkContext, SinkRecord, SinkTask, TopicPartition } from "@vitrine/connect/plugin";
 import { defineSink } from "@vitrine/connect/plugin";
-import { textOf } from "../plain-bytes.ts";
+import { jsonWithNumericDecimals } from "../numeric-decimals.ts";
+import { bytesOf, textOf } from "../plain-bytes.ts";
 import { fillAddress } from "./address-template.ts";
-import { checkHeaders, checkUrl, headersOf, httpCall, outcome } from "./http-call.ts";
-import { checkSecret, signedHeaders } from "./webhook-signature.ts";
+import { type HttpAnswer, headersOf, httpCall, outcome } from "./http-call.ts";
+import { HTTP_SINK_SETTINGS, type HttpSinkConfig, httpSinkFaults } from "./http-sink-settings.ts";
+import { AccessTokens } from "./oauth2.ts";
+import { signedHeaders } from "./webhook-signature.ts";
 
-/** What a server says to a record is thrown away but for the beginning of an error. */
-const ANSWER_BYTES_MAX = 1_048_576;
+/** Only the start of an error response is used. */
+const RESPONSE_BYTES_MAX = 1_048_576;
 
-interface HttpSinkConfig {
-  readonly "http.url": string;
-  readonly "http.method": "POST" | "PUT" | "PATCH";
-  readonly "http.headers.authorization": string | null;
-  readonly "http.headers.content.type": string;
-  readonly "http.headers.additional": readonly string[];
-  readonly "http.timeout": number;
-  readonly "batching.enabled": boolean;
-  readonly "batch.max.size": number;
-  readonly "batch.prefix": string;
-  readonly "batch.separator": string;
-  readonly "batch.suffix": string;
-  readonly "behavior.on.null.values": "ignore" | "delete" | "fail";
-  readonly "webhook.secret": string | null;
+interface Request {
+  readonly method: string;
+  readonly url: string;
+  readonly body: Buffer<ArrayBuffer> | null;
 }
 
-const bodyOf = (value: ConnectValue) => (value instanceof Uint8Array ? new Uint8Array(value) : textOf(value));
+const idOf = ({ topic, partition }: TopicPartition) => `${topic}-${partition}`;
 
 class HttpSinkTask implements SinkTask {
   readonly #config: HttpSinkConfig;
   readonly #headers: Readonly<Record<string, string>>;
   #context: SinkContext | null = null;
-  /** Partition to its next offset: what was taken before a failure is not sent again with the rest. */
+  #tokens: AccessTokens | null = null;
+  /** The next offset of each partition: records that were accepted before a failure are not retried with the rest. */
   readonly #sent = new Map<string, number>();
 
   constructor(config: HttpSinkConfig) {
     this.#config = config;
-    this.#headers = {
-      "Content-Type": config["http.headers.content.type"],
-      ...headersOf(config["http.headers.additional"], config["http.headers.authorization"]),
-    };
+    const isStatic = (config["http.authorization.type"] ?? "static") === "static";
+    const given = headersOf(config["http.headers.additional"], isStatic ? config["http.headers.authorization"] : null);
+    const all = Object.entries({ "Content-Type": config["http.headers.content.type"], ...given });
+    // Names that differ in case would be sent as one header with both values.
+    this.#headers = Object.fromEntries(all.map(([name, value]) => [name.toLowerCase(), value]));
   }
 
   start(context: SinkContext): void {
+    const config = this.#config;
     this.#context = context;
+    if (config["http.authorization.type"] === "oauth2")
+      this.#tokens = new AccessTokens(config, config["http.timeout"] * 1000, context.signal);
   }
 
   open(partitions: readonly TopicPartition[]): void {
-    for (const { topic, partition } of partitions) this.#sent.delete(`${topic}-${partition}`);
+    for (const partition of partitions) this.#sent.delete(idOf(partition));
   }
 
-  /** Partitions at the same time, each in its order. */
+  /** Partitions are sent concurrently, each in order. */
   async put(records: readonly SinkRecord[]): Promise<void> {
-    const lanes = new Map<string, SinkRecord[]>();
-    for (const record of records) {
-      const { topic, partition, offset } = record.original;
-      const lane = `${topic}-${partition}`;
-      if (offset < (this.#sent.get(lane) ?? 0)) continue;
-      const waiting = lanes.get(lane);
-      if (waiting === undefined) lanes.set(lane, [record]);
-      else waiting.push(record);
-    }
-    const results = await Promise.allSettled([...lanes].map(([lane, waiting]) => this.#sendLane(lane, waiting)));
+    const unsent = records.filter(({ original }) => original.offset >= (this.#sent.get(idOf(original)) ?? 0));
+    const partitions = Map.groupBy(unsent, ({ original }) => idOf(original));
+    const results = await Promise.allSettled(
+      partitions.values().map(async (waiting) => {
+        for (const batch of this.#batchesOf(waiting)) await this.#send(batch);
+      }),
+    );
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
-  async #sendLane(lane: string, records: readonly SinkRecord[]): Promise<void> {
-    const size = this.#config["batching.enabled"] ? this.#config["batch.max.size"] : 1;
-    for (let from = 0; from < records.length; from += size) {
-      const batch = records.slice(from, from + size);
-      await this.#send(batch);
-      this.#sent.set(lane, batch.at(-1)!.original.offset + 1);
+  /** The records of a batch share their URL. One without a value is left out, or is alone if it is an error (IO33). */
+  *#batchesOf(records: readonly SinkRecord[]): Iterable<readonly SinkRecord[]> {
+    const config = this.#config;
+    const size = config["batching.enabled"] ? config["batch.max.size"] : 1;
+    const ignoresNull = config["behavior.on.null.values"] === "ignore";
+    const isByTopic = config["http.url"].includes("${topic}");
+    const isNull = ({ value }: SinkRecord) => value.value === null;
+    const joins = (first: SinkRecord, next: SinkRecord) =>
+      (ignoresNull || !(isNull(first) || isNull(next))) && (!isByTopic || first.topic === next.topic);
+    for (let from = 0, until = 1; from < records.length; from = until++) {
+      while (until < records.length && until - from < size && joins(records[from]!, records[until]!)) until++;
+      const batch = records.slice(from, until).filter((record) => !(ignoresNull && isNull(record)));
+      if (batch.length > 0) yield batch;
     }
   }
 
   async #send(batch: readonly SinkRecord[]): Promise<void> {
-    const [first] = batch;
-    if (!this.#config["batching.enabled"]) return this.#call(batch, first!, () => bodyOf(first!.value.value));
-    const records = batch.filter(({ value }) => value.value !== null);
-    if (records.length === 0) return;
-    const { "batch.prefix": prefix, "batch.separator": separator, "batch.suffix": suffix } = this.#config;
-    const values = () => records.map(({ value }) => textOf(value.value));
-    await this.#call(records, records[0]!, () => prefix + values().join(separator) + suffix);
+    const rejection = await this.#rejectionOf(batch);
+    if (rejection !== null) for (const record of batch) await this.#context!.report(record, rejection);
+    const { original } = batch.at(-1)!;
+    this.#sent.set(idOf(original), original.offset + 1);
   }
 
-  /** The server's word on these records: a refusal is told for each of them. */
-  async #call(
-    batch: readonly SinkRecord[],
-    first: SinkRecord,
-    write: () => string | Uint8Array<ArrayBuffer>,
-  ): Promise<void> {
-    const { "behavior.on.null.values": onNull, "webhook.secret": secret, "http.timeout": timeoutS } = this.#config;
-    const isNull = first.value.value === null;
-    if (isNull && onNull === "ignore") return;
-    const refuse = async (error: Error) => {
-      for (const record of batch) await this.#context!.report(record, error);
-    };
-    if (isNull && onNull === "fail")
-      return refuse(new Error("the record has no value, and behavior.on.null.values=fail"));
-    let url: string;
+  /** Why the records are bad; null: they are delivered. Throws for what is not their fault (IO32). */
+  async #rejectionOf(batch: readonly SinkRecord[]): Promise<Error | null> {
+    let request: Request;
     try {
-      url = fillAddress(this.#config["http.url"], (name) => valueOf(first, name));
+      request = this.#requestOf(batch);
     } catch (error) {
-      return refuse(error as Error);
+      return error as Error;
     }
-    const { topic, partition, offset } = first.original;
-    const id = `${topic}-${partition}-${offset}`;
-    const body = isNull ? "" : write();
-    const answer = await httpCall({
-      url,
-      method: isNull ? "DELETE" : this.#config["http.method"],
+    const token = this.#tokens?.current();
+    let response = await this.#call(request, batch, await token);
+    if (response.status === 401 && token !== undefined)
+      response = await this.#call(request, batch, await this.#tokens!.renew(token));
+    const { status } = response;
+    // A DELETE that is redelivered finds nothing.
+    if (status < 300 || (request.method === "DELETE" && (status === 404 || status === 410))) return null;
+    const message = `${new URL(request.url).origin} ${outcome(response)}`;
+    if (status === 401 || status === 407) throw new Error(`${message}; check the sink's credentials`);
+    if (status !== 413 || batch.length === 1) return new Error(message);
+    await this.#send(batch.slice(0, batch.length >> 1));
+    await this.#send(batch.slice(batch.length >> 1));
+    return null;
+  }
+
+  #requestOf(batch: readonly SinkRecord[]): Request {
+    const config = this.#config;
+    const { topic, key, value } = batch[0]!;
+    const isNull = value.value === null;
+    if (isNull && (config["behavior.on.null.values"] === "fail" || config["batching.enabled"]))
+      throw new Error(`the record has no value, and behavior.on.null.values=${config["behavior.on.null.values"]}`);
+    const url = fillAddress(config["http.url"], (name) => {
+      if (name === "topic") return topic;
+      return key.value instanceof Uint8Array ? key.value : textOf(key.value ?? "");
+    });
+    if (isNull) return { method: "DELETE", url, body: null };
+    const values = batch.map((record) => this.#bodyOf(record));
+    const separator = Buffer.from(config["batch.separator"]);
+    const parts = config["batching.enabled"]
+      ? [
+          Buffer.from(config["batch.prefix"]),
+          ...values.flatMap((bytes, at) => (at === 0 ? [bytes] : [separator, bytes])),
+          Buffer.from(config["batch.suffix"]),
+        ]
+      : values;
+    return { method: config["http.method"], url, body: Buffer.concat(parts) };
+  }
+
+  #bodyOf({ value: { schema, value } }: SinkRecord): Uint8Array {
+    const isRaw = typeof value === "string" || (value instanceof Uint8Array && schema?.name === undefined);
+    if (isRaw || this.#config["decimal.format"] === "BASE64") return bytesOf(value);
+    return Buffer.from(jsonWithNumericDecimals(schema, value));
+  }
+
+  #call(request: Request, batch: readonly SinkRecord[], authorization: string | undefined): Promise<HttpAnswer> {
+    const { "webhook.secret": secret, "http.timeout": timeoutS } = this.#config;
+    const id = idempotencyKey(request, batch);
+    return httpCall({
+      ...request,
       headers: {
         ...this.#headers,
-        // The same whenever this record comes again.
-        "Idempotency-Key": `"${id}"`,
-        ...(secret === null ? {} : signedHeaders(secret, id, Math.floor(Date.now() / 1000), body)),
+        ...(authorization === undefined ? {} : { authorization }),
+        "idempotency-key": `"${id}"`,
+        ...(secret === null ? {} : signedHeaders(secret, id, Math.floor(Date.now() / 1000), request.body ?? "")),
       },
-      body: isNull ? null : body,
       timeoutMs: timeoutS * 1000,
-      answerBytesMax: ANSWER_BYTES_MAX,
+      answerBytesMax: RESPONSE_BYTES_MAX,
+      truncates: true,
       signal: this.#context!.signal,
     });
-    if (answer.status >= 300) await refuse(new Error(`${new URL(url).origin} ${outcome(answer)}`));
   }
 }
 
-function valueOf(record: SinkRecord, name: string): string {
-  if (name === "topic") return record.topic;
-  return textOf(record.key.value ?? "");
+/** The same for the same request from the same records, and different for any other (IO31). */
+function idempotencyKey({ method, url, body }: Request, batch: readonly SinkRecord[]): string {
+  const { original, timestampMs } = batch[0]!;
+  // Without topic ids, the timestamp is what tells two records at the same offset apart.
+  const identity = JSON.stringify([original.topicId ?? timestampMs, batch.at(-1)!.original.offset, method, url]);
+  const hash = createHash("sha256")
+    .update(identity)
+    .update(body ?? "")
+    .digest("hex");
+  return `${idOf(original)}-${original.offset}-${hash.slice(0, 16)}`;
 }
 
 export const httpSink = defineSink({
@@ -136,68 +173,7 @@ export const httpSink = defineSink({
   version: "1.0",
   type: "sink",
   doc: "Sends records to a server by HTTP, as webhooks or to an API.",
-  config: {
-    "http.url": {
-      type: "string",
-      doc: "Where records go; ${topic} and ${key} stand for those of the record.",
-      importance: "high",
-      check: (value) => {
-        const odd = /\$\{(?!topic\}|key\})[^}]*\}?/.exec(value)?.[0];
-        return odd === undefined ? checkUrl(value) : `${odd} is unknown; there are \${topic} and \${key}`;
-      },
-    },
-    "http.method": { type: "string", doc: "How they are sent.", default: "POST", oneOf: ["POST", "PUT", "PATCH"] },
-    "http.headers.authorization": {
-      type: "password",
-      doc: "The Authorization header, for example Bearer and a token.",
-      default: null,
-    },
-    "http.headers.content.type": { type: "string", doc: "The Content-Type header.", default: "application/json" },
-    "http.headers.additional": {
-      type: "list",
-      doc: "Other headers, each as Name: value.",
-      default: [],
-      check: checkHeaders,
-    },
-    "http.timeout": { type: "int", doc: "Seconds until a call counts as failed.", default: 30, min: 1, max: 600 },
-    "webhook.secret": {
-      type: "password",
-      doc: "Signs each call as Standard Webhooks does, so that the receiver knows who sends it.",
-      default: null,
-      check: checkSecret,
-    },
-    "behavior.on.null.values": {
-      type: "string",
-      doc: "What becomes of a record without a value: nothing, a DELETE, or an error.",
-      default: "ignore",
-      oneOf: ["ignore", "delete", "fail"],
-    },
-    "batching.enabled": { type: "boolean", doc: "Several records in one call.", default: false, group: "Batches" },
-    "batch.max.size": {
-      type: "int",
-      doc: "Records of one call at most.",
-      default: 500,
-      min: 1,
-      max: 100_000,
-      group: "Batches",
-    },
-    "batch.prefix": {
-      type: "string",
-      doc: "Before the first record of a call, for example [.",
-      default: "",
-      group: "Batches",
-    },
-    "batch.separator": {
-      type: "string",
-      doc: "Between records, for example a comma.",
-      default: "\n",
-      group: "Batches",
-    },
-    "batch.suffix": { type: "string", doc: "After the last record, for example ].", default: "\n", group: "Batches" },
-  },
-  validate({ "batching.enabled": isBatched, "http.url": url }) {
-    const message = "several records have several keys: leave ${key} out, or batching.enabled";
-    return isBatched && url.includes("${key}") ? [{ setting: "http.url", message }] : [];
-  },
+  config: HTTP_SINK_SETTINGS,
+  validate: httpSinkFaults,
   task: (config) => new HttpSinkTask(config),
 });

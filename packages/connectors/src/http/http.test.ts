@@ -173,8 +173,10 @@ test("IO31 a call says which record it brings, and a signed one that it is ours"
   await sink.put([{ topic: "orders", partition: 3, offset: 41, value: { value: { total: 12345678901234567890n } } }]);
   const [{ headers, body }] = server.calls as [Call];
   expect(body).toBe('{"total":12345678901234567890}');
-  expect(headers).toMatchObject({ "idempotency-key": '"orders-3-41"', "webhook-id": "orders-3-41" });
-  const signed = `orders-3-41.${String(headers["webhook-timestamp"])}.${body}`;
+  const id = String(headers["webhook-id"]);
+  expect(id).toMatch(/^orders-3-41-[\da-f]{16}$/);
+  expect(headers["idempotency-key"]).toBe(`"${id}"`);
+  const signed = `${id}.${String(headers["webhook-timestamp"])}.${body}`;
   const signature = createHmac("sha256", Buffer.alloc(32, 7)).update(signed).digest("base64");
   expect(headers["webhook-signature"]).toBe(`v1,${signature}`);
   await sink.stop();

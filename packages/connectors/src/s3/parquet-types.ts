@@ -1,6 +1,6 @@
 /** Connect's schemas as Parquet's. The type of a column follows from the schema alone, never from values (IO81). */
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
-import { DATE, DECIMAL, isMembers, jsonOf, parseJson, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
+import { checked, DATE, DECIMAL, isMembers, jsonOf, parseJson, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
 import type { SchemaElement } from "hyparquet-writer";
 import { decimalDigits, unscaledOf } from "../numeric-decimals.ts";
@@ -241,11 +241,8 @@ function listColumn(name: string, schema: Schema, path: string): Column {
 
 function mapColumn(name: string, { keys = { type: "string" }, values }: Schema, path: string): Column {
   const [key, member] = [columnOf("key", keys, `a key of ${path}`), columnOf("value", values, `${path}[]`)];
-  // The names of an object's members are strings, whatever the keys' type is.
-  const keyOf = (given: string): ConnectValue => {
-    if (keys.type === "string") return given;
-    return keys.type === "bytes" ? Buffer.from(given, "base64") : parseJson(given);
-  };
+  // A key of another type is in the member's name as JSON text.
+  const keyOf = (given: string) => (keys.type === "string" ? given : checked(keys, parseJson(given)));
   return {
     elements: [
       { name, repetition_type: "OPTIONAL", converted_type: "MAP", logical_type: { type: "MAP" }, num_children: 1 },
