@@ -3,7 +3,7 @@ import { documentedConfigurations } from "@vitrine/connectors/documented";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";
-import { createTopic, json } from "../fixtures/topics.ts";
+import { createTopic, json, produce, topicNames, valuesOf } from "../fixtures/topics.ts";
 
 let west: RunningCluster;
 let east: RunningCluster;
@@ -82,4 +82,57 @@ test("IO90 IO91 IO92 topics are copied into their partitions, and a group goes o
     expect(goesOn[partition]).toBeGreaterThan(0);
     expect(goesOn[partition]).toBeLessThanOrEqual(offset);
   }
+});
+
+test("IO92a a recreated topic is copied from its start, a gap is reported, and a group misses nothing", async () => {
+  const create = async (...values: string[]) => {
+    await createTopic(west, "events", { partitions: 1, replication: 1 });
+    for (const value of values) await produce(west, "events", value);
+  };
+  const recreate = async (...values: string[]) => {
+    expect((await west.fetch("/topics/events", { method: "DELETE" })).ok).toBe(true);
+    await create(...values);
+  };
+  const copied = async (expected: string) => {
+    const read = async () => ((await topicNames(east)).includes("west.events") ? valuesOf(east, "west.events") : []);
+    const isWhole = async () => (await read()).at(-1) === expected.split(",").at(-1);
+    await waitFor(isWhole, { what: `the copy to be ${expected}`, timeoutMs: 60_000 });
+    expect((await read()).join()).toBe(expected);
+  };
+  const whileStopped = async (act: () => Promise<void>) => {
+    await connect.ask("PUT", "/connectors/events/stop");
+    // Offsets can be changed only once no task runs; this change is of an unrelated partition.
+    const offsets = [{ partition: { unused: true }, offset: null }];
+    const isStopped = async () =>
+      (await connect.ask("PATCH", "/connectors/events/offsets", { offsets })).status === 200;
+    await waitFor(isStopped, { what: "the mirror to stop" });
+    await act();
+    await connect.ask("PUT", "/connectors/events/resume");
+  };
+  // Without converters, to show that the defaults copy bytes.
+  const plain = Object.entries(documented("MirrorSourceConnector")).filter(([name]) => !name.endsWith("converter"));
+  await create("a0", "a1");
+  await connect.create("events", { ...Object.fromEntries(plain), topics: "events" });
+  await copied("a0,a1");
+  await whileStopped(() => recreate("b0", "b1", "b2"));
+  await copied("a0,a1,b0,b1,b2");
+  await recreate("c0", "c1", "c2", "c3");
+  await copied("a0,a1,b0,b1,b2,c0,c1,c2,c3");
+
+  expect((await west.fetch("/groups/audit/offsets", json("PUT", { events: { 0: 1 } }))).ok).toBe(true);
+  const often = { "emit.checkpoints.interval.seconds": "1", groups: "audit" };
+  await connect.create("audit", { ...documented("MirrorCheckpointConnector"), ...often });
+  const isAtSecondOfC = async () => {
+    const { offsets } = await east.json<{ offsets: Record<string, number[]> }>("/groups/audit/offsets");
+    return offsets["west.events"]?.[0] === 6;
+  };
+  await waitFor(isAtSecondOfC, { what: "the group to resume at c1", timeoutMs: 60_000 });
+
+  await whileStopped(async () => {
+    for (const value of ["c4", "c5", "c6"]) await produce(west, "events", value);
+    expect((await west.fetch("/topics/events/partitions/0/records?before=6", { method: "DELETE" })).ok).toBe(true);
+  });
+  await copied("a0,a1,b0,b1,b2,c0,c1,c2,c3,c6");
+  const isReported = async () => JSON.stringify(await connect.progress("events")).includes("lost offsets 4 to 5");
+  await waitFor(isReported, { what: "the gap in the task's status" });
 });

@@ -105,6 +105,13 @@ export function readFramework(
   };
 }
 
+/** The worker's defaults, with a connector's own default converter in place of the worker's. */
+export function defaultsFor({ converter }: { readonly converter?: string }, ofWorker: Settings): Settings {
+  if (converter === undefined) return ofWorker;
+  const others = [...ofWorker].filter(([name]) => !/^(?:key|value|header)\.converter/.test(name));
+  return new Map([...others, ...["key", "value", "header"].map((of) => [`${of}.converter`, converter] as const)]);
+}
+
 /** The consumer group of a sink. */
 export function sinkGroup(connector: string, settings: Settings): string {
   return settings.get("consumer.override.group.id")?.trim() || `connect-${connector}`;

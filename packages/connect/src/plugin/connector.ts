@@ -42,6 +42,8 @@ interface ConnectorBase<Defs extends SettingDefs> {
   /** One sentence for people who choose. */
   readonly doc: string;
   readonly config: Defs;
+  /** Converts keys, values and headers where a configuration names no converter; by default the worker's do. */
+  readonly converter?: string;
   /** Looks at settings that are legal each by itself. It may try a connection; it changes nothing. */
   validate?(config: ConfigOf<Defs>): Promise<readonly SettingFault[]> | readonly SettingFault[];
   /** Deals the work out to at most `maxTasks` tasks. Without it a sink has `maxTasks`, and a source one. */
@@ -75,7 +77,7 @@ export interface TaskContext {
   readonly task: number;
   /** Aborted when the task has to end: waits end with it. */
   readonly signal: AbortSignal;
-  /** A line in the worker's log. */
+  /** A line in the worker's log. The latest `error` is also the task's `last_error`. */
   readonly log: (level: "info" | "warn" | "error", message: string) => void;
   /**
    * Shows in the task's status why its source or target is unreachable; null clears it. For tasks that reconnect in the

@@ -23,12 +23,22 @@ export interface PluginDescription {
   readonly version: string;
   readonly doc: string;
   readonly settings: readonly SettingDescription[];
+  /** A connector's default converter. */
+  readonly converter?: string;
 }
 
 export function describePlugin(plugin: Plugin): PluginDescription {
   const { type, name, aliases = [], version, doc } = plugin;
   const settings = "config" in plugin ? describeSettings(plugin.config) : [];
-  return { type, name, aliases, version, doc, settings };
+  return {
+    type,
+    name,
+    aliases,
+    version,
+    doc,
+    settings,
+    ...("converter" in plugin ? { converter: plugin.converter } : {}),
+  };
 }
 
 export function describeSettings(defs: SettingDefs): SettingDescription[] {

@@ -7,7 +7,7 @@ import type { ConnectorRow, Settings } from "../cluster/connector-table.ts";
 import { statusRecord, topicRecord, type UnitStatus } from "../cluster/status-table.ts";
 import { leftovers, type RunningUnit, type Unit, unitId } from "../cluster/units.ts";
 import { resolveSettings } from "../config/config-providers.ts";
-import { readFramework } from "../config/task-config.ts";
+import { defaultsFor, readFramework } from "../config/task-config.ts";
 import { ConnectorRun } from "./connector-run.ts";
 import { writeDeadLetter } from "./dead-letters.ts";
 import { PluginCatalog } from "./plugin-catalog.ts";
@@ -224,7 +224,9 @@ export class ConnectWorker {
     if (plugin === null) throw new Error(`there is no connector ${row.config.get("connector.class")} here`);
     const type = plugin.type === "sink" ? "sink" : "source";
     const settings = this.#resolved(row.config);
-    const framework = readFramework(type, settings, this.converters, (name, kind) => this.catalog.ref(name, kind));
+    const framework = readFramework(type, settings, defaultsFor(plugin, this.converters), (name, kind) =>
+      this.catalog.ref(name, kind),
+    );
     const [fault] = framework.faults;
     if (fault !== undefined) throw new Error(fault.message);
     const { version } = plugin;

@@ -16,7 +16,7 @@ import type { ConnectorRow, Settings, TargetState } from "../cluster/connector-t
 import type { UnitStatus } from "../cluster/status-table.ts";
 import { overrideFaults } from "../config/client-overrides.ts";
 import { resolveSettings } from "../config/config-providers.ts";
-import { endlessFaults, negateFaults, readFramework } from "../config/task-config.ts";
+import { defaultsFor, endlessFaults, negateFaults, readFramework } from "../config/task-config.ts";
 import { settingsOf, validatedSettings, type ValidatedSetting } from "../config/validate-config.ts";
 import { unusedSettings } from "../config/unused-settings.ts";
 import type { SettingFault } from "../plugin/connector.ts";
@@ -188,7 +188,9 @@ export class Connectors {
     const type = plugin.type === "sink" ? "sink" : "source";
     const { settings, faults: unread } = resolveSettings(given, config["config.providers"]);
     let missing = unread;
-    const framework = readFramework(type, settings, converters, (name, kind) => catalog.ref(name, kind));
+    const framework = readFramework(type, settings, defaultsFor(plugin, converters), (name, kind) =>
+      catalog.ref(name, kind),
+    );
     const unsupported = overrideFaults(settings, engine.brokers());
     const faults = [
       ...framework.faults,

@@ -15,6 +15,7 @@ import { isTransient } from "./write-patiently.ts";
 
 /** After a transient error that no call could retry in place. */
 const RESTART_MS = 2_000;
+const LAST_ERROR_LENGTH_MAX = 1_000;
 
 export interface TaskRun extends UnitRun {
   readonly progress: Progress;
@@ -67,7 +68,10 @@ export function startTask(
   const live = async () => {
     thread = openPluginThread(`task ${label}`, {
       offsets: host.offsets,
-      log: (level, message) => host.log(level, `${label}: ${message}`),
+      log(level, message) {
+        host.log(level, `${label}: ${message}`);
+        if (level === "error") counters.lastError = message.slice(0, LAST_ERROR_LENGTH_MAX);
+      },
       count: (counts) => count(counters, counts),
       connection(problem) {
         if (problem !== null && counters.connectionError === null) host.log("warn", `${label} is retrying: ${problem}`);

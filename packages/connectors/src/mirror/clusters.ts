@@ -1,5 +1,5 @@
 /** Both ends of a mirror: their settings, and the way to them. */
-import type { SettingDefs } from "@vitrine/connect/plugin";
+import { type ConfigOf, type SettingDefs, unsupportedSetting } from "@vitrine/connect/plugin";
 import { ContainedErrors, ownValue } from "@vitrine/core";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
 import { RetriableError } from "../retriable-error.ts";
@@ -59,25 +59,103 @@ export const MIRROR_SETTINGS = {
         ? null
         : "must be DefaultReplicationPolicy or IdentityReplicationPolicy",
   },
+  "replication.policy.separator": {
+    type: "string",
+    doc: "Between the source's alias and a topic's name.",
+    default: ".",
+    check: (value) => (/^[\w.-]+$/.test(value) ? null : "may have letters, digits, dots, hyphens and underscores"),
+    importance: "low",
+  },
+  "replication.policy.internal.topic.separator.enabled": {
+    type: "boolean",
+    doc: "Uses that separator for the checkpoint and offset sync topics too.",
+    default: true,
+    importance: "low",
+  },
+  "SOURCE->TARGET.*": {
+    ...unsupportedSetting(
+      "this is the syntax of mm2.properties; a connector is one flow, so remove the SOURCE->TARGET. prefix",
+    ),
+    namePattern: /^[^.]+->(?!.*\.enabled$)/,
+  },
+  "SOURCE->TARGET.enabled": {
+    ...unsupportedSetting("remove the SOURCE->TARGET. prefix, or stop the connector to disable its flow", "true"),
+    namePattern: /^[^.]+->.*\.enabled$/,
+  },
+  "CLIENT.interceptor.classes": {
+    ...unsupportedSetting("Java interceptors cannot run; use a transform"),
+    namePattern: /^(?:(?:source|target)\.)?(?:cluster|consumer|producer)\.interceptor\.classes$/,
+  },
 } as const satisfies SettingDefs;
 
 function checkAlias(value: string): string | null {
   return /^[\w-]{1,50}$/.test(value) ? null : "may have letters, digits, hyphens and underscores";
 }
 
-export interface MirrorConfig {
-  readonly "source.cluster.alias": string;
-  readonly "target.cluster.alias": string;
-  readonly "replication.policy.class": string;
-}
+type MirrorConfig = ConfigOf<typeof MIRROR_SETTINGS>;
 
 export function namesOf(config: MirrorConfig) {
   return {
     source: config["source.cluster.alias"],
     target: config["target.cluster.alias"],
     keepsNames: config["replication.policy.class"].endsWith("IdentityReplicationPolicy"),
+    separator: config["replication.policy.separator"],
+    internalSeparator: config["replication.policy.internal.topic.separator.enabled"]
+      ? config["replication.policy.separator"]
+      : ".",
   };
 }
+
+/** MirrorMaker takes a consumer's setting under several prefixes; the most specific one wins. */
+export const CONSUMER_SETTINGS = {
+  "source.consumer.isolation.level": {
+    type: "string",
+    doc: "With read_uncommitted, records of open and aborted transactions are copied too.",
+    default: null,
+    oneOf: ["read_committed", "read_uncommitted"],
+    namePattern: /^(?:source\.consumer|consumer|source\.cluster)\.isolation\.level$/,
+  },
+  "source.consumer.auto.offset.reset": {
+    type: "string",
+    doc: "Where a partition without a stored offset starts.",
+    default: null,
+    oneOf: ["earliest", "latest"],
+    namePattern: /^(?:source\.consumer|consumer|source\.cluster)\.auto\.offset\.reset$/,
+  },
+} as const satisfies SettingDefs;
+
+export function consumerOf(config: ConfigOf<typeof CONSUMER_SETTINGS>) {
+  const valueOf = (name: "isolation.level" | "auto.offset.reset") =>
+    ["source.consumer", "consumer", "source.cluster"]
+      .map((prefix) => config[`source.consumer.${name}`].get(`${prefix}.${name}`))
+      .find((value) => value !== undefined);
+  return {
+    isolation: valueOf("isolation.level") === "read_uncommitted" ? "uncommitted" : "committed",
+    from: valueOf("auto.offset.reset") ?? "earliest",
+  } as const;
+}
+
+/** Every client uses its cluster's `bootstrap.servers`. Naming the same servers again changes nothing. */
+export const CLIENT_SERVERS = {
+  "CLIENT.bootstrap.servers": {
+    type: "list",
+    doc: "Must equal the cluster's bootstrap.servers.",
+    default: null,
+    namePattern: /^(?:source|target)\.(?:consumer|producer|admin)\.bootstrap\.servers$/,
+  },
+} as const satisfies SettingDefs;
+
+export function serverFaults(
+  config: ConfigOf<typeof CLIENT_SERVERS & ClusterSettings<"source"> & ClusterSettings<"target">>,
+) {
+  return [...config["CLIENT.bootstrap.servers"]].flatMap(([setting, servers]) => {
+    const own = `${setting.startsWith("source") ? "source" : "target"}.cluster.bootstrap.servers` as const;
+    const isSame = servers.some((server) => config[own].includes(server));
+    return isSame ? [] : [{ setting, message: `${setting} is not supported; all clients use ${own}` }];
+  });
+}
+
+export const BYTES_CONVERTER = "org.apache.kafka.connect.converters.ByteArrayConverter";
 
 function addressOf(text: string): { readonly host: string; readonly port: number } | null {
   const [, host, port] = /^(.+):(\d{1,5})$/.exec(text) ?? [];

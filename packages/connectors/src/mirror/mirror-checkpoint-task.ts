@@ -16,7 +16,7 @@ import { namesOf, openCluster } from "./clusters.ts";
 import type { MirrorCheckpointConfig } from "./mirror-checkpoint.ts";
 import { readOffsetSync, writeCheckpoint } from "./mirror-records.ts";
 import { OffsetSyncs } from "./offset-syncs.ts";
-import { checkpointsTopic, chooser, offsetSyncsTopic, remoteTopic } from "./topic-names.ts";
+import { checkpointsTopic, chooser, offsetSyncsTopic, remoteTopic, topicChooser } from "./topic-names.ts";
 
 const BYTES = { type: "bytes" } as const;
 
@@ -35,6 +35,7 @@ const NEWS_MS = 1_000;
 export class MirrorCheckpointTask implements SourceTask {
   readonly #config: MirrorCheckpointConfig;
   readonly #isWanted: (group: string) => boolean;
+  readonly #isCopied: (topic: string) => boolean;
   readonly #syncs = new OffsetSyncs();
   /** Group and partition to the offset that was told last. */
   readonly #told = new Map<string, number>();
@@ -46,7 +47,8 @@ export class MirrorCheckpointTask implements SourceTask {
 
   constructor(config: MirrorCheckpointConfig) {
     this.#config = config;
-    this.#isWanted = chooser(config.groups, config["groups.exclude"]);
+    this.#isWanted = chooser(config.groups, config["groups.blacklist"] ?? config["groups.exclude"]);
+    this.#isCopied = topicChooser(config, namesOf(config));
   }
 
   start(context: SourceContext): void {
@@ -56,12 +58,13 @@ export class MirrorCheckpointTask implements SourceTask {
   async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
     await pause(Math.max(0, this.#nextMs - performance.now()), signal);
     if (signal.aborted) return [];
-    this.#nextMs = performance.now() + this.#config["emit.checkpoints.interval.seconds"] * 1000;
     this.#source ??= await openCluster("source", this.#config);
     this.#target ??= await openCluster("target", this.#config);
     try {
       await this.#readSyncs(this.#target, signal);
-      return await this.#checkpoints(this.#source, this.#target);
+      const records = await this.#checkpoints(this.#source, this.#target);
+      this.#nextMs = performance.now() + this.#config["emit.checkpoints.interval.seconds"] * 1000;
+      return records;
     } catch (error) {
       throw new RetriableError(
         `the groups of ${this.#config["source.cluster.alias"]} cannot be followed: ${(error as Error).message}`,
@@ -119,7 +122,7 @@ export class MirrorCheckpointTask implements SourceTask {
 
   #translate({ topic, partition, offset, metadata }: Committed): Translated | null {
     const copied = this.#syncs.translate(topic, partition, offset);
-    if (copied === null) return null;
+    if (copied === null || !this.#isCopied(topic)) return null;
     return {
       topic: remoteTopic(topic, namesOf(this.#config)),
       partition,

@@ -2,13 +2,16 @@
 import type { ConfigOf, SettingDefs } from "@vitrine/connect/plugin";
 import { defineSource } from "@vitrine/connect/plugin";
 import { patternsFault } from "../name-patterns.ts";
-import { MIRROR_SETTINGS, clusterSettings } from "./clusters.ts";
+import { BYTES_CONVERTER, CLIENT_SERVERS, MIRROR_SETTINGS, clusterSettings, serverFaults } from "./clusters.ts";
 import { lateSource } from "./late-source.ts";
+import { defaultFilter, OLDER_EXCLUDE, TOPIC_FILTER } from "./selection-settings.ts";
 
 const CONFIG = {
   ...MIRROR_SETTINGS,
   ...clusterSettings("source"),
   ...clusterSettings("target"),
+  ...CLIENT_SERVERS,
+  ...TOPIC_FILTER,
   groups: {
     type: "list",
     doc: "Regular expressions of the groups to follow.",
@@ -21,6 +24,14 @@ const CONFIG = {
     doc: "Regular expressions of groups to leave out.",
     default: ["console-consumer-.*", "connect-.*", "__.*"],
     check: patternsFault,
+  },
+  "groups.blacklist": OLDER_EXCLUDE,
+  "group.filter.class": defaultFilter("Group"),
+  "emit.checkpoints.enabled": {
+    type: "boolean",
+    doc: "With false the connector runs no task.",
+    default: true,
+    importance: "low",
   },
   "emit.checkpoints.interval.seconds": {
     type: "long",
@@ -46,7 +57,9 @@ export const mirrorCheckpoint = defineSource({
   type: "source",
   doc: "Brings the offsets of groups from another Kafka cluster, as MirrorMaker does.",
   config: CONFIG,
-  plan: () => [{}],
+  converter: BYTES_CONVERTER,
+  validate: serverFaults,
+  plan: (config) => (config["emit.checkpoints.enabled"] ? [{}] : []),
   task: (config) =>
     lateSource(async () => {
       const { MirrorCheckpointTask } = await import("./mirror-checkpoint-task.ts");

@@ -1,7 +1,7 @@
 /** A record every second, which is copied like any other: whoever reads it elsewhere sees that the way is open, and how long it takes. */
 import { defineSource } from "@vitrine/connect/plugin";
 import { pause } from "../pause.ts";
-import { MIRROR_SETTINGS } from "./clusters.ts";
+import { BYTES_CONVERTER, MIRROR_SETTINGS } from "./clusters.ts";
 import { writeHeartbeat } from "./mirror-records.ts";
 import { HEARTBEATS } from "./topic-names.ts";
 
@@ -15,6 +15,12 @@ export const mirrorHeartbeat = defineSource({
   doc: "Writes the heartbeats by which one sees that a mirror works.",
   config: {
     ...MIRROR_SETTINGS,
+    "emit.heartbeats.enabled": {
+      type: "boolean",
+      doc: "With false the connector runs no task.",
+      default: true,
+      importance: "low",
+    },
     "emit.heartbeats.interval.seconds": {
       type: "long",
       doc: "Time between two heartbeats.",
@@ -23,7 +29,8 @@ export const mirrorHeartbeat = defineSource({
       max: 86_400,
     },
   },
-  plan: () => [{}],
+  converter: BYTES_CONVERTER,
+  plan: (config) => (config["emit.heartbeats.enabled"] ? [{}] : []),
   task(config) {
     const { "source.cluster.alias": source, "target.cluster.alias": target } = config;
     return {

@@ -1,20 +1,23 @@
 /** Reads partitions of another cluster, one call at a time for each of its brokers, and notes which offsets the copies have. */
-import type { SourceContext, SourceRecord, SourceTask, WrittenRecord } from "@vitrine/connect/plugin";
+import type { Position, SourceContext, SourceRecord, SourceTask, WrittenRecord } from "@vitrine/connect/plugin";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
 import {
   EARLIEST,
+  LATEST,
   type LogRecord,
   type PartitionChunk,
   fetchTopicsFromLeader,
+  isForGood,
   listOffsets,
 } from "@vitrine/kafka-client";
 import { firstOf, pause } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
-import { namesOf, openCluster } from "./clusters.ts";
+import { consumerOf, namesOf, openCluster } from "./clusters.ts";
 import { type OffsetSync, writeOffsetSync } from "./mirror-records.ts";
 import type { MirrorSourceConfig } from "./mirror-source.ts";
 import { readShare } from "./plan-mirror.ts";
-import { offsetSyncsTopic, remoteTopic } from "./topic-names.ts";
+import { type FetchPosition, SourcePartition } from "./source-partition.ts";
+import { type MirrorNames, offsetSyncsTopic, remoteTopic } from "./topic-names.ts";
 
 const FETCH_BYTES = 1 << 20;
 const WAIT_MS = 500;
@@ -24,31 +27,32 @@ const PAUSE_MS = 200;
 /** So long a broker may be away before the task says so. */
 const PATIENCE_MS = 10_000;
 
-interface Part {
-  readonly topic: string;
-  readonly partition: number;
-  /** The next offset to read. */
-  next: number;
-  /** Of the last record that was given: a note on offsets goes along with it. */
-  given: number;
-  synced: { readonly upstream: number; readonly downstream: number } | null;
+/** A leader's response, or null if there was none, and the positions that were requested. */
+interface Fetched {
+  readonly leader: number;
+  readonly read: readonly { readonly topic: string; readonly chunks: readonly PartitionChunk[] }[] | null;
+  readonly from: ReadonlyMap<SourcePartition, FetchPosition>;
 }
-
-type Read = readonly { readonly topic: string; readonly chunks: readonly PartitionChunk[] }[];
 
 export class MirrorSourceTask implements SourceTask {
   readonly #config: MirrorSourceConfig;
-  readonly #parts = new Map<string, Part>();
+  readonly #names: MirrorNames;
+  readonly #consumer: ReturnType<typeof consumerOf>;
+  readonly #parts = new Map<string, SourcePartition>();
   readonly #share: string;
   readonly #syncs: OffsetSync[] = [];
   /** By leader: what is asked of it now. */
-  readonly #asked = new Map<number, Promise<{ readonly leader: number; readonly read: Read | null }>>();
+  readonly #asked = new Map<number, Promise<Fetched>>();
+  /** Partitions that stay unreadable while others are copied, each with the reason. */
+  readonly #unreadable = new Map<SourcePartition, string>();
   #engine: KafkaEngine | null = null;
   #context: SourceContext | null = null;
   #goodMs = performance.now();
 
   constructor(config: MirrorSourceConfig, share: string) {
     this.#config = config;
+    this.#names = namesOf(config);
+    this.#consumer = consumerOf(config);
     this.#share = share;
   }
 
@@ -56,11 +60,8 @@ export class MirrorSourceTask implements SourceTask {
     this.#context = context;
     const share = readShare(this.#share);
     const kept = await context.offsets(share.map((part) => this.#place(part)));
-    for (const [i, { topic, partition }] of share.entries()) {
-      const last = kept[i]?.["offset"];
-      const next = last === undefined ? -1 : Number(last) + 1;
-      this.#parts.set(`${topic}:${partition}`, { topic, partition, next, given: next - 1, synced: null });
-    }
+    for (const [i, { topic, partition }] of share.entries())
+      this.#parts.set(`${topic}:${partition}`, new SourcePartition(topic, partition, kept[i] ?? null));
   }
 
   async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
@@ -71,6 +72,7 @@ export class MirrorSourceTask implements SourceTask {
     while (!signal.aborted) {
       this.#engine ??= await openCluster("source", this.#config);
       if (this.#syncs.length > 0) return this.#syncs.splice(0).map((sync) => this.#syncRecord(sync));
+      await this.#startNew(this.#engine);
       this.#ask(this.#engine);
       if (this.#asked.size === 0) {
         await this.#wait(signal, "no broker leads it");
@@ -79,12 +81,16 @@ export class MirrorSourceTask implements SourceTask {
       const first = await firstOf([...this.#asked.values()], signal);
       if (first === null) break;
       this.#asked.delete(first.leader);
-      const records = first.read === null ? [] : await this.#take(this.#engine, first.read);
-      if (records.length > 0) return records;
+      const records = await this.#take(this.#engine, first);
       const errors: readonly string[] = first.read?.flatMap(({ chunks }) => chunks.map(({ error }) => error)) ?? [
         "it does not answer",
       ];
-      if (errors.includes("NONE")) this.#goodMs = performance.now();
+      if (errors.includes("NONE")) {
+        this.#goodMs = performance.now();
+        // A poll does not return while there are no records, so it cannot show the recovery that way.
+        this.#context!.reportConnection(this.#unreadable.values().next().value ?? null);
+      }
+      if (records.length > 0) return records;
       // Such answers come at once, and would be asked for without end.
       const trouble = errors.find((error) => error !== "NONE");
       if (trouble !== undefined) await this.#wait(signal, trouble);
@@ -93,15 +99,19 @@ export class MirrorSourceTask implements SourceTask {
   }
 
   written(records: readonly WrittenRecord[]): void {
+    if (!this.#config["emit.offset-syncs.enabled"]) return;
+    const syncsTopic = offsetSyncsTopic(this.#names);
     for (const { record, offset } of records) {
       const { topic, partition } = record.sourcePartition;
       const part = this.#parts.get(`${String(topic as string)}:${Number(partition)}`);
-      if (part === undefined || offset < 0 || record.topic === offsetSyncsTopic(namesOf(this.#config))) continue;
+      if (part === undefined || offset < 0 || record.topic === syncsTopic) continue;
       const upstream = Number(record.sourceOffset["offset"]);
       const { synced } = part;
-      const isSteady = synced !== null && upstream - synced.upstream === offset - synced.downstream;
+      const topicId = record.sourceOffset["topic_id"];
+      const isSteady =
+        synced !== null && synced.topicId === topicId && upstream - synced.upstream === offset - synced.downstream;
       if (isSteady && upstream - synced.upstream < this.#config["offset.lag.max"]) continue;
-      part.synced = { upstream, downstream: offset };
+      part.synced = { upstream, downstream: offset, topicId };
       this.#syncs.push({ topic: part.topic, partition: part.partition, upstream, downstream: offset });
     }
   }
@@ -110,36 +120,64 @@ export class MirrorSourceTask implements SourceTask {
     this.#engine?.close();
   }
 
-  #place({ topic, partition }: Pick<Part, "topic" | "partition">) {
+  #place({ topic, partition }: Pick<SourcePartition, "topic" | "partition">) {
     return { cluster: this.#config["source.cluster.alias"], topic, partition };
   }
 
-  /** Each leader that is not asked already, for all that this task reads from it. */
-  #ask(engine: KafkaEngine): void {
-    const byLeader = new Map<number, Map<string, Map<number, { offset: number; epoch: number }>>>();
-    for (const { topic, partition, next } of this.#parts.values()) {
-      const leader = engine.topic(topic)?.partitions[partition]?.leader ?? -1;
-      if (leader < 0 || this.#asked.has(leader)) continue;
-      const topics = byLeader.get(leader) ?? new Map<string, Map<number, { offset: number; epoch: number }>>();
-      const positions = topics.get(topic) ?? new Map<number, { offset: number; epoch: number }>();
-      positions.set(partition, { offset: Math.max(0, next), epoch: -1 });
-      byLeader.set(leader, topics.set(topic, positions));
+  /** Partitions without a stored offset start where `auto.offset.reset` says. */
+  async #startNew(engine: KafkaEngine): Promise<void> {
+    for (const part of this.#parts.values()) {
+      if (part.next !== null) continue;
+      const offset = this.#consumer.from === "latest" ? await this.#offsetAt(engine, part, LATEST) : 0;
+      if (offset !== null) part.next = { offset, epoch: -1 };
     }
-    for (const [leader, topics] of byLeader) {
-      const plan = [...topics].map(([name, positions]) => ({ topic: engine.topic(name)!, positions }));
-      const asked = fetchTopicsFromLeader(engine, {
-        leader,
-        topics: plan,
-        waitMs: WAIT_MS,
-        bytes: FETCH_BYTES,
-        isolation: "committed",
-        signal: this.#context!.signal,
-      });
+  }
+
+  async #offsetAt(
+    engine: KafkaEngine,
+    { topic: name, partition }: SourcePartition,
+    timestamp: number,
+  ): Promise<number | null> {
+    const topic = engine.topic(name);
+    if (topic === undefined) return null;
+    const terms = { partitions: [partition], timestamp, isolation: this.#consumer.isolation, timeoutMs: ASK_MS };
+    const listed = (await listOffsets(engine, topic, terms)).get(partition);
+    return listed?.error === "NONE" ? listed.offset : null;
+  }
+
+  /** Fetches from each leader that has no request in flight. */
+  #ask(engine: KafkaEngine): void {
+    const leaderOf = ({ topic, partition }: SourcePartition) =>
+      engine.topic(topic)?.partitions[partition]?.leader ?? -1;
+    for (const [leader, parts] of Map.groupBy(
+      this.#parts.values().filter(({ next }) => next !== null),
+      leaderOf,
+    )) {
+      if (leader < 0 || this.#asked.has(leader)) continue;
+      for (const part of parts)
+        if (part.follow(engine.topic(part.topic)!.topicId))
+          this.#reportLoss(part, "was deleted and recreated; the new topic is copied from its start");
+      const from = new Map(parts.map((part) => [part, part.next!]));
+      const topics = Array.from(
+        Map.groupBy(parts, ({ topic }) => topic),
+        ([name, ofTopic]) => ({
+          topic: engine.topic(name)!,
+          positions: new Map(ofTopic.map((part) => [part.partition, part.next!])),
+        }),
+      );
+      const { isolation } = this.#consumer;
+      const terms = { leader, topics, waitMs: WAIT_MS, bytes: FETCH_BYTES, isolation, signal: this.#context!.signal };
+      const fetched = fetchTopicsFromLeader(engine, terms);
       this.#asked.set(
         leader,
-        asked.then((outcome) => ({ leader, read: outcome.ok ? outcome.topics : null })),
+        fetched.then((outcome) => ({ leader, from, read: outcome.ok ? outcome.topics : null })),
       );
     }
+  }
+
+  /** An error in the log is also the task's `last_error`. */
+  #reportLoss({ topic, partition }: SourcePartition, what: string): void {
+    this.#context!.log("error", `${topic}-${partition} of ${this.#names.source} ${what}`);
   }
 
   async #wait(signal: AbortSignal, why: string): Promise<void> {
@@ -152,55 +190,57 @@ export class MirrorSourceTask implements SourceTask {
     await pause(PAUSE_MS, signal);
   }
 
-  async #take(engine: KafkaEngine, read: Read): Promise<SourceRecord[]> {
+  async #take(engine: KafkaEngine, { read, from }: Fetched): Promise<SourceRecord[]> {
     const records: SourceRecord[] = [];
-    for (const { topic, chunks } of read)
+    for (const { topic, chunks } of read ?? [])
       for (const chunk of chunks) {
-        const part = this.#parts.get(`${topic}:${chunk.partition}`)!;
-        if (chunk.error === "OFFSET_OUT_OF_RANGE") await this.#beginAgain(engine, part);
+        const key = `${topic}:${chunk.partition}`;
+        const part = this.#parts.get(key)!;
+        // Another leader, or another topic of this name, has been read since.
+        if (part.next !== from.get(part)) continue;
+        if (isForGood(chunk.error))
+          this.#unreadable.set(part, `${topic}-${chunk.partition} cannot be read: ${chunk.error}`);
+        else this.#unreadable.delete(part);
+        if (chunk.divergesAt !== null) {
+          if (chunk.divergesAt < part.next.offset)
+            this.#reportLoss(part, `was truncated to offset ${chunk.divergesAt}; copying continues from there`);
+          part.next = { offset: chunk.divergesAt, epoch: -1 };
+        } else if (chunk.error === "OFFSET_OUT_OF_RANGE") await this.#restart(engine, part, part.next.offset);
         else if (chunk.error === "NONE") {
-          records.push(...chunk.records.map((record) => this.#copy(part, record)));
-          part.next = chunk.next.offset;
+          part.next = chunk.next;
           if (chunk.records.length === 0) continue;
-          part.given = chunk.records.at(-1)!.offset;
-          // An answer has only so much room: who had some of it is asked for last.
-          this.#parts.delete(`${topic}:${chunk.partition}`);
-          this.#parts.set(`${topic}:${chunk.partition}`, part);
+          for (const record of chunk.records) {
+            part.given = part.sourceOffset(record.offset, chunk.next.epoch);
+            records.push(this.#copy(part, record, part.given));
+          }
+          // A response has limited room, so a partition that got some is requested last.
+          this.#parts.delete(key);
+          this.#parts.set(key, part);
         }
       }
     return records;
   }
 
-  /** What was to come next has been deleted there: retention was faster, or the topic was made anew. */
-  async #beginAgain(engine: KafkaEngine, part: Part): Promise<void> {
-    const topic = engine.topic(part.topic);
-    if (topic === undefined) return;
-    const terms = {
-      partitions: [part.partition],
-      timestamp: EARLIEST,
-      isolation: "committed",
-      timeoutMs: ASK_MS,
-    } as const;
-    const answer = (await listOffsets(engine, topic, terms)).get(part.partition);
-    if (answer?.error !== "NONE") return;
-    if (part.next > 0)
-      this.#context!.log(
-        "warn",
-        `${part.topic}-${part.partition} begins at ${answer.offset} now; what stood from ${part.next} on was not copied`,
-      );
-    part.next = answer.offset;
+  /** The position is outside the log: retention was faster than the mirror, or the log is shorter than it was. */
+  async #restart(engine: KafkaEngine, part: SourcePartition, wanted: number): Promise<void> {
+    const offset = await this.#offsetAt(engine, part, EARLIEST);
+    if (offset === null) return;
+    if (offset <= wanted) this.#reportLoss(part, `now ends before offset ${wanted}; it is copied again from its start`);
+    else if (part.given !== null)
+      this.#reportLoss(part, `lost offsets ${wanted} to ${offset - 1} before they were copied`);
+    part.next = { offset, epoch: -1 };
   }
 
-  #copy(part: Part, { key, value, headers, timestampMs, offset }: LogRecord): SourceRecord {
+  #copy(part: SourcePartition, { key, value, headers, timestampMs }: LogRecord, sourceOffset: Position): SourceRecord {
     return {
-      topic: remoteTopic(part.topic, namesOf(this.#config)),
+      topic: remoteTopic(part.topic, this.#names),
       partition: part.partition,
       key: { schema: BYTES, value: key },
       value: { schema: BYTES, value },
       headers: headers.map((header) => ({ key: header.key, schema: BYTES, value: header.value })),
       timestampMs,
       sourcePartition: this.#place(part),
-      sourceOffset: { offset },
+      sourceOffset,
     };
   }
 
@@ -209,13 +249,13 @@ export class MirrorSourceTask implements SourceTask {
     const part = this.#parts.get(`${sync.topic}:${sync.partition}`)!;
     const { key, value } = writeOffsetSync(sync);
     return {
-      topic: offsetSyncsTopic(namesOf(this.#config)),
+      topic: offsetSyncsTopic(this.#names),
       partition: 0,
       key: { schema: BYTES, value: key },
       value: { schema: BYTES, value },
       sourcePartition: this.#place(part),
       // It says nothing new of how far the copy is.
-      sourceOffset: { offset: part.given },
+      sourceOffset: part.given!,
     };
   }
 }

@@ -1,32 +1,31 @@
 /** Copies topics from another cluster, record by record, each into its partition. */
 import type { ConfigOf, SettingDefs } from "@vitrine/connect/plugin";
-import { defineSource } from "@vitrine/connect/plugin";
+import { defineSource, unsupportedSetting } from "@vitrine/connect/plugin";
 import { patternsFault } from "../name-patterns.ts";
-import { MIRROR_SETTINGS, clusterSettings } from "./clusters.ts";
+import {
+  BYTES_CONVERTER,
+  CLIENT_SERVERS,
+  CONSUMER_SETTINGS,
+  MIRROR_SETTINGS,
+  clusterSettings,
+  serverFaults,
+} from "./clusters.ts";
 import { lateSource } from "./late-source.ts";
+import { defaultFilter, OLDER_EXCLUDE, TOPIC_FILTER } from "./selection-settings.ts";
 
 const CONFIG = {
   ...MIRROR_SETTINGS,
   ...clusterSettings("source"),
   ...clusterSettings("target"),
-  topics: {
-    type: "list",
-    doc: "Regular expressions of the topics to copy.",
-    default: [".*"],
-    check: patternsFault,
-    importance: "high",
-  },
-  "topics.exclude": {
-    type: "list",
-    doc: "Regular expressions of topics to leave out.",
-    default: [".*[\\-\\.]internal", ".*\\.replica", "__.*"],
-    check: patternsFault,
-  },
+  ...CLIENT_SERVERS,
+  ...CONSUMER_SETTINGS,
+  ...TOPIC_FILTER,
   "replication.factor": {
     type: "int",
-    doc: "Replicas of the copies, as far as there are brokers.",
+    doc: "Replicas of the copies, at most the number of brokers; -1: the cluster default.",
     default: 2,
-    min: 1,
+    min: -1,
+    check: (value) => (Number(value) === 0 ? "must not be 0" : null),
     max: 100,
   },
   "refresh.topics.interval.seconds": {
@@ -43,6 +42,39 @@ const CONFIG = {
     min: 0,
     importance: "low",
   },
+  "refresh.topics.enabled": {
+    type: "boolean",
+    doc: "Looks for new topics and partitions.",
+    default: true,
+    importance: "low",
+  },
+  "emit.offset-syncs.enabled": {
+    type: "boolean",
+    doc: "Writes the offset syncs that checkpoints need.",
+    default: true,
+    importance: "low",
+  },
+  "sync.topic.configs.enabled": {
+    type: "boolean",
+    doc: "Creates a copy with the settings of its original.",
+    default: true,
+    importance: "low",
+  },
+  "config.properties.exclude": {
+    type: "list",
+    doc: "Regular expressions of topic settings that are not copied.",
+    default: [
+      "(leader|follower)\\.replication\\.throttled\\.replicas",
+      "message\\.timestamp\\..*",
+      "min\\.insync\\.replicas",
+      "unclean\\.leader\\.election\\.enable",
+    ],
+    check: patternsFault,
+    importance: "low",
+  },
+  "config.properties.blacklist": OLDER_EXCLUDE,
+  "config.property.filter.class": defaultFilter("ConfigProperty"),
+  "sync.topic.acls.enabled": unsupportedSetting("ACLs are not copied; create them in the target", "false"),
 } as const satisfies SettingDefs;
 
 export type MirrorSourceConfig = ConfigOf<typeof CONFIG>;
@@ -54,6 +86,8 @@ export const mirrorSource = defineSource({
   type: "source",
   doc: "Copies topics from another Kafka cluster, as MirrorMaker does.",
   config: CONFIG,
+  converter: BYTES_CONVERTER,
+  validate: serverFaults,
   async plan(config, maxTasks, context) {
     const { planMirror } = await import("./plan-mirror.ts");
     return planMirror(config, maxTasks, context);

@@ -1,7 +1,12 @@
+import { parseSettings } from "@vitrine/connect";
 import { expect, test } from "vitest";
+import { documented } from "../../test/documented.ts";
+import { consumerOf, namesOf } from "./clusters.ts";
 import { readOffsetSync, writeCheckpoint, writeHeartbeat, writeOffsetSync } from "./mirror-records.ts";
+import { mirrorSource } from "./mirror-source.ts";
 import { OffsetSyncs } from "./offset-syncs.ts";
-import { chooser, isFromTarget, remoteTopic } from "./topic-names.ts";
+import { SourcePartition } from "./source-partition.ts";
+import { checkpointsTopic, chooser, isFromTarget, remoteTopic, topicChooser } from "./topic-names.ts";
 
 const names = { source: "west", target: "east", keepsNames: false };
 
@@ -55,4 +60,45 @@ test("IO91 an offset is translated to one that was surely read, however many are
   // The topic was made anew.
   add(0, 10_000);
   expect(syncs.translate("t", 0, 9990)).toBe(10_001);
+  // The copy was recreated: an old pair would point beyond records that the group has not read.
+  add(50, 0);
+  expect([20, 51].map((offset) => syncs.translate("t", 0, offset))).toEqual([null, 1]);
+});
+
+test("IO92a an offset of an earlier release resumes, and from then on names its topic", () => {
+  const old = new SourcePartition("t", 0, { offset: 4 });
+  expect([old.follow("first"), old.next]).toEqual([false, { offset: 5, epoch: -1 }]);
+  const resumed = new SourcePartition("t", 0, old.sourceOffset(7, 3));
+  expect([resumed.follow("first"), resumed.next]).toEqual([false, { offset: 8, epoch: 3 }]);
+  expect([resumed.follow("second"), resumed.next]).toEqual([true, { offset: 0, epoch: -1 }]);
+});
+
+const parsed = (settings: Record<string, string>) =>
+  parseSettings(mirrorSource.config, new Map(Object.entries(documented("MirrorSourceConnector", settings))));
+
+test("IO90 MirrorMaker's settings that select topics and records are honoured", () => {
+  const { config } = parsed({
+    "topics.blacklist": "secret.*",
+    "heartbeats.replication.enabled": "false",
+    "replication.policy.separator": "_",
+    "consumer.isolation.level": "read_committed",
+    "source.consumer.isolation.level": "READ_UNCOMMITTED",
+    "consumer.auto.offset.reset": "latest",
+  });
+  const own = namesOf(config);
+  const topics = ["orders", "secrets", "east_orders", "north_checkpoints_internal"];
+  expect(topics.filter(topicChooser(config, own))).toEqual(["orders"]);
+  expect(topicChooser({ ...config, topics: ["orders"] }, own)("heartbeats")).toBe(false);
+  expect([remoteTopic("orders", own), checkpointsTopic(own)]).toEqual(["west_orders", "west_checkpoints_internal"]);
+  expect(consumerOf(config)).toEqual({ isolation: "uncommitted", from: "latest" });
+});
+
+test.each([
+  ["west->east.topics", "orders"],
+  ["west->east.enabled", "false"],
+  ["topic.filter.class", "com.example.Filter"],
+  ["sync.topic.acls.enabled", "true"],
+  ["source.consumer.auto.offset.reset", "none"],
+])("IO4 %s=%s is rejected", (name, value) => {
+  expect([...parsed({ [name]: value }).faults.keys()]).toEqual([name]);
 });

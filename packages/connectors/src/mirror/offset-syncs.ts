@@ -15,8 +15,9 @@ export class OffsetSyncs {
   add({ topic, partition, upstream, downstream }: OffsetSync): void {
     const key = `${topic}-${partition}`;
     const pairs = this.#partitions.get(key) ?? [];
-    // A topic that was made anew begins again.
-    while (pairs.length > 0 && pairs.at(-1)!.upstream >= upstream) pairs.pop();
+    // The source topic or its copy was recreated or truncated: later pairs describe records that are gone.
+    while (pairs.length > 0 && (pairs.at(-1)!.upstream >= upstream || pairs.at(-1)!.downstream >= downstream))
+      pairs.pop();
     pairs.push({ upstream, downstream });
     // Groups stand mostly near the end: of the older half every other one stays.
     if (pairs.length > PAIRS_MAX)

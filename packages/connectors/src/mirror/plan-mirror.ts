@@ -1,10 +1,11 @@
 /** Which topics are copied, and by which task. */
 import type { PlanContext, TaskConfig } from "@vitrine/connect/plugin";
 import type { Engine } from "@vitrine/engine";
+import { matcher } from "../name-patterns.ts";
 import { namesOf, openCluster } from "./clusters.ts";
 import type { MirrorSourceConfig } from "./mirror-source.ts";
 import { ensureRemoteTopic } from "./remote-topic.ts";
-import { HEARTBEATS, chooser, isFromTarget, remoteTopic } from "./topic-names.ts";
+import { remoteTopic, topicChooser } from "./topic-names.ts";
 
 /** `orders:0,orders:1`; topics have neither colon nor comma in their names. */
 export interface SharePart {
@@ -25,7 +26,7 @@ export async function planMirror(
   maxTasks: number,
   context: PlanContext,
 ): Promise<TaskConfig[]> {
-  context.planAgainAfter(config["refresh.topics.interval.seconds"] * 1000);
+  if (config["refresh.topics.enabled"]) context.planAgainAfter(config["refresh.topics.interval.seconds"] * 1000);
   const source = await openCluster("source", config);
   try {
     const target = await openCluster("target", config);
@@ -46,13 +47,15 @@ async function dealOut(
   maxTasks: number,
 ): Promise<TaskConfig[]> {
   const names = namesOf(config);
-  const isWanted = chooser(config.topics, config["topics.exclude"]);
+  const isWanted = topicChooser(config, names);
+  const isExcluded = matcher(config["config.properties.blacklist"] ?? config["config.properties.exclude"]);
+  const isCopied = (setting: string) => config["sync.topic.configs.enabled"] && !isExcluded(setting);
   const topics = [...source.topics()]
-    .filter(({ name, internal }) => !internal && (isWanted(name) || name === HEARTBEATS) && !isFromTarget(name, names))
+    .filter(({ name, internal }) => !internal && isWanted(name))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const parts: string[] = [];
   for (const topic of topics) {
-    await ensureRemoteTopic(target, remoteTopic(topic.name, names), topic, config["replication.factor"]);
+    await ensureRemoteTopic(target, remoteTopic(topic.name, names), topic, config["replication.factor"], isCopied);
     parts.push(...topic.partitions.map(({ partition }) => `${topic.name}:${partition}`));
   }
   // By turns, so that the partitions of a large topic are shared.

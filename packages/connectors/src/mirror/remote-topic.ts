@@ -2,23 +2,20 @@
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { createPartitions, echo, ensureTopic } from "@vitrine/kafka-client";
 
-/** They belong to the brokers of a cluster, or to its operators. */
-const NOT_COPIED =
-  /^(?:(?:leader|follower)\.replication\.throttled\.replicas|min\.insync\.replicas|unclean\.leader\.election\.enable)$/;
-
 /** Creates it where it is missing, and adds partitions where the original has got more. */
 export async function ensureRemoteTopic(
   engine: Engine,
   name: string,
   original: TopicInfo,
   replicationFactor: number,
+  isCopied: (setting: string) => boolean,
 ): Promise<void> {
   const partitions = original.partitions.length;
   const isReady = () =>
     (engine.topic(name)?.partitions.filter(({ leader }) => leader !== -1).length ?? 0) >= partitions;
   const known = engine.topic(name);
   if (known === undefined) {
-    const copied = [...original.config].filter(([setting]) => !NOT_COPIED.test(setting));
+    const copied = [...original.config].filter(([setting]) => isCopied(setting));
     await ensureTopic(engine, {
       name,
       partitions,
