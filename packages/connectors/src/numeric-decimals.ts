@@ -1,5 +1,5 @@
 /** Decimals as digits. JSON otherwise has them as Connect does: the unscaled value's bytes in base64. */
-import { type ConnectValue, DECIMAL, isMembers, jsonOf, type Schema } from "@vitrine/connect/plugin";
+import { dataJson, exactDigits, jsonOf, type SchemaAndValue } from "@vitrine/connect/plugin";
 
 export const DECIMAL_FORMAT = {
   type: "string",
@@ -24,18 +24,7 @@ export function decimalDigits(unscaled: bigint, scale: number): string {
   return `${unscaled < 0n ? "-" : ""}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
 }
 
-export function jsonWithNumericDecimals(schema: Schema | null | undefined, value: ConnectValue): string {
-  if (schema === null || schema === undefined || value === null) return jsonOf(value);
-  if (value instanceof Uint8Array)
-    return schema.name === DECIMAL
-      ? decimalDigits(unscaledOf(value), Number(schema.parameters?.["scale"] ?? 0))
-      : jsonOf(value);
-  if (Array.isArray(value))
-    return `[${value.map((item: ConnectValue) => jsonWithNumericDecimals(schema.items, item)).join(",")}]`;
-  if (!isMembers(value)) return jsonOf(value);
-  const fields = new Map(schema.fields?.map((field) => [field.field, field.schema]));
-  const members = Object.entries(value).map(
-    ([name, member]) => `${JSON.stringify(name)}:${jsonWithNumericDecimals(schema.values ?? fields.get(name), member)}`,
-  );
-  return `{${members.join(",")}}`;
+export function jsonWithDecimals(data: SchemaAndValue, format: "BASE64" | "NUMERIC"): string {
+  if (format === "NUMERIC") return dataJson(data, { defaults: "absent", numericDecimals: true });
+  return exactDigits(data, "value") ?? jsonOf(data.value);
 }

@@ -19,6 +19,7 @@ export {
 export type { Converter, ConverterPlugin } from "./converter.ts";
 export { exactDigits } from "../data/exact-digits.ts";
 export { isMembers, jsonOf, parseJson } from "../data/json-value.ts";
+export { dataJson } from "../data/typed-json.ts";
 export { checked, schemaOf } from "../data/typed-value.ts";
 export { type JavaDateFormat, type JavaDateOptions, javaDateFormat, javaDateFormatError } from "../java/date-format.ts";
 export { type JavaPattern, javaPattern, javaPatternError } from "../java/pattern.ts";

@@ -1,9 +1,9 @@
 /** Each record, or a batch of them, as an HTTP request: for webhooks and APIs. */
 import { createHash } from "node:crypto";
 import type { SinkContext, SinkRecord, SinkTask, TopicPartition } from "@vitrine/connect/plugin";
-import { defineSink } from "@vitrine/connect/plugin";
-import { jsonWithNumericDecimals } from "../numeric-decimals.ts";
-import { bytesOf, textOf } from "../plain-bytes.ts";
+import { DECIMAL, defineSink } from "@vitrine/connect/plugin";
+import { jsonWithDecimals } from "../numeric-decimals.ts";
+import { textOf } from "../plain-bytes.ts";
 import { fillAddress } from "./address-template.ts";
 import { type HttpAnswer, headersOf, httpCall, outcome } from "./http-call.ts";
 import { HTTP_SINK_SETTINGS, type HttpSinkConfig, httpSinkFaults } from "./http-sink-settings.ts";
@@ -130,10 +130,12 @@ class HttpSinkTask implements SinkTask {
     return { method: config["http.method"], url, body: Buffer.concat(parts) };
   }
 
-  #bodyOf({ value: { schema, value } }: SinkRecord): Uint8Array {
-    const isRaw = typeof value === "string" || (value instanceof Uint8Array && schema?.name === undefined);
-    if (isRaw || this.#config["decimal.format"] === "BASE64") return bytesOf(value);
-    return Buffer.from(jsonWithNumericDecimals(schema, value));
+  #bodyOf({ value: data }: SinkRecord): Uint8Array {
+    const { schema, value } = data;
+    if (value instanceof Uint8Array && schema?.name !== DECIMAL) return value;
+    if (typeof value !== "string") return Buffer.from(jsonWithDecimals(data, this.#config["decimal.format"]));
+    if (!value.isWellFormed()) throw new Error("the value has an unpaired surrogate, which UTF-8 cannot encode");
+    return Buffer.from(value);
   }
 
   #call(request: Request, batch: readonly SinkRecord[], authorization: string | undefined): Promise<HttpAnswer> {

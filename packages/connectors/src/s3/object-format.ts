@@ -1,7 +1,7 @@
 /** How records become the bytes of an object. */
 import { gzipSync } from "node:zlib";
-import { jsonOf, type SchemaAndValue } from "@vitrine/connect/plugin";
-import { jsonWithNumericDecimals } from "../numeric-decimals.ts";
+import type { SchemaAndValue } from "@vitrine/connect/plugin";
+import { jsonWithDecimals } from "../numeric-decimals.ts";
 import { shown } from "./record-time.ts";
 import type { S3Config } from "./s3-settings.ts";
 
@@ -29,9 +29,9 @@ export interface ObjectFormat {
 }
 
 export function jsonFormat(config: S3Config): ObjectFormat {
-  const isNumeric = config["json.decimal.format"] === "NUMERIC";
-  return separated(config, ".json", "application/x-ndjson", "\n", ({ schema, value }) =>
-    Buffer.from(isNumeric ? jsonWithNumericDecimals(schema, value) : jsonOf(value)),
+  const decimals = config["json.decimal.format"];
+  return separated(config, ".json", "application/x-ndjson", "\n", (data) =>
+    Buffer.from(jsonWithDecimals(data, decimals)),
   );
 }
 

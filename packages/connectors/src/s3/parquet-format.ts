@@ -1,13 +1,13 @@
 /** Objects as Parquet files. Records with different schemas go into different objects. */
 import { brotliCompressSync, constants, gzipSync, zstdCompressSync } from "node:zlib";
-import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
+import type { ConnectValue, Schema, SchemaAndValue } from "@vitrine/connect/plugin";
 import { ByteWriter, ParquetWriter, type SchemaElement } from "hyparquet-writer";
 import type { Encoder, ObjectFormat } from "./object-format.ts";
 import { prefixOf } from "./object-names.ts";
 import type { ObjectStore } from "./object-store.ts";
 import { columnOf } from "./parquet-types.ts";
 import type { S3Config } from "./s3-settings.ts";
-import { SchemalessColumns } from "./schemaless-columns.ts";
+import { type Row, rowOf, SchemalessColumns } from "./schemaless-columns.ts";
 
 const SNAPPY = { codec: "SNAPPY", extension: ".snappy.parquet" } as const;
 const NONE = { codec: "UNCOMPRESSED", extension: ".parquet" } as const;
@@ -30,7 +30,7 @@ const COMPRESSORS = {
 
 interface Layout {
   readonly encoder: Encoder;
-  readonly rowOf: (value: ConnectValue) => unknown;
+  readonly rowOf: (data: SchemaAndValue) => unknown;
 }
 
 export function parquetFormat(config: S3Config, store: ObjectStore, warn: (message: string) => void): ObjectFormat {
@@ -52,11 +52,11 @@ export function parquetFormat(config: S3Config, store: ObjectStore, warn: (messa
   };
   const columns = new SchemalessColumns(store, warn);
   const schemaless: Layout = {
-    rowOf: (value) => value,
+    rowOf,
     encoder: {
       id: "",
       async encode(rows, topic) {
-        const table = await columns.tableOf(rows as readonly ConnectValue[], prefixOf(config, topic));
+        const table = await columns.tableOf(rows as readonly Row[], prefixOf(config, topic));
         return write(
           table.flatMap(([{ elements }]) => elements),
           table.map(([{ elements }, data]) => ({ name: elements[0]!.name, data })),
@@ -76,7 +76,10 @@ export function parquetFormat(config: S3Config, store: ObjectStore, warn: (messa
         elements,
         names.map((name) => ({ name, data: rows.map((row) => cellOf(row, name)) })),
       );
-    return { rowOf: own.cell, encoder: { id: `${isStruct} ${JSON.stringify(elements)}`, encode } };
+    return {
+      rowOf: ({ value }) => own.cell(value),
+      encoder: { id: `${isStruct} ${JSON.stringify(elements)}`, encode },
+    };
   };
   const layouts = new WeakMap<Schema, Layout>();
   let last = schemaless;
@@ -92,9 +95,9 @@ export function parquetFormat(config: S3Config, store: ObjectStore, warn: (messa
   return {
     extension,
     contentType: "application/vnd.apache.parquet",
-    prepare({ schema, value }) {
-      const { encoder, rowOf } = schema === null || schema === undefined ? schemaless : layoutOf(schema);
-      return { encoder, row: rowOf(value), sizeBytes: sizeOf(value) };
+    prepare(data) {
+      const layout = data.schema ? layoutOf(data.schema) : schemaless;
+      return { encoder: layout.encoder, row: layout.rowOf(data), sizeBytes: sizeOf(data.value) };
     },
   };
 }

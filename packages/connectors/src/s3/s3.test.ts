@@ -1,5 +1,5 @@
 import { gunzipSync } from "node:zlib";
-import { type ConnectValue, DECIMAL } from "@vitrine/connect/plugin";
+import { type ConnectValue, DECIMAL, parseJson } from "@vitrine/connect/plugin";
 import { startSink } from "@vitrine/connect/testing";
 import fc from "fast-check";
 import { parquetReadObjects } from "hyparquet";
@@ -247,6 +247,11 @@ test("IO83 without a schema, a column keeps its first type in every task, and wh
     [{ total: 2.5, id: 7n, note: "a" }, null],
     [{ total: null, id: null, note: null, constructor: true }, expect.anything()],
   ]);
+});
+
+test("IO83 the digits that a double cannot hold are rescued", async () => {
+  await run(PARQUET, [row(parseJson('{"rate":0.12345678901234567890123}'), 0)]);
+  expect(bodies().at(-1)!.toString()).toContain('{"rate":0.12345678901234567890123}');
 });
 
 test("IO81 a value that its column cannot hold is a bad record, and the others are written", async () => {

@@ -3,7 +3,14 @@
  * so the first task that sees a field records its type in the bucket, and all others use that one.
  */
 import { createHash } from "node:crypto";
-import { type ConnectValue, isMembers, jsonOf } from "@vitrine/connect/plugin";
+import {
+  type ConnectValue,
+  exactDigits,
+  isMembers,
+  jsonOf,
+  parseJson,
+  type SchemaAndValue,
+} from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
 import type { ObjectStore } from "./object-store.ts";
 import { type Column, schemalessColumn } from "./parquet-types.ts";
@@ -16,7 +23,7 @@ interface Field {
   readonly type: ColumnType;
 }
 
-type Row = Readonly<Record<string, ConnectValue>>;
+export type Row = Readonly<Record<string, ConnectValue>>;
 
 /** A JSON object with the fields of a record that have no column, or do not fit theirs. */
 const RESCUED = "_rescued_data";
@@ -24,6 +31,13 @@ const RESCUED = "_rescued_data";
 const COLUMNS_MAX = 1_000;
 const NAME_LENGTH_MAX = 128;
 const TOPICS_MAX = 1_000;
+
+/** A value that is not an object is the field `value`. */
+export function rowOf(data: SchemaAndValue): Row {
+  if (isMembers(data.value)) return data.value;
+  const digits = exactDigits(data, "value");
+  return digits === undefined ? { value: data.value } : (parseJson(`{"value":${digits}}`) as Row);
+}
 
 export class SchemalessColumns {
   readonly #store: ObjectStore;
@@ -37,8 +51,7 @@ export class SchemalessColumns {
   }
 
   /** The columns of these values, each with its cells. */
-  async tableOf(values: readonly ConnectValue[], prefix: string): Promise<[Column, unknown[]][]> {
-    const rows = values.map((value): Row => (isMembers(value) ? value : { value }));
+  async tableOf(rows: readonly Row[], prefix: string): Promise<[Column, unknown[]][]> {
     const fields = await this.#fieldsFor(rows, prefix);
     const types = new Map(fields.map(({ name, type }) => [name, type]));
     const table = fields.map(({ name, type }): [Column, unknown[]] => {
@@ -47,8 +60,13 @@ export class SchemalessColumns {
       return [column, cells.map((value) => (fits(value, type) ? column.cell(value) : null))];
     });
     const rescued = rows.map((row) => {
-      const misfits = Object.entries(row).filter(([name, value]) => value !== null && !fits(value, types.get(name)));
-      return misfits.length === 0 ? null : jsonOf(Object.fromEntries(misfits));
+      const misfits = Object.entries(row).flatMap(([name, value]) => {
+        // A number with more digits than a double holds is in both places: its column has the nearest double.
+        const digits = typeof value === "number" ? exactDigits(row, name) : undefined;
+        const isExact = digits === undefined && (value === null || fits(value, types.get(name)));
+        return isExact ? [] : [`${JSON.stringify(name)}:${digits ?? jsonOf(value)}`];
+      });
+      return misfits.length === 0 ? null : `{${misfits.join(",")}}`;
     });
     const count = rescued.filter((cell) => cell !== null).length;
     if (count > 0) this.#warn(`${count} records for ${prefix} have fields that fit no column; they are in ${RESCUED}`);
