@@ -175,7 +175,8 @@ export class ClusterPicture {
       known.partitions.length === partitions.length &&
       partitions.every((partition, index) => partition === known.partitions[index]);
     if (isSame) return known;
-    return { topicId, name, internal: told.isInternal, partitions, config, minInsyncReplicas };
+    const substitute = topicId === told.topicId ? {} : ({ hasSubstituteId: true } as const);
+    return { topicId, ...substitute, name, internal: told.isInternal, partitions, config, minInsyncReplicas };
   }
 }
 

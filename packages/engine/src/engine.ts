@@ -32,6 +32,8 @@ export interface PartitionInfo {
 
 export interface TopicInfo {
   readonly topicId: Uuid;
+  /** The brokers reported no id. Another process may use another substitute, so it must not be stored. */
+  readonly hasSubstituteId?: true;
   readonly name: string;
   readonly internal: boolean;
   /** Ordered by partition number. */

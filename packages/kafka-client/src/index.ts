@@ -74,6 +74,7 @@ export type { ValueDecoder } from "./search/record-texts.ts";
 export type { FoundRecord } from "./search/time-merge.ts";
 export { type SearchPlan, TopicSearch } from "./search/topic-search.ts";
 export { hiddenTopic, tellingWords } from "./rights.ts";
+export { isAnyRecreated, storableTopicId } from "./topic-ids.ts";
 export { FRESHNESS_MS, checkName, findTopic, refreshTopic, unknownTopic } from "./topic-lookup.ts";
 export { addOffsetsToTransaction, addPartitionsToTransaction } from "./transactions/add-partitions.ts";
 export { abortTransaction } from "./transactions/abort-transaction.ts";

@@ -72,7 +72,7 @@ export async function startSink<Defs extends SettingDefs>(
           offset,
           ...(record.topicId === undefined ? {} : { topicId: record.topicId }),
         };
-        next.set(`${topic}-${partition}`, { ...original, offset: offset + 1 });
+        next.set(`${topic}-${partition}`, { topic, partition, offset: offset + 1 });
         return { topic: record.routedTo ?? topic, partition, key, value, headers, timestampMs, original };
       });
       if (opened.length > 0) await task.open?.(opened);

@@ -13,6 +13,7 @@ import {
   type MemberPosition,
   offsetsToCommit,
   readForMember,
+  storableTopicId,
   within,
 } from "@vitrine/kafka-client";
 import type { TopicOffset } from "../plugin/record.ts";
@@ -97,7 +98,7 @@ export class SinkConsumer {
       isolation,
       isReplaced: async (at, topicId, commit) => {
         const before = commit === undefined ? await this.#startedIn(at) : topicIdOf(commit.metadata);
-        return before !== null && before !== topicId;
+        return before !== null && before !== topicId && storableTopicId(engine.topic(at.topic)) !== null;
       },
       commit: (offsets) => this.#driver.commit(offsets),
     });
@@ -215,9 +216,7 @@ export class SinkConsumer {
   uncommitted(of: readonly TopicPartition[] | null): readonly TopicOffset[] {
     const ids = of && new Set(of.map(partitionId));
     return [...this.#put].flatMap(([id, { topic, partition, next }]) =>
-      ids === null || ids.has(id)
-        ? [{ topic, partition, offset: next.offset, ...(next.topic === ZERO_UUID ? {} : { topicId: next.topic! }) }]
-        : [],
+      ids === null || ids.has(id) ? [{ topic, partition, offset: next.offset }] : [],
     );
   }
 
@@ -228,12 +227,11 @@ export class SinkConsumer {
       if (at === undefined || this.#committed.get(partitionId({ topic, partition })) === offset) return [];
       return [{ topic, partition, next: { ...at.next, offset } satisfies Position }];
     });
-    const commits = positions.flatMap((position) =>
-      offsetsToCommit(this.#options.engine, [position]).map((at) => ({
-        ...at,
-        metadata: TOPIC_ID + position.next.topic,
-      })),
-    );
+    const { engine } = this.#options;
+    const commits = offsetsToCommit(engine, positions).map((at) => ({
+      ...at,
+      metadata: TOPIC_ID + (storableTopicId(engine.topic(at.topic)) ?? ZERO_UUID),
+    }));
     const result = await this.#driver.commit(commits);
     if (!result.ok) return result.error;
     for (const position of positions) {
@@ -275,18 +273,19 @@ export class SinkConsumer {
    * name already holds, so the topic that each partition was read from is stored apart from the group (CN46).
    */
   async #rememberTopics(placed: readonly MemberPosition[]): Promise<void> {
-    const { from, store, connector } = this.#options;
-    if (from !== "latest" || placed.length === 0) return;
+    const { engine, from, store, connector } = this.#options;
+    const known = placed.filter(({ topic }) => storableTopicId(engine.topic(topic)) !== null);
+    if (from !== "latest" || known.length === 0) return;
     await store.keepOffsets(
       connector,
-      placed.map((at) => [storeKey(at), { topic_id: at.next.topic ?? null }] as const),
+      known.map((at) => [storeKey(at), { topic_id: at.next.topic ?? null }] as const),
     );
   }
 
   async #startedIn(at: TopicPartition): Promise<string | null> {
     const [stored] = await this.#options.store.offsets(this.#options.connector, [storeKey(at)]);
     const topicId = stored?.["topic_id"];
-    return typeof topicId === "string" && topicId !== ZERO_UUID ? topicId : null;
+    return typeof topicId === "string" ? topicId : null;
   }
 
   #assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): void {

@@ -135,7 +135,8 @@ class SinkLoop {
     for (const topic of pack.topics) host.sawTopic(spec.connector, topic, spec.task);
     counters.read += given.length;
     const skipped = counters.skipped + counters.filtered;
-    await thread.calls.call("put", [pack, topicIds], transferOf(pack));
+    const realIds = new Map([...topicIds].filter(([topic]) => host.engine.topic(topic)?.hasSubstituteId !== true));
+    await thread.calls.call("put", [pack, realIds], transferOf(pack));
     counters.written += given.length - (counters.skipped + counters.filtered - skipped);
     this.#consumer.put(lasts, topicIds);
   }

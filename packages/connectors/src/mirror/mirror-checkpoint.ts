@@ -58,7 +58,7 @@ export const mirrorCheckpoint = defineSource({
   doc: "Brings the offsets of groups from another Kafka cluster, as MirrorMaker does.",
   config: CONFIG,
   converter: BYTES_CONVERTER,
-  validate: serverFaults,
+  validate: (config) => serverFaults(config),
   plan: (config) => (config["emit.checkpoints.enabled"] ? [{}] : []),
   task: (config) =>
     lateSource(async () => {

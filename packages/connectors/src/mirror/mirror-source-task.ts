@@ -4,9 +4,11 @@ import type { KafkaEngine } from "@vitrine/engine-kafka";
 import {
   EARLIEST,
   LATEST,
+  type FetchTopic,
   type LogRecord,
   type PartitionChunk,
   fetchTopicsFromLeader,
+  isAnyRecreated,
   isForGood,
   listOffsets,
 } from "@vitrine/kafka-client";
@@ -154,9 +156,11 @@ export class MirrorSourceTask implements SourceTask {
       leaderOf,
     )) {
       if (leader < 0 || this.#asked.has(leader)) continue;
-      for (const part of parts)
-        if (part.follow(engine.topic(part.topic)!.topicId))
+      for (const part of parts) {
+        const { topicId, hasSubstituteId } = engine.topic(part.topic)!;
+        if (part.follow(topicId, hasSubstituteId !== true))
           this.#reportLoss(part, "was deleted and recreated; the new topic is copied from its start");
+      }
       const from = new Map(parts.map((part) => [part, part.next!]));
       const topics = Array.from(
         Map.groupBy(parts, ({ topic }) => topic),
@@ -165,14 +169,26 @@ export class MirrorSourceTask implements SourceTask {
           positions: new Map(ofTopic.map((part) => [part.partition, part.next!])),
         }),
       );
-      const { isolation } = this.#consumer;
-      const terms = { leader, topics, waitMs: WAIT_MS, bytes: FETCH_BYTES, isolation, signal: this.#context!.signal };
-      const fetched = fetchTopicsFromLeader(engine, terms);
       this.#asked.set(
         leader,
-        fetched.then((outcome) => ({ leader, from, read: outcome.ok ? outcome.topics : null })),
+        this.#fetch(engine, leader, topics).then((read) => ({ leader, from, read })),
       );
     }
+  }
+
+  async #fetch(engine: KafkaEngine, leader: number, topics: readonly FetchTopic[]): Promise<Fetched["read"]> {
+    const { isolation } = this.#consumer;
+    const terms = { leader, topics, waitMs: WAIT_MS, bytes: FETCH_BYTES, isolation, signal: this.#context!.signal };
+    const outcome = await fetchTopicsFromLeader(engine, terms);
+    if (!outcome.ok) return null;
+    // A topic that was recreated a moment ago has no backlog, so reading a backlog needs no second round trip. At
+    // worst, a few records are copied early and then again in their place.
+    const isSuspect = ({ error, divergesAt, records, next, end }: PartitionChunk) =>
+      error === "OFFSET_OUT_OF_RANGE" || divergesAt !== null || (records.length > 0 && next.offset >= end);
+    const suspects = topics
+      .filter((_topic, at) => outcome.topics[at]!.chunks.some(isSuspect))
+      .map(({ topic }) => topic);
+    return suspects.length > 0 && (await isAnyRecreated(engine, leader, suspects)) ? null : outcome.topics;
   }
 
   /** An error in the log is also the task's `last_error`. */

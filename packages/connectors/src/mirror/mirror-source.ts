@@ -87,7 +87,7 @@ export const mirrorSource = defineSource({
   doc: "Copies topics from another Kafka cluster, as MirrorMaker does.",
   config: CONFIG,
   converter: BYTES_CONVERTER,
-  validate: serverFaults,
+  validate: (config) => serverFaults(config),
   async plan(config, maxTasks, context) {
     const { planMirror } = await import("./plan-mirror.ts");
     return planMirror(config, maxTasks, context);

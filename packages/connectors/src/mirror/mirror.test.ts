@@ -71,6 +71,9 @@ test("IO92a an offset of an earlier release resumes, and from then on names its 
   const resumed = new SourcePartition("t", 0, old.sourceOffset(7, 3));
   expect([resumed.follow("first"), resumed.next]).toEqual([false, { offset: 8, epoch: 3 }]);
   expect([resumed.follow("second"), resumed.next]).toEqual([true, { offset: 0, epoch: -1 }]);
+  const withoutIds = new SourcePartition("t", 0, null);
+  withoutIds.follow("substitute", false);
+  expect(withoutIds.sourceOffset(7, 3)).toEqual({ offset: 7, leader_epoch: 3 });
 });
 
 const parsed = (settings: Record<string, string>) =>

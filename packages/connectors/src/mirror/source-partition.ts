@@ -1,6 +1,5 @@
 /** The mirror's position in one source partition, checked against the identity of its topic (IO92a). */
 import type { Position } from "@vitrine/connect/plugin";
-import { ZERO_UUID } from "@vitrine/core";
 
 export interface FetchPosition {
   readonly offset: number;
@@ -19,6 +18,8 @@ export class SourcePartition {
   synced: { readonly upstream: number; readonly downstream: number; readonly topicId: unknown } | null = null;
   /** null: unknown, as in offsets of earlier releases and of MirrorMaker. */
   #topicId: string | null = null;
+  /** Old brokers have no ids. The substitute that the engine gives holds only while this task runs. */
+  #isStorable = false;
 
   constructor(topic: string, partition: number, stored: Position | null) {
     this.topic = topic;
@@ -27,13 +28,14 @@ export class SourcePartition {
     if (stored?.["offset"] === undefined) return;
     const { offset, leader_epoch: epoch = -1, topic_id: topicId } = stored;
     this.next = { offset: Number(offset) + 1, epoch: Number(epoch) };
+    this.#isStorable = typeof topicId === "string";
     if (typeof topicId === "string") this.#topicId = topicId;
   }
 
   /** Takes the id that the topic has now. True: the topic was recreated, and is read from its start. */
-  follow(topicId: string): boolean {
-    if (topicId === ZERO_UUID) return false;
-    const isRecreated = this.#topicId !== null && this.#topicId !== topicId;
+  follow(topicId: string, isStorable = true): boolean {
+    const isRecreated = this.#topicId !== null && this.#topicId !== topicId && this.#isStorable === isStorable;
+    this.#isStorable = isStorable;
     this.#topicId = topicId;
     if (isRecreated) this.next = { offset: 0, epoch: -1 };
     return isRecreated;
@@ -41,7 +43,7 @@ export class SourcePartition {
 
   /** `epoch` may be that of a later record of the same response. */
   sourceOffset(offset: number, epoch: number): Position {
-    return this.#topicId === null
+    return !this.#isStorable
       ? { offset, leader_epoch: epoch }
       : { offset, leader_epoch: epoch, topic_id: this.#topicId };
   }

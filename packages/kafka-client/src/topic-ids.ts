@@ -1,0 +1,24 @@
+/** Topic ids as identities of stored positions. */
+import { type NodeId, ZERO_UUID } from "@vitrine/core";
+import type { Engine, TopicInfo } from "@vitrine/engine";
+import { ApiKey, type MetadataResponse, newMetadataRequest } from "@vitrine/protocol/types";
+
+const ASK_MS = 5_000;
+
+/** The id if it means the same to every process; null where the brokers have no topic ids. */
+export function storableTopicId(topic: TopicInfo | undefined): string | null {
+  return topic === undefined || topic.hasSubstituteId === true || topic.topicId === ZERO_UUID ? null : topic.topicId;
+}
+
+/**
+ * Whether a broker knows one of these topics by another id. An attached cluster is fetched from by topic name, so until
+ * the next metadata refresh a response may come from a recreated topic. False if the broker does not respond.
+ */
+export async function isAnyRecreated(engine: Engine, node: NodeId, topics: readonly TopicInfo[]): Promise<boolean> {
+  const ids = new Map(topics.map((topic) => [topic.name, storableTopicId(topic)]));
+  const names = topics.map(({ name }) => ({ name, topicId: ZERO_UUID }));
+  const request = newMetadataRequest({ topics: names, allowAutoTopicCreation: false });
+  const result = await engine.call(ApiKey.Metadata, request, { to: { node }, timeoutMs: ASK_MS });
+  const told: MetadataResponse["topics"] = result.ok ? result.body.topics : [];
+  return told.some(({ name, topicId }) => topicId !== ZERO_UUID && (ids.get(name ?? "") ?? topicId) !== topicId);
+}
