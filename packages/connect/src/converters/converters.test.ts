@@ -115,3 +115,10 @@ test("NaN and negative zero are not written as null and 0", async () => {
   const schema = { type: "array", items: { type: "float64" } } as const;
   expect(await text(json, { schema, value: [NaN, -Infinity, -0] })).toBe('["NaN","-Infinity",-0.0]');
 });
+
+test("a float32 is written with the digits that identify it", async () => {
+  const schema = { type: "array", items: { type: "float32" } } as const;
+  expect(await text(create("Json", { "schemas.enable": "false" }), { schema, value: [Math.fround(0.1), 0.25] })).toBe(
+    "[0.1,0.25]",
+  );
+});

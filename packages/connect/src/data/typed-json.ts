@@ -5,6 +5,7 @@ import { decimalText } from "./decimal.ts";
 import { exactDigits, hasExactDigits } from "./exact-digits.ts";
 import { fitsSchema } from "./fits-schema.ts";
 import { isList, jsonOf, parseJson } from "./json-value.ts";
+import { shortestFloat32 } from "./numbers.ts";
 import { checked, type Defaults } from "./typed-value.ts";
 
 export interface JsonOptions {
@@ -17,7 +18,7 @@ export function dataJson(data: SchemaAndValue, options: JsonOptions): string {
   const { schema, value } = data;
   const digits = typeof value === "number" ? exactDigits(data, "value") : undefined;
   if (!schema) return digits ?? jsonOf(value);
-  const { isPlain, hasDecimal, hasPairs } = traitsOf(schema);
+  const { isPlain, hasDecimal, hasFloat32, hasPairs } = traitsOf(schema);
   // One pass over the value is enough for most records.
   if (
     isPlain &&
@@ -28,10 +29,13 @@ export function dataJson(data: SchemaAndValue, options: JsonOptions): string {
     return JSON.stringify(value);
   const valid = checked(schema, value, options.defaults, digits);
   if (digits !== undefined && schema.type === "float64") return digits;
-  return hasPairs || (hasDecimal && options.numericDecimals) ? written(schema, valid, options) : jsonOf(valid);
+  return hasPairs || hasFloat32 || (hasDecimal && options.numericDecimals)
+    ? written(schema, valid, options)
+    : jsonOf(valid);
 }
 
 function written(schema: Schema | undefined, value: ConnectValue, options: JsonOptions, digits?: string): string {
+  if (schema?.type === "float32" && typeof value === "number") return jsonOf(shortestFloat32(value));
   if (schema === undefined || value === null || typeof value !== "object") return digits ?? jsonOf(value);
   if (value instanceof Uint8Array)
     return schema.name === DECIMAL && options.numericDecimals ? decimalText(schema, value) : jsonOf(value);
@@ -61,6 +65,7 @@ interface Traits {
   /** `JSON.stringify` correctly writes every value that fits the schema. */
   readonly isPlain: boolean;
   readonly hasDecimal: boolean;
+  readonly hasFloat32: boolean;
   /** It has a map whose keys are not strings, which is written as an array of pairs. */
   readonly hasPairs: boolean;
 }
@@ -80,6 +85,7 @@ function traitsOf(schema: Schema): Traits {
   traits = {
     isPlain: type !== "bytes" && !isUntyped && !hasPairs && inner.every((of) => of.isPlain),
     hasDecimal: name === DECIMAL || inner.some((of) => of.hasDecimal),
+    hasFloat32: type === "float32" || inner.some((of) => of.hasFloat32),
     hasPairs,
   };
   TRAITS.set(schema, traits);

@@ -5,7 +5,7 @@ import { decimalBytes, parseDecimal, rescale } from "./decimal.ts";
 import { type Entry, entriesOf, exactDigits, fromEntries, hasExactDigits, keepDigits } from "./exact-digits.ts";
 import { fitsSchema } from "./fits-schema.ts";
 import { isList, isMembers, jsonOf } from "./json-value.ts";
-import { integerOfType, shortestFloat32 } from "./numbers.ts";
+import { integerOfType } from "./numbers.ts";
 
 /** Which optional fields get their default value: null and absent ones, only absent ones, or none. */
 export type Defaults = "null" | "absent" | "none";
@@ -110,9 +110,9 @@ function primitive(schema: Schema, value: ConnectValue, digits: string | undefin
     case "float64": {
       if (NOT_FINITE.has(value)) return Number(value);
       if (!isNumber) return null;
-      const number = type === "float32" ? shortestFloat32(Number(value)) : Number(value);
-      const overflows = !Number.isFinite(number) && (digits !== undefined || !Object.is(number, value));
-      return overflows ? null : number;
+      const nearest = type === "float32" ? Math.fround(Number(value)) : Number(value);
+      const overflows = !Number.isFinite(nearest) && (digits !== undefined || !Object.is(nearest, value));
+      return overflows ? null : Number(value);
     }
     case "boolean":
     case "string":
