@@ -1,5 +1,5 @@
 /** The PostgreSQL CDC source against Debezium: both capture one workload on one server, under several settings. */
-import type { SourceRecord } from "@vitrine/connect/plugin";
+import { type SourceRecord, checked } from "@vitrine/connect/plugin";
 import { startSource } from "@vitrine/connect/testing";
 import { beforeAll, expect, test } from "vitest";
 import { javaProgram } from "../clients/available.ts";
@@ -19,6 +19,9 @@ async function capture(config: Readonly<Record<string, string>>): Promise<Source
   const records: SourceRecord[] = [];
   try {
     while (!isDone(records)) records.push(...(await task.next(1)));
+    // Throws, as a converter would, if a record does not fit its schema.
+    for (const part of records.flatMap(({ key, value }) => [key, value]))
+      if (part?.schema) checked(part.schema, part.value);
     return records;
   } finally {
     await task.stop();
