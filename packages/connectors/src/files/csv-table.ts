@@ -4,14 +4,14 @@ import { type CsvDialect, type IsNull, parseRows } from "./csv-dialect.ts";
 
 export type CsvRow = Readonly<Record<string, string | null>>;
 
-/** `header` is null if the columns have no names. An empty row gives undefined. */
+/** `header` is the header row, the column names, or null if the columns are numbered. An empty row gives undefined. */
 export function readRows(
   rows: readonly string[],
-  header: string | null,
+  header: string | readonly string[] | null,
   dialect: CsvDialect,
   isNull?: IsNull,
 ): (CsvRow | undefined | Error)[] {
-  const names = header === null ? null : namesOf(parseRows([header], dialect)?.[0] ?? []);
+  const names = typeof header === "string" ? namesOf(parseRows([header], dialect)?.[0] ?? []) : header;
   if (names instanceof Error) return rows.map(() => names);
   // Creating a parser costs more than parsing a row.
   const all = parseRows(rows, dialect, isNull);

@@ -102,7 +102,9 @@ export class FileFormat {
     const fault = names && faultOf(names);
     if (fault !== null) return texts.map(() => fault);
     const isNull = NULL_INDICATORS.get(this.#config["csv.null.field.indicator"]);
-    const rows = readRows(texts, names && withoutMark(names.text), this.#dialect(header), isNull);
+    // Without a header row, the columns are the fields of the schema in their order.
+    const columns = names ? withoutMark(names.text) : (this.#valueSchema?.fields!.map(({ field }) => field) ?? null);
+    const rows = readRows(texts, columns, this.#dialect(header), isNull);
     return rows.map((row, i) => faultOf(decoded[i]!) ?? row);
   }
 

@@ -43,12 +43,21 @@ export function stringSchema(name: string, fields: readonly string[]): Schema {
 /** The fields of `row` that the schema lists, converted to their types. Throws if one does not fit. */
 export function typedRow(row: ConnectValue, schema: Schema): SchemaAndValue {
   if (!isMembers(row)) throw new Error("it is not an object, which a schema requires");
-  const members = schema.fields!.map(({ field, schema: type }): [string, ConnectValue] => {
-    const cell = ownValue(row, field) ?? null;
+  // As in Spool Dir, names match in any case.
+  const nameOf = (field: string) =>
+    Object.hasOwn(row, field) ? field : Object.keys(row).find((name) => name.toLowerCase() === field.toLowerCase());
+  const names = schema.fields!.map(({ field }) => nameOf(field));
+  if (names.length > 0 && names.every((name) => name === undefined))
+    throw new Error(
+      `it has none of the fields ${schema.fields!.map(({ field }) => field).join(", ")}; if a CSV has no header row, set csv.first.row.as.header=false`,
+    );
+  const members = schema.fields!.map(({ field, schema: type }, i): [string, ConnectValue] => {
+    const name = names[i] ?? field;
+    const cell = ownValue(row, name) ?? null;
     const isMissing = cell === null || (cell === "" && type.type !== "string");
     if (isMissing && type.optional === true) return [field, null];
     if (isMissing) throw new Error(`it has no value for the required field ${field}`);
-    const text = typeof cell === "string" ? cell : (exactDigits(row, field) ?? jsonOf(cell));
+    const text = typeof cell === "string" ? cell : (exactDigits(row, name) ?? jsonOf(cell));
     const value = type.type === "string" ? text : converted(text.trim(), type);
     if (value === null)
       throw new Error(

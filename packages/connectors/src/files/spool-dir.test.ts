@@ -76,6 +76,18 @@ test.each([
   await source.stop();
 });
 
+test("IO19a columns match the schema in any case, or by position without a header row", async () => {
+  const schema = JSON.stringify({ type: "STRUCT", fieldSchemas: { id: field("INT32", { isOptional: true }) } });
+  const first = async (text: string, more = {}) => {
+    writeFileSync(path("in/a.csv"), text);
+    const source = await start({ "value.schema": schema, ...more });
+    return (await source.next(1).finally(() => source.stop()))[0]!.value.value;
+  };
+  expect(await first("ID\n1\n")).toEqual({ id: 1 });
+  expect(await first("1\n2\n", { "csv.first.row.as.header": "false" })).toEqual({ id: 1 });
+  await expect(first("1\n2\n")).rejects.toThrow("it has none of the fields id");
+});
+
 test("IO4 settings that would change the data are rejected, and patterns have Java's syntax", async () => {
   await expect(start({ "csv.escape.char": "92" })).rejects.toThrow("csv.escape.char: not supported");
   await expect(start({ "input.path.walk.recursively": "true" })).rejects.toThrow("not supported");

@@ -1,6 +1,7 @@
 /** Connection settings of both MQTT connectors, named as in Confluent's. */
 import type { ConfigOf, SettingDefs } from "@vitrine/connect/plugin";
 import { unsupportedSetting } from "@vitrine/connect/plugin";
+import { unescape } from "node:querystring";
 import { RetriableError } from "../retriable-error.ts";
 import type { MqttConnection } from "./mqtt-connection.ts";
 
@@ -10,8 +11,8 @@ function checkUri(value: string): string | null {
   const url = parseUri(value);
   if (url === null || !/^mqtts?:$/.test(url.protocol) || !/^[^,]+$/.test(url.hostname))
     return "must be one URI of the form mqtt://host:port or mqtts://host:port";
-  if (url.username !== "" || url.password !== "") return "put the credentials into mqtt.username and mqtt.password";
-  const rest = url.pathname.replace(/^\/$/, "") + url.search + url.hash;
+  // Over TCP the usual WebSocket path has no meaning, but other tools take a path for a topic.
+  const rest = url.pathname.replace(/^\/(?:mqtt)?$/, "") + url.search + url.hash;
   return rest === "" ? null : `${rest} is not supported in the URI; use the mqtt.* settings`;
 }
 
@@ -73,12 +74,13 @@ export async function openMqtt(
   isClean: boolean,
 ): Promise<MqttConnection> {
   const { MqttConnection: Connection, MqttError } = await import("./mqtt-connection.ts");
+  const url = parseUri(config["mqtt.server.uri"])!;
   const open = async ([clientId, ...others]: readonly string[]): Promise<MqttConnection> => {
     try {
       return await Connection.open({
-        url: parseUri(config["mqtt.server.uri"])!.href,
-        username: config["mqtt.username"],
-        password: config["mqtt.password"],
+        url: url.href,
+        username: config["mqtt.username"] ?? (unescape(url.username) || null),
+        password: config["mqtt.password"] ?? (unescape(url.password) || null),
         clientId: clientId!,
         isClean,
         keepaliveS: config["mqtt.keepalive.interval.seconds"],

@@ -7,7 +7,7 @@ import type {
   SourceRecord,
   SourceTask,
 } from "@vitrine/connect/plugin";
-import { defineSource, unsupportedSetting } from "@vitrine/connect/plugin";
+import { defineSource } from "@vitrine/connect/plugin";
 import { objectOf } from "@vitrine/core";
 import { crc32 } from "node:zlib";
 import { textOrBytes } from "../exact-bytes.ts";
@@ -51,10 +51,6 @@ const CONFIG = {
     max: 100_000,
     importance: "low",
   },
-  "redis.stream.consumer.group": unsupportedSetting(
-    "the connector reads every entry without a consumer group; remove this setting",
-    "kafka-consumer-group",
-  ),
 } as const satisfies SettingDefs;
 
 type Config = ConfigOf<typeof CONFIG>;
