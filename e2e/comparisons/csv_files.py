@@ -1,10 +1,10 @@
 """Writes seeded, messy CSV files into a directory, and prints the rows that Python's csv module reads from each."""
 import csv
-import io
 import json
 import pathlib
 import random
 import sys
+import types
 
 directory, seed, count = pathlib.Path(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3])
 rng = random.Random(seed)
@@ -22,22 +22,23 @@ for number in range(count):
     line_break = rng.choice(["\n", "\r\n", "\r"])
     quoting = rng.choice([csv.QUOTE_MINIMAL, csv.QUOTE_ALL])
     names = rng.sample(NAMES, rng.randint(2, 5))
+    written = []
+    # The default terminator makes the writer quote cells with CR or LF.
+    writer = csv.writer(types.SimpleNamespace(write=written.append), delimiter=separator, quoting=quoting)
 
     def line(cells):
-        # The default terminator makes the writer quote cells with CR or LF.
-        text = io.StringIO()
-        csv.writer(text, delimiter=separator, quoting=quoting).writerow(cells)
-        return text.getvalue()[:-2] + (rng.choice(["\n", "\r\n", "\r"]) if number % 7 == 0 else line_break)
+        writer.writerow(cells)
+        return written.pop()[:-2] + (rng.choice(["\n", "\r\n", "\r"]) if number % 7 == 0 else line_break)
 
-    table = line(names)
-    # A few files are longer than the chunks in which the source reads.
+    lines = [line(names)]
+    # One file is longer than the chunks in which the source reads.
     for _ in range(25_000 if number == 100 else rng.randint(1, 12)):
-        table += line([cell() for _ in names])
+        lines.append(line([cell() for _ in names]))
         if rng.random() < 0.1:
-            table += rng.choice([line_break, line([""] * len(names))])
+            lines.append(rng.choice([line_break, line([""] * len(names))]))
         if rng.random() < 0.05:
-            table += separator.join(['5" pipe'] * len(names)) + line_break
-    table += line(["last"] * len(names))
+            lines.append(separator.join(['5" pipe'] * len(names)) + line_break)
+    table = "".join(lines) + line(["last"] * len(names))
     if rng.random() < 0.3:
         table = table.rstrip("\r\n")
     padding = separator * (len(names) - 1)
