@@ -11,9 +11,3 @@ export function textOf(value: ConnectValue): string {
     `the bytes 0x${start} are needed as text but are not UTF-8; use a converter for their format, or Cast`,
   );
 }
-
-/** null: nothing. */
-export function bytesOf(value: ConnectValue): Buffer {
-  if (value === null) return Buffer.alloc(0);
-  return value instanceof Uint8Array ? Buffer.from(value) : Buffer.from(textOf(value));
-}
