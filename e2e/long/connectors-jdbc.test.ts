@@ -145,9 +145,16 @@ withProgram("postgres", (path) => {
       await query("CREATE TABLE exact (n numeric(8,2), r real, at timestamp(3), day date, clock time, raw bytea)");
       const change = (after: ConnectValue) => ({ op: "c", source: {}, after });
       const rejected = [
-        ...[{ n: 12.345 }, { r: 16_777_217 }, { at: "2024-01-01 00:00:00.0001" }, { at: "2024-01-01T00:00+02:00" }],
-        ...[{ day: "2024-01-01 10:00" }, { day: 240_101 }, { clock: 120_000 }],
-        ...[change({ n: "BOI=" }), change({ at: 1_700_000_000_000 }), change({ raw: "AP8=" })],
+        { n: 12.345 },
+        { r: 16_777_217 },
+        { at: "2024-01-01 00:00:00.0001" },
+        { at: "2024-01-01T00:00+02:00" },
+        { day: "2024-01-01 10:00" },
+        { day: 240_101 },
+        { clock: 120_000 },
+        change({ n: "BOI=" }),
+        change({ at: 1_700_000_000_000 }),
+        change({ raw: "AP8=" }),
       ];
       expect(await write("exact", {}, ...rejected)).toHaveLength(rejected.length);
       expect(await query("SELECT count(*)::int FROM exact")).toEqual([[0]]);
