@@ -154,7 +154,9 @@ withProgram("weed", (weed) =>
         ...(parseJson((rescued as string | null) ?? "{}") as object),
       })) as typeof values;
       expect(restored.toSorted((a, b) => a.n - b.n)).toEqual([{ n: -1, total: 1 }, ...values]);
-      expect(rows.map(({ _rescued_data: rescued }) => rescued).join()).not.toMatch(/"(?:total|note|tags)"/);
+      expect(rows.map(({ _rescued_data: rescued }) => rescued as string | null).join()).not.toMatch(
+        /"(?:total|note|tags)"/,
+      );
     });
 
     test("IO84 a recreated topic adds to the old objects, and a redelivery adds nothing", async () => {

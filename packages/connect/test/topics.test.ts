@@ -1,6 +1,13 @@
 /** Connectors and their topics: creation, recreation, and the client settings that decide what is read. */
 import { writeFileSync } from "node:fs";
-import { commitFromOutside, committedOffsets, deleteTopic } from "@vitrine/kafka-client";
+import {
+  addPartitionsToTransaction,
+  commitFromOutside,
+  committedOffsets,
+  deleteTopic,
+  sendBatch,
+  TransactionalProducers,
+} from "@vitrine/kafka-client";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ConnectorOffsets } from "../src/index.ts";
 import { create, startWorker, statusOf, type TestFile, type TestWorker, testFile, until } from "./harness.ts";
@@ -83,6 +90,24 @@ describe.concurrent("sinks", () => {
     await until(async () =>
       JSON.stringify(await new ConnectorOffsets(one.worker).of(name)).includes('"kafka_offset":3'),
     );
+  });
+
+  test("CN29 a sink gets aborted records only with read_uncommitted", async () => {
+    const { engine } = cluster;
+    await write("aborted", 1);
+    const producers = new TransactionalProducers(engine, "aborting");
+    await producers.lend(async (producer) => {
+      await addPartitionsToTransaction(engine, producer, [{ topic: "aborted", partition: 0 }]);
+      const { transactionalId, producerId, producerEpoch } = producer;
+      const delivery = { topic: engine.topic("aborted")!, partition: 0, acks: "all", timeoutMs: 30_000 } as const;
+      const record = { key: null, value: Buffer.from("2"), headers: [], timestampMs: Date.now() };
+      const identity = { transactionalId, producerId, producerEpoch, baseSequence: 0 };
+      await sendBatch(engine, delivery, [record], performance.now() + 30_000, identity);
+      await producers.end(producer, false);
+    });
+    await write("aborted", 3);
+    const all = await sink("all", { topics: "aborted", "consumer.override.isolation.level": "read_uncommitted" });
+    expect([await linesUpTo(await sink("aborted"), 3), await linesUpTo(all, 3)]).toEqual(["1,3", "1,2,3"]);
   });
 
   test("CN44 a task that cannot start yet shows why, until it has started", async () => {

@@ -1,6 +1,7 @@
 /** Objects as Parquet files. Records with different schemas go into different objects. */
 import { brotliCompressSync, constants, gzipSync, zstdCompressSync } from "node:zlib";
 import type { ConnectValue, Schema, SchemaAndValue } from "@vitrine/connect/plugin";
+import { ownValue } from "@vitrine/core";
 import { ByteWriter, ParquetWriter, type SchemaElement } from "hyparquet-writer";
 import type { Encoder, ObjectFormat } from "./object-format.ts";
 import { prefixOf } from "./object-names.ts";
@@ -70,7 +71,7 @@ export function parquetFormat(config: S3Config, store: ObjectStore, warn: (messa
     // A value that is not a struct is a column by itself.
     const names = isStruct ? schema.fields!.map(({ field }) => field) : ["value"];
     const elements = isStruct ? own.elements.slice(1) : own.elements;
-    const cellOf = (row: unknown, name: string) => (isStruct ? (row as Record<string, unknown>)[name] : row);
+    const cellOf = (row: unknown, name: string) => (isStruct ? ownValue(row as Record<string, unknown>, name) : row);
     const encode = async (rows: readonly unknown[]) =>
       write(
         elements,
