@@ -13,7 +13,7 @@ export { type AvroInput, Numeral, ScaledBytes } from "./avro/input.ts";
 export type * from "./avro/types.ts";
 export type { Documents, JsonSchema, Located } from "./json-schema/documents.ts";
 export { isJsonObject, parseJsonExactly } from "./json-schema/exact-json.ts";
-export { doubleOf, ExactNumber, isNumber, type JsonNumber } from "./json-schema/exact-number.ts";
+export { doubleOf, isNumber, type JsonNumber } from "./json-schema/exact-number.ts";
 export type { JsonSchemaText } from "./json-schema/json-schema.ts";
 export type { ProtobufSchema } from "./protobuf/protobuf-schema.ts";
 export { hasPresence } from "./protobuf/values/fields.ts";

@@ -33,7 +33,8 @@ export function isNumber(value: unknown): value is JsonNumber {
 /** `double` is the parsed `text`. */
 export function numberOf(text: string, double: number): JsonNumber {
   const exact = new ExactNumber(text);
-  if (Math.abs(double) > Number.MAX_SAFE_INTEGER) return exact;
+  // A long integer keeps its spelling even where `1e+23` would be equal.
+  if (!Number.isFinite(double) || (Math.abs(double) > Number.MAX_SAFE_INTEGER && /^-?\d+$/.test(text))) return exact;
   return String(double) === text || compareNumbers(exact, double) === 0 ? double : exact;
 }
 

@@ -119,6 +119,12 @@ test("SR44 numbers are stored and read as they were written", () => {
   );
 });
 
+test("SR3 numbers that earlier releases normalized correctly keep their normal form, and their schemas their ids", () => {
+  expect(parse('{"enum":[3.4028235E38,1.50,1E2,100000000000000000000000]}').normalized()).toBe(
+    '{"enum":[3.4028235e+38,1.5,100,100000000000000000000000]}',
+  );
+});
+
 test("SR44 what a consumer could read differently is not stored, and invalid UTF-8 is not decoded", () => {
   expect(write({ additionalProperties: { type: "number" } }, '{"a":"unchecked","a":1}')).toBe('{"a":1}');
   expect(write({ $schema: DRAFT_4, type: "integer" }, "1.0")).toBe("1");

@@ -66,6 +66,7 @@ test.each<[object, string, ConnectValue]>([
   [JSON_MONEY, '"BOI="', hex("04e2")],
   [{ type: "integer" }, "9007199254740993.0", 9007199254740993n],
   [{ type: "number" }, "0.10000000000000001", 0.1],
+  [{ type: "integer" }, "1.2345678901234568e18", 1234567890123456800n],
   [{ type: "number" }, "1e23", 1e23],
   [{ type: "string", default: 7 }, '"an invalid default is dropped"', "an invalid default is dropped"],
 ])("IO97 read exactly with a schema: %j %s", async (schema, json, a) => {

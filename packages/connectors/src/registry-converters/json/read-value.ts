@@ -3,7 +3,6 @@ import { checked, type ConnectValue, DECIMAL, type Schema, type SchemaAndValue }
 import { objectOf, ownValue } from "@vitrine/core";
 import {
   doubleOf,
-  ExactNumber,
   isJsonObject,
   isNumber,
   type JsonNumber,
@@ -77,10 +76,11 @@ class ValueReader {
       if (double === null) this.fits = false;
       return ofType(schema, double ?? 0);
     }
-    const integer = json instanceof ExactNumber ? atScale(json, 0) : Number.isInteger(json) ? BigInt(json) : null;
+    const isSafe = typeof json === "number" && Number.isSafeInteger(json);
+    const integer = isSafe ? BigInt(json) : atScale(json, 0);
     if (integer === null) throw new ValueError(`is ${shown(json)}, not ${schema.type}`);
     if (BigInt.asIntN(bits, integer) !== integer) this.fits = false;
-    return json instanceof ExactNumber ? integer : json;
+    return isSafe ? json : integer;
   }
 }
 
