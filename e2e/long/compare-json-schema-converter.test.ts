@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { jsonOf, parseJson } from "@vitrine/connect/plugin";
+import { checked, jsonOf, parseJson } from "@vitrine/connect/plugin";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import converters from "../../packages/connectors/src/registry-converters/index.ts";
 import { sampleRecords } from "../../packages/connectors/test/any-record.ts";
@@ -64,8 +64,11 @@ describeWith(pythonWith(JSON_SCHEMA_PACKAGES), "the JSON Schema converter with P
       cases.push({ topic: `own-${at}`, record: Buffer.from(bytes!).toString("base64") });
     }
     for (const [at, bytes] of (await serialized(cases)).entries()) {
-      expect(JSON.parse(bytes.toString("utf8", 5))).toEqual(JSON.parse(jsonOf(records[at]!.value)));
-      expect(await converter.toConnect(`own-${at}`, bytes)).toEqual(records[at]);
+      const { schema } = records[at]!;
+      // As in Java, a float32 is written with its shortest digits.
+      const value = checked(schema, records[at]!.value);
+      expect(JSON.parse(bytes.toString("utf8", 5))).toEqual(JSON.parse(jsonOf(value)));
+      expect(await converter.toConnect(`own-${at}`, bytes)).toEqual({ schema, value });
     }
   });
 

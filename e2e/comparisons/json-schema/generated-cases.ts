@@ -37,14 +37,43 @@ const STRINGS = [
   "a\nb",
 ];
 const PATTERNS = [
-  ...["^[A-Z]{2}$", "^[0-9]{5}$", "a", "^.{1,2048}$", "^.$", "^(?!a)", "(?<=a)b", "^(.)\\1", "^\\S+$", "\\s"],
-  ...["^[\\u0020-\\u007e]+$", "^[a-z\\-\\_]+$", "^(a|b|id)$", "^[^a]*$", "\\u00e9", "o__$"],
+  "^[A-Z]{2}$",
+  "^[0-9]{5}$",
+  "a",
+  "^.{1,2048}$",
+  "^.$",
+  "^(?!a)",
+  "(?<=a)b",
+  "^(.)\\1",
+  "^\\S+$",
+  "\\s",
+  "^[\\u0020-\\u007e]+$",
+  "^[a-z\\-\\_]+$",
+  "^(a|b|id)$",
+  "^[^a]*$",
+  "\\u00e9",
+  "o__$",
 ];
 const DIVISORS = ["1", "2", "3", "0.01", "0.1", "0.5", "1e-20", "1e2", "9007199254740993"];
 const NUMBERS = [
   ...DIVISORS,
-  ...["0", "-0.0", "-1", "1.0", "1.5", "19.99", "0.07", "0.3", "100", "9007199254740992", "-9223372036854775809"],
-  ...["0.10000000000000000001", "1234567890.123456789012", "1.00000000000000000000", "1e400", "1e-400", "1E+23"],
+  "0",
+  "-0.0",
+  "-1",
+  "1.0",
+  "1.5",
+  "19.99",
+  "0.07",
+  "0.3",
+  "100",
+  "9007199254740992",
+  "-9223372036854775809",
+  "0.10000000000000000001",
+  "1234567890.123456789012",
+  "1.00000000000000000000",
+  "1e400",
+  "1e-400",
+  "1E+23",
 ];
 const TYPES = ["null", "boolean", "integer", "number", "string", "array", "object", "object"];
 /** Extensions of validators and of OpenAPI, which mean nothing in JSON Schema. */
@@ -159,10 +188,10 @@ class CaseGenerator {
   /** Often of the shape that the schema talks about. */
   #valueFor(schema: unknown, depth: number): unknown {
     if (typeof schema !== "object" || schema === null || depth === 0 || this.#below(6) === 0) return this.#value(1);
-    const [keyword = "", inner] = this.#pick(Object.entries(schema)) ?? [];
+    const [keyword, inner] = this.#pick(Object.entries(schema));
     if (keyword === "const") return inner;
     if (keyword === "enum") return this.#pick(inner as unknown[]);
-    if (/Of$/.test(keyword) && Array.isArray(inner)) return this.#valueFor(this.#pick(inner), depth);
+    if (keyword.endsWith("Of") && Array.isArray(inner)) return this.#valueFor(this.#pick(inner), depth);
     if (/^(?:not|if|then|else)$/.test(keyword)) return this.#valueFor(inner, depth);
     if (/imum$|^multipleOf$/.test(keyword)) return exact(this.#pick(NUMBERS));
     if (/Length$|^pattern$/.test(keyword)) return this.#pick(STRINGS);

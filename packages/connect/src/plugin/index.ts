@@ -17,7 +17,7 @@ export {
   defineSource,
 } from "./connector.ts";
 export type { Converter, ConverterPlugin } from "./converter.ts";
-export { exactDigits } from "../data/exact-digits.ts";
+export { exactDigits, keepDigits } from "../data/exact-digits.ts";
 export { isMembers, jsonOf, parseJson } from "../data/json-value.ts";
 export { dataJson } from "../data/typed-json.ts";
 export { checked, schemaOf } from "../data/typed-value.ts";

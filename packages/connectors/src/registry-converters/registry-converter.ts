@@ -3,6 +3,7 @@ import {
   type ConnectValue,
   type Converter,
   type ConverterPlugin,
+  exactDigits,
   type Schema,
   type SchemaAndValue,
 } from "@vitrine/connect/plugin";
@@ -102,23 +103,24 @@ class RegistryConverter implements Converter {
     const { usesLatest, schemaId, subjectOf } = this.#settings;
     const isChosen = usesLatest || schemaId !== null;
     const { schema = null } = data;
-    if (schema === null && !isChosen) return this.#fromPlain(this.#loaded, subjectOf(topic, null), value);
+    if (schema === null && !isChosen) return this.#fromPlain(this.#loaded, subjectOf(topic, null), data);
     const subject = subjectOf(topic, schema?.name ?? null);
     const text = isChosen || schema === null ? null : this.#textOf(this.#loaded.format, schema);
     const key = `${subject}\0${text ?? ""}`;
     const writer = this.#writers.get(key);
     if (writer !== undefined && (writer.expiresMs === null || performance.now() < writer.expiresMs))
-      return this.#write(writer, subject, schema, value);
+      return this.#write(writer, subject, schema, data);
     return this.#writerOrFormer(this.#loaded, subject, text, schema).then((found) => {
       keep(this.#writers, key, found);
-      return this.#write(found, subject, schema, value);
+      return this.#write(found, subject, schema, data);
     });
   }
 
-  #fromPlain(loaded: Loaded, subject: string, value: ConnectValue): Uint8Array | Promise<Uint8Array> {
+  #fromPlain(loaded: Loaded, subject: string, data: SchemaAndValue): Uint8Array | Promise<Uint8Array> {
+    const { value } = data;
     const fitting = this.#grown.get(subject)?.find(({ schema }) => grown(schema, value) === schema);
-    if (fitting !== undefined) return this.#write(fitting.writer, subject, fitting.schema, value);
-    return this.#grow(loaded, subject, value).then(({ schema, writer }) => this.#write(writer, subject, schema, value));
+    if (fitting !== undefined) return this.#write(fitting.writer, subject, fitting.schema, data);
+    return this.#grow(loaded, subject, value).then(({ schema, writer }) => this.#write(writer, subject, schema, data));
   }
 
   /** From what the subject has: others write to it too, and this task may have begun anew. */
@@ -165,12 +167,12 @@ class RegistryConverter implements Converter {
     return text;
   }
 
-  #write({ id, write }: Writer, subject: string, schema: Schema | null, value: ConnectValue): Uint8Array {
+  #write({ id, write }: Writer, subject: string, schema: Schema | null, data: SchemaAndValue): Uint8Array {
     const { formats } = this.#loaded!;
     try {
       return formats.framed(
         id,
-        formats.bounded(() => write(schema, value), unfinishedError),
+        formats.bounded(() => write(schema, data.value, exactDigits(data, "value")), unfinishedError),
       );
     } catch (error) {
       throw explained(formats, `the value does not fit the schema ${id} of ${subject}`, error);

@@ -13,5 +13,6 @@ export interface RegistryFormat {
   reader(registered: ParsedSchema): ReadsValue;
 }
 
-export type WritesValue = (schema: Schema | null, value: ConnectValue) => Uint8Array;
+/** `digits`: the original text of a value that is a number and that a double does not hold. */
+export type WritesValue = (schema: Schema | null, value: ConnectValue, digits?: string) => Uint8Array;
 export type ReadsValue = (bytes: Uint8Array) => SchemaAndValue;

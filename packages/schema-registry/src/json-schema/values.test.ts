@@ -138,7 +138,7 @@ test("SR45 a pattern matches what JavaScript's own engine matches", () => {
     /\s+/,
   );
   const piece = fc.tuple(fc.constantFrom(...atoms), fc.constantFrom("", "", "*", "+?", "{2}", "{1,1001}"));
-  const unit = fc.constantFrom(..."aAz1_ .-,[]/é😀\n\r\v\b\0\u00a0\u2028\ufeff");
+  const unit = fc.constantFrom(...Array.from("aAz1_ .-,[]/é😀\n\r\v\b\0\u00a0\u2028\ufeff"));
   fc.assert(
     fc.property(fc.array(piece, { maxLength: 3 }), fc.array(fc.string({ unit, maxLength: 3 })), (pieces, texts) => {
       const source = pieces.map(([atom, repeat]) => `(?:${atom})${repeat}`).join("");

@@ -1,4 +1,4 @@
-import { type ConnectValue, type Converter, DECIMAL, type Schema } from "@vitrine/connect/plugin";
+import { type ConnectValue, type Converter, DECIMAL, jsonOf, type Schema } from "@vitrine/connect/plugin";
 import { framed } from "@vitrine/schema-registry/formats";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RegistryServer, serveRegistry } from "../../../test/registry-server.ts";
@@ -85,13 +85,24 @@ test.each<[object, string, ConnectValue]>([
 });
 
 test.each<[object, string, string]>([
-  [{ type: "number" }, "1234567890.123456789012", "float64 would round"],
-  [{}, "1e-400", "float64 would round"],
+  [{ type: "number" }, "1e400", "out of the range"],
+  [{}, "1e-400", "out of the range"],
   [{ type: "integer" }, "1.00000000000000000001", "not int64"],
   [JSON_MONEY, "12.505", "scale 2"],
   [{ type: "string", "connect.type": "bytes" }, '"not base64!"', "not base64"],
 ])("IO97 rejected on reading: %j %s", async (schema, json, error) => {
   await expect(read(objectOf(schema), `{"a":${json}}`)).rejects.toThrow(new RegExp(`/a is .*${error}`));
+});
+
+test.each([
+  [objectOf({ type: "number" }), '{"a":1234567890.123456789012}'],
+  [objectOf({}), '{"a":[0.10000000000000000001,{"b":1.00000000000000000001}]}'],
+  [{ type: "number" }, "1234567890.123456789012"],
+])("IO97 a long fraction keeps its digits on its way through Connect: %j", async (schema, json) => {
+  const data = await read(schema, json);
+  if (typeof data.value === "object") expect(jsonOf(data.value)).toBe(json);
+  const bytes = await open({ "use.latest.version": "true" }).fromConnect(`t${topics - 1}`, data);
+  expect(Buffer.from(bytes!).toString("utf8", 5)).toBe(json);
 });
 
 test("IO97 an absent property that was read as null is written back as absent", async () => {

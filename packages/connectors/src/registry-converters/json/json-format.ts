@@ -11,12 +11,12 @@ export function jsonFormat(options: JsonOptions): RegistryFormat {
   return {
     type: "JSON",
     textOf: (schema) => jsonSchemaTextOf(schema, options),
-    writer: (registered) => (schema, value) => {
+    writer: (registered) => (schema, value, digits) => {
       const target = registered as JsonSchemaText;
-      const bytes = target.encodeText(writeValue(schema, value, options));
+      const bytes = target.encodeText(writeValue(schema, value, options, digits));
       if (!(bytes instanceof ValueFault)) return bytes;
       // A struct has null for an absent property, and a schema may allow only its absence.
-      const sparse = target.encodeText(writeValue(schema, value, { ...options, omitsNulls: true }));
+      const sparse = target.encodeText(writeValue(schema, value, { ...options, omitsNulls: true }, digits));
       if (sparse instanceof ValueFault) throw new Error(sparse.detail);
       return sparse;
     },

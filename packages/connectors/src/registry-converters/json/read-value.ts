@@ -1,5 +1,12 @@
 /** JSON values as Connect's: exactly, or not at all (IO97). */
-import { checked, type ConnectValue, DECIMAL, type Schema, type SchemaAndValue } from "@vitrine/connect/plugin";
+import {
+  checked,
+  type ConnectValue,
+  DECIMAL,
+  keepDigits,
+  type Schema,
+  type SchemaAndValue,
+} from "@vitrine/connect/plugin";
 import { objectOf, ownValue } from "@vitrine/core";
 import {
   doubleOf,
@@ -22,8 +29,12 @@ const INTEGER_BITS = new Map([
 /** `json` has exact numbers. It comes without a schema if it holds more than the Connect schema does. */
 export function readValue(schema: Schema | null, json: unknown, replacesNull: boolean): SchemaAndValue {
   const reader = new ValueReader(replacesNull);
-  const value = atPath(() => reader.read(schema, json));
-  return reader.fits ? { schema, value } : { schema: null, value: atPath(() => reader.read(null, json)) };
+  const readAs = (of: Schema | null) => {
+    const value = atPath(() => reader.read(of, json));
+    return keepDigits({ schema: of, value }, "value", digitsOf(of, json, value));
+  };
+  const data = readAs(schema);
+  return reader.fits ? data : readAs(null);
 }
 
 class ValueReader {
@@ -41,26 +52,38 @@ class ValueReader {
       if (schema.default !== undefined || schema.optional === true) return schema.default ?? null;
       throw new ValueError("is missing, but its schema requires it");
     }
-    if (Array.isArray(json) && (schema === null || schema.type === "array"))
-      return json.map((item, at) => below(at, () => this.read(schema?.items ?? null, item)));
-    if (isJsonObject(json) && schema?.type === "struct") return this.#struct(schema, json);
+    if (Array.isArray(json) && (schema === null || schema.type === "array")) {
+      const of = schema?.items ?? null;
+      const items = json.map((item, at) => below(at, () => this.read(of, item)));
+      for (const [at, item] of items.entries())
+        if (typeof json[at] === "object") keepDigits(items, String(at), digitsOf(of, json[at], item));
+      return items;
+    }
+    if (isJsonObject(json) && schema?.type === "struct") {
+      const { fields = [] } = schema;
+      if (fields.filter(({ field }) => Object.hasOwn(json, field)).length < Object.keys(json).length) this.fits = false;
+      return this.#members(json, fields);
+    }
     if (isJsonObject(json) && (schema === null || schema.type === "map"))
-      return objectOf(
-        Object.entries(json).map(([name, member]) => [
-          name,
-          below(name, () => this.read(schema?.values ?? null, member)),
-        ]),
+      return this.#members(
+        json,
+        Object.keys(json).map((field) => ({ field, schema: schema?.values ?? null })),
       );
     if (isNumber(json)) return this.#number(schema, json);
     if (typeof json === "string" && schema?.type === "bytes") return bytesOf(json);
     return schema === null ? (json as ConnectValue) : ofType(schema, json as ConnectValue);
   }
 
-  #struct({ fields = [] }: Schema, json: Readonly<Record<string, unknown>>): ConnectValue {
-    if (fields.filter(({ field }) => Object.hasOwn(json, field)).length < Object.keys(json).length) this.fits = false;
-    return objectOf(
+  #members(
+    json: Readonly<Record<string, unknown>>,
+    fields: readonly { readonly field: string; readonly schema: Schema | null }[],
+  ): ConnectValue {
+    const members = objectOf(
       fields.map(({ field, schema }) => [field, below(field, () => this.read(schema, ownValue(json, field)))]),
     );
+    for (const { field, schema } of fields)
+      keepDigits(members, field, digitsOf(schema, ownValue(json, field), ownValue(members, field)));
+    return members;
   }
 
   #number(schema: Schema | null, json: JsonNumber): ConnectValue {
@@ -72,9 +95,10 @@ class ValueReader {
     if (schema === null) return plainNumber(json);
     const bits = INTEGER_BITS.get(schema.type);
     if (bits === undefined) {
-      const double = doubleOf(json);
-      if (double === null) this.fits = false;
-      return ofType(schema, double ?? 0);
+      const number = doubleOf(json) ?? plainNumber(json);
+      // Only a float64 has a place for further digits, and not for those of an integer.
+      if (typeof number === "bigint" || (schema.type === "float32" && doubleOf(json) === null)) this.fits = false;
+      return ofType(schema, Number(number));
     }
     const isSafe = typeof json === "number" && Number.isSafeInteger(json);
     const integer = isSafe ? BigInt(json) : atScale(json, 0);
@@ -86,11 +110,16 @@ class ValueReader {
 
 function plainNumber(json: JsonNumber): number | bigint {
   if (typeof json === "number") return json;
-  const exact = (/^-?\d+$/.test(json.text) ? atScale(json, 0) : doubleOf(json)) ?? atScale(json, 0);
-  if (exact !== null) return exact;
-  throw new ValueError(
-    `is ${shown(json)}, which float64 would round; declare it as a Decimal in the schema, or send it as a string`,
-  );
+  if (/^-?\d+$/.test(json.text)) return BigInt(json.text);
+  const double = Number(json.text);
+  if (Number.isFinite(double) && double !== 0) return double;
+  throw new ValueError(`is ${shown(json)}, which is out of the range of float64`);
+}
+
+/** The text of a fraction that was read as the nearest double (CN51). */
+function digitsOf(schema: Schema | null, json: unknown, read: unknown): string | undefined {
+  const isDouble = typeof read === "number" && (schema === null || schema.type === "float64");
+  return isDouble && typeof json === "object" && isNumber(json) ? String(json) : undefined;
 }
 
 function atScale(json: JsonNumber, scale: number): bigint | null {

@@ -1,5 +1,13 @@
 /** Connect values as JSON text: exactly, or not at all (IO97). */
-import { checked, type ConnectValue, DECIMAL, isMembers, jsonOf, type Schema } from "@vitrine/connect/plugin";
+import {
+  checked,
+  type ConnectValue,
+  DECIMAL,
+  exactDigits,
+  isMembers,
+  jsonOf,
+  type Schema,
+} from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
 import { formatDecimal, unscaledOf } from "@vitrine/schema-registry/formats";
 import type { JsonOptions } from "./json-options.ts";
@@ -10,11 +18,12 @@ export interface WriteOptions extends Pick<JsonOptions, "isDecimalNumeric" | "re
   readonly omitsNulls?: boolean;
 }
 
-export function writeValue(schema: Schema | null, value: ConnectValue, options: WriteOptions): string {
-  return atPath(() => write(schema, value, options));
+/** `digits`: the original text of a number that a double does not hold. */
+export function writeValue(schema: Schema | null, value: ConnectValue, options: WriteOptions, digits?: string): string {
+  return atPath(() => write(schema, value, options, digits));
 }
 
-function write(schema: Schema | null, value: ConnectValue | undefined, options: WriteOptions): string {
+function write(schema: Schema | null, value: ConnectValue | undefined, options: WriteOptions, digits?: string): string {
   if (value === null || value === undefined) {
     if (schema === null || (value === null && schema.optional === true && !options.replacesNull)) return "null";
     if (schema.default !== undefined && schema.default !== null) return write(schema, schema.default, options);
@@ -23,12 +32,14 @@ function write(schema: Schema | null, value: ConnectValue | undefined, options: 
   }
   if (Array.isArray(value) && (schema === null || schema.type === "array")) {
     const items = value as readonly ConnectValue[];
-    return `[${items.map((item, at) => below(at, () => write(schema?.items ?? null, item, options))).join(",")}]`;
+    return `[${items.map((item, at) => below(at, () => write(schema?.items ?? null, item, options, exactDigits(items, String(at))))).join(",")}]`;
   }
   if (isMembers(value) && (schema === null || schema.type === "map" || schema.type === "struct")) {
     const members: string[] = [];
     const add = (name: string, of: Schema | null, member: ConnectValue | undefined) =>
-      members.push(`${JSON.stringify(name)}:${below(name, () => write(of, member, options))}`);
+      members.push(
+        `${JSON.stringify(name)}:${below(name, () => write(of, member, options, exactDigits(value, name)))}`,
+      );
     if (schema?.type !== "struct")
       for (const [name, member] of Object.entries(value)) add(name, schema?.values ?? null, member);
     else
@@ -39,15 +50,21 @@ function write(schema: Schema | null, value: ConnectValue | undefined, options: 
       }
     return `{${members.join(",")}}`;
   }
-  return writeScalar(schema, value, options);
+  if (digits !== undefined && (schema === null || schema.type === "float64")) return digits;
+  return writeScalar(schema, value, options, digits);
 }
 
-function writeScalar(schema: Schema | null, given: ConnectValue, { isDecimalNumeric }: WriteOptions): string {
+function writeScalar(
+  schema: Schema | null,
+  given: ConnectValue,
+  { isDecimalNumeric }: WriteOptions,
+  digits?: string,
+): string {
   let value = given;
   try {
     // A bigint keeps its digits even where the schema says float.
     if (schema !== null && !(typeof given === "bigint" && schema.type.startsWith("float")))
-      value = checked(schema, given);
+      value = checked(schema, given, "null", digits);
   } catch (error) {
     throw new ValueError((error as Error).message.replace(/^the value /, ""));
   }

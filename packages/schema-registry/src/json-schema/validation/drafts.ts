@@ -32,8 +32,19 @@ const DRAFTS = [
 
 const META_SCHEMAS: readonly JsonSchema[] = [
   ...DRAFTS.map(({ meta }) => meta),
-  ...[applicator2019, content2019, core2019, format2019, metaData2019, validation2019],
-  ...[applicator2020, content2020, core2020, format2020, metaData2020, unevaluated2020, validation2020],
+  applicator2019,
+  content2019,
+  core2019,
+  format2019,
+  metaData2019,
+  validation2019,
+  applicator2020,
+  content2020,
+  core2020,
+  format2020,
+  metaData2020,
+  unevaluated2020,
+  validation2020,
 ];
 
 /** `inherited` applies if the schema names no known draft. */

@@ -19,7 +19,7 @@ const TYPES = new Map<unknown, (value: unknown) => boolean>([
 export function* anyValueChecks(site: Site): Iterable<Check> {
   const type = site.keyword("type");
   if (type !== undefined) {
-    const names = [type].flat();
+    const names = [type].flat().filter((name) => typeof name === "string");
     const tests = names.flatMap((name) => TYPES.get(name) ?? []);
     const isOfType = tests.length === 1 ? tests[0]! : (value: unknown) => tests.some((test) => test(value));
     yield requiring(isOfType, `must be ${names.join(",")}`, RANK.type);
