@@ -26,6 +26,33 @@ export const NESTING_MAX = 100;
 /** A value that does not match its type. */
 export class ValueError extends Error {}
 
+interface FieldIndex {
+  /** In ascending order. */
+  readonly byNumber: ReadonlyMap<number, DescField>;
+  /** A field's own name takes precedence over the JSON name of another, because reads use it. */
+  readonly byName: ReadonlyMap<string, DescField>;
+  readonly required: readonly DescField[];
+}
+
+const indexes = new WeakMap<DescMessage, FieldIndex>();
+
+export function indexOf(type: DescMessage): FieldIndex {
+  let index = indexes.get(type);
+  if (index === undefined) {
+    const fields = type.fields.toSorted((a, b) => a.number - b.number);
+    index = {
+      byNumber: new Map(fields.map((field) => [field.number, field])),
+      byName: new Map([
+        ...fields.map((field) => [field.jsonName, field] as const),
+        ...fields.map((field) => [field.name, field] as const),
+      ]),
+      required: fields.filter(({ presence }) => presence === Presence.LEGACY_REQUIRED),
+    };
+    indexes.set(type, index);
+  }
+  return index;
+}
+
 export class Fields {
   readonly type: DescMessage;
   readonly entries = new Map<Field, Entry[]>();
@@ -55,7 +82,7 @@ export class Fields {
 
   /** A required field that is not set. */
   missing(): DescField | undefined {
-    return this.type.fields.find((field) => field.presence === Presence.LEGACY_REQUIRED && !this.entries.has(field));
+    return indexOf(this.type).required.find((field) => !this.entries.has(field));
   }
 }
 

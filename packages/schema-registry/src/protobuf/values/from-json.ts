@@ -6,6 +6,7 @@ import {
   type Field,
   Fields,
   holds,
+  indexOf,
   isRepeated,
   type Item,
   type ItemType,
@@ -22,21 +23,6 @@ const NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
 /** Throws a ValueError. */
 export function fieldsFromJson(type: DescMessage, json: unknown, types: Registry): Fields {
   return new JsonReader(types).message(type, json);
-}
-
-const named = new WeakMap<DescMessage, ReadonlyMap<string, Field>>();
-
-/** A field's own name takes precedence over the JSON name of another, because reads use it. */
-function fieldsByName(type: DescMessage): ReadonlyMap<string, Field> {
-  let fields = named.get(type);
-  if (fields === undefined) {
-    fields = new Map([
-      ...type.fields.map((field) => [field.jsonName, field] as const),
-      ...type.fields.map((field) => [field.name, field] as const),
-    ]);
-    named.set(type, fields);
-  }
-  return fields;
 }
 
 class JsonReader {
@@ -65,7 +51,7 @@ class JsonReader {
       this.#path.push(name);
       if (name === UNKNOWN) encoded = this.#unknown(into, json);
       else {
-        const field = fieldsByName(type).get(name) ?? this.#extension(type, name);
+        const field = indexOf(type).byName.get(name) ?? this.#extension(type, name);
         if (json !== null || takesNull(field)) {
           if (seen.has(field.oneof ?? field))
             throw this.#error(`${field.oneof ? `oneof ${field.oneof.name}` : field.name} is set more than once`);
@@ -188,7 +174,7 @@ class JsonReader {
         return this.#field(into, first, json === "" ? [] : json.split(",").map(snakeCase));
       case "Value": {
         const kind = json === null ? "null" : Array.isArray(json) ? "list" : (KINDS.get(typeof json) ?? "struct");
-        return this.#field(into, fieldsByName(into.type).get(`${kind}_value`)!, json);
+        return this.#field(into, indexOf(into.type).byName.get(`${kind}_value`)!, json);
       }
       default:
         return this.#field(into, first, json);

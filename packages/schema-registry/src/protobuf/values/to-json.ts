@@ -6,6 +6,7 @@ import {
   type Entry,
   type Field,
   Fields,
+  indexOf,
   isImplicit,
   isRepeated,
   type Item,
@@ -32,8 +33,9 @@ function membersOf(fields: Fields, types: Registry, depth: number): Member[] {
     throw new ValueError(`the required field ${fields.type.typeName}.${missing.name} is missing`);
   const members: Member[] = [];
   const unknown = [...fields.unknown];
-  const extensions = [...fields.entries.keys()].filter(({ kind }) => kind === "extension");
-  for (const field of [...fields.type.fields.toSorted((a, b) => a.number - b.number), ...extensions]) {
+  const all: Field[] = [...indexOf(fields.type).byNumber.values()];
+  for (const field of fields.entries.keys()) if (field.kind === "extension") all.push(field);
+  for (const field of all) {
     const entries = fields.entries.get(field);
     if (entries === undefined && !isRepeated(field) && !isImplicit(field)) continue;
     if (entries === undefined || isText(field, entries))

@@ -16,7 +16,7 @@ const DURATION_SECONDS_MAX = 315_576_000_000n;
 const NANOS_MAX = 999_999_999;
 
 export function hasSpecialJson(typeName: string): boolean {
-  return SPECIAL.test(typeName);
+  return typeName.startsWith("google.") && SPECIAL.test(typeName);
 }
 
 export function anyType(url: string, types: Registry): DescMessage | undefined {
@@ -24,7 +24,7 @@ export function anyType(url: string, types: Registry): DescMessage | undefined {
 }
 
 export function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
 /** undefined: the JSON form cannot represent this value. */

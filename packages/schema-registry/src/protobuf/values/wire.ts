@@ -6,6 +6,7 @@ import {
   type Field,
   Fields,
   holds,
+  indexOf,
   isImplicit,
   isRepeated,
   type Item,
@@ -47,14 +48,6 @@ function wireTypeOf(type: ItemType): WireType {
   return type.message === undefined ? codingOf(type)[1] : WireType.LengthDelimited;
 }
 
-const numbered = new WeakMap<DescMessage, ReadonlyMap<number, Field>>();
-
-function fieldsByNumber(type: DescMessage): ReadonlyMap<number, Field> {
-  let fields = numbered.get(type);
-  if (fields === undefined) numbered.set(type, (fields = new Map(type.fields.map((field) => [field.number, field]))));
-  return fields;
-}
-
 /** Throws where the bytes are malformed. `depth`: of the enclosing messages. */
 export function decodeFields(type: DescMessage, bytes: Uint8Array, extensions: Extensions, depth = 0): Fields {
   return new Decoder(extensions).message(new Fields(type), new BinaryReader(bytes), bytes, null, depth);
@@ -70,7 +63,7 @@ class Decoder {
   /** `group`: the number of the tag that ends the message; null: it ends with `bytes`. */
   message(into: Fields, reader: BinaryReader, bytes: Uint8Array, group: number | null, depth: number): Fields {
     if (depth > NESTING_MAX) throw new ValueError(`messages are nested more than ${NESTING_MAX} deep`);
-    const known = fieldsByNumber(into.type);
+    const known = indexOf(into.type).byNumber;
     while (reader.pos < reader.len) {
       const start = reader.pos;
       const [number, wireType] = reader.tag();
