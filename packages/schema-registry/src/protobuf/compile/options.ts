@@ -27,7 +27,7 @@ import { parentOf } from "./symbols.ts";
 export type Options = Message & { uninterpretedOption: UninterpretedOption[] };
 
 /** A descriptor that can have options. */
-export interface OptionSite {
+interface OptionSite {
   readonly owner: Message & { options?: Options | undefined };
   readonly type: DescMessage;
   readonly target: Target;

@@ -4,7 +4,7 @@ import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 
 const INDEXES_MAX = 100;
 
-export interface IndexedValue {
+interface IndexedValue {
   /** The type when map entries are counted, then the type when they are not, if that is another one. */
   readonly types: readonly DescMessage[];
   readonly payload: Uint8Array;
