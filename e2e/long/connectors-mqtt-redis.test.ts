@@ -209,10 +209,9 @@ withProgram("mosquitto", (path) => {
     expect(await deliveredTo(`vitrine-${name}-0`, `${name}/2/a/x`, `${name}/kept`)).toEqual([`${name}/kept`]);
   });
 
-  test("IO73 connectors with the same mqtt.client.id have their own sessions", async () => {
-    const id = { "mqtt.client.id": "shared" };
-    const [one, two] = [await read("one", "one", new Map(), id), await read("two", "two", new Map(), id)];
-    const writer = await startSink(sink("MqttSink"), { "mqtt.server.uri": uri(), "mqtt.qos": "2", ...id });
+  test("IO73 connectors have their own sessions", async () => {
+    const [one, two] = [await read("one", "one"), await read("two", "two")];
+    const writer = await startSink(sink("MqttSink"), { "mqtt.server.uri": uri(), "mqtt.qos": "2" });
     await writer.put(
       Array.from({ length: 100 }, (_, i) => ({ topic: i % 2 ? "one" : "two", value: { value: BINARY } })),
     );
@@ -229,14 +228,17 @@ withProgram("mosquitto", (path) => {
     await writer.stop();
   });
 
-  test("IO73 the session of the previous release is resumed with its queued messages", async () => {
-    const previous = await mqtt.connectAsync(uri(), { clientId: "plant-0", clean: false });
-    await previous.subscribeAsync("plant/#", { qos: 1 });
+  test.each([
+    ["plant", true],
+    ["quiet", false],
+  ])("IO73 the previous release's session %s is resumed with its queued messages", async (id, hasOffset) => {
+    const previous = await mqtt.connectAsync(uri(), { clientId: `${id}-0`, clean: false });
+    await previous.subscribeAsync(`${id}/#`, { qos: 1 });
     await previous.endAsync();
-    await publish("plant/queued");
-    const offsets = stored({ server: `127.0.0.1:${server.port}` }, { session: "plant" });
-    const task = await read("upgraded", "plant/#", offsets, { "mqtt.client.id": "plant" });
-    expect(await keys(task, 1)).toEqual(["plant/queued"]);
+    await publish(`${id}/queued`);
+    const offsets = hasOffset ? stored({ server: `127.0.0.1:${server.port}` }, { session: id }) : new Map();
+    const task = await read("upgraded", `${id}/#`, offsets, { "mqtt.client.id": id });
+    expect(await keys(task, 1)).toEqual([`${id}/queued`]);
     await task.stop();
   });
 

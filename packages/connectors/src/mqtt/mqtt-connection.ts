@@ -34,7 +34,7 @@ const REFUSALS = [
   "the user may not connect",
 ];
 
-export class MqttError extends Error {
+class MqttError extends Error {
   /** Whether a retry may succeed. */
   readonly isTransient: boolean;
 
@@ -94,10 +94,6 @@ export class MqttConnection {
 
   async unsubscribe(filters: readonly string[]): Promise<void> {
     await this.#askInTime((messageId) => ({ cmd: "unsubscribe", messageId, unsubscriptions: [...filters] }));
-  }
-
-  get clientId(): string {
-    return this.#place.clientId;
   }
 
   /** Resolves when the broker has acknowledged it; with QoS 0, when the socket has taken it. */

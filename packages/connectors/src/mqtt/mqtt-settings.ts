@@ -27,7 +27,7 @@ export const MQTT_CONNECTION = {
   "mqtt.password": { type: "password", doc: "The password of that user.", default: null },
   "mqtt.client.id": {
     type: "string",
-    doc: "The start of the client id, by default vitrine; the connector name and the task number are appended.",
+    doc: "The client id, to which the task number is appended; by default vitrine-CONNECTOR. No two connectors may share one.",
     default: null,
   },
   "mqtt.connect.timeout.seconds": {
@@ -57,41 +57,25 @@ export interface TaskName {
   readonly task: number;
 }
 
-/** A broker disconnects a client when another uses its id, so the id names the connector and the task (IO73). */
+/** Stored sessions and broker ACLs depend on the client id, so its form must not change (IO73). */
 export function clientIdOf(config: Config, { connector, task }: TaskName): string {
-  return `${config["mqtt.client.id"] ?? "vitrine"}-${connector}-${task}`;
-}
-
-/** The id that earlier releases used. Stored sessions and broker ACLs may depend on it. */
-export function shortClientIdOf(config: Config, { connector, task }: TaskName): string {
   return `${config["mqtt.client.id"] ?? `vitrine-${connector}`}-${task}`;
 }
 
-/** Connects with the first of `clientIds` that the broker accepts. */
-export async function openMqtt(
-  config: Config,
-  clientIds: readonly string[],
-  isClean: boolean,
-): Promise<MqttConnection> {
-  const { MqttConnection: Connection, MqttError } = await import("./mqtt-connection.ts");
+export async function openMqtt(config: Config, clientId: string, isClean: boolean): Promise<MqttConnection> {
+  const { MqttConnection: Connection } = await import("./mqtt-connection.ts");
   const url = parseUri(config["mqtt.server.uri"])!;
-  const open = async ([clientId, ...others]: readonly string[]): Promise<MqttConnection> => {
-    try {
-      return await Connection.open({
-        url: url.href,
-        username: config["mqtt.username"] ?? (unescape(url.username) || null),
-        password: config["mqtt.password"] ?? (unescape(url.password) || null),
-        clientId: clientId!,
-        isClean,
-        keepaliveS: config["mqtt.keepalive.interval.seconds"],
-        timeoutMs: config["mqtt.connect.timeout.seconds"] * 1000,
-      });
-    } catch (error) {
-      if (others.length === 0 || !(error instanceof MqttError) || error.isTransient) throw error;
-      return open(others);
-    }
-  };
-  return onBroker(config, () => open([...new Set(clientIds)]));
+  return onBroker(config, () =>
+    Connection.open({
+      url: url.href,
+      username: config["mqtt.username"] ?? (unescape(url.username) || null),
+      password: config["mqtt.password"] ?? (unescape(url.password) || null),
+      clientId,
+      isClean,
+      keepaliveS: config["mqtt.keepalive.interval.seconds"],
+      timeoutMs: config["mqtt.connect.timeout.seconds"] * 1000,
+    }),
+  );
 }
 
 /** Adds the broker's address to connection errors, and marks the transient ones as retriable. */

@@ -3,7 +3,7 @@ import type { ConfigOf, SettingDefs, SinkContext, SinkRecord, SinkTask } from "@
 import { defineSink } from "@vitrine/connect/plugin";
 import { exactBytes, textOrBytes } from "../exact-bytes.ts";
 import type { MqttConnection } from "./mqtt-connection.ts";
-import { clientIdOf, MQTT_CONNECTION, onBroker, openMqtt, shortClientIdOf } from "./mqtt-settings.ts";
+import { clientIdOf, MQTT_CONNECTION, onBroker, openMqtt } from "./mqtt-settings.ts";
 import { isValidTopic } from "./topic-filters.ts";
 
 const IN_FLIGHT_MAX = 100;
@@ -83,7 +83,7 @@ class MqttSinkTask implements SinkTask {
   async #connected(): Promise<MqttConnection> {
     if (this.#connection?.isOpen === true) return this.#connection;
     const [config, context] = [this.#config, this.#context!];
-    this.#connection = await openMqtt(config, [clientIdOf(config, context), shortClientIdOf(config, context)], true);
+    this.#connection = await openMqtt(config, clientIdOf(config, context), true);
     context.reportConnection(null);
     return this.#connection;
   }

@@ -11,7 +11,7 @@ import type {
 import { defineSource, unsupportedSetting } from "@vitrine/connect/plugin";
 import type { IPublishPacket } from "mqtt-packet";
 import type { MqttConnection } from "./mqtt-connection.ts";
-import { clientIdOf, MQTT_CONNECTION, onBroker, openMqtt, shortClientIdOf } from "./mqtt-settings.ts";
+import { clientIdOf, MQTT_CONNECTION, onBroker, openMqtt } from "./mqtt-settings.ts";
 import { filtersMatching, isValidFilter, matchesFilter } from "./topic-filters.ts";
 
 /** Topics for which stale subscriptions are searched, per connection. */
@@ -60,7 +60,7 @@ class MqttSourceTask implements SourceTask {
   #context: SourceContext | null = null;
   #connection: MqttConnection | null = null;
   /** The session that the broker should have, from the stored offset or the last connection. */
-  #session: { readonly clientId: string; readonly filters: readonly string[] } | null = null;
+  #session: { readonly filters: readonly string[] } | null = null;
   #isSessionStored = false;
   /** The connection of the previous poll. */
   #polled: MqttConnection | null = null;
@@ -77,10 +77,8 @@ class MqttSourceTask implements SourceTask {
   async start(context: SourceContext): Promise<void> {
     this.#context = context;
     const [stored = null] = await context.offsets([this.#partition]);
-    if (stored?.["session"] === this.#sessionName) {
-      const { clientId = shortClientIdOf(this.#config, context), filters = [] } = stored;
-      this.#session = { clientId: clientId as string, filters: filters as readonly string[] };
-    }
+    if (stored?.["session"] === this.#sessionName)
+      this.#session = { filters: (stored["filters"] ?? []) as readonly string[] };
     try {
       await this.#connected();
     } catch (error) {
@@ -165,13 +163,10 @@ class MqttSourceTask implements SourceTask {
     this.#connection = null;
     const [config, context, known] = [this.#config, this.#context!, this.#session];
     const { "mqtt.topics": filters, "mqtt.clean.session.enabled": isClean } = config;
-    const clientIds = known ? [known.clientId] : [clientIdOf(config, context), shortClientIdOf(config, context)];
-    const opened = await openMqtt(config, clientIds, isClean);
+    const clientId = clientIdOf(config, context);
+    const opened = await openMqtt(config, clientId, isClean);
     if (known !== null && !isClean && !opened.isResumed)
-      context.log(
-        "warn",
-        `the MQTT broker has lost the session ${known.clientId}; messages published meanwhile are missing`,
-      );
+      context.log("warn", `the MQTT broker has lost the session ${clientId}; messages published meanwhile are missing`);
     const removed = opened.isResumed ? (known?.filters ?? []).filter((filter) => !filters.includes(filter)) : [];
     try {
       await onBroker(config, async () => {
@@ -183,7 +178,7 @@ class MqttSourceTask implements SourceTask {
       await opened.close();
       throw error;
     }
-    this.#session = { clientId: opened.clientId, filters };
+    this.#session = { filters };
     this.#staleTopics.clear();
     context.reportConnection(null);
     return (this.#connection = opened);
