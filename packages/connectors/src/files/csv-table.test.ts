@@ -112,10 +112,11 @@ test("IO18 UTF-16 is rejected, in the file and in the settings", async () => {
   await expect(start({ "file.charset": "utf-16le" })).rejects.toThrow("UTF-16 is not read");
 });
 
-test("IO18 a line with invalid bytes is rejected, skipped or copied, but never changed", async () => {
+test("IO18 a line with invalid bytes is delivered unchanged, and the next lines are read", async () => {
   const bytes = Buffer.from("a\xffb\nc\n", "latin1");
-  await expect(rows(bytes, 1, { format: "lines" })).rejects.toThrow(/it is not UTF-8.*format=bytes/);
-  await expect(rows(bytes, 1, { format: "lines", "file.charset": "shift_jis" })).rejects.toThrow("not valid shift_jis");
-  expect(await rows(bytes, 1, { format: "lines", "halt.on.error": "false" })).toEqual(["c"]);
+  const lines = [bytes.subarray(0, 3), "c"];
+  expect(await rows(bytes, 2, { format: "lines" })).toEqual(lines);
+  expect(await rows(bytes, 2, { format: "lines", "file.charset": "shift_jis" })).toEqual(lines);
+  await expect(rows(Buffer.from("\uFEFFa\n", "utf16le"), 1, { format: "lines" })).rejects.toThrow("the file is UTF-16");
   expect(await rows(bytes, 2, { format: "bytes" })).toEqual([bytes.subarray(0, 3), Buffer.from("c")]);
 });

@@ -4,7 +4,7 @@ import { isMembers, parseJson } from "@vitrine/connect/plugin";
 import { type CsvSettings, dialectOf, HEADER_ROWS_MAX, headerIndex, type IsNull, SEPARATORS } from "./csv-dialect.ts";
 import { readRows } from "./csv-table.ts";
 import { characterOf, type FileSourceConfig, formatOf } from "./file-source-settings.ts";
-import { type FileText, textReader, withoutMark } from "./file-text.ts";
+import { type FileText, hasUtf16Mark, textReader, withoutMark } from "./file-text.ts";
 import type { HeaderSearch } from "./followed-file.ts";
 import { joinedLines } from "./joined-lines.ts";
 import { csvCutter, type FileRecord, lineCutter, type RecordCutter } from "./record-cutter.ts";
@@ -16,6 +16,8 @@ type Reading<Value> = Value | undefined | Error;
 interface KeyAndValue {
   readonly key?: SchemaAndValue;
   readonly value: SchemaAndValue;
+  /** Why a line is delivered as bytes instead of a string. */
+  readonly warning?: string;
 }
 
 const BYTES: Schema = { type: "bytes" };
@@ -82,21 +84,27 @@ export class FileFormat {
   /** `records` are from one file, and `header` is what `headerSearch` found in it. */
   read(records: readonly FileRecord[], header: Buffer | null): Reading<KeyAndValue>[] {
     if (this.#format === "bytes") return records.map(({ bytes }) => ({ value: { schema: BYTES, value: bytes } }));
+    if (this.#format === "lines") return records.map((record) => this.#line(record));
     return this.#values(records, header).map((value) => {
       if (value === undefined || value instanceof Error) return value;
       try {
-        return this.#format === "lines" ? { value: { value } } : this.#withSchemas(value);
+        return this.#withSchemas(value);
       } catch (error) {
         return error as Error;
       }
     });
   }
 
+  /** A stray byte must not stop a log, nor be replaced (IO18). */
+  #line({ bytes, start }: FileRecord): Reading<KeyAndValue> {
+    const { text, fault } = this.#decode(bytes);
+    if (fault === null) return { value: { value: start === 0 ? withoutMark(text) : text } };
+    return start === 0 && hasUtf16Mark(bytes) ? new Error(fault) : { value: { value: bytes }, warning: fault };
+  }
+
   #values(records: readonly FileRecord[], header: Buffer | null): Reading<ConnectValue>[] {
     const decoded = records.map(({ bytes }) => this.#decode(bytes));
     const texts = decoded.map(({ text }, i) => (records[i]!.start === 0 ? withoutMark(text) : text));
-    if (this.#format === "lines")
-      return texts.map((text, i) => faultOf(decoded[i]!, ", or format=bytes to copy lines unchanged") ?? text);
     if (this.#format === "ndjson") return texts.map((text, i) => faultOf(decoded[i]!) ?? readJson(withoutMark(text)));
     const names = header !== null && this.#config["csv.first.row.as.header"] ? this.#decode(header) : null;
     const fault = names && faultOf(names);
@@ -129,8 +137,8 @@ export class FileFormat {
   }
 }
 
-function faultOf({ fault }: FileText, otherFix = ""): Error | null {
-  return fault === null ? null : new Error(fault + otherFix);
+function faultOf({ fault }: FileText): Error | null {
+  return fault === null ? null : new Error(fault);
 }
 
 function readJson(line: string): Reading<ConnectValue> {

@@ -45,6 +45,7 @@ class FileSourceTask implements SourceTask {
   #context: SourceContext | null = null;
   #nextScanMs = 0;
   #isMissing = false;
+  #hasWarned = false;
   /** Inodes of files that were rotated before the connector was created. */
   readonly #ignored = new Set<string>();
   /** The file of each batch that is not written yet, oldest first. */
@@ -216,7 +217,11 @@ class FileSourceTask implements SourceTask {
       if (reading instanceof Error)
         this.#reject(file, `${filename}, the record that ends at byte ${cut[i]!.end}: ${reading.message}`);
       else if (reading !== undefined) {
-        const { key = NO_KEY, value } = reading;
+        const { key = NO_KEY, value, warning } = reading;
+        if (warning !== undefined && !this.#hasWarned) {
+          this.#hasWarned = true;
+          this.#context!.log("warn", `${filename}: a line is delivered as bytes, and others may follow: ${warning}`);
+        }
         records.push({
           topic,
           key,

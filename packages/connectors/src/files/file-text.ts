@@ -45,10 +45,13 @@ export function withoutMark(text: string): string {
   return text.charCodeAt(0) === 0xfeff ? text.slice(1) : text;
 }
 
-function notUtf8(bytes: Buffer, text: string): string {
+export function hasUtf16Mark(bytes: Buffer): boolean {
   const mark = bytes.toString("latin1", 0, 2);
-  if (mark === "\xff\xfe" || mark === "\xfe\xff")
-    return "the file is UTF-16; save it as UTF-8, for example with iconv -f UTF-16 -t UTF-8";
+  return mark === "\xff\xfe" || mark === "\xfe\xff";
+}
+
+function notUtf8(bytes: Buffer, text: string): string {
+  if (hasUtf16Mark(bytes)) return "the file is UTF-16; save it as UTF-8, for example with iconv -f UTF-16 -t UTF-8";
   if (NOT_IN_TEXT.test(text)) return NO_TEXT;
   const at = Buffer.byteLength(text.slice(0, text.indexOf("\uFFFD")));
   // The code page that Windows and spreadsheets of the West save in: whoever knows the file sees whether that is right.
