@@ -33,6 +33,8 @@ export interface FieldType {
   readonly isArray: boolean;
   /** Whether JSON without a schema loses the meaning of its values. */
   readonly isEncoded: boolean;
+  /** Whether a type header gave it, so that the record itself has only a number or base64 text. */
+  readonly isFromHeader?: true;
   /** From Connect's encoding, or its JSON form, to a SQL value. A value of another form is returned unchanged. */
   readonly decode: (value: ConnectValue) => ConnectValue;
 }

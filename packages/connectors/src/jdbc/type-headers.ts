@@ -53,7 +53,8 @@ export function typesFromHeader(headers: readonly ConnectHeader[], part: Part): 
   let types = typesOfHeader.get(text);
   if (types === undefined) {
     if (typesOfHeader.size >= CACHED_HEADERS_MAX) typesOfHeader.clear();
-    types = new Map([...new URLSearchParams(text)].map(([name, label]) => [name, fieldType(label)]));
+    const labels = [...new URLSearchParams(text)];
+    types = new Map(labels.map(([name, label]) => [name, { ...fieldType(label), isFromHeader: true }]));
     typesOfHeader.set(text, types);
   }
   return types;

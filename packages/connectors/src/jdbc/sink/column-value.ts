@@ -2,7 +2,7 @@
 import type { ConnectValue } from "@vitrine/connect/plugin";
 import { exactDigits, isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
 import type { Column, Database, SqlValue } from "../database.ts";
-import { bytesOf } from "../field-type.ts";
+import { type ColumnKind, bytesOf } from "../field-type.ts";
 import { dateText, decimalText, isSameNumber, parseNumber } from "../value-text.ts";
 import { type Cell, type RowChange, excerpt } from "./row-change.ts";
 import { RecordError } from "./sink-options.ts";
@@ -14,13 +14,20 @@ type Conversion = (value: Exclude<ConnectValue, null>, cell: Cell, origin: RowCh
 
 const UTF8 = new TextDecoder("utf-8", { fatal: true });
 const NEEDS_SCHEMA = "use converters with schemas in the source and the sink";
+const COUNTED_KINDS: ReadonlySet<ColumnKind> = new Set(["date", "time", "timestamp", "interval"]);
 const ROUNDED = "the column would round it; widen the column, or round the value first";
 
 export function binderFor(dialect: Database["dialect"], column: Column): Binder {
   const convert = dialect === "sqlite" ? sqliteConversion(column) : postgresConversion(column);
+  const isInteger = !column.isArray && /^(?:int[48]|integer|bigint)$/.test(column.type);
+  const isText = !column.isArray && column.type === "text";
   return (cell, origin) => {
-    const { value } = cell;
+    const { value, encoded, type } = cell;
     if (value === null) return null;
+    // The column's other rows have this form too (IO44a).
+    if (isInteger && encoded !== undefined && isNumber(encoded) && COUNTED_KINDS.has(type!.kind))
+      return BigInt(encoded);
+    if (isText && typeof encoded === "string" && type!.kind === "bytes") return encoded;
     try {
       if (typeof value === "string" && !value.isWellFormed()) throw new Error("it has an unpaired surrogate");
       return convert(value, cell, origin);

@@ -11,12 +11,16 @@ export interface Cell {
   /** null: neither a schema nor a header gives it. */
   readonly type: FieldType | null;
   readonly value: ConnectValue;
+  /** The value as the record has it, if a type header decoded it. */
+  readonly encoded?: ConnectValue;
 }
 
 export interface RowChange {
   readonly type: "write" | "delete" | "truncate";
   readonly table: string;
   readonly keys: readonly Cell[];
+  /** The record's key, if it is a string. */
+  readonly keyText: string | null;
   readonly others: readonly Cell[];
   /** Fields whose values did not change and are not in the record. */
   readonly unavailable: readonly Cell[];
@@ -64,7 +68,8 @@ export function rowChange(record: SinkRecord, options: SinkOptions): RowChange |
       else others.push(decoded(cell));
   const lsn = isMembers(source) && typeof source["lsn"] === "number" ? source["lsn"] : null;
   const otherKey = options.keyMode === "record_key" ? otherKeyOf(record, type, keys) : null;
-  return { type, table, keys: keys.map(decoded), others, unavailable, otherKey, origin, lsn };
+  const keyText = typeof record.key.value === "string" ? record.key.value : null;
+  return { type, table, keys: keys.map(decoded), keyText, others, unavailable, otherKey, origin, lsn };
 }
 
 /** The kind of column that the cell needs; null: it has neither a type nor a value. */
@@ -138,7 +143,7 @@ function decoded(cell: Cell): Cell {
   const { name, type, value } = cell;
   if (!type?.isEncoded) return cell;
   try {
-    return { name, type, value: type.decode(value) };
+    return { name, type, value: type.decode(value), encoded: type.isFromHeader && value };
   } catch (error) {
     const reason = (error as Error).message;
     throw new RecordError(`${excerpt(value)} in the field ${name} is not a valid ${type.kind} value: ${reason}`);
@@ -204,7 +209,7 @@ function recordKey(record: SinkRecord, origin: RowChange["origin"], options: Sin
   return [{ name: keyFields[0]!, type, value: isCount ? BigInt(value) : value }];
 }
 
-function objectIn(value: ConnectValue): Members | null {
+export function objectIn(value: ConnectValue): Members | null {
   if (isMembers(value)) return value;
   if (typeof value !== "string" || !value.startsWith("{")) return null;
   try {

@@ -1,4 +1,6 @@
 /** A change bound to the columns of its table, and the SQL that applies it. */
+import { jsonOf } from "@vitrine/connect/plugin";
+import { objectOf } from "@vitrine/core";
 import { type Database, type SqlRow, type SqlValue, quoted } from "../database.ts";
 import type { Cell, RowChange } from "./row-change.ts";
 import type { SinkOptions } from "./sink-options.ts";
@@ -17,7 +19,7 @@ export interface RowStep {
 }
 
 export function rowStep(change: RowChange, topic: string, table: TargetTable, options: SinkOptions): RowStep {
-  const { keys, others, unavailable, origin } = change;
+  const { keys, otherKey, others, unavailable, origin } = table.hasJsonKeys ? withWholeKey(change) : change;
   const type = change.type === "write" ? options.insertMode : change.type;
   const bound = (cell: Cell) => table.column(cell.name)!.bind(cell, origin);
   const columns = keys.map(({ name }) => table.column(name)!);
@@ -42,7 +44,15 @@ export function rowStep(change: RowChange, topic: string, table: TargetTable, op
         columns.push(column);
         values.push(null);
       }
-  return { type, table, columns, keyCount: keys.length, values, kept, otherKey: change.otherKey?.map(bound) ?? null };
+  return { type, table, columns, keyCount: keys.length, values, kept, otherKey: otherKey?.map(bound) ?? null };
+}
+
+function withWholeKey(change: RowChange): RowChange {
+  const { keys, keyText, otherKey } = change;
+  if (keyText === null) return change;
+  const whole = (value: string) => keys.map(({ name }) => ({ name, type: null, value }));
+  const fields = otherKey && objectOf(otherKey.map(({ name, value, encoded }) => [name, encoded ?? value]));
+  return { ...change, keys: whole(keyText), otherKey: fields && whole(jsonOf(fields)) };
 }
 
 /** An upsert replaces its row (IO41). Columns that the database fills, such as a creation time, are left alone. */

@@ -283,3 +283,17 @@ test("a JSON number keeps all its digits in a column that can hold them", async 
   await sink.stop();
   expect(rowsOf(path(), "SELECT * FROM orders")).toEqual([{ exact: "1234567890.123456789012", near: 0.1 }]);
 });
+
+test("IO44a a table that an earlier release created without schemas keeps its form", async () => {
+  const file = new SqliteFile(path());
+  file.exec(`CREATE TABLE orders (id TEXT NOT NULL PRIMARY KEY, day INTEGER, scan TEXT, total TEXT);
+    INSERT INTO orders VALUES ('{"id":7}', 1, 'AA==', NULL), ('{"id":8}', 1, 'AA==', NULL)`);
+  file.close();
+  const sink = await startSink(jdbcSink, documented("JdbcSink", { "connection.url": `sqlite:${path()}` }));
+  const headers = [{ key: "__vitrine.value.types", value: "id=int32&day=Date&scan=bytes&total=Decimal:2" }];
+  const after = { id: 7, day: 19_797, scan: "/wE=", total: "BOI=" };
+  await sink.put([{ ...row('{"id":7}', { op: "u", source: {}, after }), headers }, row('{"id":8}', null)]);
+  await sink.stop();
+  expect(sink.reported).toEqual([]);
+  expect(rowsOf(path(), "SELECT * FROM orders")).toEqual([{ ...after, id: '{"id":7}', total: "12.50" }]);
+});

@@ -1,7 +1,7 @@
 /** The columns of the target tables, which are created or added if the settings allow it (IO43). */
 import { type Column, type Database, type Table, qualified, quoted } from "../database.ts";
 import { type Binder, binderFor } from "./column-value.ts";
-import { type Cell, type RowChange, kindOf } from "./row-change.ts";
+import { type Cell, type RowChange, kindOf, objectIn } from "./row-change.ts";
 import { RecordError, type SinkOptions } from "./sink-options.ts";
 
 export interface TargetColumn extends Column {
@@ -11,6 +11,8 @@ export interface TargetColumn extends Column {
 export interface TargetTable extends Table {
   readonly columns: readonly TargetColumn[];
   readonly column: (field: string) => TargetColumn | undefined;
+  /** Whether its key column holds whole record keys, such as `{"id":7}`, instead of their field. */
+  readonly hasJsonKeys: boolean;
 }
 
 const CACHED_TABLES_MAX = 1_000;
@@ -98,10 +100,22 @@ export class TableShapes {
     const ignoresCase = database.dialect === "sqlite" || this.#options.foldsNames;
     const lowerCase = new Map(ignoresCase ? columns.map((column) => [asciiLowerCase(column.name), column]) : []);
     const column = (field: string) => exact.get(field) ?? lowerCase.get(asciiLowerCase(field));
-    const table = { ...found, columns, column };
+    const table = { ...found, columns, column, hasJsonKeys: await this.#hasJsonKeys(found, column) };
     if (this.#tables.size >= CACHED_TABLES_MAX) this.#tables.clear();
     this.#tables.set(name, table);
     return table;
+  }
+
+  /** Earlier releases stored a text key whole. In another form, changes would not find their rows (IO44a). */
+  async #hasJsonKeys({ sqlName }: Table, columnOf: TargetTable["column"]): Promise<boolean> {
+    const { keyMode, keyFields, insertMode, deletes } = this.#options;
+    // A sink that only inserts finds no rows, and may lack the privilege to read them.
+    if (keyMode !== "record_key" || keyFields.length !== 1 || (insertMode === "insert" && deletes !== "apply"))
+      return false;
+    const column = columnOf(keyFields[0]!);
+    if (column === undefined || !/text|char/.test(column.type)) return false;
+    const [[key] = []] = await this.#database.query(`SELECT ${quoted(column.name)} FROM ${sqlName} LIMIT 1`);
+    return typeof key === "string" && Object.hasOwn(objectIn(key) ?? {}, keyFields[0]!);
   }
 
   #parts(name: string): readonly string[] {
