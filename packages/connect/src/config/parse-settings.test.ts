@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type SettingDefs, unsupportedSetting } from "../plugin/setting.ts";
 import { definedNames, describeSettings, listedSettings } from "../thread/describe-plugin.ts";
-import { parseSettings } from "./parse-settings.ts";
+import { parseSettings, taskSettings } from "./parse-settings.ts";
 
 const DEFS = {
   mode: { type: "string", doc: "The mode.", default: "insert", oneOf: ["insert", "upsert"] },
@@ -46,4 +46,9 @@ test("a family of settings collects every matching name, and is not listed in fo
     "filter",
   ]);
   expect(listedSettings(described).map(({ name }) => name)).toEqual(["mode", "operations", "separator"]);
+});
+
+test("a stored task starts despite an unsupported setting, but not with an invalid value", () => {
+  expect(taskSettings(DEFS, new Map([["filter", "odd"]]))).toMatchObject({ mode: "insert", filter: null });
+  expect(() => taskSettings(DEFS, new Map([["mode", "merge"]]))).toThrow("Invalid value merge for configuration mode");
 });

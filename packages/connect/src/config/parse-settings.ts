@@ -30,6 +30,19 @@ export function parseSettings<Defs extends SettingDefs>(
   return { config: objectOf(members) as ConfigOf<Defs>, faults };
 }
 
+/**
+ * The settings of a task. A stored configuration may be older than its connector's definitions: an invalid value
+ * throws, but a hidden setting that the connector rejects was ignored when the task was planned, and stays ignored.
+ */
+export function taskSettings<Defs extends SettingDefs>(defs: Defs, texts: ReadonlyMap<string, string>): ConfigOf<Defs> {
+  const { config, faults } = parseSettings(defs, texts);
+  const hidden = Object.entries(defs).filter(([, def]) => def.hidden === true);
+  for (const [name, messages] of faults)
+    if (!hidden.some(([key, { namePattern }]) => namePattern?.test(name) ?? key === name))
+      throw new Error(messages.join("; "));
+  return config;
+}
+
 type ParsedSetting = { readonly ok: true; readonly value: Typed } | { readonly ok: false; readonly message: string };
 
 function parseSetting(name: string, def: SettingDef, text: string | undefined): ParsedSetting {

@@ -1,5 +1,5 @@
 /** A sink's task in its thread: converts what the log has, and puts it. */
-import { parseSettings } from "../config/parse-settings.ts";
+import { taskSettings } from "../config/parse-settings.ts";
 import type { SinkTask } from "../plugin/connector.ts";
 import type { ClosedPartition, SinkRecord, TopicOffset, TopicPartition } from "../plugin/record.ts";
 import { isRetriable } from "./call-port.ts";
@@ -23,7 +23,7 @@ export class SinkSide {
 
   static async start(thread: TaskThread, start: TaskStart): Promise<SinkSide> {
     const plugin = await findPlugin(start.plugin, "sink");
-    const { config } = parseSettings(plugin.config, start.settings);
+    const config = taskSettings(plugin.config, start.settings);
     const pipeline = await openPipeline(start.pipeline, thread);
     /** A task that tries a call again meets the same records again. */
     const reported = new WeakSet<SinkRecord>();

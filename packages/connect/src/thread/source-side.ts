@@ -1,5 +1,5 @@
 /** A source's task in its thread: polls, converts, and hears where its records are. */
-import { parseSettings } from "../config/parse-settings.ts";
+import { taskSettings } from "../config/parse-settings.ts";
 import { offsetKey } from "../data/offset-key.ts";
 import type { SourceOffset, SourceTask } from "../plugin/connector.ts";
 import type { Position, SourceRecord } from "../plugin/record.ts";
@@ -26,7 +26,7 @@ export class SourceSide {
 
   static async start(thread: TaskThread, start: TaskStart): Promise<SourceSide> {
     const plugin = await findPlugin(start.plugin, "source");
-    const { config } = parseSettings(plugin.config, start.settings);
+    const config = taskSettings(plugin.config, start.settings);
     const pipeline = await openPipeline(start.pipeline, thread, plugin.schemaHeader);
     const offsets = (partitions: readonly Position[]) => thread.worker.call("offsets", [start.connector, partitions]);
     const task = await startTask(
