@@ -18,7 +18,7 @@ type Configuration = Readonly<Record<string, string>>;
 const DOCS = join(ROOT, "apps/docs");
 
 /** The JSON blocks with a connector class or transforms, named by page and position: `connector-s3.md 2`. */
-const PRINTED = new Map(
+const PRINTED = new Map<string, Configuration>(
   readdirSync(DOCS)
     .filter((page) => page.endsWith(".md"))
     .flatMap((page) =>

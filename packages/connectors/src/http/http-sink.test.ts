@@ -63,7 +63,7 @@ test("binary keys and values and white-space separators arrive byte for byte", a
 test("IO33 a batch ends where the routed topic changes its URL, and a null value can be an error", async () => {
   const records = values(1, 2, 3, null, 4).map((record, at) => ({ ...record, routedTo: at < 2 ? "a" : "b" }));
   const errors = await run({ ...BATCHES, "behavior.on.null.values": "fail" }, records, "/${topic}");
-  expect(requests.map(({ url, body }) => `${url} ${body}`)).toEqual(["/a 1\n2\n", "/b 3\n", "/b 4\n"]);
+  expect(requests.map(({ url, body }) => `${url} ${body.toString()}`)).toEqual(["/a 1\n2\n", "/b 3\n", "/b 4\n"]);
   expect(errors).toEqual([expect.stringContaining("has no value")]);
 });
 
@@ -101,7 +101,7 @@ test("an OAuth 2.0 token is reused until the server rejects it", async () => {
   const oauth = { "http.authorization.type": "oauth2", "oauth2.access.token.url": `${origin()}/token`, ...client };
   expect(await run(oauth, values(1, 2, 3))).toEqual([]);
   const token = "Basic aWQ6cw== grant_type=client_credentials&scope=a+b";
-  expect(requests.map(({ headers, body }) => `${headers.authorization} ${body}`)).toEqual([
+  expect(requests.map(({ headers, body }) => `${headers.authorization} ${body.toString()}`)).toEqual([
     token,
     "Bearer t1 1",
     "Bearer t1 2",
