@@ -85,7 +85,7 @@ async function firstObject(block: string, prefix: string): Promise<{ key: string
   );
   await run(block);
   const list = new ListObjectsV2Command({ Bucket: "lake", Prefix: prefix });
-  // The wall clock may pass into the next hour, which leaves two objects to the 60 s rotation.
+  // If the records' timestamps span two hours, their objects wait for the 60 s rotation.
   const key = await waitFor(async () => (await servers.s3.send(list)).Contents?.[0]?.Key, {
     what: "an object",
     timeoutMs: 150_000,
