@@ -192,9 +192,11 @@ class SourceLoop {
     const isDue = performance.now() - this.#flushedMs >= host.flushEveryMs;
     if (!isDue || this.#offsets.size === 0) return this.#flushing;
     this.#flushedMs = performance.now();
-    const offsets = this.#offsets;
-    this.#offsets = new Map();
     this.#flushing = this.#flushing.then(async () => {
+      // Taken only now: if the previous write failed, its offsets must not be stored after newer ones.
+      const offsets = this.#offsets;
+      if (offsets.size === 0) return;
+      this.#offsets = new Map();
       try {
         await host.keepOffsets(spec.connector, [...offsets.values()]);
         await thread.calls.call("committed", [[...offsets.values()]]);

@@ -1,0 +1,54 @@
+import { expect, test, vi } from "vitest";
+import type { Position } from "../plugin/record.ts";
+import { KafkaError } from "@vitrine/kafka-client";
+import { packRecords } from "../thread/record-pack.ts";
+import type { SourceBatch } from "../thread/thread-calls.ts";
+import { runSource } from "./source-loop.ts";
+import type { TaskRoom } from "./task-host.ts";
+
+test("CN31 an offset whose write failed is not stored after a newer one", async () => {
+  vi.useFakeTimers();
+  const stopping = new AbortController();
+  const stored: Position[] = [];
+  const outage = Promise.withResolvers<void>();
+  let writes = 0;
+  let poll = Promise.withResolvers<SourceBatch | null>();
+  const room = {
+    host: {
+      flushEveryMs: 1_000,
+      graceMs: 5_000,
+      transactions: null,
+      untilOffsetsRead: async () => undefined,
+      async keepOffsets(_connector: string, offsets: SourceBatch["offsets"]) {
+        if (writes++ === 0) await outage.promise;
+        stored.push(offsets[0]![1]);
+      },
+    },
+    spec: { framework: { source: {} } },
+    thread: {
+      ended: Promise.withResolvers().promise,
+      calls: { call: async (name: string) => (name === "poll" ? (poll = Promise.withResolvers()).promise : false) },
+    },
+    counters: {},
+    stopping: stopping.signal,
+    isPaused: () => false,
+    onChange: () => () => undefined,
+    nextChange: async () => undefined,
+  } as unknown as TaskRoom;
+  try {
+    const running = runSource(room);
+    for (const at of [1, 2]) {
+      await vi.advanceTimersByTimeAsync(2_000);
+      poll.resolve({ pack: packRecords([]), offsets: [[{ file: "a" }, { at }]], read: 0 });
+    }
+    await vi.advanceTimersByTimeAsync(2_000);
+    outage.reject(new KafkaError({ retriable: true, message: "timed out" } as KafkaError["failure"]));
+    await vi.advanceTimersByTimeAsync(2_000);
+    stopping.abort();
+    poll.resolve(null);
+    await running;
+  } finally {
+    vi.useRealTimers();
+  }
+  expect(stored).toEqual([{ at: 2 }]);
+});
