@@ -14,8 +14,8 @@ export class SourceSide {
   readonly #thread: TaskThread;
   readonly #task: SourceTask;
   readonly #pipeline: Pipeline;
-  /** Batches whose places have not been told yet, oldest first; without the records that were left out. None where the task does not ask. */
-  readonly #unplaced: (readonly SourceRecord[])[] = [];
+  /** Batches that await `written`, oldest first, without their skipped records; null for a checkpoint. */
+  readonly #unplaced: (readonly SourceRecord[] | null)[] = [];
   #waiting = new AbortController();
 
   private constructor(thread: TaskThread, task: SourceTask, pipeline: Pipeline) {
@@ -62,7 +62,7 @@ export class SourceSide {
   #checkpoint(): Moved<SourceBatch> | null {
     const checkpoint = this.#task.checkpoint?.() ?? null;
     if (checkpoint === null) return null;
-    if (this.hearsPlaces) this.#unplaced.push([]);
+    if (this.hearsPlaces) this.#unplaced.push(null);
     const pack = packRecords([]);
     return new Moved({ pack, offsets: offsetsAfter([checkpoint]), read: 0 }, transferOf(pack));
   }
@@ -79,7 +79,9 @@ export class SourceSide {
   /** Of the oldest batches, one after the other. */
   async written(places: readonly Places[]): Promise<void> {
     for (const { partitions, offsets } of places) {
-      const records = this.#unplaced.shift() ?? [];
+      const records = this.#unplaced.shift() ?? null;
+      // A task that counts these calls would acknowledge its next batch before it is written.
+      if (records === null) continue;
       await this.#task.written?.(
         records.map((record, at) => ({
           record,
