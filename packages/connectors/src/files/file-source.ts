@@ -1,5 +1,5 @@
 /** Reads lines, NDJSON or CSV from one file and its rotated copies, or from all files of a directory. */
-import type { SourceContext, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
+import type { SourceContext, SourceOffset, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
 import { defineSource } from "@vitrine/connect/plugin";
 import { unlink } from "node:fs/promises";
 import { basename } from "node:path";
@@ -26,6 +26,8 @@ import type { FileRecord } from "./record-cutter.ts";
 const SCAN_SHARE = 10;
 /** Files that are held open, so that a deleted one can still be read to its end. */
 const OPEN_MAX = 256;
+/** Far more files than can be finished before their reset offsets are stored. */
+const FINISHED_MAX = 10_000;
 const NO_KEY = { value: null };
 
 interface Source {
@@ -50,6 +52,10 @@ class FileSourceTask implements SourceTask {
   readonly #ignored = new Set<string>();
   /** The file of each batch that is not written yet, oldest first. */
   readonly #inFlight: FollowedFile[] = [];
+  /** Inodes of files that were moved or deleted, whose stored offsets may not be reset yet. */
+  readonly #finished = new Set<string>();
+  /** Resets the offset of the file that was just moved or deleted. */
+  #reset: SourceOffset | null = null;
   /** Only defined if files are moved or deleted, because each call costs a message between threads. */
   readonly written?: () => void;
 
@@ -73,6 +79,7 @@ class FileSourceTask implements SourceTask {
         if (performance.now() >= this.#nextScanMs) await this.#scan();
         for (const source of this.#sources.values()) {
           const records = await this.#next(source);
+          if (this.#reset !== null) return [];
           if (records.length === 0) continue;
           if (this.written !== undefined) this.#inFlight.push(source.file);
           return records;
@@ -83,6 +90,12 @@ class FileSourceTask implements SourceTask {
     } catch (error) {
       throw isTransient(error) ? new RetriableError((error as Error).message) : error;
     }
+  }
+
+  checkpoint(): SourceOffset | null {
+    const reset = this.#reset;
+    this.#reset = null;
+    return reset;
   }
 
   async stop(): Promise<void> {
@@ -126,6 +139,12 @@ class FileSourceTask implements SourceTask {
     else return;
     await file.close();
     this.#sources.delete(found.inode);
+    if (this.#config["input.path"] === null) return;
+    // The next file with this inode is a new one, even if it has the same content (IO19).
+    this.#reset = { sourcePartition: { inode: found.inode }, sourceOffset: { filename: file.path, position: 0 } };
+    this.#finished.delete(found.inode);
+    this.#finished.add(found.inode);
+    if (this.#finished.size > FINISHED_MAX) this.#finished.delete(this.#finished.values().next().value!);
   }
 
   async #scan(): Promise<void> {
@@ -199,6 +218,7 @@ class FileSourceTask implements SourceTask {
   }
 
   async #stored(inode: string): Promise<FilePosition | null> {
+    if (this.#finished.delete(inode)) return null;
     const [stored = null] = await this.#context!.offsets([{ inode }]);
     return stored && filePositionOf(stored);
   }

@@ -1,8 +1,8 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DECIMAL, jsonOf, TIMESTAMP } from "@vitrine/connect/plugin";
-import { startSource } from "@vitrine/connect/testing";
+import { startSource, type TestedSource } from "@vitrine/connect/testing";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { fileSource } from "./index.ts";
 
@@ -15,15 +15,19 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const path = (name: string) => join(directory, name);
 const list = (name: string) => readdirSync(path(name)).toSorted();
-const start = (more: Record<string, string>) =>
-  startSource(fileSource, {
-    "connector.class": "com.github.jcustenborder.kafka.connect.spooldir.SpoolDirCsvSourceConnector",
-    topic: "t",
-    "input.path": path("in"),
-    "poll.interval.ms": "1",
-    "last.line.wait.ms": "0",
-    ...more,
-  });
+const start = (more: Record<string, string>, offsets: TestedSource["offsets"] = new Map()) =>
+  startSource(
+    fileSource,
+    {
+      "connector.class": "com.github.jcustenborder.kafka.connect.spooldir.SpoolDirCsvSourceConnector",
+      topic: "t",
+      "input.path": path("in"),
+      "poll.interval.ms": "1",
+      "last.line.wait.ms": "0",
+      ...more,
+    },
+    { offsets },
+  );
 
 test("IO19 a file is moved once its records are written, and never replaces another", async () => {
   writeFileSync(path("done/a.csv"), "earlier");
@@ -41,6 +45,24 @@ test("IO19 a file is moved once its records are written, and never replaces anot
   expect([list("done"), list("bad")]).toEqual([["a.csv", "a.csv.1"], ["b.csv"]]);
   writeFileSync(path("in/c.csv"), "id\n6\n");
   expect((await next)[0]!.value.value).toEqual({ id: "6" });
+  await source.stop();
+});
+
+test.each([false, true])("IO19 a finished file that is put back is read again (restart: %s)", async (restarts) => {
+  writeFileSync(path("in/a.csv"), "id\n1\n");
+  const settings = { "finished.path": path("done") };
+  let source = await start(settings);
+  await source.next(1);
+  const next = source.next(1);
+  await expect.poll(() => list("in"), { interval: 5 }).toEqual([]);
+  writeFileSync(path("b.csv"), "id\n2\n");
+  renameSync(path("b.csv"), path("in/b.csv"));
+  await next;
+  if (restarts) await source.stop();
+  // The same inode and content, as when a file system reuses the inode of a deleted file for an equal one.
+  renameSync(path("done/a.csv"), path("in/again.csv"));
+  if (restarts) source = await start(settings, source.offsets);
+  expect((await source.next(1))[0]!.value.value).toEqual({ id: "1" });
   await source.stop();
 });
 
