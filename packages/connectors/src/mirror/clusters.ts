@@ -40,13 +40,14 @@ export function clusterSettings<Which extends End>(end: Which): ClusterSettings<
 export const MIRROR_SETTINGS = {
   "source.cluster.alias": {
     type: "string",
-    doc: "A short name of the cluster that is copied; it stands before the names of its topics.",
+    doc: "A short name of the cluster that is copied; it prefixes the names of its topics, unless replication.policy.class is IdentityReplicationPolicy.",
     importance: "high",
     check: checkAlias,
   },
   "target.cluster.alias": {
     type: "string",
     doc: "A short name of the cluster that is written to; topics that came from it are not copied back.",
+    default: "target",
     importance: "high",
     check: checkAlias,
   },
@@ -63,7 +64,7 @@ export const MIRROR_SETTINGS = {
     type: "string",
     doc: "Between the source's alias and a topic's name.",
     default: ".",
-    check: (value) => (/^[\w.-]+$/.test(value) ? null : "may have letters, digits, dots, hyphens and underscores"),
+    check: (value) => (/^[\w.-]*$/.test(value) ? null : "may have letters, digits, dots, hyphens and underscores"),
     importance: "low",
   },
   "replication.policy.internal.topic.separator.enabled": {
@@ -89,20 +90,20 @@ export const MIRROR_SETTINGS = {
 } as const satisfies SettingDefs;
 
 function checkAlias(value: string): string | null {
-  return /^[\w-]{1,50}$/.test(value) ? null : "may have letters, digits, hyphens and underscores";
+  return /^[\w-]{1,50}$/.test(value) ? null : "must have 1 to 50 letters, digits, hyphens and underscores";
 }
 
 type MirrorConfig = ConfigOf<typeof MIRROR_SETTINGS>;
 
 export function namesOf(config: MirrorConfig) {
+  // Heartbeats and internal topics need a separator even where other topics keep their names.
+  const separator = config["replication.policy.separator"] || ".";
   return {
     source: config["source.cluster.alias"],
     target: config["target.cluster.alias"],
     keepsNames: config["replication.policy.class"].endsWith("IdentityReplicationPolicy"),
-    separator: config["replication.policy.separator"],
-    internalSeparator: config["replication.policy.internal.topic.separator.enabled"]
-      ? config["replication.policy.separator"]
-      : ".",
+    separator,
+    internalSeparator: config["replication.policy.internal.topic.separator.enabled"] ? separator : ".",
   };
 }
 
@@ -145,14 +146,21 @@ export const CLIENT_SERVERS = {
   },
 } as const satisfies SettingDefs;
 
-export function serverFaults(
-  config: ConfigOf<typeof CLIENT_SERVERS & ClusterSettings<"source"> & ClusterSettings<"target">>,
+export function mirrorFaults(
+  config: MirrorConfig & ConfigOf<typeof CLIENT_SERVERS & ClusterSettings<"source"> & ClusterSettings<"target">>,
 ) {
-  return [...config["CLIENT.bootstrap.servers"]].flatMap(([setting, servers]) => {
+  const faults = [...config["CLIENT.bootstrap.servers"]].flatMap(([setting, servers]) => {
     const own = `${setting.startsWith("source") ? "source" : "target"}.cluster.bootstrap.servers` as const;
     const isSame = servers.some((server) => config[own].includes(server));
     return isSame ? [] : [{ setting, message: `${setting} is not supported; all clients use ${own}` }];
   });
+  if (config["replication.policy.separator"] === "" && !namesOf(config).keepsNames)
+    faults.push({
+      setting: "replication.policy.separator",
+      message:
+        "replication.policy.separator is empty; to keep the topics' names, set replication.policy.class=IdentityReplicationPolicy",
+    });
+  return faults;
 }
 
 export const BYTES_CONVERTER = "org.apache.kafka.connect.converters.ByteArrayConverter";

@@ -2,7 +2,7 @@
 import type { ConfigOf, SettingDefs } from "@vitrine/connect/plugin";
 import { defineSource } from "@vitrine/connect/plugin";
 import { patternsFault } from "../name-patterns.ts";
-import { BYTES_CONVERTER, CLIENT_SERVERS, MIRROR_SETTINGS, clusterSettings, serverFaults } from "./clusters.ts";
+import { BYTES_CONVERTER, CLIENT_SERVERS, MIRROR_SETTINGS, clusterSettings, mirrorFaults } from "./clusters.ts";
 import { lateSource } from "./late-source.ts";
 import { defaultFilter, OLDER_EXCLUDE, TOPIC_FILTER } from "./selection-settings.ts";
 
@@ -58,7 +58,7 @@ export const mirrorCheckpoint = defineSource({
   doc: "Brings the offsets of groups from another Kafka cluster, as MirrorMaker does.",
   config: CONFIG,
   converter: BYTES_CONVERTER,
-  validate: (config) => serverFaults(config),
+  validate: (config) => mirrorFaults(config),
   plan: (config) => (config["emit.checkpoints.enabled"] ? [{}] : []),
   task: (config) =>
     lateSource(async () => {

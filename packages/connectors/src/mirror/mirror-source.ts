@@ -8,7 +8,7 @@ import {
   CONSUMER_SETTINGS,
   MIRROR_SETTINGS,
   clusterSettings,
-  serverFaults,
+  mirrorFaults,
 } from "./clusters.ts";
 import { lateSource } from "./late-source.ts";
 import { defaultFilter, OLDER_EXCLUDE, TOPIC_FILTER } from "./selection-settings.ts";
@@ -87,7 +87,7 @@ export const mirrorSource = defineSource({
   doc: "Copies topics from another Kafka cluster, as MirrorMaker does.",
   config: CONFIG,
   converter: BYTES_CONVERTER,
-  validate: (config) => serverFaults(config),
+  validate: (config) => mirrorFaults(config),
   async plan(config, maxTasks, context) {
     const { planMirror } = await import("./plan-mirror.ts");
     return planMirror(config, maxTasks, context);

@@ -105,3 +105,19 @@ test.each([
 ])("IO4 %s=%s is rejected", (name, value) => {
   expect([...parsed({ [name]: value }).faults.keys()]).toEqual([name]);
 });
+
+test("IO90 the target's alias is optional, and an empty separator needs IdentityReplicationPolicy", () => {
+  const settings = new Map(Object.entries(documented("MirrorSourceConnector", { "replication.policy.separator": "" })));
+  settings.delete("target.cluster.alias");
+  const { config, faults } = parseSettings(mirrorSource.config, settings);
+  expect([...faults]).toEqual([]);
+  expect(mirrorSource.validate!(config)).toMatchObject([{ setting: "replication.policy.separator" }]);
+  const identity = { ...config, "replication.policy.class": "IdentityReplicationPolicy" };
+  expect(mirrorSource.validate!(identity)).toEqual([]);
+  const own = namesOf(identity);
+  expect([own.target, remoteTopic("orders", own), checkpointsTopic(own)]).toEqual([
+    "target",
+    "orders",
+    "west.checkpoints.internal",
+  ]);
+});
