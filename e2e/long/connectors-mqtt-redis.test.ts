@@ -4,6 +4,7 @@ import type { Position, SourceConnector } from "@vitrine/connect/plugin";
 import { startSink, startSource, type TestedSource } from "@vitrine/connect/testing";
 import mqtt from "mqtt";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { LONG_FRACTION, PRICE, RATE, TYPED_JSON, TYPED_ROW } from "@vitrine/connectors/typed-row";
 import { sink, source, withProgram } from "../fixtures/connector-servers.ts";
 import { freePorts } from "../fixtures/free-ports.ts";
 import { type OtherServer, startMosquitto, startRedis } from "../fixtures/other-servers.ts";
@@ -111,6 +112,44 @@ withProgram("redis-server", (path) => {
     expect(await send("GET", key)).toEqual(BINARY);
     expect(await send("TTL", key)).toBeGreaterThan(0);
     await writer.stop();
+  });
+
+  test("IO8 keys, values and fields have the digits of a Decimal or a long fraction", async () => {
+    for (const command of ["SET", "HSET", "XADD"]) {
+      const writer = await write({ "redis.command": command, "redis.key": command, "decimal.format": "NUMERIC" });
+      await writer.put([
+        { key: PRICE, value: TYPED_ROW },
+        ...(command === "HSET" ? [] : [{ key: RATE, value: PRICE }]),
+      ]);
+      await writer.stop();
+    }
+    const texts = (reply: unknown) => (reply as Buffer[]).map((bytes) => bytes.toString("latin1"));
+    expect(texts(await send("MGET", "SET:12.50", `SET:${LONG_FRACTION}`))).toEqual([TYPED_JSON.NUMERIC, "12.50"]);
+    const fields = Object.entries({
+      price: "12.50",
+      tiny: "-1E-9",
+      prices: "[12.50]",
+      day: "19797",
+      time: "1",
+      at: "-1",
+      raw: "\u0000\u00FF",
+      id: "9007199254740993",
+      rate: LONG_FRACTION,
+    }).flat();
+    const [names, values] = [texts(await send("HKEYS", "HSET:12.50")), texts(await send("HVALS", "HSET:12.50"))];
+    expect(names.flatMap((name, at) => [name, values[at]])).toEqual(fields);
+    const entries = (await send("XRANGE", "XADD", "-", "+")) as [Buffer, Buffer[]][];
+    expect(entries.map(([, entry]) => texts(entry))).toEqual([fields, [LONG_FRACTION, "12.50"]]);
+  });
+
+  test("IO64 a consumer group that exists is rejected for a new connector, and an unused name is not", async () => {
+    const group = { "redis.stream.consumer.group": "g" };
+    const offsets = await readThree();
+    expect(await resumed(new Map(), 3, group)).toEqual(["10-0", "20-0", "30-0"]);
+    await add([40]);
+    await send("XGROUP", "CREATE", "s", "g", "20-0");
+    await expect(resumed(new Map(), 1, group)).rejects.toThrow("redis.stream.offset=20-0");
+    expect(await resumed(offsets, 1, group)).toEqual(["40-0"]);
   });
 
   test("IO4 the database in the URI is used, and other parameters are rejected", async () => {
@@ -250,6 +289,16 @@ withProgram("mosquitto", (path) => {
     );
     expect(writer.reported).toHaveLength(3);
     expect(await keys(task, 1)).toEqual(["valid"]);
+    await Promise.all([task.stop(), writer.stop()]);
+  });
+
+  test("IO8 topics and payloads have the digits of a Decimal or a long fraction", async () => {
+    const task = await read("typed", "typed/+");
+    const writer = await startSink(sink("MqttSink"), { "mqtt.server.uri": uri(), "mqtt.topic": "typed/${key}" });
+    await writer.put([PRICE, RATE, TYPED_ROW].map((value) => ({ key: PRICE, value })));
+    expect((await task.next(3)).map(({ key, value }) => [key!.value, value.value])).toEqual(
+      ["12.50", LONG_FRACTION, TYPED_JSON.BASE64].map((text) => ["typed/12.50", Buffer.from(text)]),
+    );
     await Promise.all([task.stop(), writer.stop()]);
   });
 

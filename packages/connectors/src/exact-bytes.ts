@@ -1,6 +1,8 @@
-/** Values for targets that take strings or bytes. Anything else becomes JSON, and nothing is replaced silently. */
+/** Values for targets that take strings or bytes. Nothing is rounded or replaced silently (IO8). */
 import { isUtf8 } from "node:buffer";
-import { type ConnectValue, jsonOf } from "@vitrine/connect/plugin";
+import { DECIMAL, exactDigits, isMembers, keepDigits, type Schema, type SchemaAndValue } from "@vitrine/connect/plugin";
+import { ownValue } from "@vitrine/core";
+import { type DecimalFormat, jsonWithDecimals } from "./numeric-decimals.ts";
 
 /** Throws for a string that UTF-8 cannot encode. */
 export function wellFormed(text: string): string {
@@ -8,14 +10,40 @@ export function wellFormed(text: string): string {
   throw new Error(`${JSON.stringify(text.slice(0, 100))} has an unpaired surrogate, which UTF-8 cannot encode`);
 }
 
-/** Null gives no bytes. */
-export function exactBytes(value: ConnectValue): Buffer {
-  if (value === null) return Buffer.alloc(0);
-  if (value instanceof Uint8Array) return Buffer.from(value);
-  return Buffer.from(typeof value === "string" ? wellFormed(value) : jsonOf(value));
+/** Strings and bytes are unchanged, a Decimal is its digits, and anything else is JSON with decimals in `format`. */
+export function exactValue(data: SchemaAndValue, format: DecimalFormat = "BASE64"): string | Uint8Array {
+  const { schema, value } = data;
+  if (typeof value === "string") return wellFormed(value);
+  if (value instanceof Uint8Array) return schema?.name === DECIMAL ? jsonWithDecimals(data, "NUMERIC") : value;
+  // JSON has NaN and the infinities in quotes.
+  if (typeof value === "number" && !Number.isFinite(value)) return exactDigits(data, "value") ?? String(value);
+  return jsonWithDecimals(data, format);
+}
+
+/** A copy, because a view would keep its whole fetch in memory. Null gives no bytes. */
+export function exactBytes(data: SchemaAndValue, format?: DecimalFormat): Buffer {
+  return Buffer.from(data.value === null ? "" : exactValue(data, format));
 }
 
 /** A string if the bytes are UTF-8, otherwise the bytes. */
 export function textOrBytes(bytes: Buffer): string | Buffer {
   return isUtf8(bytes) ? bytes.toString("utf8") : bytes;
+}
+
+/** A member of a struct, map or JSON object, with its schema and all its digits. A missing one is null. */
+export function memberOf({ schema, value }: SchemaAndValue, name: string): SchemaAndValue {
+  const of = (schema && (schema.values ?? fieldSchemas(schema).get(name))) ?? null;
+  if (!isMembers(value)) return { schema: of, value: null };
+  return keepDigits({ schema: of, value: ownValue(value, name) ?? null }, "value", exactDigits(value, name));
+}
+
+/** Records of a topic share a few schemas. */
+const FIELD_SCHEMAS = new WeakMap<Schema, ReadonlyMap<string, Schema>>();
+
+function fieldSchemas(struct: Schema): ReadonlyMap<string, Schema> {
+  let schemas = FIELD_SCHEMAS.get(struct);
+  if (schemas !== undefined) return schemas;
+  schemas = new Map(struct.fields?.map(({ field, schema }) => [field, schema]));
+  FIELD_SCHEMAS.set(struct, schemas);
+  return schemas;
 }

@@ -9,6 +9,8 @@ export const DECIMAL_FORMAT = {
   importance: "low",
 } as const;
 
+export type DecimalFormat = (typeof DECIMAL_FORMAT.oneOf)[number];
+
 /** Reads big-endian two's complement. */
 export function unscaledOf(bytes: Uint8Array): bigint {
   return bytes.length === 0 ? 0n : BigInt.asIntN(bytes.length * 8, BigInt(`0x${Buffer.from(bytes).toString("hex")}`));
@@ -24,7 +26,7 @@ export function decimalDigits(unscaled: bigint, scale: number): string {
   return `${unscaled < 0n ? "-" : ""}${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
 }
 
-export function jsonWithDecimals(data: SchemaAndValue, format: "BASE64" | "NUMERIC"): string {
+export function jsonWithDecimals(data: SchemaAndValue, format: DecimalFormat): string {
   if (format === "NUMERIC") return dataJson(data, { defaults: "absent", numericDecimals: true });
   return exactDigits(data, "value") ?? jsonOf(data.value);
 }

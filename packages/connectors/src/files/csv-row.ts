@@ -1,28 +1,36 @@
 /** Values as rows of a CSV (RFC 4180) that spreadsheets open without running anything of it. */
-import type { ConnectValue } from "@vitrine/connect/plugin";
-import { isMembers, jsonOf } from "@vitrine/connect/plugin";
-import { ownValue } from "@vitrine/core";
+import type { SchemaAndValue } from "@vitrine/connect/plugin";
+import { isMembers } from "@vitrine/connect/plugin";
+import { exactValue, memberOf } from "../exact-bytes.ts";
+import type { DecimalFormat } from "../numeric-decimals.ts";
 
 export function headerRow(columns: readonly string[], separator: string): string {
-  return columns.map((name) => cell(name, separator)).join(separator);
+  return columns.map((name) => cell({ value: name }, separator)).join(separator);
 }
 
 /** Throws where the value has what no column takes. */
-export function valueRow(value: ConnectValue, columns: readonly string[], separator: string): string {
+export function valueRow(
+  data: SchemaAndValue,
+  columns: readonly string[],
+  separator: string,
+  decimals: DecimalFormat,
+): string {
+  const { value } = data;
   if (!isMembers(value))
     throw new Error("only an object becomes a row of a CSV; use format=ndjson, or a converter that reads objects");
   const odd = Object.keys(value).find((name) => !columns.includes(name));
   if (odd !== undefined)
     throw new Error(`the field ${odd} is none of the columns ${columns.join(", ")}; name them all with csv.columns`);
-  return columns.map((name) => cell(ownValue(value, name), separator)).join(separator);
+  return columns.map((name) => cell(memberOf(data, name), separator, decimals)).join(separator);
 }
 
-function cell(value: ConnectValue | undefined, separator: string): string {
-  if (value === undefined || value === null) return "";
-  if (value instanceof Uint8Array) return quoted(harmless(Buffer.from(value).toString("base64")), separator);
-  if (typeof value !== "string") return quoted(typeof value === "object" ? jsonOf(value) : String(value), separator);
-  // An empty text is not the same as nothing.
-  return value === "" ? '""' : quoted(harmless(value), separator);
+function cell(data: SchemaAndValue, separator: string, decimals?: DecimalFormat): string {
+  if (data.value === null) return "";
+  // An empty string differs from null.
+  if (data.value === "") return '""';
+  const text = exactValue(data, decimals);
+  if (typeof text !== "string") return quoted(harmless(Buffer.from(text).toString("base64")), separator);
+  return quoted(typeof data.value === "string" ? harmless(text) : text, separator);
 }
 
 /** Spreadsheets run what begins like a formula, whoever wrote it; behind an apostrophe it is a text. A number stays one. */

@@ -1,8 +1,9 @@
 /** Records as lines, NDJSON or CSV at the end of a file. */
-import type { ConnectValue, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
-import { defineSink, isMembers, jsonOf } from "@vitrine/connect/plugin";
+import type { SchemaAndValue, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
+import { defineSink, isMembers } from "@vitrine/connect/plugin";
 import { parse } from "csv-parse/sync";
-import { wellFormed } from "../exact-bytes.ts";
+import { exactValue } from "../exact-bytes.ts";
+import { DECIMAL_FORMAT, type DecimalFormat, jsonWithDecimals } from "../numeric-decimals.ts";
 import { RetriableError } from "../retriable-error.ts";
 import { AppendedFile } from "./appended-file.ts";
 import { headerRow, valueRow } from "./csv-row.ts";
@@ -17,6 +18,7 @@ interface FileSinkConfig {
   readonly format: "lines" | "ndjson" | "csv";
   readonly "csv.separator.char": string;
   readonly "csv.columns": readonly string[];
+  readonly "decimal.format": DecimalFormat;
 }
 
 class FileSinkTask implements SinkTask {
@@ -48,7 +50,7 @@ class FileSinkTask implements SinkTask {
     if (isEmpty && columns.length > 0) lines.push(headerRow(columns, this.#separator));
     for (const record of records) {
       try {
-        lines.push(this.#line(record.value.value, columns));
+        lines.push(this.#line(record.value, columns));
       } catch (error) {
         await this.#context!.report(record, error as Error);
       }
@@ -78,15 +80,15 @@ class FileSinkTask implements SinkTask {
     return first === undefined || !isMembers(first) ? [] : Object.keys(first);
   }
 
-  #line(value: ConnectValue, columns: readonly string[]): string | Uint8Array {
+  #line(data: SchemaAndValue, columns: readonly string[]): string | Uint8Array {
+    const decimals = this.#config["decimal.format"];
     switch (this.#config.format) {
       case "lines":
-        if (typeof value === "string") return wellFormed(value);
-        return value instanceof Uint8Array ? value : jsonOf(value);
+        return exactValue(data, decimals);
       case "ndjson":
-        return jsonOf(value);
+        return jsonWithDecimals(data, decimals);
       case "csv":
-        return wellFormed(valueRow(value, columns, this.#separator));
+        return valueRow(data, columns, this.#separator, decimals);
     }
   }
 
@@ -133,6 +135,7 @@ export const fileSink = defineSink({
       doc: "The columns of a new file; without them those of the first record.",
       default: [],
     },
+    "decimal.format": DECIMAL_FORMAT,
   },
   // Two tasks would write into each other's lines.
   plan: () => [{}],

@@ -4,6 +4,7 @@ import type { AddressInfo } from "node:net";
 import { type ConnectValue, DECIMAL } from "@vitrine/connect/plugin";
 import { startSink, type TestedSink } from "@vitrine/connect/testing";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { LONG_FRACTION, PRICE, RATE, TYPED_JSON, TYPED_ROW } from "../../test/typed-row.ts";
 import { httpSink } from "./http-sink.ts";
 
 interface Request {
@@ -118,4 +119,26 @@ test("decimal.format and the content type are honoured, and a proxy is rejected"
   await run(settings, [{ value: { schema, value: { price: Uint8Array.of(4, 0xe2) } } }]);
   expect([requests[0]!.headers["content-type"], ...bodies()]).toEqual(["text/plain", '{"price":12.50}']);
   await expect(run({ "http.proxy.host": "proxy" }, [])).rejects.toThrow("http.proxy.host: not supported");
+});
+
+test("IO8 bodies and keys in the URL keep every digit", async () => {
+  await run(
+    {},
+    [
+      { key: PRICE, value: TYPED_ROW },
+      { key: RATE, value: RATE },
+    ],
+    "/${key}",
+  );
+  expect(requests.map(({ url, body }) => `${url} ${body.toString()}`)).toEqual([
+    `/12.50 ${TYPED_JSON.BASE64}`,
+    `/${LONG_FRACTION} ${LONG_FRACTION}`,
+  ]);
+});
+
+test.each([301, 307, 308, 405])("IO32 %d fails the task, unless the key is part of the URL", async (status) => {
+  respond = () => ({ status, headers: { location: "/moved" } });
+  const records = [{ key: { value: "k" }, value: { value: 1 } }];
+  await expect(run({}, records)).rejects.toThrow("check http.url and http.method");
+  expect(await run({}, records, "/${key}")).toEqual([expect.stringContaining(String(status))]);
 });

@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import type { SinkContext, SinkRecord, SinkTask, TopicPartition } from "@vitrine/connect/plugin";
 import { DECIMAL, defineSink } from "@vitrine/connect/plugin";
+import { exactBytes, exactValue } from "../exact-bytes.ts";
 import { jsonWithDecimals } from "../numeric-decimals.ts";
-import { textOf } from "../plain-bytes.ts";
 import { fillAddress } from "./address-template.ts";
 import { type HttpAnswer, headersOf, httpCall, outcome } from "./http-call.ts";
 import { HTTP_SINK_SETTINGS, type HttpSinkConfig, httpSinkFaults } from "./http-sink-settings.ts";
@@ -12,6 +12,8 @@ import { signedHeaders } from "./webhook-signature.ts";
 
 /** Only the start of an error response is used. */
 const RESPONSE_BYTES_MAX = 1_048_576;
+/** Moved, or the method is not allowed. Some webhooks respond with 302 or 303 after they have taken the request. */
+const WRONG_ENDPOINT = new Set([301, 307, 308, 405]);
 
 interface Request {
   readonly method: string;
@@ -101,6 +103,9 @@ class HttpSinkTask implements SinkTask {
     if (status < 300 || (request.method === "DELETE" && (status === 404 || status === 410))) return null;
     const message = `${new URL(request.url).origin} ${outcome(response)}`;
     if (status === 401 || status === 407) throw new Error(`${message}; check the sink's credentials`);
+    // Every other record would get the same response, and errors.tolerance=all would skip the whole topic.
+    if (WRONG_ENDPOINT.has(status) && request.method !== "DELETE" && !this.#config["http.url"].includes("${key}"))
+      throw new Error(`${message}; check http.url and http.method`);
     if (status !== 413 || batch.length === 1) return new Error(message);
     await this.#send(batch.slice(0, batch.length >> 1));
     await this.#send(batch.slice(batch.length >> 1));
@@ -115,7 +120,7 @@ class HttpSinkTask implements SinkTask {
       throw new Error(`the record has no value, and behavior.on.null.values=${config["behavior.on.null.values"]}`);
     const url = fillAddress(config["http.url"], (name) => {
       if (name === "topic") return topic;
-      return key.value instanceof Uint8Array ? key.value : textOf(key.value ?? "");
+      return key.value === null ? "" : exactValue(key);
     });
     if (isNull) return { method: "DELETE", url, body: null };
     const values = batch.map((record) => this.#bodyOf(record));
@@ -132,10 +137,8 @@ class HttpSinkTask implements SinkTask {
 
   #bodyOf({ value: data }: SinkRecord): Uint8Array {
     const { schema, value } = data;
-    if (value instanceof Uint8Array && schema?.name !== DECIMAL) return value;
-    if (typeof value !== "string") return Buffer.from(jsonWithDecimals(data, this.#config["decimal.format"]));
-    if (!value.isWellFormed()) throw new Error("the value has an unpaired surrogate, which UTF-8 cannot encode");
-    return Buffer.from(value);
+    const isRaw = typeof value === "string" || (value instanceof Uint8Array && schema?.name !== DECIMAL);
+    return isRaw ? exactBytes(data) : Buffer.from(jsonWithDecimals(data, this.#config["decimal.format"]));
   }
 
   #call(request: Request, batch: readonly SinkRecord[], authorization: string | undefined): Promise<HttpAnswer> {

@@ -2,6 +2,7 @@
 import type { ConfigOf, SettingDefs, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
 import { defineSink } from "@vitrine/connect/plugin";
 import { exactBytes, textOrBytes } from "../exact-bytes.ts";
+import { DECIMAL_FORMAT } from "../numeric-decimals.ts";
 import type { MqttConnection } from "./mqtt-connection.ts";
 import { clientIdOf, MQTT_CONNECTION, onBroker, openMqtt } from "./mqtt-settings.ts";
 import { isValidTopic } from "./topic-filters.ts";
@@ -31,6 +32,7 @@ const CONFIG = {
     doc: "The broker keeps the last message of each topic for those who subscribe later.",
     default: false,
   },
+  "decimal.format": DECIMAL_FORMAT,
 } as const satisfies SettingDefs;
 
 type Config = ConfigOf<typeof CONFIG>;
@@ -60,7 +62,8 @@ class MqttSinkTask implements SinkTask {
     const rejected: { readonly record: SinkRecord; readonly error: Error }[] = [];
     for (const record of records) {
       try {
-        messages.push({ topic: topicOf(this.#config["mqtt.topic"], record), payload: exactBytes(record.value.value) });
+        const payload = exactBytes(record.value, this.#config["decimal.format"]);
+        messages.push({ topic: topicOf(this.#config["mqtt.topic"], record), payload });
       } catch (error) {
         rejected.push({ record, error: error as Error });
       }
@@ -91,7 +94,7 @@ class MqttSinkTask implements SinkTask {
 
 function topicOf(template: string, record: SinkRecord): string {
   const topic = template.replaceAll(/\$\{(topic|key)\}/g, (_placeholder, name) => {
-    const text = name === "topic" ? record.topic : textOrBytes(exactBytes(record.key.value));
+    const text = name === "topic" ? record.topic : textOrBytes(exactBytes(record.key));
     if (typeof text === "string") return text;
     throw new Error(`the key 0x${text.toString("hex", 0, 50)} is not UTF-8, which an MQTT topic requires`);
   });

@@ -1,7 +1,8 @@
 /** Writes records to Redis as strings, hashes, stream entries, list or set members, or messages. */
-import type { ConfigOf, ConnectValue, SettingDefs, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
+import type { ConfigOf, SchemaAndValue, SettingDefs, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
 import { defineSink, isMembers } from "@vitrine/connect/plugin";
-import { exactBytes } from "../exact-bytes.ts";
+import { exactBytes, memberOf } from "../exact-bytes.ts";
+import { DECIMAL_FORMAT, type DecimalFormat } from "../numeric-decimals.ts";
 import {
   isRecordError,
   openRedis,
@@ -46,6 +47,7 @@ const CONFIG = {
     max: 2_000_000_000,
     importance: "low",
   },
+  "decimal.format": DECIMAL_FORMAT,
   "redis.type": {
     type: "string",
     doc: "Replaces redis.command.",
@@ -145,32 +147,38 @@ function commandNameOf(config: Config): string {
   return config["redis.type"] === "LIST" && config["redis.push.direction"] === "RIGHT" ? "RPUSH" : name;
 }
 
-function commandsOf({ topic, key, value: { value } }: SinkRecord, config: Config): readonly RedisCommand[] {
+function commandsOf({ topic, key, value: data }: SinkRecord, config: Config): readonly RedisCommand[] {
+  const { value } = data;
+  const decimals = config["decimal.format"];
+  const bytesOf = (of: SchemaAndValue) => exactBytes(of, decimals);
   const name = commandNameOf(config);
   const base = (config["redis.keyspace"] ?? config["redis.key"]).replaceAll("${topic}", () => topic);
   const ttlS = name === "PUBLISH" ? -1 : config["redis.key.ttl"];
   const expiry = (target: string | Buffer) => (ttlS > 0 ? [["EXPIRE", target, String(ttlS)]] : []);
   if (name !== "SET" && name !== "HSET") {
     if (value === null) return [];
-    if (name !== "XADD") return [[name, base, exactBytes(value)], ...expiry(base)];
-    const fields = isMembers(value) ? fieldsOf(value) : [exactBytes(key.value), exactBytes(value)];
+    if (name !== "XADD") return [[name, base, bytesOf(data)], ...expiry(base)];
+    const fields = isMembers(value) ? fieldsOf(data, decimals) : [bytesOf(key), bytesOf(data)];
     if (fields.length === 0)
       throw new Error("the record's value has only null fields, but a stream entry needs a field");
     return [[name, base, "*", ...fields], ...expiry(base)];
   }
   if (key.value === null) throw new Error(`the record has no key, which redis.command=${name} requires`);
-  const own = Buffer.concat([Buffer.from(base === "" ? "" : base + config["redis.separator"]), exactBytes(key.value)]);
+  const own = Buffer.concat([Buffer.from(base === "" ? "" : base + config["redis.separator"]), bytesOf(key)]);
   if (value === null) return [["DEL", own]];
-  if (name === "SET") return [[name, own, exactBytes(value)], ...expiry(own)];
+  if (name === "SET") return [[name, own, bytesOf(data)], ...expiry(own)];
   if (!isMembers(value)) throw new Error("the record's value is not an object, which redis.command=HSET requires");
-  const fields = fieldsOf(value);
+  const fields = fieldsOf(data, decimals);
   // Deleting the old hash removes the fields that the record no longer has.
   return [["DEL", own], ...(fields.length === 0 ? [] : [[name, own, ...fields], ...expiry(own)])];
 }
 
-function fieldsOf(value: { readonly [name: string]: ConnectValue }): Buffer[] {
-  const fields = Object.entries(value).filter(([, member]) => member !== null);
-  return fields.flatMap(([name, member]) => [exactBytes(name), exactBytes(member)]);
+/** Names and values in turn, without the null ones. */
+function fieldsOf(data: SchemaAndValue, decimals: DecimalFormat): Buffer[] {
+  return Object.keys(data.value ?? {}).flatMap((name) => {
+    const member = memberOf(data, name);
+    return member.value === null ? [] : [exactBytes({ value: name }), exactBytes(member, decimals)];
+  });
 }
 
 export const redisSink = defineSink({

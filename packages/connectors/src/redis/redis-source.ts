@@ -38,6 +38,12 @@ const CONFIG = {
     default: "0-0",
     check: (value) => (/^\d+(?:-\d+)?$/.test(value) ? null : "must be the id of an entry, for example 0-0"),
   },
+  "redis.stream.consumer.group": {
+    type: "string",
+    doc: "No group is joined. A new connector fails if this group exists, because it would ignore the group's position.",
+    default: null,
+    importance: "low",
+  },
   "fail.on.data.loss": {
     type: "boolean",
     doc: "The task fails if entries were trimmed before they were read; false: it logs that and continues.",
@@ -93,8 +99,10 @@ class RedisSourceTask implements SourceTask {
 
   async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
     let read: StreamRead;
+    let group: ReadonlyMap<string, unknown> | undefined;
     const client = (this.#client ??= await openRedis(this.#config));
     try {
+      group = await this.#existingGroup(client);
       read = await this.#read(client);
       // Only waits: the next poll reads the entry together with the state of the stream.
       if (read.entries.length === 0)
@@ -104,12 +112,27 @@ class RedisSourceTask implements SourceTask {
       if (signal.aborted) return [];
       throw redisError(this.#config, error);
     }
+    if (group !== undefined) throw groupError(group);
     return this.#canContinue(read) ? this.#records(read) : [];
   }
 
   stop(): void {
     this.#client?.close();
     this.#client = null;
+  }
+
+  /** The configured group, if it exists and no entry has been read yet (IO64). */
+  async #existingGroup(client: RedisClient): Promise<ReadonlyMap<string, unknown> | undefined> {
+    const name = this.#config["redis.stream.consumer.group"];
+    if (!name || this.#hasRead) return undefined;
+    try {
+      const groups = (await client.send(["XINFO", "GROUPS", this.#key])) as readonly unknown[];
+      return groups.map(fieldsOf).find((group) => String(group.get("name")) === name);
+    } catch (error) {
+      // A user who may only read is warned about XINFO by the read that follows.
+      if (/^(?:ERR no such key|NOPERM)/.test((error as Error).message)) return undefined;
+      throw error;
+    }
   }
 
   async #read(client: RedisClient): Promise<StreamRead> {
@@ -190,8 +213,19 @@ function pairsOf<Item>(items: readonly Item[]): (readonly [Item, Item])[] {
   return Array.from({ length: items.length / 2 }, (_, i) => [items[2 * i]!, items[2 * i + 1]!]);
 }
 
+function fieldsOf(reply: unknown): ReadonlyMap<string, unknown> {
+  return new Map(pairsOf(reply as readonly unknown[]).map(([name, value]) => [String(name), value]));
+}
+
+function groupError(group: ReadonlyMap<string, unknown>): Error {
+  const [name, lastId, pending] = ["name", "last-delivered-id", "pending"].map((field) => String(group.get(field)));
+  return new Error(
+    `the consumer group ${name} exists, but this connector cannot join it; remove redis.stream.consumer.group, and set redis.stream.offset=${lastId} to start after the entries delivered to the group (${pending} of them are not acknowledged)`,
+  );
+}
+
 function infoOf(reply: unknown): StreamInfo {
-  const fields = new Map(pairsOf(reply as readonly unknown[]).map(([name, value]) => [String(name), value]));
+  const fields = fieldsOf(reply);
   const idOf = (value: unknown) => (value as Buffer | undefined)?.toString() ?? null;
   return {
     length: fields.get("length") as number,

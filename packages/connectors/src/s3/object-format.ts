@@ -1,6 +1,7 @@
 /** How records become the bytes of an object. */
 import { gzipSync } from "node:zlib";
 import type { SchemaAndValue } from "@vitrine/connect/plugin";
+import { exactBytes } from "../exact-bytes.ts";
 import { jsonWithDecimals } from "../numeric-decimals.ts";
 import { shown } from "./record-time.ts";
 import type { S3Config } from "./s3-settings.ts";
@@ -37,9 +38,9 @@ export function jsonFormat(config: S3Config): ObjectFormat {
 
 export function byteArrayFormat(config: S3Config): ObjectFormat {
   const separator = unescaped(config["format.bytearray.separator"]);
-  return separated(config, config["format.bytearray.extension"], "application/octet-stream", separator, ({ value }) => {
-    // Copied, because a view would keep its whole fetch in memory.
-    if (value instanceof Uint8Array || typeof value === "string") return Buffer.from(value);
+  return separated(config, config["format.bytearray.extension"], "application/octet-stream", separator, (data) => {
+    const { value } = data;
+    if (value instanceof Uint8Array || typeof value === "string") return exactBytes(data);
     throw new Error(`ByteArrayFormat writes bytes, not ${shown(value)}; set value.converter=ByteArrayConverter`);
   });
 }

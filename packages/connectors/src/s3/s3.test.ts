@@ -6,6 +6,7 @@ import { parquetReadObjects } from "hyparquet";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { documented } from "../../test/documented.ts";
 import { S3Server } from "../../test/s3-server.ts";
+import { LONG_FRACTION, PRICE, RATE, TYPED_JSON, TYPED_ROW } from "../../test/typed-row.ts";
 import { s3Sink } from "./s3-sink.ts";
 
 const server = new S3Server();
@@ -263,4 +264,15 @@ test("IO81 a value that its column cannot hold is a bad record, and the others a
   );
   expect(errors).toEqual([expect.stringMatching(/^price is .* a decimal of at most 2 digits$/)]);
   expect(server.objects.size).toBe(1);
+});
+
+test("IO8 JSON keeps every digit, and ByteArrayFormat neither encodes a Decimal nor replaces a character", async () => {
+  const json = await start(lines);
+  await json.put([{ value: TYPED_ROW }, { value: RATE }]);
+  await json.stop();
+  const bytes = await start({ "format.class": "ByteArrayFormat", "flush.size": "1" });
+  await bytes.put([{ value: { value: "\uD800" } }, { value: PRICE }]);
+  await bytes.stop();
+  expect(bodies().map(String)).toEqual([`${TYPED_JSON.BASE64}\n${LONG_FRACTION}\n`, "12.50\n"]);
+  expect(bytes.reported.map(({ error }) => error.message)).toEqual([expect.stringContaining("unpaired surrogate")]);
 });
