@@ -4,7 +4,8 @@ import { checked, DATE, DECIMAL, isMembers, jsonOf, parseJson, TIME, TIMESTAMP }
 import { ownValue } from "@vitrine/core";
 import type { SchemaElement } from "hyparquet-writer";
 import { decimalDigits, unscaledOf } from "../numeric-decimals.ts";
-import { isoNanos, shown } from "./record-time.ts";
+import { epochNanosOf } from "../time-text.ts";
+import { shown } from "./record-time.ts";
 
 export interface Column {
   /** The column and everything in it, depth first, as the footer lists them. */
@@ -134,7 +135,7 @@ const LOGICAL = new Map<string, Leaf>([
       expected: "an ISO 8601 timestamp with at most six decimal places",
       convert(value) {
         if (value === "infinity" || value === "-infinity") return value === "infinity" ? INT64_MAX : -INT64_MAX;
-        const nanos = typeof value === "string" ? isoNanos(value) : null;
+        const nanos = typeof value === "string" ? epochNanosOf(value) : null;
         return nanos === null || nanos % 1_000n !== 0n ? undefined : nanos / 1_000n;
       },
     },
