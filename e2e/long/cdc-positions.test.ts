@@ -253,6 +253,25 @@ withProgram("postgres", (program) => {
       await expectFailure(strict, /the value NaN of public\.t\.n does not fit/);
     });
 
+    test("IO144 an altered value is exact in a header and in the key, unless it is masked or excluded", async () => {
+      const db = await CdcDatabase.create(
+        server,
+        "CREATE TABLE t (id interval PRIMARY KEY, hour interval, masked interval, hidden interval, cut timetz)",
+        "INSERT INTO t VALUES ('1 mon', '1 hour', '2 mons', '3 mons', '10:00+02')",
+      );
+      const task = await db.start({
+        "column.mask.with.1.chars": ".*masked",
+        "column.truncate.to.2.chars": ".*cut",
+        "column.exclude.list": ".*hidden",
+      });
+      const [record] = await task.next(1);
+      expect(record!.key!.value).toEqual({ id: "P1M" });
+      expect(eventOf(record!).after).toEqual({ id: 2_629_800_000_000, hour: 3_600_000_000, masked: "*", cut: "08" });
+      expect(record!.headers).toMatchObject([
+        { key: "__vitrine.value.exact", value: expect.stringMatching(/^id=\w+:P1M$/) },
+      ]);
+    });
+
     test("IO54 types without a mapping are text by default, and the envelope is the compact one", async () => {
       const db = await CdcDatabase.create(
         server,

@@ -95,7 +95,6 @@ withProgram("postgres", (program) => {
       "publication.autocreate.mode": "filtered",
       "schema.include.list": "shop",
       "message.key.columns": CHOSEN_KEYS,
-      "interval.handling.mode": "string",
       ...own,
     });
   }

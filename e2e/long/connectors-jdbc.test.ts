@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { chmodSync, chownSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ConnectValue, SourceRecord } from "@vitrine/connect/plugin";
+import { type ConnectValue, type SourceRecord, parseJson } from "@vitrine/connect/plugin";
 import { startSink, startSource } from "@vitrine/connect/testing";
 import { describeSourceContract } from "@vitrine/connectors/contract";
 import { documented } from "@vitrine/connectors/documented";
@@ -165,6 +165,20 @@ withProgram("postgres", (path) => {
       ]);
     });
 
+    test("IO45 a JSON fraction that a double cannot hold keeps every digit, or is rejected", async () => {
+      const long = "0.12345678901234567890123";
+      const row = parseJson(`{"n": ${long}, "list": [${long}], "doc": {"n": ${long}}}`);
+      await query("CREATE TABLE fractions (n numeric, list numeric[], doc jsonb, short numeric(30,20), d float8)");
+      const rounded = ["short", "d"].map((column) => parseJson(`{"${column}": ${long}}`));
+      expect(await write("fractions", {}, row, ...rounded)).toEqual(
+        rounded.map(() => expect.stringContaining("round")),
+      );
+      expect(await query("SELECT n::text, list[1]::text, doc ->> 'n' FROM fractions")).toEqual([[long, long, long]]);
+      expect(await write("created_fractions", { "auto.create": "true" }, row)).toEqual([]);
+      const created = "SELECT n::text, list ->> 0, doc ->> 'n' FROM created_fractions";
+      expect(await query(created)).toEqual([[long, long, long]]);
+    });
+
     test("IO43 a column that is dropped or added outside the task is noticed", async () => {
       await query("CREATE TABLE altered (a int, b int)");
       const task = await open("altered");
@@ -260,24 +274,32 @@ withProgram("postgres", (path) => {
       await task.stop();
     });
 
-    test("IO143 a table that is polled and written back is equal", async () => {
-      await query(`CREATE DOMAIN price AS numeric(8,3);
+    test.each(["connect_logical", "micros_long"])(
+      "IO143 IO144 a table that is polled with %s and written back is equal",
+      async (granularity) => {
+        await query(`DROP TABLE IF EXISTS polled, written; DROP DOMAIN IF EXISTS price;
+        CREATE DOMAIN price AS numeric(8,3);
         CREATE TABLE polled (id bigint PRIMARY KEY, a bool, b int2, c real, d float8, e numeric, f numeric(30,4),
           g numeric(3,-2), h price, i bytea, j date, k time, l timestamp, m timestamptz, n interval, o jsonb, p int[][],
           q uuid, r text, s numeric(4));
         CREATE TABLE written (LIKE polled);
         INSERT INTO polled (id) VALUES (-9223372036854775808);
+        INSERT INTO polled (id, k, m) VALUES (1, '10:00:00.000999', '2024-07-01 12:00:00.123456+02');
         INSERT INTO polled VALUES (9223372036854775807, true, -32768, 0.1, 'NaN', 1e-40, -99999999999999999999999999.9999,
           12300, 1.5, '\\x00ff', '0044-03-15 BC', '24:00', '12345-01-01 00:00:00.000001', '1969-12-31 23:59:59.999999+02',
           '-1 mon 2 days', '{"a": [1.10]}', '{{1},{NULL}}', gen_random_uuid(), 'é"''\\', 9999)`);
-      const wrapped = { query: "SELECT * FROM polled WHERE id <> 0 -- all", "table.whitelist": "" };
-      const task = await startSource(source("JdbcSource"), polling("", wrapped));
-      const writer = await startSink(sink("JdbcSink"), { ...connection(), "table.name.format": "written" });
-      await writer.put((await task.next(2)).map(({ value }) => ({ value })));
-      await Promise.all([task.stop(), writer.stop()]);
-      expect(writer.reported.map(({ error }) => error.message)).toEqual([]);
-      const text = (table: string) => query(`SELECT t::text FROM ${table} t ORDER BY id`);
-      expect(await text("written")).toEqual(await text("polled"));
-    });
+        const wrapped = { query: "SELECT * FROM polled WHERE id <> 0 -- all", "table.whitelist": "" };
+        const task = await startSource(
+          source("JdbcSource"),
+          polling("", { ...wrapped, "timestamp.granularity": granularity }),
+        );
+        const writer = await startSink(sink("JdbcSink"), { ...connection(), "table.name.format": "written" });
+        await writer.put((await task.next(3)).map(({ value, headers = [] }) => ({ value, headers })));
+        await Promise.all([task.stop(), writer.stop()]);
+        expect(writer.reported.map(({ error }) => error.message)).toEqual([]);
+        const text = (table: string) => query(`SELECT t::text FROM ${table} t ORDER BY id`);
+        expect(await text("written")).toEqual(await text("polled"));
+      },
+    );
   });
 });

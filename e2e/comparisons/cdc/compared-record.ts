@@ -37,7 +37,11 @@ function blank(members: Members, names: readonly string[]): void {
 }
 
 export function comparedRecord(record: PrintedRecord | SourceRecord): PrintedRecord {
-  const headers = (record.headers ?? []).map((header): [string, Printed] => {
+  // Debezium has no header for exact values; the comparison of database copies checks ours.
+  const shared = (record.headers ?? []).filter(
+    (header) => !("key" in header && header.key === "__vitrine.value.exact"),
+  );
+  const headers = shared.map((header): [string, Printed] => {
     const [name, content] = "key" in header ? [header.key, header] : header;
     return [name, name.endsWith(".runId") ? { ...part(content), value: typeof content.value } : part(content)];
   });

@@ -30,11 +30,6 @@ async function sourceColumns(client: pg.Client, table: string, copy: Copy): Prom
 
 /** The deliberate differences between a table and its copy. */
 function comparable(value: string, { type }: SourceColumn, copy: Copy): string {
-  // Debezium's ZonedTime is in UTC.
-  if (type === "time with time zone") return `${value} AT TIME ZONE 'UTC'`;
-  if (type === "time with time zone[]") return `ARRAY(SELECT t AT TIME ZONE 'UTC' FROM unnest(${value}) t)`;
-  // Connect's arrays have no lower bound.
-  if (type === "integer[]") return `(${value})[:]`;
   // Created columns for JSON are JSONB, which normalizes it.
   if (copy.kind === "created" && /^json(?:\[\])?$/.test(type)) return `${value}::${type.replace("json", "jsonb")}`;
   // SQLite stores -0 as 0.

@@ -7,6 +7,7 @@
 import type {
   ClosedPartition,
   ConnectHeader,
+  ConnectRecord,
   Position,
   SinkRecord,
   SourceRecord,
@@ -61,6 +62,8 @@ export interface SourceConnector<Defs extends SettingDefs = SettingDefs> extends
    * with `schemas.enable=false`). The header, if any, is added to the record.
    */
   readonly schemaHeader?: (schema: Schema, part: "key" | "value") => ConnectHeader | null;
+  /** Called for each record after the transforms, if there are any: to update headers that describe the value. */
+  readonly afterTransforms?: (record: ConnectRecord) => ConnectRecord;
   task(config: ConfigOf<Defs>, own: TaskConfig): SourceTask;
 }
 

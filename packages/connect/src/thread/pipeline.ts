@@ -28,7 +28,7 @@ const NOTHING: SchemaAndValue = { schema: null, value: null };
 export async function openPipeline(
   config: PipelineConfig,
   thread: TaskThread,
-  schemaHeader?: SourceConnector["schemaHeader"],
+  { schemaHeader, afterTransforms }: Pick<SourceConnector, "schemaHeader" | "afterTransforms"> = {},
 ): Promise<Pipeline> {
   const open = async ({ plugin, settings }: PluginUse, of: "key" | "value" | "header") => {
     const found = await findPlugin(plugin, "converter");
@@ -43,6 +43,8 @@ export async function openPipeline(
     key: { name: converters.key.name, settings: config.key.settings },
     value: { name: converters.value.name, settings: config.value.settings },
   });
+  if (afterTransforms !== undefined && config.transforms.length > 0)
+    last.unshift({ name: "after transforms", apply: afterTransforms });
   return new Pipeline(converters, [...(await openTransforms(config.transforms)), ...last], config.errors, thread);
 }
 

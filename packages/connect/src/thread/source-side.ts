@@ -27,7 +27,7 @@ export class SourceSide {
   static async start(thread: TaskThread, start: TaskStart): Promise<SourceSide> {
     const plugin = await findPlugin(start.plugin, "source");
     const config = taskSettings(plugin.config, start.settings);
-    const pipeline = await openPipeline(start.pipeline, thread, plugin.schemaHeader);
+    const pipeline = await openPipeline(start.pipeline, thread, plugin);
     const offsets = (partitions: readonly Position[]) => thread.worker.call("offsets", [start.connector, partitions]);
     const task = await startTask(
       thread,

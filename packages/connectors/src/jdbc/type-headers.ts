@@ -10,6 +10,7 @@ type Part = "key" | "value";
 
 const HEADER_NAMES = { key: "__vitrine.key.types", value: "__vitrine.value.types" } as const;
 const CACHED_HEADERS_MAX = 1_000;
+const JSON_LABEL = /^(?:int32|int64|float64|boolean|string|struct)(?:\[\])*$/;
 
 const headerOfSchema = new WeakMap<Schema, string | null>();
 const typesOfSchema = new WeakMap<Schema, FieldTypes>();
@@ -21,18 +22,23 @@ export function rowSchemaOf({ name, fields = [] }: Schema): Schema | null {
 }
 
 /** `id=int32&total=Decimal:2`; null: JSON loses nothing of this schema's values. */
-function headerText(schema: Schema): string | null {
+function typeList(schema: Schema): string | null {
   // A key that is not a struct has the empty name.
   const { fields = [{ field: "", schema }] } = rowSchemaOf(schema) ?? schema;
   const labels = fields.map((one) => [encodeURIComponent(one.field), labelOf(one.schema)] as const);
   if (!labels.some(([, label]) => fieldType(label).isEncoded)) return null;
+  // Inferred from JSON, as for an outbox payload. The row of a table is required, or named `*.Value`.
+  const isInferred = schema.optional === true && !schema.name?.endsWith(".Value");
+  if (isInferred && labels.every(([, label]) => JSON_LABEL.test(label))) return null;
   return labels.map((pair) => pair.join("=")).join("&");
 }
 
 /** For `SourceConnector.schemaHeader`. */
 export function typeHeader(schema: Schema, part: Part): ConnectHeader | null {
+  // The sink reads only structs as rows.
+  if (part === "value" && schema.type !== "struct") return null;
   let value = headerOfSchema.get(schema);
-  if (value === undefined) headerOfSchema.set(schema, (value = headerText(schema)));
+  if (value === undefined) headerOfSchema.set(schema, (value = typeList(schema)));
   return value === null ? null : { key: HEADER_NAMES[part], schema: { type: "string" }, value };
 }
 
@@ -46,10 +52,14 @@ export function typesFromSchema(schema: Schema): FieldTypes {
   return types;
 }
 
+export function headerText(headers: readonly ConnectHeader[], name: string): string | null {
+  const value = headers.findLast(({ key }) => key === name)?.value;
+  return value instanceof Uint8Array ? Buffer.from(value).toString() : typeof value === "string" ? value : null;
+}
+
 export function typesFromHeader(headers: readonly ConnectHeader[], part: Part): FieldTypes | null {
-  const value = headers.findLast(({ key }) => key === HEADER_NAMES[part])?.value;
-  const text = value instanceof Uint8Array ? Buffer.from(value).toString() : value;
-  if (typeof text !== "string") return null;
+  const text = headerText(headers, HEADER_NAMES[part]);
+  if (text === null) return null;
   let types = typesOfHeader.get(text);
   if (types === undefined) {
     if (typesOfHeader.size >= CACHED_HEADERS_MAX) typesOfHeader.clear();

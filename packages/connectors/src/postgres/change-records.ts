@@ -1,10 +1,12 @@
 /** Turns the rows and changes of one table into records (IO53). */
 import { isDeepStrictEqual } from "node:util";
 import type { ConnectHeader, Position, Schema, SchemaAndValue, SourceRecord } from "@vitrine/connect/plugin";
+import { ownValue } from "@vitrine/core";
+import { EXACT_HEADER, type ExactValue, exactHeader } from "../jdbc/exact-values.ts";
 import { qualifiedName } from "./capture-rules.ts";
 import type { EnvelopeFormat, EventSource } from "./envelope.ts";
 import { type RowChange, type Tuple, UNCHANGED } from "./pgoutput.ts";
-import { RowFormat } from "./row-format.ts";
+import { type Field, type Row, RowFormat } from "./row-format.ts";
 import type { PostgresSourceConfig } from "./settings.ts";
 import type { TableShape } from "./table-shape.ts";
 
@@ -25,6 +27,8 @@ export class ChangeRecords {
   readonly #keys: RowFormat;
   readonly #values: RowFormat;
   readonly #envelopes = new WeakMap<Schema, Schema>();
+  readonly #alterable: readonly Field[];
+  readonly #reportedAsAltered = new Set<string>();
   #hasWarned = false;
 
   constructor(shape: TableShape, context: RecordContext) {
@@ -36,11 +40,15 @@ export class ChangeRecords {
     const name = shape.schemaPrefix;
     this.#keys = new RowFormat(shape.key, { ...common, name: `${name}.Key`, isOptional: false, onFailure: null });
     this.#values = new RowFormat(shape.value, { ...common, name: `${name}.Value`, isOptional: true, onFailure });
+    this.#alterable = shape.value.filter(({ isAltered }) => isAltered !== null);
   }
 
   /** A row of a snapshot. */
   read(row: Tuple, source: EventSource, offset: Position): SourceRecord {
-    return this.#record(this.#key(row) ?? NOTHING, this.#value("r", null, row, source), source, offset);
+    return this.#withExactValues(
+      this.#record(this.#key(row) ?? NOTHING, this.#value("r", null, row, source), source, offset),
+      row,
+    );
   }
 
   of({ op, before, after, lsn, transaction }: RowChange, offset: Position): SourceRecord[] {
@@ -55,14 +63,42 @@ export class ChangeRecords {
         ...(skipped.includes("d") ? [] : this.#deletion(oldKey, before, source, offset, deleted)),
         ...(skipped.includes("c")
           ? []
-          : [this.#record(newKey, this.#value("c", null, after, source), source, offset, created)]),
+          : [
+              this.#withExactValues(
+                this.#record(newKey, this.#value("c", null, after, source), source, offset, created),
+                after,
+              ),
+            ]),
       ];
     }
     if (skipped.includes(op)) return [];
     if (op === "d") return this.#deletion(oldKey, before, source, offset, headers);
     if (op === "u" && config["skip.messages.without.change"] && this.#isUnchanged(before, after)) return [];
     if (op === "u" && newKey === null) this.#warnOfMissingKey();
-    return [this.#record(newKey ?? NOTHING, this.#value(op, before, after, source), source, offset)];
+    return [
+      this.#withExactValues(
+        this.#record(newKey ?? NOTHING, this.#value(op, before, after, source), source, offset),
+        after,
+      ),
+    ];
+  }
+
+  #withExactValues(record: SourceRecord, after: Tuple | null): SourceRecord {
+    if (this.#alterable.length === 0 || after === null) return record;
+    const row = (record.value.value as Row)["after"] as Row;
+    const values: ExactValue[] = [];
+    for (const { name, column, index, isAltered } of this.#alterable) {
+      const [text, sent] = [after[index], ownValue(row, name)];
+      // A value that its schema cannot hold is text already, or null on purpose.
+      if (typeof text !== "string" || sent === text || sent === null || !isAltered!(text)) continue;
+      values.push([name, text]);
+      if (this.#reportedAsAltered.has(column)) continue;
+      this.#reportedAsAltered.add(column);
+      this.#context.warn(
+        `the exact values of ${column} are only in the header ${EXACT_HEADER}; for an interval, set interval.handling.mode=string`,
+      );
+    }
+    return values.length === 0 ? record : { ...record, headers: [...record.headers!, exactHeader(row, values)] };
   }
 
   #deletion(
@@ -81,7 +117,10 @@ export class ChangeRecords {
   #isUnchanged(before: Tuple | null, after: Tuple | null): boolean {
     if (before === null || before.includes(undefined)) return false;
     const rows = this.#values.convert(before, after);
-    return isDeepStrictEqual(rows.before, rows.after);
+    return (
+      isDeepStrictEqual(rows.before, rows.after) &&
+      this.#alterable.every(({ index }) => before[index] === after?.[index])
+    );
   }
 
   /** null: PostgreSQL did not log the key. An invented one would address another row. */

@@ -130,13 +130,16 @@ function mappedKind(type: ColumnType, config: PostgresSourceConfig): ValueKind |
   }
 }
 
-function arrayKind({ schema, read }: ValueKind): ValueKind {
+function arrayKind({ schema, read, isAltered }: ValueKind): ValueKind {
   return {
     schema: { type: "array", items: { ...schema, optional: true } },
     read(text) {
       if (/^(?:\[[^=]*=)?\{\{/.test(text)) throw new UnrepresentableValue("it has more than one dimension");
       return parseArray(text, read);
     },
+    // The text starts with the bounds if the first index is not 1.
+    isAltered: (text) =>
+      text.startsWith("[") || (isAltered !== undefined && parseArray(text, isAltered).includes(true)),
     zero: [],
   };
 }

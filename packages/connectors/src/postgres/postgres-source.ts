@@ -1,5 +1,6 @@
 /** Change data capture from PostgreSQL, with the settings and records of Debezium's connector. */
 import { type SettingFault, defineSource } from "@vitrine/connect/plugin";
+import { withoutStaleExactValues } from "../jdbc/exact-values.ts";
 import { typeHeader } from "../jdbc/type-headers.ts";
 import { snapshotSelects } from "./capture-rules.ts";
 import { maskOf } from "./column-masks.ts";
@@ -32,6 +33,7 @@ export const postgresSource = defineSource({
   version: "1.0",
   type: "source",
   schemaHeader: typeHeader,
+  afterTransforms: withoutStaleExactValues,
   doc: "Captures every row change in PostgreSQL, as Debezium does.",
   config: POSTGRES_SETTINGS,
   validate,

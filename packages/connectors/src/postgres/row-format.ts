@@ -15,6 +15,8 @@ export interface Field {
   readonly read: (text: string) => ConnectValue;
   /** Used instead of `read` if the schema cannot hold a value. */
   readonly readText: (text: string) => ConnectValue;
+  /** Whether `read` loses part of this value; null: never, or on purpose, as with a mask. */
+  readonly isAltered: ((text: string) => boolean) | null;
   readonly ifNull: ConnectValue;
   readonly ifNotLogged: ConnectValue;
   /** null: the schema has no room for the placeholder. */

@@ -9,7 +9,7 @@ import type { ColumnMask } from "./column-masks.ts";
 import type { TableName } from "./pgoutput.ts";
 import type { Field } from "./row-format.ts";
 import type { PostgresSourceConfig } from "./settings.ts";
-import { type ValueKind, textKind } from "./value-kind.ts";
+import { UnrepresentableValue, type ValueKind, textKind } from "./value-kind.ts";
 
 export interface TableShape {
   readonly table: TableName;
@@ -37,7 +37,7 @@ export function tableShape(table: TableDescription, rules: CaptureRules, config:
         `the key column ${fullName(name)} cannot be masked with asterisks; use column.mask.hash, or choose another key with message.key.columns`,
       );
     const plain = { ...plainField(column, kind, config), column: fullName(name), index };
-    return [masked(plain, column, masks, isKey, config)];
+    return [masked(isKey ? unaltered(plain) : plain, column, masks, isKey, config)];
   };
   const value = names.filter((name) => rules.isColumnIncluded(fullName(name))).flatMap((name) => field(name, false));
   const clash = value.find(({ name }, at) => value.findIndex((other) => other.name === name) !== at);
@@ -71,9 +71,23 @@ function plainField(column: TableColumn, kind: ValueKind, config: PostgresSource
     },
     read: kind.read,
     readText: (text: string) => text,
+    isAltered: kind.isAltered ?? null,
     ifNull: null,
     ifNotLogged: isRequired ? (initial ?? kind.zero) : null,
     ifUnchanged: isHstoreJson ? JSON.stringify({ [marker]: marker }) : unavailableValue(kind.schema, marker),
+  };
+}
+
+/** An altered key could be that of another row. */
+function unaltered(field: Field): Field {
+  const { read, isAltered } = field;
+  if (isAltered === null) return field;
+  return {
+    ...field,
+    read(text) {
+      if (isAltered(text)) throw new UnrepresentableValue("a key must be exact");
+      return read(text);
+    },
   };
 }
 
@@ -93,13 +107,13 @@ function masked(
   const schema = { type: "string", ...(isRequired ? {} : { optional: true }), parameters: { masked: "true" } } as const;
   if (mask.type === "replace") {
     const { text } = mask;
-    return { ...field, schema, read: () => text, ifNull: text, ifNotLogged: text, ifUnchanged: text };
+    return { ...field, schema, read: () => text, isAltered: null, ifNull: text, ifNotLogged: text, ifUnchanged: text };
   }
   // Debezium cuts the hash to the column's length.
   const hasLength = !isKey && (type.name === "varchar" || type.name === "bpchar") && type.modifier > 4;
   const read = (text: string) => mask.hash(text).slice(0, hasLength ? type.modifier - 4 : undefined);
   const ifUnchanged = unavailableValue(schema, config["unavailable.value.placeholder"]);
-  return { ...field, schema, read, ifNotLogged: isRequired ? read("") : null, ifUnchanged };
+  return { ...field, schema, read, isAltered: null, ifNotLogged: isRequired ? read("") : null, ifUnchanged };
 }
 
 function truncated(field: Field, length: number): Field {
@@ -115,6 +129,7 @@ function truncated(field: Field, length: number): Field {
     schema: { ...schema, parameters: { ...schema.parameters, truncateLength: String(length) } },
     read: (text) => cut(read(text)),
     readText: cut,
+    isAltered: null,
     ifNotLogged: cut(field.ifNotLogged),
   };
 }

@@ -84,6 +84,7 @@ export const ZONED_TIME: ValueKind = {
     const utcUs = timeUs(time) + (sign === "+" ? -1 : 1) * timeUs(offset);
     return `${new Date(utcUs / 1000).toISOString().slice(11, 19)}${fraction}Z`;
   },
+  isAltered: (text) => !text.endsWith("+00"),
   zero: "00:00:00Z",
 };
 
@@ -113,6 +114,8 @@ export function intervalKind(mode: PostgresSourceConfig["interval.handling.mode"
       const secondsUs = BigInt(Math.round(Number(seconds) * 1e6));
       return int64((BigInt(years) * 12n + BigInt(months)) * MONTH_US + allMinutes * 60_000_000n + secondsUs);
     },
+    // Months and days have no fixed length.
+    isAltered: (text) => !text.startsWith("PT"),
     zero: 0,
   };
 }

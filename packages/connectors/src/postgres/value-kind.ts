@@ -6,6 +6,8 @@ export interface ValueKind {
   readonly schema: Schema;
   /** Converts PostgreSQL's text output. Throws `UnrepresentableValue` if the schema has no such value. */
   readonly read: (text: string) => ConnectValue;
+  /** Whether Debezium's form of this value loses part of it. Absent: never. */
+  readonly isAltered?: (text: string) => boolean;
   /** Fills a NOT NULL column whose old value PostgreSQL did not log. */
   readonly zero: ConnectValue;
 }

@@ -2,6 +2,7 @@
 import type { ConnectValue, Schema, SchemaAndValue, SinkRecord } from "@vitrine/connect/plugin";
 import { exactDigits, isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
+import { exactValuesOf } from "../exact-values.ts";
 import { type ColumnKind, type FieldType, fieldType, labelOf } from "../field-type.ts";
 import { type FieldTypes, rowSchemaOf, typesFromHeader, typesFromSchema } from "../type-headers.ts";
 import { RecordError, type SinkOptions } from "./sink-options.ts";
@@ -57,7 +58,8 @@ export function rowChange(record: SinkRecord, options: SinkOptions): RowChange |
   if (table === null) return null;
   const rowSchema = schema && envelope !== null ? rowSchemaOf(schema) : schema;
   const types = typesOf(record, "value", rowSchema);
-  const cells = type === "write" ? valueCells(envelope === null ? value : (envelope["after"] ?? null), types) : NONE;
+  const cells =
+    type === "write" ? valueCells(record, envelope === null ? value : (envelope["after"] ?? null), types) : NONE;
   const origin = envelope === null ? (types === null ? "json" : "typed") : "envelope";
   const keys = type === "truncate" ? NONE : keysOf(record, cells, origin, options);
   const others: Cell[] = [];
@@ -113,10 +115,21 @@ function typesOf(record: SinkRecord, part: "key" | "value", schema: Schema | nul
   return record.headers.length === 0 ? null : typesFromHeader(record.headers, part);
 }
 
-function valueCells(row: ConnectValue, types: FieldTypes | null): readonly Cell[] {
+function valueCells({ headers }: SinkRecord, row: ConnectValue, types: FieldTypes | null): readonly Cell[] {
   if (!isMembers(row))
     throw new RecordError("the record's value is not an object with fields; for JSON, use JsonConverter");
-  return cellsOf(row, types);
+  const cells = cellsOf(row, types);
+  const exact = headers.length === 0 ? null : exactValuesOf(headers, row);
+  if (exact === null) return cells;
+  const texts = new Map(exact);
+  return cells.map((cell) => {
+    const { name, type, value } = cell;
+    const text = texts.get(name);
+    // A transform can keep a number and make it a plain integer.
+    const isPlainNumber = (typeof value === "number" || typeof value === "bigint") && !type?.isEncoded;
+    if (text === undefined || isPlainNumber) return cell;
+    return { name, type: type && { ...type, isEncoded: false }, value: text, encoded: type?.isFromHeader && value };
+  });
 }
 
 function cellsOf(row: Members, types: FieldTypes | null): readonly Cell[] {

@@ -3,7 +3,7 @@ import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 import { DATE, DECIMAL, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
 import type { ColumnType, Database, SqlValue } from "../database.ts";
 import { epochUsOf } from "../time-zone.ts";
-import { decimalBytes, floorDivide, isSameNumber, parseTimeUs, timestampText } from "../value-text.ts";
+import { decimalBytes, floorDivide, isSameNumber, parseTimeUs, timeText, timestampText } from "../value-text.ts";
 import type { SourceConfig } from "./source-settings.ts";
 
 type Value = Exclude<SqlValue, null>;
@@ -16,8 +16,8 @@ export interface ColumnReader {
 
 export interface ReaderOptions {
   readonly config: SourceConfig;
-  /** Called when `timestamp.granularity=connect_logical` drops microseconds. */
-  readonly onTruncation: () => void;
+  /** Called when `timestamp.granularity=connect_logical` drops microseconds, with the exact value. */
+  readonly onTruncation: (exact: string) => void;
 }
 
 const DAY_US = 86_400_000_000n;
@@ -125,8 +125,12 @@ function numeric({ precision, scale }: ColumnType, mapping: SourceConfig["numeri
   };
 }
 
-function milliseconds(microseconds: bigint, { onTruncation }: ReaderOptions): number | bigint {
-  if (microseconds % 1000n !== 0n) onTruncation();
+function milliseconds(
+  microseconds: bigint,
+  textOf: (nanoseconds: bigint) => string,
+  { onTruncation }: ReaderOptions,
+): number | bigint {
+  if (microseconds % 1000n !== 0n) onTruncation(textOf(microseconds * 1000n));
   return compact(floorDivide(microseconds, 1000n));
 }
 
@@ -135,7 +139,7 @@ function timeOfDay(options: ReaderOptions): ColumnReader {
   if (options.config["timestamp.granularity"] === "connect_logical")
     return {
       schema: { type: "int32", name: TIME, version: 1 },
-      read: (value) => milliseconds(microseconds(value), options),
+      read: (value) => milliseconds(microseconds(value), timeText, options),
     };
   return {
     schema: { type: "int64", name: "io.debezium.time.MicroTime", version: 1 },
@@ -148,7 +152,7 @@ function timestamp(options: ReaderOptions): ColumnReader {
   if (granularity === "connect_logical")
     return {
       schema: { type: "int64", name: TIMESTAMP, version: 1 },
-      read: (value) => milliseconds(epochUsOf(value, zone), options),
+      read: (value) => milliseconds(epochUsOf(value, zone), timestampText, options),
     };
   const isNanos = granularity.startsWith("nanos");
   const count = (value: Value) => epochUsOf(value, zone) * (isNanos ? 1000n : 1n);

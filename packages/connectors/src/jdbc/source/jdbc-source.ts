@@ -5,6 +5,7 @@ import { defineSource } from "@vitrine/connect/plugin";
 import { firstOf, pause } from "../../pause.ts";
 import { parseConnectionUrl } from "../connection-url.ts";
 import type { Database } from "../database.ts";
+import { withoutStaleExactValues } from "../exact-values.ts";
 import { type Connection, databaseError, openDatabase } from "../open-database.ts";
 import { typeHeader } from "../type-headers.ts";
 import { type PolledTable, queryTable, selectTables } from "./select-tables.ts";
@@ -129,6 +130,7 @@ export const jdbcSource = defineSource({
   config: SOURCE_SETTINGS,
   validate: sourceFaults,
   schemaHeader: typeHeader,
+  afterTransforms: withoutStaleExactValues,
   plan(config, maxTasks) {
     const count = config.query === "" ? Math.min(maxTasks, config["table.whitelist"].length || maxTasks) : 1;
     return Array.from({ length: count }, () => ({ "task.count": String(count) }));

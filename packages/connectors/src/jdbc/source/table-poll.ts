@@ -2,6 +2,7 @@
 import type { ConnectValue, Position, Schema, SourceContext, SourceRecord } from "@vitrine/connect/plugin";
 import { objectOf } from "@vitrine/core";
 import type { Column, Cursor, Database, SqlRow } from "../database.ts";
+import { EXACT_HEADER, type ExactValue, exactHeader } from "../exact-values.ts";
 import { epochUsOf } from "../time-zone.ts";
 import { type ColumnReader, columnReader, readerForValues } from "./column-reader.ts";
 import { PollQuery } from "./poll-query.ts";
@@ -42,7 +43,7 @@ export async function* pollTable(state: TableState, context: PollContext): Async
   for (let rows = await cursor.fetch(count); rows.length > 0;) {
     // The next row shows whether the last one of this batch completes its position.
     const next = rows.length < count ? [] : await cursor.fetch(count);
-    const { schema, valueOf } = rowReader(cursor, rows, query.positionColumns, columns, state, context);
+    const contentOf = rowReader(cursor, rows, query.positionColumns, columns, state, context);
     const positions = [...rows, ...next.slice(0, 1)].map((row) => query.positionOf(row));
     let { offset } = state;
     const records = rows.map((row, index): SourceRecord => {
@@ -50,7 +51,7 @@ export async function* pollTable(state: TableState, context: PollContext): Async
       if (query.positionColumns > 0 && (following === undefined || !isSamePosition(position, following)))
         offset = offsetOf(position, tableId, checksumOf(row));
       const { topic, partition } = state.table;
-      return { topic, value: { schema, value: valueOf(row) }, sourcePartition: partition, sourceOffset: offset };
+      return { topic, ...contentOf(row), sourcePartition: partition, sourceOffset: offset };
     });
     state.offset = offset;
     // The consumer may pause here for a long time, so the last batch leaves no transaction open.
@@ -149,17 +150,26 @@ function rowReader(
   definitions: readonly Column[],
   state: TableState,
   { database, config, log }: PollContext,
-): { readonly schema: Schema; readonly valueOf: (row: SqlRow) => ConnectValue } {
-  const onTruncation = () => {
+): (row: SqlRow) => Pick<SourceRecord, "value" | "headers"> {
+  /** Of the row that is being read. */
+  const truncated: ExactValue[] = [];
+  const onTruncation = (field: string, exact: string) => {
+    truncated.push([field, exact]);
     if (!state.hasWarnedOfTruncation)
-      log("warn", `${state.table.label} has microseconds, which records lose; set timestamp.granularity=micros_long`);
+      log(
+        "warn",
+        `the microseconds of ${state.table.label} are only in the header ${EXACT_HEADER}; to have them in the value, set timestamp.granularity=micros_long`,
+      );
     state.hasWarnedOfTruncation = true;
   };
   const required = new Set(definitions.filter(({ isNullable }) => !isNullable).map(({ name }) => name));
   const fields = cursor.columns.slice(skipped).map((column, index) => {
     const { name } = column;
     const at = skipped + index;
-    const declared = columnReader(database.dialect, column, { config, onTruncation });
+    const declared = columnReader(database.dialect, column, {
+      config,
+      onTruncation: (exact) => onTruncation(name, exact),
+    });
     if (declared === null)
       state.inferred.set(
         name,
@@ -194,5 +204,10 @@ function rowReader(
         }
       }),
     );
-  return { schema: lastSchemas.get(state)!.schema, valueOf };
+  const shared = lastSchemas.get(state)!.schema;
+  return (row) => {
+    const value = valueOf(row);
+    const headers = truncated.length === 0 ? [] : [exactHeader(value, truncated.splice(0))];
+    return { value: { schema: shared, value }, headers };
+  };
 }
