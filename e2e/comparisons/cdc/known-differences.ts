@@ -27,6 +27,8 @@ interface Draft {
 interface KnownDifference {
   readonly name: string;
   readonly topic: RegExp;
+  /** Absent: every record of the topic. */
+  readonly appliesTo?: (draft: Draft) => boolean;
   /** null: we send no such records. */
   readonly edit: ((draft: Draft) => void) | null;
 }
@@ -94,6 +96,12 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     },
   },
   { name: "a snapshot does not repeat rows under their partitions", topic: /shapes\.parted_/, edit: null },
+  {
+    name: "a snapshot does not repeat the rows of an inheriting table under its parent",
+    topic: /shapes\.parent$/,
+    appliesTo: ({ op, rows }) => op === "r" && rows[0]!["id"] === "2",
+    edit: null,
+  },
   {
     name: "the elements of every array may be NULL",
     topic: /(mood|pair)_array/,
@@ -258,8 +266,8 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
 export function expectedRecords(records: readonly PrintedRecord[], used: Set<string>): PrintedRecord[] {
   return records.flatMap((original) => {
     let record = original;
-    for (const { name, topic, edit } of KNOWN_DIFFERENCES) {
-      if (!topic.test(record.topic)) continue;
+    for (const { name, topic, appliesTo, edit } of KNOWN_DIFFERENCES) {
+      if (!topic.test(record.topic) || appliesTo?.(draftOf(record)) === false) continue;
       const edited = structuredClone(record);
       edit?.(draftOf(edited));
       if (edit === null || !isDeepStrictEqual(edited, record)) used.add(name);

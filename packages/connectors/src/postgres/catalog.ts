@@ -17,14 +17,17 @@ export interface TableDescription extends TableName {
 }
 
 /** `viaRoot`: partitioned tables are listed instead of their partitions. */
-export async function listTables(client: Client, viaRoot: boolean): Promise<TableName[]> {
-  const { rows } = await client.query<{ oid: string; schema: string; name: string }>(`
-    SELECT c.oid, n.nspname AS schema, c.relname AS name
+export async function listTables(
+  client: Client,
+  viaRoot: boolean,
+): Promise<(TableName & { isPartitioned: boolean })[]> {
+  const { rows } = await client.query<{ oid: string; schema: string; name: string; kind: string }>(`
+    SELECT c.oid, n.nspname AS schema, c.relname AS name, c.relkind AS kind
       FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
      WHERE ${viaRoot ? "c.relkind IN ('r', 'p') AND NOT c.relispartition" : "c.relkind = 'r'"}
        AND c.relpersistence = 'p' AND n.nspname NOT IN ('pg_catalog', 'information_schema')
      ORDER BY n.nspname, c.relname`);
-  return rows.map((row) => ({ ...row, oid: Number(row.oid) }));
+  return rows.map(({ oid, schema, name, kind }) => ({ oid: Number(oid), schema, name, isPartitioned: kind === "p" }));
 }
 
 /** Each partition with the partitioned table at the top of its tree. */

@@ -93,7 +93,9 @@ async function* readPieces(client: Client, { rules, context, viaRoot }: Snapshot
     const used = new Set([...key, ...value].map(({ index }) => index));
     const names = description.columns.map(({ name }) => name);
     const columns = names.filter((_, index) => used.has(index)).map(quoted);
-    const select = rules.snapshotSelect(table) ?? `SELECT ${columns.join(", ")} FROM ${sqlName(table)}`;
+    // The rows of an inheriting table are its own, as in the stream, and the lists may exclude it.
+    const from = `${table.isPartitioned ? "" : "ONLY "}${sqlName(table)}`;
+    const select = rules.snapshotSelect(table) ?? `SELECT ${columns.join(", ")} FROM ${from}`;
     await client.query(`DECLARE vitrine_snapshot NO SCROLL CURSOR FOR ${select}`);
     const text = `FETCH ${config["snapshot.fetch.size"]} FROM vitrine_snapshot`;
     for (;;) {
