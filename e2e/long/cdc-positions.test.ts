@@ -181,6 +181,24 @@ withProgram("postgres", (program) => {
       expect(await published(db)).toEqual(["b", "c", "d"]);
     });
 
+    test.each(["disabled", "no_tables"])("a connector in the mode %s keeps the tables that it reads", async (mode) => {
+      const db = await CdcDatabase.create(server, ...["a", "b"].map(table));
+      const first = await db.start(filtered("public.[ab]"));
+      await nextChanges(first, 2);
+      const other = await db.start({
+        ...filtered("public.b"),
+        "publication.autocreate.mode": mode,
+        name: mode,
+        "slot.name": mode,
+      });
+      expect(await nextChanges(other, 1)).toEqual(["r b 1"]);
+      await db.stop(first);
+      const changed = await db.start(filtered("public.a"), first.offsets);
+      expect(await db.changesOf(changed, "INSERT INTO a VALUES (2); INSERT INTO b VALUES (2)", 1)).toEqual(["c a 2"]);
+      expect(await published(db)).toEqual(["a", "b"]);
+      expect(await nextChanges(other, 1)).toEqual(["c b 2"]);
+    });
+
     test("a user's publication keeps its tables and comment, and the snapshot follows its partitions", async () => {
       const db = await CdcDatabase.create(
         server,

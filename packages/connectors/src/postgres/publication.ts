@@ -46,13 +46,29 @@ function claimsOf(comment: string | null): readonly Claim[] | null {
   }
 }
 
-/** The connectors that have used this slot, as far as publications record it. */
-export async function slotUsers(client: Client, slot: string): Promise<string[]> {
+async function allClaims(client: Client): Promise<Claim[]> {
   const { rows } = await client.query<{ comment: string | null }>(
     "SELECT obj_description(oid, 'pg_publication') AS comment FROM pg_publication",
   );
-  const claims = rows.flatMap(({ comment }) => claimsOf(comment) ?? []);
-  return claims.filter((claim) => claim.slot === slot).map(({ connector }) => connector);
+  return rows.flatMap(({ comment }) => claimsOf(comment) ?? []);
+}
+
+/** The connectors that have used this slot, as far as publications record it. */
+export async function slotUsers(client: Client, slot: string): Promise<string[]> {
+  return (await allClaims(client)).filter((claim) => claim.slot === slot).map(({ connector }) => connector);
+}
+
+/** Whether another slot may read the publication, whose claims are `others`, without having recorded its tables. */
+async function hasUnknownReader(client: Client, ownSlot: string, others: readonly Claim[]): Promise<boolean> {
+  const { rows } = await client.query<{ name: string }>(
+    `SELECT slot_name AS name FROM pg_replication_slots
+      WHERE plugin = 'pgoutput' AND database = current_database() AND slot_name <> $1`,
+    [ownSlot],
+  );
+  const known = new Set((await allClaims(client)).map(({ slot }) => slot));
+  return rows.some(
+    ({ name }) => !known.has(name) || others.some(({ slot, tables }) => slot === name && tables.length === 0),
+  );
 }
 
 /** Returns whether the changes of partitions are published as changes of their partitioned table. */
@@ -117,7 +133,8 @@ async function updateTables(client: Client, publication: PublicationRow, plan: P
       const released = new Set(claims?.find((claim) => claim.slot === slot)?.tables);
       claimed = wanted.map(({ oid }) => oid);
       for (const oid of [...claimed, ...others.flatMap((claim) => claim.tables)]) released.delete(oid);
-      const unused = isWritable ? tables.filter(({ oid }) => released.has(oid) && listed.has(oid)) : [];
+      const mayDrop = isWritable && released.size > 0 && !(await hasUnknownReader(client, slot, others));
+      const unused = mayDrop ? tables.filter(({ oid }) => released.has(oid) && listed.has(oid)) : [];
       await alter(client, name, "ADD", missing);
       await alter(client, name, "DROP", unused);
     } else if (missing.length > 0) {
