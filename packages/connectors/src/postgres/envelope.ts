@@ -2,7 +2,7 @@
 import type { ConnectValue, Schema, SchemaField } from "@vitrine/connect/plugin";
 import type { TableName, Transaction } from "./pgoutput.ts";
 import type { Row } from "./row-format.ts";
-import type { PostgresSourceConfig } from "./settings.ts";
+import { type PostgresSourceConfig, topicPrefix } from "./settings.ts";
 import { int64, logical } from "./value-kind.ts";
 
 const SNAPSHOT_MARKS = ["true", "first", "first_in_data_collection", "last_in_data_collection", "last"] as const;
@@ -85,7 +85,7 @@ const TRANSACTION: Schema = {
 };
 
 export function envelopeFormat(config: PostgresSourceConfig): EnvelopeFormat {
-  const { "topic.prefix": name, "database.dbname": db } = config;
+  const [name, db] = [topicPrefix(config), config["database.dbname"]];
   const struct = (rest: Readonly<Record<string, Schema>>) => (schemaName: string, row: Schema) =>
     ({ type: "struct", name: schemaName, version: 2, fields: fields({ before: row, after: row, ...rest }) }) as const;
   if (!config["extended.envelope.enabled"])

@@ -6,7 +6,7 @@ import { snapshotSelects } from "./capture-rules.ts";
 import { maskOf } from "./column-masks.ts";
 import { listFilter } from "./name-lists.ts";
 import { PostgresSourceTask } from "./postgres-task.ts";
-import { POSTGRES_SETTINGS, type PostgresSourceConfig } from "./settings.ts";
+import { POSTGRES_SETTINGS, type PostgresSourceConfig, topicPart, topicPrefix } from "./settings.ts";
 
 function validate(config: PostgresSourceConfig): SettingFault[] {
   const attempt = (setting: string, check: () => unknown): SettingFault[] => {
@@ -20,7 +20,10 @@ function validate(config: PostgresSourceConfig): SettingFault[] {
   const database = config["database.dbname"];
   const isIncluded = listFilter(config["database.include.list"], config["database.exclude.list"])(database);
   const excluded = `database.include.list or database.exclude.list excludes the database ${database}; remove the list`;
+  const prefix = topicPrefix(config);
+  const prefixProblem = prefix === "" ? "is required" : topicPart(prefix);
   return [
+    ...(prefixProblem === null ? [] : [{ setting: "topic.prefix", message: `topic.prefix ${prefixProblem}` }]),
     ...[...config["column.mask.with.N.chars"].keys()].flatMap((setting) => attempt(setting, () => maskOf(setting))),
     ...attempt("snapshot.select.statement.overrides", () => snapshotSelects(config)),
     ...(isIncluded ? [] : [{ setting: "database.dbname", message: excluded }]),

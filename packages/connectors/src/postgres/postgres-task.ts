@@ -10,7 +10,7 @@ import { envelopeFormat } from "./envelope.ts";
 import type { Relation } from "./pgoutput.ts";
 import { type LogPosition, offsetOf, positionOf } from "./position.ts";
 import { type Session, openSession } from "./session.ts";
-import type { PostgresSourceConfig } from "./settings.ts";
+import { type PostgresSourceConfig, topicPrefix } from "./settings.ts";
 import { tableShape } from "./table-shape.ts";
 
 /** A position that moves without records is stored at most this often. */
@@ -43,7 +43,7 @@ export class PostgresSourceTask implements SourceTask {
 
   async start(context: SourceContext): Promise<void> {
     const config = this.#config;
-    const { "topic.prefix": prefix, "snapshot.mode": mode } = config;
+    const [prefix, mode] = [topicPrefix(config), config["snapshot.mode"]];
     const names = { connectorLogicalName: prefix, taskId: "0", connectorName: "postgresql", runId: randomUUID() };
     const headers = Object.entries(config["extended.headers.enabled"] ? names : {}).map(([name, value]) => ({
       key: `__debezium.context.${name}`,

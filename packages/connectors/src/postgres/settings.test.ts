@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { captureRules } from "./capture-rules.ts";
 import { positionOf } from "./position.ts";
 import { postgresSource } from "./postgres-source.ts";
+import { topicPrefix } from "./settings.ts";
 
 const REQUIRED = { "database.hostname": "db", "database.user": "u", "database.dbname": "shop", "topic.prefix": "p" };
 const parse = (settings: Readonly<Record<string, string>>) =>
@@ -32,6 +33,15 @@ test("IO56 a list is split only at commas between expressions, which match whole
   const { config } = parse({ "table.include.list": String.raw`s\.a{1,2}, s\.b{1,2} ,s\.[,(]x,s\.c\,d` });
   const isCaptured = (name: string) => captureRules(config).isCaptured({ oid: 1, schema: "s", name });
   expect(["aa", "BB", "aaa", ",x", "(x", "c,d", "c"].filter(isCaptured)).toEqual(["aa", "BB", ",x", "(x", "c,d"]);
+});
+
+test("database.server.name stands in for topic.prefix, and one of them is required", async () => {
+  const { "topic.prefix": _prefix, ...rest } = REQUIRED;
+  const configOf = (own: object) =>
+    parseSettings(postgresSource.config, new Map(Object.entries({ ...rest, ...own }))).config;
+  expect(topicPrefix(configOf({ "database.server.name": "old" }))).toBe("old");
+  expect(topicPrefix(configOf({ "database.server.name": "old", "topic.prefix": "new" }))).toBe("new");
+  expect(await postgresSource.validate!(configOf({}))).toMatchObject([{ setting: "topic.prefix" }]);
 });
 
 test("IO58 an offset of the previous release is read, and one in another form is rejected", () => {

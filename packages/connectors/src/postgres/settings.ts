@@ -14,7 +14,7 @@ const file = (doc: string) => ({ type: "string", doc, default: null }) as const;
 const batchSize = (doc: string) =>
   ({ type: "int", doc, default: 2048, min: 1, max: 100_000, importance: "low" }) as const;
 const renamed = (name: string) => unsupportedSetting(`use ${name}`);
-const topicPart = (value: string) =>
+export const topicPart = (value: string) =>
   /^[\w.-]+$/.test(value) ? null : "may have letters, digits, dots, hyphens and underscores";
 
 const CONNECTION = {
@@ -39,8 +39,15 @@ const CONNECTION = {
   "topic.prefix": {
     type: "string",
     doc: "First part of each topic name, before schema and table. Offsets are stored under it.",
+    default: null,
     importance: "high",
     check: topicPart,
+  },
+  "database.server.name": {
+    type: "string",
+    doc: "The name of topic.prefix in Debezium 1.",
+    default: null,
+    hidden: true,
   },
 } as const satisfies SettingDefs;
 
@@ -210,3 +217,6 @@ const UNSUPPORTED = {
 export const POSTGRES_SETTINGS = { ...CONNECTION, ...SELECTION, ...REPLICATION, ...FORMAT, ...UNSUPPORTED } as const;
 
 export type PostgresSourceConfig = ConfigOf<typeof POSTGRES_SETTINGS>;
+
+export const topicPrefix = (config: PostgresSourceConfig): string =>
+  config["topic.prefix"] ?? config["database.server.name"] ?? "";

@@ -8,7 +8,7 @@ import { columnKind } from "./column-kind.ts";
 import type { ColumnMask } from "./column-masks.ts";
 import type { TableName } from "./pgoutput.ts";
 import type { Field } from "./row-format.ts";
-import type { PostgresSourceConfig } from "./settings.ts";
+import { type PostgresSourceConfig, topicPrefix } from "./settings.ts";
 import { UnrepresentableValue, type ValueKind, textKind } from "./value-kind.ts";
 
 export interface TableShape {
@@ -45,7 +45,7 @@ export function tableShape(table: TableDescription, rules: CaptureRules, config:
     throw new Error(
       `two columns of ${qualifiedName(table)} become the field ${clash.name}; use field.name.adjustment.mode=avro_unicode`,
     );
-  const parts = [config["topic.prefix"], table.schema, table.name];
+  const parts = [topicPrefix(config), table.schema, table.name];
   const topic = parts.join(config["topic.delimiter"]).replaceAll(/[^\w.-]/g, "_");
   return {
     table,
