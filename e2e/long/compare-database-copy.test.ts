@@ -1,6 +1,6 @@
 /**
  * PostgreSQL → CDC source → topics → JDBC sinks → PostgreSQL and SQLite, on a real cluster and with each kind of
- * converter. After a seeded workload, DDL and restarts, every copy must equal its source table.
+ * converter. After a seeded workload, DDL, restarts and a crash, every copy must equal its source table.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -58,6 +58,12 @@ withProgram("postgres", (program) => {
 
   const copyOf = (format: string, kind: Copy["kind"]): Copy =>
     kind === "sqlite" ? { kind, path: join(directory, `${format}.db`) } : { kind, schema: `${format}_${kind}` };
+
+  async function openClient(): Promise<void> {
+    client = new pg.Client({ host: "127.0.0.1", port: server.port, user: "vitrine", database: "postgres" });
+    await client.connect();
+    await client.query("SET search_path = shop, public; SET timezone = 'UTC'");
+  }
 
   async function run(statements: readonly string[]): Promise<void> {
     for (const statement of statements)
@@ -152,9 +158,8 @@ withProgram("postgres", (program) => {
     connect = new ConnectClient(cluster.ready.connect);
     // Values that their schema cannot hold, such as a decimal NaN, arrive as text with a schema of their own.
     await fetch(`${cluster.ready.schema_registry.replace(/\/$/, "")}/config`, json("PUT", { compatibility: "NONE" }));
-    client = new pg.Client({ host: "127.0.0.1", port: server.port, user: "vitrine", database: "postgres" });
-    await client.connect();
-    await run([TYPE_SETUP, "CREATE SCHEMA shop; SET search_path = shop, public; SET timezone = 'UTC'", ...TABLES]);
+    await openClient();
+    await run([`SET LOCAL search_path = public; ${TYPE_SETUP}`, "CREATE SCHEMA shop", ...TABLES]);
     const listed = await client.query<{ name: string }>(
       "SELECT tablename AS name FROM pg_tables WHERE schemaname = 'shop'",
     );
@@ -174,6 +179,18 @@ withProgram("postgres", (program) => {
     for (const name of connectors) await connect.ask("PUT", `/connectors/${name}/stop`);
     await untilStreaming(0);
     await run([...DDL_WHILE_BEHIND, ...changes(random, CHANGES_PER_PHASE)]);
+    // PostgreSQL crashes while the sources catch up. The sinks are stopped: a repeated commit can violate a unique key.
+    for (const name of CONVERTERS.keys()) await connect.ask("PUT", `/connectors/${name}/resume`);
+    await untilStreaming(CONVERTERS.size);
+    await client.end();
+    await server.end("SIGKILL");
+    // It does not start until the old server's processes have exited.
+    await waitFor(() => server.start().then(() => true), {
+      what: "PostgreSQL to recover",
+      timeoutMs: 120_000,
+      everyMs: 250,
+    });
+    await openClient();
     for (const name of connectors) await connect.ask("PUT", `/connectors/${name}/resume`);
     await untilStreaming(CONVERTERS.size);
     await run(changes(random, CHANGES_PER_PHASE));
