@@ -16,8 +16,9 @@ export class RowWriter {
     this.#moved = moved;
   }
 
-  /** `isDeletedLater`: whether a change that has already arrived deletes the row of this step. */
-  async write(steps: readonly RowStep[], isDeletedLater: (step: RowStep) => boolean): Promise<void> {
+  /** Returns the steps that were not applied, because their values are unavailable and no row has them. */
+  async write(steps: readonly RowStep[]): Promise<ReadonlySet<RowStep>> {
+    const missing = new Set<RowStep>();
     await this.#database.begin();
     try {
       for (let from = 0, to = 1; from < steps.length; from = to++) {
@@ -25,7 +26,7 @@ export class RowWriter {
         if (isBatchable(step)) {
           while (to < steps.length && isBatchable(steps[to]!) && haveSameStatement(step, steps[to]!)) to += 1;
           await this.#writeBatch(steps.slice(from, to));
-        } else if (!(await this.#writeOne(step)) && !isDeletedLater(step)) throw unavailableError(step);
+        } else if (!(await this.#writeOne(step))) missing.add(step);
       }
       await this.#database.execute("COMMIT");
     } catch (error) {
@@ -36,6 +37,7 @@ export class RowWriter {
     for (const step of steps)
       if (step.otherKey !== null && step.type !== "delete")
         this.#moved.delete(rowId(step.table, [...step.otherKey, ...keyOf(step)]));
+    return missing;
   }
 
   async #writeBatch(steps: readonly RowStep[]): Promise<void> {
@@ -61,7 +63,7 @@ export class RowWriter {
         await this.#writeBatch([{ ...step, columns: [...step.columns, ...kept], values }]);
         return true;
       }
-      if (type === "insert") return false;
+      if (type === "insert") throw unavailableError(step);
       // An upsert would violate the NOT NULL of a kept column even if the row exists.
       if (await this.#update(step, keyOf(step))) return true;
       // The two halves of a key change are in different partitions, and this one arrived first.
@@ -128,7 +130,7 @@ function withDistinctKeys(steps: readonly RowStep[]): SqlRow[][] {
   return groups.map((group) => [...group.values()]);
 }
 
-function unavailableError({ kept }: RowStep): Error {
+export function unavailableError({ kept }: RowStep): Error {
   return new RecordError(
     `the change does not carry the unchanged large values of ${nameList(kept)}, and no row has them; ` +
       "copy the row first with a snapshot, or set REPLICA IDENTITY FULL on the source table",

@@ -9,10 +9,11 @@ import type {
 } from "@vitrine/connect/plugin";
 import { type Database, quoted } from "../database.ts";
 import { classifyError, databaseError, openDatabase } from "../open-database.ts";
+import { MissingRows, type Waiting } from "./missing-rows.ts";
 import { MovedRows } from "./moved-rows.ts";
 import { type RowChange, rowChange } from "./row-change.ts";
-import { type RowStep, keyOf, rowId, rowStep } from "./row-step.ts";
-import { RowWriter } from "./row-writer.ts";
+import { type RowStep, rowStep } from "./row-step.ts";
+import { RowWriter, unavailableError } from "./row-writer.ts";
 import { RecordError, type SinkOptions } from "./sink-options.ts";
 import { type Planned, inSourceOrder, isKeyChange, partitionId, splitAtUnpaired } from "./source-order.ts";
 import { TableShapes } from "./table-shapes.ts";
@@ -33,6 +34,7 @@ const ORDER_HINT =
 export class JdbcSinkTask implements SinkTask {
   readonly #options: SinkOptions;
   readonly #moved = new MovedRows();
+  readonly #missing = new MissingRows();
   /** Written or reported before a transient error interrupted their call, which the runtime repeats. */
   readonly #finished = new WeakSet<SinkRecord>();
   /** Only a single task that applies deletes is sure to get both halves of a key change. */
@@ -63,12 +65,17 @@ export class JdbcSinkTask implements SinkTask {
       }
     }
     await this.#writeReady(planned, this.#held.length >= HELD_RECORDS_MAX);
+    // Without deletes there is nothing to wait for.
+    await this.#reject(this.#options.deletes === "apply" ? this.#missing.overdue() : this.#missing.waiting);
   }
 
   async commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]> {
     if (performance.now() - this.#heldSinceMs >= HOLD_MAX_MS) await this.#writeReady([], true);
+    await this.#reject(this.#missing.overdue());
+    // Within a partition, the waiting records precede the held ones.
+    const unfinished = [...this.#missing.waiting, ...this.#held];
     return offsets.map((next) => {
-      const first = this.#held.find(({ record }) => partitionId(record.original) === partitionId(next));
+      const first = unfinished.find(({ record }) => partitionId(record.original) === partitionId(next));
       return first === undefined ? next : { ...next, offset: first.record.original.offset };
     });
   }
@@ -76,6 +83,10 @@ export class JdbcSinkTask implements SinkTask {
   async close(partitions: readonly ClosedPartition[]): Promise<void> {
     // Records of a deleted topic cannot be read again.
     if (partitions.some(({ deleted }) => deleted)) await this.#writeReady([], true);
+    const waitingIn = (one: ClosedPartition) =>
+      this.#missing.waiting.filter(({ record }) => partitionId(record.original) === partitionId(one));
+    await this.#reject(partitions.filter(({ deleted }) => deleted).flatMap(waitingIn));
+    for (const one of partitions.flatMap(waitingIn)) this.#missing.remove(one);
     const closed = new Set(partitions.map(partitionId));
     this.#held = this.#held.filter(({ record }) => !closed.has(partitionId(record.original)));
   }
@@ -99,40 +110,39 @@ export class JdbcSinkTask implements SinkTask {
   async #writeAll(given: readonly Planned[]): Promise<void> {
     const target = (this.#target ??= await this.#connect());
     const planned = given.some(isKeyChange) ? inSourceOrder(given) : given;
-    if ((await this.#write(target, planned, () => planned)) === null) return;
+    if ((await this.#write(target, planned)) === null) return;
     // A table may have changed, or one record is at fault: write them one by one to find it.
     target.shapes.forget();
-    const ordered = inSourceOrder(given);
-    for (const [index, one] of ordered.entries()) {
-      const rejection = await this.#write(target, [one], () => ordered.slice(index));
+    for (const one of inSourceOrder(given)) {
+      const rejection = await this.#write(target, [one]);
       if (rejection === null) this.#finished.add(one.record);
       else await this.#report(one.record, rejectionOf(one.change, rejection));
     }
   }
 
-  /** Returns the error if a record is at fault, and throws any other. `pending` begins with `planned`. */
-  async #write(target: Target, planned: readonly Planned[], pending: () => readonly Planned[]): Promise<Error | null> {
+  async #reject(waiting: readonly Waiting[]): Promise<void> {
+    for (const one of waiting) {
+      const reason = unavailableError(one.step).message;
+      await this.#report(one.record, new Error(`the table ${one.step.table.sqlName} rejected the record: ${reason}`));
+      this.#missing.remove(one);
+    }
+  }
+
+  /** Returns the error if a record is at fault, and throws any other. */
+  async #write(target: Target, planned: readonly Planned[]): Promise<Error | null> {
     const { shapes, writer } = target;
     const { address } = this.#options.connection;
     try {
       const steps: RowStep[] = [];
-      const positions: number[] = [];
-      for (const [index, { record, change }] of planned.entries()) {
+      const records: SinkRecord[] = [];
+      for (const { record, change } of planned) {
         const table = shapes.known(change) ?? (await shapes.prepare(change));
         if (table === null) continue;
         steps.push(rowStep(change, record.topic, table, this.#options));
-        positions.push(index);
+        records.push(record);
       }
-      // After a crash, an update is replayed although its row was deleted afterwards.
-      const isDeletedLater = (step: RowStep) => {
-        const [own, ...later] = pending().slice(positions[steps.indexOf(step)]);
-        return later.some(({ record, change }) => {
-          if (change.type === "write" || change.table !== own!.change.table) return false;
-          const key = keyOf(rowStep(change, record.topic, step.table, this.#options));
-          return change.type === "truncate" || rowId(step.table, key) === rowId(step.table, keyOf(step));
-        });
-      };
-      await writer.write(steps, isDeletedLater);
+      const missing = await writer.write(steps);
+      for (const [index, step] of steps.entries()) this.#missing.track(records[index]!, step, missing.has(step));
       return null;
     } catch (error) {
       if (error instanceof RecordError || classifyError(address, error) === "record") return error as Error;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type ConnectValue, parseJson, type Schema } from "@vitrine/connect/plugin";
 import { startSink } from "@vitrine/connect/testing";
 import SqliteFile from "better-sqlite3";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { documented } from "../../../test/documented.ts";
 import { type TestRecord, describeSinkContract } from "../../connector.contract.ts";
 import { UNAVAILABLE } from "../../unavailable-value.ts";
@@ -212,9 +212,16 @@ test.each(["delete", "create"])("IO46 a key change keeps large values if its %s 
   expect(rowsOf(path(), "SELECT * FROM orders")).toEqual([{ id: 2, large: "large" }]);
 });
 
-test("IO46 an unavailable value that no row has is rejected, unless the row is deleted next", async () => {
+test("IO46 an unavailable value that no row has waits uncommitted, and is rejected unless the row is deleted", async () => {
+  const clock = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => clock.mockRestore());
   const sink = await sinkFor();
-  await sink.put([event("u", 1, UNAVAILABLE), event("u", 2, UNAVAILABLE), event("d", 1, null)]);
+  await sink.put([event("u", 1, UNAVAILABLE), event("u", 2, UNAVAILABLE)]);
+  expect(await sink.commit()).toMatchObject([{ offset: 0 }]);
+  await sink.put([event("u", 1, UNAVAILABLE), event("d", 1, null)]);
+  expect([await sink.commit(), sink.reported]).toMatchObject([[{ offset: 1 }], []]);
+  clock.mockReturnValue(30_000);
+  expect(await sink.commit()).toMatchObject([{ offset: 4 }]);
   await sink.stop();
   expect(sink.reported).toMatchObject([
     { record: { original: { offset: 1 } }, error: { message: expect.stringContaining("IDENTITY FULL") as string } },
