@@ -13,7 +13,7 @@ export interface Cell {
   readonly type: FieldType | null;
   readonly value: ConnectValue;
   /** The value as the record has it, if a type header decoded it. */
-  readonly encoded?: ConnectValue;
+  readonly encoded?: ConnectValue | undefined;
 }
 
 export interface RowChange {
