@@ -16,6 +16,9 @@ interface Mismatch {
   readonly protoc?: unknown;
 }
 
+/** protoc reads options last, so it found nothing else wrong before. */
+const UNDEFINED_OPTION = /Option "\([^)]*\)" (?:unknown|is resolved to)/;
+
 const REFERENCES = Object.entries(IMPORTS).map(([name, text]) => ({ name, text }));
 
 /** The schema, or why registering it fails. */
@@ -39,7 +42,9 @@ export async function compareFiles(
     const [ours, theirs] = [parse(file), compiled[imports.length + at]!];
     if (typeof ours !== "string" && "descriptors" in theirs)
       return [{ file, schema: ours, expected: firstOfSet(theirs.descriptors) }];
-    if (typeof ours !== "string") mismatches.push({ file, what: "accepted", protoc: theirs });
+    const isOption = "error" in theirs && UNDEFINED_OPTION.test(theirs.error.trim().split("\n").at(-1)!);
+    if (typeof ours !== "string")
+      mismatches.push({ file, what: isOption ? "undefined option" : "accepted", protoc: theirs });
     else if ("descriptors" in theirs) mismatches.push({ file, what: "rejected", ours });
     return [];
   });

@@ -41,6 +41,36 @@ test.each([
   expect(await registry.call("POST", "/subjects/copy/versions", { ...content, id: 7 })).toEqual([200, { id: 7 }]);
 });
 
+test.each([
+  ['option (acme.owner) = { team: "a" };', '(acme.owner) = { team : "a" }'],
+  ["int32 a = 1 [(validate.rules).int32.gt = -1];", "(validate.rules).int32.gt = -1"],
+  ['int32 a = 1 [(confluent.field_meta) = { doc: "x" }];', '(confluent.field_meta) = { doc : "x" }'],
+])("SR53 %s registers without an import, and is retained", async (members, printed) => {
+  const registry = new MemoryRegistry();
+  const content = body(proto(`message M { ${members} }`));
+  expect(await registry.call("POST", "/subjects/s/versions", content)).toEqual([200, { id: 1 }]);
+  const [, stored] = (await registry.call("GET", "/schemas/ids/1")) as [number, { schema: string }];
+  expect(stored.schema).toContain(printed);
+  await expectFound(registry, body(stored.schema), 1);
+});
+
+test("SR50 Confluent's decimal is imported under both of its names", async () => {
+  const imports = 'import "confluent/types/decimal.proto"; import "confluent/type/decimal.proto";';
+  const content = body(proto(`${imports} message M { confluent.type.Decimal sum = 1; }`));
+  expect(await new MemoryRegistry().call("POST", "/subjects/s/versions", content)).toEqual([200, { id: 1 }]);
+});
+
+test("SR6 a direct reference takes precedence over an indirect one of the same name", async () => {
+  const registry = new MemoryRegistry();
+  const money = (subject: string) => ({ name: "money.proto", subject, version: 1 });
+  store(registry, "old", 1, body(proto("message Money {}")));
+  store(registry, "new", 2, body(proto("message Money {} message Tax {}")));
+  store(registry, "line", 3, body(proto('import "money.proto"; message Line { Money sum = 1; }'), [money("old")]));
+  const bill = proto('import "line.proto"; import "money.proto"; message Bill { Line line = 1; Tax tax = 2; }');
+  const references = [{ name: "line.proto", subject: "line", version: 1 }, money("new")];
+  expect(await registry.call("POST", "/subjects/s/versions", body(bill, references))).toEqual([200, { id: 4 }]);
+});
+
 test.each(["", "?normalize=true"])("SR57 a file finds what an earlier release stored of it %s", async (query) => {
   const registry = new MemoryRegistry();
   const stored = "message M {\n  optional string c = 3;\n  oneof o {\n    int32 a = 1;\n  }\n}\n";

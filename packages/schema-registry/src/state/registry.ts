@@ -47,9 +47,8 @@ export class Registry {
   sourceOf(context: string, content: SchemaContent): SchemaSource | string {
     const known = this.#sources.get(content);
     if (known !== undefined) return known;
-    const found: ResolvedReference[] = [];
-    const missing = this.#collect(context, content.references, found, new Set());
-    if (missing !== null) return missing;
+    const found = this.#resolve(context, content.references);
+    if (typeof found === "string") return found;
     const source = schemaSource(content.type, content.text, found);
     this.#sources.set(content, source);
     return source;
@@ -136,26 +135,31 @@ export class Registry {
     return Map.groupBy(names as readonly string[], (name) => this.behindAlias(name));
   }
 
-  /** Puts what is referred to into `found`, what that needs before it; the sentence says what is missing. */
-  #collect(
-    context: string,
-    references: readonly SchemaReference[],
-    found: ResolvedReference[],
-    seen: Set<string>,
-  ): string | null {
-    for (const { name, subject, version } of references) {
-      if (seen.has(name)) continue;
-      seen.add(name);
-      const at = subjectIn(context, subject);
-      const row = this.state.version(at, version);
-      if (row === undefined) return `it refers to version ${version} of ${at} as ${name}, which does not exist`;
-      if (seen.size > REFERENCES_MAX) return `it refers to more than ${REFERENCES_MAX} schemas`;
-      const content = this.contentOf(row);
-      const missing = this.#collect(contextOf(at), content.references, found, seen);
-      if (missing !== null) return missing;
+  /** All references, each after its own; or what is missing. Of those with the same name, the nearest one counts. */
+  #resolve(context: string, references: readonly SchemaReference[]): readonly ResolvedReference[] | string {
+    const contents = new Map<string, SchemaContent>();
+    const queue = [{ context, references }];
+    for (const next of queue)
+      for (const { name, subject, version } of next.references) {
+        if (contents.has(name)) continue;
+        const at = subjectIn(next.context, subject);
+        const row = this.state.version(at, version);
+        if (row === undefined) return `it refers to version ${version} of ${at} as ${name}, which does not exist`;
+        if (contents.size === REFERENCES_MAX) return `it refers to more than ${REFERENCES_MAX} schemas`;
+        const content = this.contentOf(row);
+        contents.set(name, content);
+        queue.push({ context: contextOf(at), references: content.references });
+      }
+    const found: ResolvedReference[] = [];
+    const add = ({ name }: SchemaReference) => {
+      const content = contents.get(name);
+      if (content === undefined) return;
+      contents.delete(name);
+      content.references.forEach(add);
       found.push({ name, text: content.text });
-    }
-    return null;
+    };
+    references.forEach(add);
+    return found;
   }
 }
 

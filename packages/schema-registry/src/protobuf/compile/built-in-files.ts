@@ -141,5 +141,7 @@ export const COMMON: ReadonlyMap<string, string> = new Map([
     "confluent/type/decimal.proto",
     file("confluent.type", [], message("Decimal", "bytes value", "uint32 precision", "int32 scale")),
   ],
+  // Its name in Confluent's Python client.
+  ["confluent/types/decimal.proto", file("confluent.type", [], 'import public "confluent/type/decimal.proto";')],
   ["confluent/type/variant.proto", file("confluent.type", [], message("Variant", "bytes metadata", "bytes value"))],
 ]);

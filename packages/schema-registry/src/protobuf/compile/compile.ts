@@ -29,6 +29,8 @@ interface LinkedFile {
 /** The name in served descriptors; a schema has no file name of its own. */
 const OWN_NAME = "schema.proto";
 
+const CONFLUENT_META = "confluent/meta.proto";
+
 const ignore: Report = () => {};
 const NO_EXTENSIONS: OptionNames = { extension: () => undefined, message: () => undefined };
 
@@ -95,7 +97,8 @@ class Imports {
     const forTypes = this.#visible(proto.dependency);
     const symbolsWith = (files: readonly LinkedFile[]) => new VisibleSymbols([table, ...files.map((one) => one.table)]);
     link(proto, symbolsWith(forTypes), new Set(forTypes.flatMap((file) => localTypesOf(file.proto))), report);
-    const symbols = symbolsWith(this.#visible(imported));
+    const files = this.#visible(imported);
+    const symbols = symbolsWith(this.#needsMeta(source, table) ? [...files, this.#load(CONFLUENT_META)] : files);
     // Built-in options decide how fields are encoded, so they are needed before custom ones can be read.
     interpretAll(source, NO_EXTENSIONS, ignore);
     this.files.set(proto.name, { proto, table });
@@ -106,6 +109,13 @@ class Imports {
     // The library adds the imports of a root in reverse order, and does not sort shared imports itself.
     const root = create(FileDescriptorProtoSchema, { dependency: [...this.files.keys()].toReversed() });
     return createFileRegistry(root, (name) => this.files.get(name)?.builtIn ?? this.files.get(name)?.proto);
+  }
+
+  /** Confluent's Java tools write options such as `(confluent.field_meta)` without importing them. */
+  #needsMeta({ options }: SourceFile, table: SymbolTable): boolean {
+    const others = [...this.files.values()].filter(({ proto }) => proto.name !== CONFLUENT_META);
+    if ([table, ...others.map((file) => file.table)].some((one) => one.has(".confluent.Meta"))) return false;
+    return [...options.values()].flat().some(({ name }) => /^\.?confluent\.\w+_meta$/.test(name[0]!.namePart));
   }
 
   #visible(names: readonly string[]): readonly LinkedFile[] {

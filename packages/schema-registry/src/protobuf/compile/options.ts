@@ -58,13 +58,18 @@ export function* optionSites(file: FileDescriptorProto): Iterable<OptionSite> {
     yield* sites(method, MethodOptionsSchema, Target.TARGET_TYPE_METHOD, `${root}.${name}`);
 }
 
-/** Sets the options of the site. An invalid one is reported and retained as an uninterpreted option. */
+/**
+ * Sets the options of the site. An invalid one is reported and retained as an uninterpreted option. A custom option
+ * whose definition is not imported is only retained (SR53).
+ */
 export function interpretOptions(site: OptionSite, written: readonly Option[], names: OptionNames, report: Report) {
   const fields = new Fields(site.type);
   const invalid: UninterpretedOption[] = [];
   for (const option of written)
     try {
-      setOption(fields, option, site.scope, names);
+      const { isExtension, namePart } = option.name[0]!;
+      if (isExtension && names.extension(site.scope, namePart) === undefined) invalid.push(uninterpreted(option));
+      else setOption(fields, option, site.scope, names);
     } catch (error) {
       if (!(error instanceof ProtoError)) throw error;
       report(error.message.replace(": ", `: option ${optionName(option)}: `));
