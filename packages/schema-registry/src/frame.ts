@@ -38,7 +38,7 @@ export function frameOf(bytes: Uint8Array, header: Uint8Array | null): Frame | n
 
 function idIn(bytes: Uint8Array): number | null {
   if (bytes.length < ID_BYTES || bytes[0] !== MAGIC_ID) return null;
-  return new DataView(bytes.buffer, bytes.byteOffset).getUint32(1) || null;
+  return ((bytes[1]! << 24) | (bytes[2]! << 16) | (bytes[3]! << 8) | bytes[4]!) >>> 0 || null;
 }
 
 /** `schema`: an id, or a GUID. */

@@ -39,7 +39,8 @@ export async function withSchemaOf(
     const keys = keyWriter === null ? [] : await encodeInputs(keyWriter, keyInputs, infers);
     const values = valueWriter === null ? [] : await encodeInputs(valueWriter, valueInputs, infers);
     return records.map(({ record }, at) => {
-      const [key = null, value = null] = [keys[at], values[at]];
+      const key = keys[at] ?? null;
+      const value = values[at] ?? null;
       if (key !== null && "fault" in key)
         return new ProblemError(encodingProblem({ ...key, fault: `key: ${key.fault}` }));
       if (value !== null && "fault" in value) return new ProblemError(encodingProblem(value));
@@ -55,7 +56,8 @@ type Input = { readonly json: string; readonly isCells: boolean } | { readonly f
 function inputOf(bytes: Uint8Array | null, isCells: boolean): Input {
   if (bytes === null) return null;
   if (!isUtf8(bytes)) return { fault: "the JSON is not valid UTF-8" };
-  return { json: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString(), isCells };
+  const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  return { json: buffer.toString(), isCells };
 }
 
 /** A key from `?key=` or from a CSV column is text, and takes its type from the schema. */
@@ -174,12 +176,12 @@ export function encodeEach<Piece>(source: StreamSource<Piece>, withSchema: WithS
         return error as Error;
       }
     });
-    const records = parsed.flatMap((one) => (one === null || one instanceof Error ? [] : one));
+    const records = parsed.filter((one): one is NonNullable<Parsed> => one !== null && !(one instanceof Error));
     const results = (await withSchema(records)).values();
     return parsed.map((one) => {
       if (one === null || one instanceof Error) return one;
       const record = results.next().value!;
-      return record instanceof ProblemError ? record : { ...one, record };
+      return record instanceof ProblemError ? record : { record, partition: one.partition };
     });
   };
   return {

@@ -45,7 +45,7 @@ export function isMembers(value: AvroInput): value is AvroMembers {
   return !(value instanceof Uint8Array || value instanceof Numeral || value instanceof ScaledBytes);
 }
 
-const MAY_BE_ROUNDED = /[\d.]{16}|\d[eE][+-]?\d{3}/;
+const MAY_BE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
 
 /** Throws SyntaxError as `JSON.parse` does. */
 export function parseAvroInput(json: string): AvroInput {

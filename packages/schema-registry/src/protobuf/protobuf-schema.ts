@@ -10,13 +10,14 @@ import {
   type SchemaMatch,
   ValueFault,
 } from "../words.ts";
+import { rethrowIfOutOfSteps } from "../work/bounded.ts";
 import { compile, type CompiledFile, isDescriptor } from "./compile/compile.ts";
 import { validate } from "./compile/validate.ts";
 import { protobufDifferences } from "./differences.ts";
 import { formerLayout, messagePositions, sorted, withMapEntries } from "./print/layouts.ts";
 import { printProto } from "./print/print.ts";
 import { ProtoError } from "./source/tokens.ts";
-import { type Fields, ValueError } from "./values/fields.ts";
+import { type Fields, indexOf, ValueError } from "./values/fields.ts";
 import { fieldsFromJson } from "./values/from-json.ts";
 import { readIndexes, writeIndexes } from "./values/message-indexes.ts";
 import { fieldsToJson } from "./values/to-json.ts";
@@ -117,8 +118,11 @@ export class ProtobufSchema implements ParsedSchema {
     const extension = types.getExtension("confluent.field_meta");
     if (options === undefined || extension?.message === undefined) return new Map();
     const meta = decodeFields(FieldOptionsSchema, toBinary(FieldOptionsSchema, options), types).get(extension);
-    const json = meta === undefined ? {} : fieldsToJson(meta as Fields, types);
-    return new Map(Object.entries((json as { readonly params?: Record<string, string> }).params ?? {}));
+    const params = indexOf(extension.message).byName.get("params");
+    // Not through `fieldsToJson`: it may run out of steps, and callers cache what they build from this.
+    const entries = params?.fieldKind === "map" ? (meta as Fields | undefined)?.entries.get(params) : undefined;
+    const textOf = (item: unknown) => (item instanceof Uint8Array ? Buffer.from(item).toString() : "");
+    return new Map(entries?.map(({ key, item }) => [textOf(key), textOf(item)]));
   }
 
   /** SR55 */
@@ -127,7 +131,8 @@ export class ProtobufSchema implements ParsedSchema {
     const decode = (type: DescMessage) => decodeFields(type, payload, this.#compiled.types);
     if (types[0] === undefined)
       throw new ValueError("the message indexes name a message that the schema does not have");
-    const fitting = types.length === 1 ? [] : types.map((type) => attempt(() => decode(type)));
+    if (types.length === 1) return decode(types[0]);
+    const fitting = types.map((type) => attempt(() => decode(type)));
     return fitting.find((read): read is Fields => "unknown" in read && read.unknown.length === 0) ?? decode(types[0]);
   }
 
@@ -159,6 +164,7 @@ function attempt<Result>(convert: () => Result): Result | ValueFault {
   try {
     return convert();
   } catch (error) {
+    rethrowIfOutOfSteps(error);
     return new ValueFault(messageOf(error));
   }
 }

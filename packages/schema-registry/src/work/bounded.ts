@@ -20,15 +20,27 @@ export function spend(steps: number): void {
 
 /** `work` may run twice. Throws what `onUnfinished` returns if it exceeds the budget or the machine is too busy. */
 export function bounded<Result>(work: () => Result, onUnfinished: Parameters<typeof timed>[1]): Result {
-  stepsLeft = UNTIMED_STEPS;
+  let result!: Result;
+  return withinSteps(UNTIMED_STEPS, () => void (result = work())) ? result : timed(work, onUnfinished);
+}
+
+/** Whether `work` finished; it is abandoned when it has spent more than `steps`. */
+export function withinSteps(steps: number, work: () => void): boolean {
+  stepsLeft = steps;
   try {
-    return work();
+    work();
+    return true;
   } catch (error) {
     if (error !== NEEDS_TIMER) throw error;
+    return false;
   } finally {
     stepsLeft = null;
   }
-  return timed(work, onUnfinished);
+}
+
+/** For a handler that catches everything else. */
+export function rethrowIfOutOfSteps(error: unknown): void {
+  if (error === NEEDS_TIMER) throw error;
 }
 
 /** The same for work that does not count its steps. */

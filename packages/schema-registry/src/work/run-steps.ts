@@ -3,12 +3,16 @@ import { truncated } from "../error-size.ts";
 import { parseSchemaText } from "../formats.ts";
 import type { RunTask } from "../state/inspected-schema.ts";
 import type { ParsedSchema } from "../words.ts";
+import { rethrowIfOutOfSteps, withinSteps } from "./bounded.ts";
 import type { SchemaSource } from "./schema-source.ts";
 import { type TaskName, TASKS } from "./tasks.ts";
 import { interruptAfter } from "./time-limit.ts";
 
 /** No further step is started after this time. */
 const SLICE_MS = 10;
+/** A value up to this size starts without a timer, which costs as much as a hundred of them. */
+const UNTIMED_MAX_BYTES = 4_096;
+const UNTIMED_STEPS = 10_000;
 const PARSED_MAX = 2_000;
 const PARSED_MAX_CHARS = 32 * 1024 * 1024;
 
@@ -33,17 +37,24 @@ const parsed = new Map<string, { readonly schema: ParsedSchema | string; readonl
 
 export function runSteps(steps: readonly Step[], limitMs: number): Slice {
   const outputs: object[] = [];
+  const untilMs = performance.now() + SLICE_MS;
+  const hasNext = () => outputs.length < steps.length && (outputs.length === 0 || performance.now() <= untilMs);
+  const runNext = () => void outputs.push(runStep(steps[outputs.length]!));
+  while (isCounted(steps[outputs.length]) && withinSteps(UNTIMED_STEPS, runNext))
+    if (!hasNext()) return { outputs, interruptedAfterMs: null };
   const usedMs = interruptAfter(limitMs, () => {
-    const untilMs = performance.now() + SLICE_MS;
-    for (const step of steps) {
-      outputs.push(runStep(step));
-      if (performance.now() > untilMs) break;
-    }
+    while (hasNext()) runNext();
   });
   const interrupted = usedMs === null ? undefined : steps[outputs.length];
   if (interrupted === undefined) return { outputs, interruptedAfterMs: null };
   forget(interrupted);
   return { outputs, interruptedAfterMs: usedMs };
+}
+
+/** Encoders and decoders count their steps wherever time may grow faster than the value. Parsing a schema does not. */
+function isCounted(step: Step | undefined): boolean {
+  if (step?.task !== "encode" && step?.task !== "decode") return false;
+  return (step.input as string | Uint8Array).length <= UNTIMED_MAX_BYTES && parsed.has(step.schema.digest);
 }
 
 /** Without a time limit, for callers that have no event loop to protect. */
@@ -62,6 +73,7 @@ function runStep(step: Step): object {
     const output = TASKS[step.task](schema, step.input as never, other);
     return "fault" in output ? { fault: truncated(output.fault) } : output;
   } catch (error) {
+    rethrowIfOutOfSteps(error);
     forget(step);
     // A stack overflow, or a string or array beyond the engine's limits.
     if (error instanceof RangeError) return { fault: "the schema or the value is nested too deeply or is too large" };

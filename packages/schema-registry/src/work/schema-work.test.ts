@@ -34,6 +34,20 @@ test("SR60 a long job yields to the event loop and to other jobs, and keeps its 
   expect(finished.at(-1)).toBe("long");
 });
 
+test("SR60 a small value that needs more steps than run without a timer gets the same result", async () => {
+  const fields = Array.from({ length: 100 }, (_, at) => `int32 f${at} = ${at + 1};`).join(" ");
+  const schema = schemaSource(
+    "PROTOBUF",
+    `syntax = "proto3"; message M { repeated W w = 1; } message W { ${fields} }`,
+    [],
+  );
+  const withItems = (count: number) => Buffer.from(`00${"0a00".repeat(count)}`, "hex");
+  const decode = (counts: number[]) => schemaWork.run({ owner: "c", task: "decode", schema }, counts.map(withItems));
+  await decode([0]);
+  const decoded = (await decode([1, 200, 2])).map((one) => ("json" in one ? (JSON.parse(one.json) as object) : one));
+  expect(decoded).toMatchObject([1, 200, 2].map((length) => ({ w: { length } })));
+});
+
 test("SR60 SR62 a large value gets the same results from a thread, and its error is short", async () => {
   const text = "x".repeat(3_000_000);
   const schema = { type: "record", name: "R", fields: [{ name: "a", type: "string", default: "" }] };

@@ -28,6 +28,7 @@ export class ValueError extends Error {}
 
 interface FieldIndex {
   /** In ascending order. */
+  readonly ordered: readonly DescField[];
   readonly byNumber: ReadonlyMap<number, DescField>;
   /** A field's own name takes precedence over the JSON name of another, because reads use it. */
   readonly byName: ReadonlyMap<string, DescField>;
@@ -41,6 +42,7 @@ export function indexOf(type: DescMessage): FieldIndex {
   if (index === undefined) {
     const fields = type.fields.toSorted((a, b) => a.number - b.number);
     index = {
+      ordered: fields,
       byNumber: new Map(fields.map((field) => [field.number, field])),
       byName: new Map([
         ...fields.map((field) => [field.jsonName, field] as const),
@@ -77,7 +79,9 @@ export class Fields {
   }
 
   sorted(): readonly (readonly [Field, readonly Entry[]])[] {
-    return [...this.entries].toSorted(([a], [b]) => a.number - b.number);
+    const entries = [...this.entries];
+    const isSorted = entries.every((entry, at) => at === 0 || entries[at - 1]![0].number < entry[0].number);
+    return isSorted ? entries : entries.toSorted(([a], [b]) => a.number - b.number);
   }
 
   /** A required field that is not set. */

@@ -61,7 +61,7 @@ class JsonReader {
       }
       this.#path.pop();
     }
-    const overridden = [...(encoded?.entries.keys() ?? [])].find((field) => seen.has(field.oneof ?? field));
+    const overridden = encoded?.entries.keys().find((field) => seen.has(field.oneof ?? field));
     if (overridden !== undefined) throw this.#error(`${overridden.name} is also set in ${UNKNOWN}; remove one`);
     const missing = into.missing();
     if (missing !== undefined && encoded?.entries.has(missing) !== true)
@@ -87,7 +87,7 @@ class JsonReader {
   #field(into: Fields, field: Field, json: unknown): void {
     if (!isRepeated(field)) return into.add(field, { item: this.#item(field, json) });
     if (field.fieldKind !== "map" && !Array.isArray(json)) throw this.#expected("an array", json);
-    const keys = new Set<unknown>();
+    let keys: Set<unknown> | undefined;
     for (const [at, member] of field.fieldKind === "map" ? this.#entries(json) : (json as unknown[]).entries()) {
       this.#path.push(at);
       const item = this.#item(field, member);
@@ -95,7 +95,7 @@ class JsonReader {
       else {
         const isFlag = field.mapKey === ScalarType.BOOL && (at === "true" || at === "false");
         const key = isFlag ? at === "true" : this.#scalar(field.mapKey, at);
-        if (keys.has(key)) throw this.#error("the map has this key twice");
+        if ((keys ??= new Set()).has(key)) throw this.#error("the map has this key twice");
         keys.add(key);
         into.add(field, { key, item });
       }
@@ -120,6 +120,9 @@ class JsonReader {
 
   #scalar(type: ScalarType, json: unknown): Scalar {
     const range = INTEGER_RANGES.get(type);
+    // Every integer type holds these.
+    if (range !== undefined && typeof json === "number" && json > 0 && (json | 0) === json)
+      return is64Bit(range) ? BigInt(json) : json;
     if (range !== undefined) return is64Bit(range) ? this.#integer(json, range) : Number(this.#integer(json, range));
     if (type === ScalarType.BYTES) return this.#bytes(json);
     if (type === ScalarType.BOOL) {
@@ -230,6 +233,7 @@ function takesNull(field: Field): boolean {
 /** A fraction becomes the nearest value of its type, but an integer must not come back as another one. */
 function changesInteger(json: unknown, stored: number): boolean {
   if (typeof json !== "bigint" && !Number.isSafeInteger(json)) return false;
+  if (json === stored) return false;
   const integer = BigInt(json as bigint | number);
   return ![BigInt(stored), integerOf(String(stored)), integerOf(stored.toPrecision(6))].includes(integer);
 }

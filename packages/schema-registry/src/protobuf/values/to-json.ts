@@ -2,6 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { type JsonValue, type Registry, ScalarType } from "@bufbuild/protobuf";
 import { objectOf } from "@vitrine/core";
+import { rethrowIfOutOfSteps, spend } from "../../work/bounded.ts";
 import {
   type Entry,
   type Field,
@@ -32,9 +33,10 @@ function membersOf(fields: Fields, types: Registry, depth: number): Member[] {
   if (missing !== undefined)
     throw new ValueError(`the required field ${fields.type.typeName}.${missing.name} is missing`);
   const members: Member[] = [];
-  const unknown = [...fields.unknown];
-  const all: Field[] = [...indexOf(fields.type).byNumber.values()];
-  for (const field of fields.entries.keys()) if (field.kind === "extension") all.push(field);
+  let { unknown } = fields;
+  let all: readonly Field[] = indexOf(fields.type).ordered;
+  for (const field of fields.entries.keys()) if (field.kind === "extension") all = [...all, field];
+  spend(all.length);
   for (const field of all) {
     const entries = fields.entries.get(field);
     if (entries === undefined && !isRepeated(field) && !isImplicit(field)) continue;
@@ -45,7 +47,7 @@ function membersOf(fields: Fields, types: Registry, depth: number): Member[] {
       // A proto2 string may hold any bytes, and a JSON string cannot.
       const alone = new Fields(fields.type);
       alone.entries.set(field, entries);
-      unknown.push(encodeFields(alone));
+      unknown = [...unknown, encodeFields(alone)];
     }
   }
   if (unknown.length > 0) members.push([UNKNOWN, Buffer.concat(unknown).toString("base64")]);
@@ -53,17 +55,17 @@ function membersOf(fields: Fields, types: Registry, depth: number): Member[] {
 }
 
 function isText(field: Field, entries: readonly Entry[]): boolean {
+  const isString = field.scalar === ScalarType.STRING;
+  if (!isString && field.fieldKind !== "map") return true;
   return entries.every(
-    ({ key, item }) =>
-      (!(key instanceof Uint8Array) || isUtf8(key)) &&
-      (field.scalar !== ScalarType.STRING || isUtf8(item as Uint8Array)),
+    ({ key, item }) => (!(key instanceof Uint8Array) || isUtf8(key)) && (!isString || isUtf8(item as Uint8Array)),
   );
 }
 
 function fieldToJson(field: Field, entries: readonly Entry[] | undefined, types: Registry, depth: number): JsonValue {
+  if (!isRepeated(field)) return itemToJson(field, entries?.[0]!.item ?? zeroOf(field), types, depth);
   const convert = (item: Item) => itemToJson(field, item, types, depth);
   if (field.fieldKind === "list") return (entries ?? []).map(({ item }) => convert(item));
-  if (field.fieldKind !== "map") return convert(entries?.[0]!.item ?? zeroOf(field));
   return objectOf(
     (entries ?? []).map(({ key, item }) => [String(key instanceof Uint8Array ? bufferOf(key) : key), convert(item)]),
   );
@@ -76,6 +78,7 @@ function itemToJson(type: ItemType, item: Item, types: Registry, depth: number):
   if (typeof item === "boolean") return item;
   if (type.enum === undefined) return Number.isFinite(item) ? item : String(item);
   if (type.enum.typeName === "google.protobuf.NullValue" && item === 0) return null;
+  spend(type.enum.values.length >> 6);
   return type.enum.values.find(({ number }) => number === item)?.name ?? item;
 }
 
@@ -94,7 +97,8 @@ function anyToJson(any: Fields, types: Registry, depth: number): JsonValue {
       const json = fieldsToJson(decodeFields(type, bytes, types, depth + 1), types, depth + 1);
       return { ...(hasSpecialJson(type.typeName) ? { value: json } : (json as object)), "@type": name };
     }
-  } catch {
+  } catch (error) {
+    rethrowIfOutOfSteps(error);
     // The content of an Any is opaque to its message, so malformed content does not invalidate the record.
   }
   return { [UNKNOWN]: base64(bytes), "@type": name };
