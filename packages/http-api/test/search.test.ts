@@ -163,6 +163,34 @@ test("a damaged batch hides what follows it in its piece of the log, and the sea
   await expect(file, "a file that is not whole").rejects.toThrow("terminated");
 });
 
+test("a search decodes only if its filter reads the data, and counts records whose decoding did not finish", async () => {
+  let decoded = 0;
+  const schema = { id: 1, type: "AVRO", subject: "t-value", version: 1, name: null };
+  const decode = (_topic: string, values: readonly Uint8Array[]) => {
+    decoded += values.length;
+    return Promise.resolve(
+      values.map(([, n]) => (n === 2 ? { fault: "over budget", isUnfinished: true } : { schema, json: `{"n":${n}}` })),
+    );
+  };
+  const { ask } = await serve({ schemas: () => Promise.resolve({ decode } as never) });
+  await ask("PUT", "/topics/t", { partitions: 1 });
+  const values = ["\0\u0001", "\0\u0002", '{"n":3}', "\0\u0004"];
+  await ask("POST", "/topics/t/records", { records: values.map((text) => ({ value_text: text })) });
+  const search = async (query: string) => {
+    const { text } = await ask("GET", `/topics/t/search?${query}`, undefined, STREAMED);
+    const lines = text
+      .trimEnd()
+      .split("\n")
+      .map((line) => JSON.parse(line) as Line);
+    return { offsets: lines.flatMap(({ o }) => o ?? []), last: lines.at(-1)!.search };
+  };
+  const byOffset = await search("filter=offset%3E0");
+  expect([byOffset.offsets, decoded]).toEqual([[3, 2, 1], 0]);
+  expect(byOffset.last).not.toHaveProperty("undecoded");
+  expect(await search("filter=value.n%3E1")).toMatchObject({ offsets: [3, 2], last: { state: "done", undecoded: 1 } });
+  await expect(search("filter=value.n%3E1&download=ndjson")).rejects.toThrow("terminated");
+});
+
 const AWKWARD = [
   { value: { n: 1 }, key: "=1+2", headers: { reason: 'no, "never"' } },
   { value_text: '{\n  "pretty": 12345678901234567890\n}\n', key: "" },

@@ -48,6 +48,20 @@ test("SR28 a schema whose id means another one in the topic is written with its 
   expect(await write("1", '{"salary":21}')).toEqual(VALUE);
 });
 
+test.each([
+  [{ "t-key": SALARY }, '{"salary":1}', true],
+  [{ "t-key": SALARY }, '{"id":1}', false],
+  [{ "t-key": SALARY }, "ann", false],
+  [{ ":.a:t-key": { type: "string" } }, "ann", true],
+  [{ "t-key": { type: "string" } }, '{"id":1}', true],
+  [{ "source-key": { type: "string" } }, '{"id":1}', false],
+  [{ "source-key": SALARY }, '{"salary":1}', true],
+  [{ Salary: SALARY }, '{"salary":1}', true],
+  [{ "t-value": SALARY, "source-key": WEATHER }, '{"salary":1}', false],
+])("SR28a with %j, a key may decode to %s: %s", async (subjects, text, expected) => {
+  expect(await (await opened(subjects)).values.mayDecodeToKey("t", text)).toBe(expected);
+});
+
 test("SR24 binary data that only looks like a prefix is left alone", async () => {
   const { values } = await opened({ "t-value": { type: "fixed", name: "Three", size: 3 } });
   const long = Buffer.from("0000000001020304", "hex");

@@ -1,10 +1,11 @@
 /** Which registered schema a topic's key or value means. Ids are unique only within a context (SR28). */
-import { contextOf, DEFAULT_CONTEXT, subjectIn } from "./qualified-subject.ts";
+import { contextOf, DEFAULT_CONTEXT, nameOf, subjectIn } from "./qualified-subject.ts";
 import { type Refusal, refusals } from "./refusal.ts";
 import { versionOf } from "./rest/exchange.ts";
 import { guidOf } from "./state/guid.ts";
 import type { Registry } from "./state/registry.ts";
 import type { IdentifiedSchema, SchemaVersion } from "./state/registry-state.ts";
+import type { SchemaContent } from "./words.ts";
 
 export interface Candidate {
   readonly row: SchemaVersion;
@@ -58,6 +59,46 @@ function candidateIn(registry: Registry, context: string, schema: IdentifiedSche
     isOwn: row !== undefined,
     isForValues: rows.every((one) => one.subject.endsWith("-value")),
   };
+}
+
+/**
+ * SR28a: whether a key of the topic whose key subject is `subject` may decode to `text`. No schema is parsed, so the
+ * result is true where a schema's text does not rule it out.
+ */
+export function mayDecodeToKey(registry: Registry, subject: string, text: string): boolean {
+  const members = memberNames(text);
+  const aliased = registry.behindAlias(subject);
+  for (const other of registry.state.subjects()) {
+    const isOwn = other === aliased || nameOf(other) === subject;
+    // A record may be registered under its own name, or under that of the topic that it was copied from.
+    if (!isOwn && (members === null || other.endsWith("-value"))) continue;
+    if (registry.state.versions(other).some((row) => mayDecodeTo(registry.contentOf(row), members, isOwn))) return true;
+  }
+  return false;
+}
+
+/** `members`: of a JSON object; null: any other text. */
+function mayDecodeTo({ type, text }: SchemaContent, members: readonly string[] | null, isOwn: boolean): boolean {
+  if (type === "JSON" || (type === "PROTOBUF" && (isOneWord(text) || text.includes("package google.protobuf"))))
+    return true;
+  // The topic's own string key may hold any text, also JSON.
+  if (type === "AVRO" && !text.startsWith('{"type":"record"')) return isOwn || !AVRO_SCALAR.test(text);
+  return members?.every((name) => !/^\w+$/.test(name) || text.includes(name)) ?? false;
+}
+
+const AVRO_SCALAR = /^(?:\{"type":)?"(?:string|int|long|bytes|fixed|enum)"/;
+
+/** A descriptor in base64. */
+function isOneWord(text: string): boolean {
+  return !text.includes(" ");
+}
+
+function memberNames(text: string): readonly string[] | null {
+  try {
+    return text.startsWith("{") ? Object.keys(JSON.parse(text) as object) : null;
+  } catch {
+    return null;
+  }
 }
 
 /** `selector`: `latest` of the topic's own subject, an id, or `SUBJECT:VERSION`. */

@@ -1,9 +1,16 @@
 /** A topic's keys and values with their schemas: written as serializers write them, and read back as JSON. */
 import { type Frame, framed, frameOf, type RecordPart, withHeader } from "./frame.ts";
-import { contextOf, nameOf } from "./qualified-subject.ts";
+import { contextOf } from "./qualified-subject.ts";
 import { Refusal, refusals } from "./refusal.ts";
 import type { RegistryAccess } from "./rest/exchange.ts";
-import { type Candidate, candidatesOf, candidatesOfGuids, chooseVersion, isShadowed } from "./schema-lookup.ts";
+import {
+  type Candidate,
+  candidatesOf,
+  candidatesOfGuids,
+  chooseVersion,
+  isShadowed,
+  mayDecodeToKey,
+} from "./schema-lookup.ts";
 import { guidOf } from "./state/guid.ts";
 import type { Registry } from "./state/registry.ts";
 import type { EditableValue } from "./words.ts";
@@ -21,8 +28,8 @@ export interface SchemaOfValue {
   readonly name: string | null;
 }
 
-/** It begins like a value with a schema, and is none that can be read. */
-type Unreadable = { readonly fault: string };
+/** It names a schema and cannot be read. `isUnfinished`: decoding ran out of time or memory. */
+type Unreadable = { readonly fault: string; readonly isUnfinished?: true };
 
 export type ReadValue = { readonly schema: SchemaOfValue; readonly json: string } | Unreadable;
 
@@ -89,8 +96,9 @@ export class SchemaValues {
     if (found instanceof Refusal) return found;
     const { id, guid, schema } = found;
     const work = { owner: schema.digest, schema };
-    const refusal = await unusable(schema);
-    if (refusal !== null) return refusal;
+    const problem = await unusable(schema);
+    if (problem !== null)
+      return (problem.unfinished === "busy" ? refusals.timedOut : refusals.invalidSchema)(problem.message);
     const message = schema.type === "PROTOBUF" ? (options.message ?? null) : null;
     const frame = (outcomes: readonly Outcome<"encode">[]) => outcomes.map((outcome) => encoded(id, outcome));
     const encodeEdited: ValueWriter["encodeEdited"] = (edited) =>
@@ -126,12 +134,7 @@ export class SchemaValues {
 
   /** Whether one of the topic's keys may decode to this text. An index of the stored keys would not find it. */
   async mayDecodeToKey(topic: string, text: string): Promise<boolean> {
-    const subject = subjectOf(topic, "key");
-    const found = await this.#registry.read(({ state }) => {
-      if (state.settings(subject)?.alias !== undefined) return true;
-      // The subject of a record need not be named after the topic.
-      return [...state.subjects()].some((other) => text.startsWith("{") || nameOf(other) === subject);
-    });
+    const found = await this.#registry.read((registry) => mayDecodeToKey(registry, subjectOf(topic, "key"), text));
     return found !== false;
   }
 
@@ -141,17 +144,22 @@ export class SchemaValues {
   }
 
   /** SR27. null for a value that names no schema. */
-  decodeForEdit(
+  async decodeForEdit(
     topic: string,
     values: readonly Uint8Array[],
     options: DecodeOptions = {},
   ): Promise<(EditValue | null)[]> {
-    return this.#decode("decodeForEdit", { topic, values, ...options }, ({ text, message, exact }, schema) => ({
-      text,
-      message,
-      schema,
-      exact,
-    }));
+    const reads = await this.#decode(
+      "decodeForEdit",
+      { topic, values, ...options },
+      ({ text, message, exact }, schema) => ({
+        text,
+        message,
+        schema,
+        exact,
+      }),
+    );
+    return reads.map((read) => (read !== null && "fault" in read ? { fault: read.fault } : read));
   }
 
   async #decode<Task extends DecodeTask, Read extends { readonly schema: SchemaOfValue }>(
@@ -166,8 +174,8 @@ export class SchemaValues {
   ): Promise<(Read | Unreadable | null)[]> {
     const subject = subjectOf(topic, part);
     const frames = values.map((value, at) => frameOf(value, headers[at] ?? null));
-    const groups = Map.groupBy(frames.keys(), (at) => frames[at]?.schema ?? null);
-    const ids = [...groups.keys()].filter((id) => id !== null);
+    const groups = indexesBySchema(frames);
+    const ids = [...groups.keys()];
     const { candidates, refusal } = await this.#lookUp(subject, ids);
     const results = values.map((_, at): Read | Unreadable | null =>
       frames[at] === null && headers[at] ? { fault: "its schema id header holds neither an id nor a GUID" } : null,
@@ -184,11 +192,16 @@ export class SchemaValues {
       const group = indexes.map((at) => frames[at]!);
       const tried = await Promise.all(found.map((one) => decodeWith(this.#registry.known, one, task, group, toRead)));
       const unknown = refusal?.message ?? `it names the schema ${id}, which this cluster's registry does not have`;
-      for (const [at, index] of indexes.entries())
-        results[index] = agreed(
-          subject,
-          tried.map((reads) => reads[at]!),
-        ) ?? { fault: unknown };
+      indexes.forEach((index, at) => {
+        const only = tried.length === 1 ? tried[0]![at]! : null;
+        results[index] =
+          only !== null && !("fault" in only)
+            ? only
+            : (agreed(
+                subject,
+                tried.map((reads) => reads[at]!),
+              ) ?? { fault: unknown });
+      });
     };
     await Promise.all(ids.map(decodeGroup));
     return results;
@@ -224,8 +237,18 @@ export class SchemaValues {
   }
 }
 
+function indexesBySchema(frames: readonly (Frame | null)[]): ReadonlyMap<number | string, readonly number[]> {
+  const groups = new Map<number | string, number[]>();
+  frames.forEach((frame, at) => {
+    if (frame !== null && groups.get(frame.schema)?.push(at) === undefined) groups.set(frame.schema, [at]);
+  });
+  return groups;
+}
+
 /** `isUnchecked`: the value may still be one of this schema. */
 type Attempt<Read> = Read | (Unreadable & { readonly isUnchecked?: true });
+
+const UNFINISHED = { isUnchecked: true, isUnfinished: true } as const;
 
 async function decodeWith<Task extends DecodeTask, Read>(
   registry: Registry,
@@ -235,19 +258,21 @@ async function decodeWith<Task extends DecodeTask, Read>(
   toRead: (decoded: Decoded<Task>, schema: SchemaOfValue) => Read,
 ): Promise<readonly Attempt<Read>[]> {
   const { id, subject, version } = row;
-  const unreadable = (why: string) =>
-    frames.map(() => ({ fault: `its schema ${id} cannot be read: ${why}`, isUnchecked: true as const }));
+  const unreadable = (why: string, more = {}) =>
+    frames.map(() => ({ fault: `its schema ${id} cannot be read: ${why}`, isUnchecked: true as const, ...more }));
   const schema = registry.sourceOf(contextOf(subject), registry.contentOf(row));
   if (typeof schema === "string") return unreadable(schema);
-  const refusal = await unusable(schema);
-  if (refusal !== null) return unreadable(refusal.message);
+  const problem = await unusable(schema);
+  if (problem !== null) return unreadable(problem.message, problem.unfinished === undefined ? {} : UNFINISHED);
+  let about: SchemaOfValue = { id, type: schema.type, subject, version, name: null };
   const payloads = frames.map(({ payload }) => payload);
   const outcomes = await schemaWork.run<DecodeTask>({ owner: schema.digest, task, schema }, payloads);
   return outcomes.map((outcome) => {
     if ("unfinished" in outcome)
-      return { fault: `it was not decoded with schema ${id}: ${outcome.message}`, isUnchecked: true as const };
+      return { fault: `it was not decoded with schema ${id}: ${outcome.message}`, ...UNFINISHED };
     if ("fault" in outcome) return { fault: `${CANNOT[task]} ${id}: ${outcome.fault}` };
-    return toRead(outcome as Decoded<Task>, { id, type: schema.type, subject, version, name: outcome.name });
+    if (about.name !== outcome.name) about = { ...about, name: outcome.name };
+    return toRead(outcome as Decoded<Task>, about);
   });
 }
 
@@ -259,7 +284,7 @@ function agreed<Read extends { readonly schema: SchemaOfValue }>(
   const reads = attempts.filter((one): one is Read => !("fault" in one));
   const faults = attempts.filter((one) => "fault" in one) as readonly Attempt<never>[];
   const fault = faults.find(({ isUnchecked }) => isUnchecked) ?? (reads.length === 0 ? faults[0] : undefined);
-  if (fault !== undefined) return { fault: fault.fault };
+  if (fault !== undefined) return { fault: fault.fault, ...(fault.isUnfinished && { isUnfinished: true }) };
   const [first = null, second] = reads;
   if (first === null || second === undefined) return first;
   const contentOf = (read: Read) => JSON.stringify({ ...read, schema: read.schema.name });
@@ -276,12 +301,11 @@ const CANNOT = { decode: "it is no value of its schema", decodeForEdit: "it cann
 const parseable = new WeakSet<SchemaSource>();
 
 /** Checked first, so that an unusable schema is not reported as an invalid value, and spends its budget only once. */
-async function unusable(schema: SchemaSource): Promise<Refusal | null> {
+async function unusable(schema: SchemaSource): Promise<(Partial<Unfinished> & { readonly message: string }) | null> {
   if (parseable.has(schema)) return null;
   const outcome = (await schemaWork.run({ owner: schema.digest, task: "describe", schema }, [null]))[0]!;
-  if ("fault" in outcome) return refusals.invalidSchema(outcome.fault);
-  if ("unfinished" in outcome)
-    return (outcome.unfinished === "busy" ? refusals.timedOut : refusals.invalidSchema)(outcome.message);
+  if ("fault" in outcome) return { message: outcome.fault };
+  if ("unfinished" in outcome) return outcome;
   parseable.add(schema);
   return null;
 }

@@ -14,6 +14,8 @@ export interface SearchProgress {
   readonly skipped: number;
   /** Of those for which an index knew where the key is. */
   readonly indexed: number;
+  /** Records whose fields the filter did not see, because decoding ran out of time. */
+  readonly undecoded?: number;
   /** Cursor to go on with. */
   readonly next: string;
   /** Where the searched range ends in each partition. */

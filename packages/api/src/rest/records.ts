@@ -124,6 +124,9 @@ export const SearchFigures = Type.Object({
   found: Type.Integer(),
   skipped: Type.Integer({ description: "offsets where a batch cannot be read" }),
   indexed: Type.Integer({ description: "offsets for which an index of keys knew whether the key is there" }),
+  undecoded: Type.Optional(
+    Type.Integer({ description: "records whose fields the filter did not see, because decoding ran out of time" }),
+  ),
 });
 
 export const ReadReply = Type.Object({

@@ -107,7 +107,7 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
         operationId: "searchRecords",
         summary: "Search a topic for records that pass a filter, from the newest back",
         description:
-          "One record per line as it is found. Lines with `search` as their only member say how far it is: `state` is looking, done, limit or failed; `next` is the cursor to go on with, `end` the offsets where the searched range ends. `indexed`: offsets of which an index of keys knew whether the key is there.",
+          "One record per line as it is found. Lines with `search` as their only member say how far it is: `state` is looking, done, limit or failed; `next` is the cursor to go on with, `end` the offsets where the searched range ends. `indexed`: offsets of which an index of keys knew whether the key is there. `undecoded`, if present: records whose fields the filter did not see, because decoding ran out of time.",
         params: TopicParams,
         querystring: SearchQuery,
         response: replies({ 200: FOUND }, [404, 422, 429, 503]),
@@ -236,6 +236,7 @@ async function download(
     const text = (await inFormatEach(context, name, format, step.records)).map(line).join("");
     if (text !== "" && !out.write(text)) await out.drained();
   }
-  if (search.progress.skipped > 0) out.breakOff();
+  const { skipped, undecoded = 0 } = search.progress;
+  if (skipped + undecoded > 0) out.breakOff();
   else out.end();
 }

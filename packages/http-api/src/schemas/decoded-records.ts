@@ -18,8 +18,8 @@ export class RecordDecoder implements ValueDecoder {
   readonly #schemas: HttpContext["schemas"];
   readonly #topic: string;
   readonly #parts: readonly RecordPart[];
-  readonly #keys = new WeakMap<LogRecord, ReadValue | null>();
-  readonly #values = new WeakMap<LogRecord, ReadValue | null>();
+  readonly #keys = new WeakMap<LogRecord, ReadValue>();
+  readonly #values = new WeakMap<LogRecord, ReadValue>();
 
   constructor(
     { schemas }: Pick<HttpContext, "schemas">,
@@ -31,28 +31,32 @@ export class RecordDecoder implements ValueDecoder {
     this.#parts = parts;
   }
 
-  /** Does the decoding, in one batch for each part; the other methods only look up the result. */
+  mayDecode(record: LogRecord): boolean {
+    return this.#parts.some((part) => this.#mayNameSchema(record, part));
+  }
+
+  async textsOf(records: readonly LogRecord[]): ReturnType<ValueDecoder["textsOf"]> {
+    const keys = this.#parts.includes("key") ? await this.#read(records, "key") : [];
+    const values = this.#parts.includes("value") ? await this.#read(records, "value") : [];
+    return records.map((_, at) => ({
+      key: jsonOf(keys[at]),
+      value: jsonOf(values[at]),
+      isUnfinished: isUnfinished(keys[at]) || isUnfinished(values[at]),
+    }));
+  }
+
+  /** Decodes in one batch for each part; `keyJson` and `decode` look up the result. */
   async learn(records: readonly LogRecord[], parts = this.#parts): Promise<void> {
     for (const part of parts) {
       const known = part === "key" ? this.#keys : this.#values;
-      const bytesOf = (record: LogRecord) => (part === "key" ? record.key : record.value);
-      const framed = records.filter(
-        (record) => this.#mayNameSchema(record, part, bytesOf(record)) && !known.has(record),
-      );
-      if (framed.length === 0) continue;
-      const values = framed.map((record) => bytesOf(record)!);
-      const headers = framed.map((record) => schemaIdHeader(record.headers, part));
-      const results = await (await registryOf(this.#schemas)).decode(this.#topic, values, { part, headers });
-      for (const [at, record] of framed.entries()) known.set(record, results[at] ?? null);
+      const unknown = records.filter((record) => !known.has(record));
+      for (const [at, read] of (await this.#read(unknown, part)).entries())
+        if (read !== null) known.set(unknown[at]!, read);
     }
   }
 
   keyJson(record: LogRecord): string | null {
     return jsonOf(this.#keys.get(record));
-  }
-
-  valueJson(record: LogRecord): string | null {
-    return jsonOf(this.#values.get(record));
   }
 
   decode(stored: LogRecord): DecodedRecord {
@@ -65,7 +69,19 @@ export class RecordDecoder implements ValueDecoder {
       : { ...record, value: Buffer.from(read.json), schema: read.schema };
   }
 
-  #mayNameSchema({ headers }: LogRecord, part: RecordPart, bytes: Uint8Array | null): boolean {
+  /** One result for each record, or none at all if no record names a schema. */
+  async #read(records: readonly LogRecord[], part: RecordPart): Promise<readonly (ReadValue | null)[]> {
+    const framed = records.filter((record) => this.#mayNameSchema(record, part));
+    if (framed.length === 0) return [];
+    const values = framed.map(({ key, value }) => (part === "key" ? key : value)!);
+    const headers = framed.map((record) => schemaIdHeader(record.headers, part));
+    const results = await (await registryOf(this.#schemas)).decode(this.#topic, values, { part, headers });
+    let at = 0;
+    return records.map((record) => (record === framed[at] ? (results[at++] ?? null) : null));
+  }
+
+  #mayNameSchema({ key, value, headers }: LogRecord, part: RecordPart): boolean {
+    const bytes = part === "key" ? key : value;
     if (bytes === null) return false;
     // Without a registry, only a value with an id is worth an error.
     if (this.#schemas === null) return part === "value" && bytes[0] === 0;
@@ -76,6 +92,10 @@ export class RecordDecoder implements ValueDecoder {
 /** null: it was not decoded. */
 export function jsonOf(read: ReadValue | null | undefined): string | null {
   return read && "json" in read ? read.json : null;
+}
+
+function isUnfinished(read: ReadValue | null | undefined): boolean {
+  return read !== undefined && read !== null && "isUnfinished" in read;
 }
 
 export async function inFormat(

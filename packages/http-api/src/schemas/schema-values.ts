@@ -10,8 +10,10 @@ export interface SchemaOfValue {
   readonly name: string | null;
 }
 
-/** `fault`: why a value that names a schema cannot be read. */
-export type ReadValue = { readonly schema: SchemaOfValue; readonly json: string } | { readonly fault: string };
+/** `fault`: why a value that names a schema cannot be read. `isUnfinished`: decoding ran out of time or memory. */
+export type ReadValue =
+  | { readonly schema: SchemaOfValue; readonly json: string }
+  | { readonly fault: string; readonly isUnfinished?: true };
 
 /**
  * `fault`: what does not fit the schema, with its path in the value. With `unfinished`, the value was not checked:

@@ -2,24 +2,30 @@
 import type { FilterSource } from "@vitrine/api";
 import type { LogRecord } from "../read/log-record.ts";
 
+/** The JSON of a record's key and value; null: that part was not decoded. */
+export interface DecodedTexts {
+  readonly key: string | null;
+  readonly value: string | null;
+  /** Decoding exceeded its time budget, or the server was too busy. */
+  readonly isUnfinished: boolean;
+}
+
 /** Decodes keys and values that were written with a schema. */
 export interface ValueDecoder {
-  /** Decodes these records; the other methods return the results. */
-  learn(records: readonly LogRecord[]): Promise<void>;
-  /** null: it was not decoded. */
-  keyJson(record: LogRecord): string | null;
-  valueJson(record: LogRecord): string | null;
+  mayDecode(record: LogRecord): boolean;
+  /** One result for each record. */
+  textsOf(records: readonly LogRecord[]): Promise<readonly DecodedTexts[]>;
 }
 
 export class RecordTexts implements FilterSource {
   readonly partition: number;
   readonly #record: LogRecord;
-  readonly #decoder: ValueDecoder | null;
+  readonly #decoded: DecodedTexts | null;
 
-  constructor(partition: number, record: LogRecord, decoder: ValueDecoder | null) {
+  constructor(partition: number, record: LogRecord, decoded: DecodedTexts | null) {
     this.partition = partition;
     this.#record = record;
-    this.#decoder = decoder;
+    this.#decoded = decoded;
   }
 
   get offset(): number {
@@ -27,15 +33,15 @@ export class RecordTexts implements FilterSource {
   }
 
   get isDecoded(): boolean {
-    return (this.#decoder?.valueJson(this.#record) ?? this.#decoder?.keyJson(this.#record) ?? null) !== null;
+    return (this.#decoded?.value ?? this.#decoded?.key ?? null) !== null;
   }
 
   key(): string | null {
-    return this.#decoder?.keyJson(this.#record) ?? textOf(this.#record.key);
+    return this.#decoded?.key ?? textOf(this.#record.key);
   }
 
   value(): string | null {
-    return this.#decoder?.valueJson(this.#record) ?? textOf(this.#record.value);
+    return this.#decoded?.value ?? textOf(this.#record.value);
   }
 
   headers(): readonly (readonly [string, string | null])[] {

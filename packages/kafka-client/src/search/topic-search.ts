@@ -6,6 +6,7 @@ import { nextMetadata } from "../metadata-wait.ts";
 import { fetchFromLeader, type PartitionChunk } from "../read/fetch-leader.ts";
 import type { LogRecord } from "../read/log-record.ts";
 import { isFaultOfBatch } from "../read/start-position.ts";
+import { DecodedMatches } from "./decoded-matches.ts";
 import { learnKeyPlaces } from "./key-places.ts";
 import { NewestKeys } from "./newest-keys.ts";
 import { RecordTexts, type ValueDecoder } from "./record-texts.ts";
@@ -58,6 +59,8 @@ export interface SearchProgress {
   readonly found: number;
   readonly skipped: number;
   readonly indexed: number;
+  /** Records that the filter saw only as stored bytes, because decoding did not finish. Absent if there are none. */
+  readonly undecoded?: number;
 }
 
 interface SearchFailure {
@@ -79,6 +82,7 @@ interface Look {
   next: Position;
   bytes: number;
   skipped: number;
+  readonly decoded: DecodedMatches;
   /** In offset order. */
   found: LogRecord[];
   foundBytes: number;
@@ -98,6 +102,7 @@ export class TopicSearch {
   #shareBytes = 0;
   #found = 0;
   #skipped = 0;
+  #undecoded = 0;
 
   constructor(engine: Engine, plan: SearchPlan) {
     this.#engine = engine;
@@ -137,6 +142,7 @@ export class TopicSearch {
       found: this.#found,
       skipped: this.#skipped,
       indexed: sum((window) => window.indexed),
+      ...(this.#undecoded > 0 && { undecoded: this.#undecoded }),
     };
   }
 
@@ -168,6 +174,7 @@ export class TopicSearch {
         next: { offset: range.from, epoch: -1 },
         bytes: 0,
         skipped: 0,
+        decoded: new DecodedMatches(window.partition),
         found: [],
         foundBytes: 0,
         readToMs: null,
@@ -246,11 +253,7 @@ export class TopicSearch {
         });
         if (!outcome.ok) return { partition: first, error: outcome.reason };
         const chunks = new Map(outcome.chunks.map((chunk) => [chunk.partition, chunk]));
-        // A fetch may bring far more than the window.
-        for (const { window, range } of group)
-          await this.#plan.decoder?.learn(
-            (chunks.get(window.partition)?.records ?? []).filter(({ offset }) => offset < range.until),
-          );
+        for (const look of group) await this.#decode(look, chunks.get(look.window.partition)?.records ?? []);
         // An answer without errors that brings nothing to anybody has waited for the disk: there is nothing up to the end.
         const isAllRead = group.every(({ window, next }) => {
           const chunk = chunks.get(window.partition);
@@ -265,6 +268,18 @@ export class TopicSearch {
       }),
     );
     return failures.find((failure) => failure !== null) ?? null;
+  }
+
+  async #decode({ range, decoded }: Look, records: readonly LogRecord[]): Promise<void> {
+    const { decoder, matches } = this.#plan;
+    if (decoder === null) return;
+    // A fetch may bring far more than the window.
+    const wanted = records.filter((record) => record.offset < range.until && this.#isInTime(record));
+    await decoded.add(wanted, matches, decoder);
+  }
+
+  #isInTime({ timestampMs }: LogRecord): boolean {
+    return timestampMs >= this.#plan.fromMs && timestampMs < this.#plan.untilMs;
   }
 
   /** Returns an error that may pass. */
@@ -294,9 +309,9 @@ export class TopicSearch {
       }
       look.bytes += (record.value?.length ?? 0) + (record.key?.length ?? 0);
       if (!isNewest || look.readToMs === null) look.readToMs = record.timestampMs;
-      if (record.timestampMs < this.#plan.fromMs || record.timestampMs >= this.#plan.untilMs) continue;
+      if (!this.#isInTime(record)) continue;
       // Which records are the newest of their keys is only known from the newest back.
-      if (this.#newestKeys === null && !this.#matches(look.window.partition, record)) continue;
+      if (this.#newestKeys === null && !this.#matches(look, record)) continue;
       look.found.push(record);
       look.foundBytes += heldBytesOf(record);
     }
@@ -305,22 +320,28 @@ export class TopicSearch {
     return null;
   }
 
-  #matches(partition: number, record: LogRecord): boolean {
-    return this.#plan.matches(new FilteredRecord(new RecordTexts(partition, record, this.#plan.decoder)));
+  #matches({ window, decoded }: Look, record: LogRecord): boolean {
+    if (this.#plan.decoder?.mayDecode(record) === true) return decoded.has(record);
+    return this.#plan.matches(new FilteredRecord(new RecordTexts(window.partition, record, null)));
   }
 
   /** Hands the windows of one partition to the merge, up to the first that was cut or that fills its share. */
   #hold(looks: readonly Look[]): void {
-    for (const { window, range, bytes, skipped, found, foundBytes, readToMs, cutAt } of looks) {
+    for (const look of looks) {
+      const { window, range, bytes, skipped, found, foundBytes, readToMs, cutAt } = look;
       const { partition } = window;
       window.take(range, { bytes, fill: foundBytes / (this.#shareBytes * WINDOW_FILL), cutAt });
       this.#skipped += skipped;
+      // What was cut off is read again.
+      const isTaken = (offset: number) =>
+        cutAt === null || (this.#plan.order === "newest" ? offset >= cutAt : offset < cutAt);
+      this.#undecoded += look.decoded.undecoded.filter(isTaken).length;
       const inOrder = this.#plan.order === "newest" ? found.toReversed() : found;
       const keys = this.#newestKeys;
       const matches =
         keys === null
           ? inOrder
-          : inOrder.filter((record) => keys.isNewest(partition, record) && this.#matches(partition, record));
+          : inOrder.filter((record) => keys.isNewest(partition, record) && this.#matches(look, record));
       // One partition alone never waits in the merge.
       this.#merge.add(partition, this.#windows.length > 1 ? matches.map(detached) : matches, readToMs);
       if (cutAt !== null || this.#merge.heldBytes(partition) > this.#shareBytes) return;

@@ -58,6 +58,9 @@ export function SearchResults({
                 ; {formatInteger(search.skipped)} cannot be read, a batch there is damaged
               </span>
             )}
+            {search.undecoded > 0 && (
+              <span className="text-warn">; {plural(search.undecoded, "record")} could not be decoded in time</span>
+            )}
           </p>
           {isLooking ? (
             <Button size="small" icon={<Square aria-hidden size={12} />} onClick={stop} data-testid="search-stop">

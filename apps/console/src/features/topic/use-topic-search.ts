@@ -12,6 +12,8 @@ export interface TopicSearchState {
   readonly total: number;
   /** Of those that cannot be read. */
   readonly skipped: number;
+  /** Records whose decoding ran out of time. */
+  readonly undecoded: number;
   /** An index knew where the key is. */
   readonly isIndexed: boolean;
   /** Offsets a second. */
@@ -27,6 +29,7 @@ const nothing: TopicSearchState = {
   looked: 0,
   total: 0,
   skipped: 0,
+  undecoded: 0,
   isIndexed: false,
   rate: 0,
   end: null,
@@ -50,7 +53,17 @@ export function useTopicSearch(question: Search) {
     const before = place.current.looked;
     setSearch((known) => ({ ...known, state: "looking", fault: null }));
     const failed = (fault: TopicSearchState["fault"]) => setSearch((known) => ({ ...known, state: "failed", fault }));
-    const progress = ({ state, looked, total, skipped, indexed, next, end, problem }: SearchProgress) => {
+    const progress = ({
+      state,
+      looked,
+      total,
+      skipped,
+      undecoded = 0,
+      indexed,
+      next,
+      end,
+      problem,
+    }: SearchProgress) => {
       place.current = { cursor: next, looked: before + looked };
       const rate = (looked * 1_000) / Math.max(1, performance.now() - startedMs);
       setSearch((known) => ({
@@ -59,6 +72,7 @@ export function useTopicSearch(question: Search) {
         looked: before + looked,
         total: before + total,
         skipped,
+        undecoded,
         isIndexed: known.isIndexed || indexed > 0,
         rate,
         end: known.end ?? end,
