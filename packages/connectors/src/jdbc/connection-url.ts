@@ -51,7 +51,7 @@ const TUNING = new Set(
   `tcpKeepAlive keepalives reWriteBatchedInserts stringtype prepareThreshold preparedStatementCacheQueries
   preparedStatementCacheSizeMiB defaultRowFetchSize binaryTransfer autosave preferQueryMode assumeMinServerVersion
   loggerLevel hostRecheckSeconds uselibpqcompat fallback_application_name query_timeout
-  idle_in_transaction_session_timeout`.split(/\s+/),
+  idle_in_transaction_session_timeout charSet characterEncoding client_encoding`.split(/\s+/),
 );
 const SQLITE_PRAGMAS = new Map([
   ["busy_timeout", INTEGER],
