@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { describeSinkContract, describeSourceContract } from "@vitrine/connectors/contract";
 import { documented } from "@vitrine/connectors/documented";
+import type { Position } from "@vitrine/connect/plugin";
 import { startSink, startSource } from "@vitrine/connect/testing";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -219,6 +220,34 @@ withProgram("postgres", (path) => {
       await query(server, "INSERT INTO watched VALUES (2)");
       expect((await waiting)[0]!.key!.value).toEqual({ id: 2 });
       await tested.stop();
+    });
+
+    test("IO54a a connector of an earlier release keeps its column types until it is told otherwise", async () => {
+      await query(
+        server,
+        `CREATE DOMAIN cents AS int;
+         CREATE TABLE upgraded (at timestamptz PRIMARY KEY DEFAULT now(), span interval, bits bit(3), price cents, ips inet[])`,
+      );
+      const insert = (second: string) =>
+        query(server, `INSERT INTO upgraded VALUES ('2026-01-01 00:00:${second}+00', '1 mon', '101', 5, '{::1}')`);
+      const settings = documented("PostgresConnector", place(server, "upgraded"));
+      let offsets = new Map<string, Position>();
+      const nextRow = async (second: string, more = {}) => {
+        await insert(second);
+        const task = await startSource(source("PostgresConnector"), { ...settings, ...more }, { offsets });
+        const [record] = await task.next(1);
+        await task.stop();
+        offsets = new Map(task.offsets);
+        const hasDefault = "default" in record!.key!.schema!.fields![0]!.schema;
+        return { ...(record!.value.value as { after: object }).after, hasDefault };
+      };
+      const current = { span: 2_629_800_000_000, price: 5, ips: ["::1"], hasDefault: true };
+      expect(await nextRow("00")).toMatchObject(current);
+      for (const [partition, { lsn, change }] of offsets) offsets.set(partition, { lsn: lsn!, change: change! });
+      const legacy = { span: "P1M", bits: "101", price: "5", ips: "{::1}", hasDefault: false };
+      expect(await nextRow("10")).toEqual({ ...legacy, at: "2026-01-01T00:00:10Z" });
+      expect(await nextRow("20.05")).toEqual({ ...legacy, at: "2026-01-01T00:00:20.05Z" });
+      expect(await nextRow("30", { "legacy.types.enabled": "false" })).toMatchObject(current);
     });
 
     test("IO54 values of every type come without loss, the same from the snapshot and from the log", async () => {

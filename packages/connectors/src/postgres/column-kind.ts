@@ -3,6 +3,7 @@ import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 import { objectOf } from "@vitrine/core";
 import { parse as parseArray } from "postgres-array";
 import { moneyKind, numericKind } from "./decimal-kinds.ts";
+import { legacyKind } from "./legacy-kinds.ts";
 import type { PostgresSourceConfig } from "./settings.ts";
 import { ZONED_TIME, dateKind, intervalKind, timeKind, timestampKind, zonedTimestampKind } from "./time-kinds.ts";
 import { UnrepresentableValue, type ValueKind, int64, logical, textKind } from "./value-kind.ts";
@@ -86,7 +87,7 @@ const UNMAPPED_ELEMENTS = new Set(["money", "name", "interval", "bit", "varbit",
 /** null: the column is left out. */
 export function columnKind(type: ColumnType, config: PostgresSourceConfig): ValueKind | null {
   const known = mappedKind(type, config);
-  if (known !== null) return known;
+  if (known !== null) return config["legacy.types.enabled"] === true ? legacyKind(type, known, config) : known;
   const included = config["include.unknown.datatypes"];
   if (included === null) return textKind();
   if (!included) return null;

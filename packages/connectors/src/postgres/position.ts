@@ -19,9 +19,14 @@ export function positionOf(offset: Position): LogPosition {
   const { lsn, change = 0, system } = offset;
   if (typeof lsn !== "string" || !/^[\dA-F]{1,8}\/[\dA-F]{1,8}$/i.test(lsn) || !Number.isInteger(Number(change)))
     throw new Error(
-      `the stored offset ${jsonOf(offset)} is not valid; use the form {"lsn":"16/B374D848","change":0}, or reset the connector's offsets`,
+      `the stored offset ${jsonOf(offset)} is not valid; use the form {"lsn":"16/B374D848"}, or reset the connector's offsets`,
     );
   return { lsn: lsnNumber(lsn), change: Number(change), system: typeof system === "string" ? system : null };
+}
+
+/** Whether records up to this offset have the legacy types. Earlier releases stored `change`, but no `system`. */
+export function hasLegacyTypes(offset: Position | null): boolean {
+  return offset !== null && (offset["legacy_types"] === true || ("change" in offset && !("system" in offset)));
 }
 
 export interface SlotState {

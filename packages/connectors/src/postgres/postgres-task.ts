@@ -8,7 +8,7 @@ import { ChangeRecords, type RecordContext } from "./change-records.ts";
 import { Connections, codeOf, isTransient } from "./connection.ts";
 import { envelopeFormat } from "./envelope.ts";
 import type { Relation } from "./pgoutput.ts";
-import { type LogPosition, offsetOf, positionOf } from "./position.ts";
+import { type LogPosition, hasLegacyTypes, offsetOf, positionOf } from "./position.ts";
 import { type Session, openSession } from "./session.ts";
 import { type PostgresSourceConfig, topicPrefix } from "./settings.ts";
 import { tableShape } from "./table-shape.ts";
@@ -20,7 +20,7 @@ const UNDEFINED_OBJECT = "42704";
 type Streaming = Extract<Session, { stream: unknown }>;
 
 export class PostgresSourceTask implements SourceTask {
-  readonly #config: PostgresSourceConfig;
+  #config: PostgresSourceConfig;
   readonly #rules: CaptureRules;
   /** PostgreSQL describes a table again whenever it has changed. null: it is not captured. */
   readonly #tables = new WeakMap<Relation, ChangeRecords | null>();
@@ -42,8 +42,16 @@ export class PostgresSourceTask implements SourceTask {
   }
 
   async start(context: SourceContext): Promise<void> {
-    const config = this.#config;
-    const [prefix, mode] = [topicPrefix(config), config["snapshot.mode"]];
+    const { "snapshot.mode": mode, "legacy.types.enabled": isLegacy } = this.#config;
+    const prefix = topicPrefix(this.#config);
+    const sourcePartition = { server: prefix };
+    const [stored = null] = await context.offsets([sourcePartition]);
+    const config = (this.#config = { ...this.#config, "legacy.types.enabled": isLegacy ?? hasLegacyTypes(stored) });
+    if (isLegacy === null && config["legacy.types.enabled"])
+      context.log(
+        "info",
+        "keeping the column types of an earlier release; legacy.types.enabled=false switches to Debezium's",
+      );
     const names = { connectorLogicalName: prefix, taskId: "0", connectorName: "postgresql", runId: randomUUID() };
     const headers = Object.entries(config["extended.headers.enabled"] ? names : {}).map(([name, value]) => ({
       key: `__debezium.context.${name}`,
@@ -55,10 +63,9 @@ export class PostgresSourceTask implements SourceTask {
       config,
       headers,
       envelope: envelopeFormat(config),
-      sourcePartition: { server: prefix },
+      sourcePartition,
       warn: (message) => context.log("warn", message),
     };
-    const [stored = null] = await context.offsets([this.#records.sourcePartition]);
     this.#position = stored && positionOf(stored);
     const isIncomplete = stored === null || stored["snapshot"] === true;
     this.#needsSnapshot = mode === "always" || (isIncomplete && mode !== "no_data" && mode !== "never");
@@ -68,7 +75,7 @@ export class PostgresSourceTask implements SourceTask {
     try {
       const records = await this.#read(signal);
       if (records.length > 0) this.#offered = this.#position;
-      return records;
+      return this.#config["legacy.types.enabled"] ? records.map(markedLegacy) : records;
     } catch (error) {
       await this.#disconnect();
       const message = `cannot read ${this.#source}: ${(error as Error).message || codeOf(error)}${hintFor(error)}`;
@@ -79,7 +86,8 @@ export class PostgresSourceTask implements SourceTask {
   checkpoint(): SourceOffset | null {
     if (this.#needsSnapshot || this.#position === null || this.#position === this.#offered) return null;
     this.#offered = this.#position;
-    return { sourcePartition: this.#records.sourcePartition, sourceOffset: offsetOf(this.#position) };
+    const offset = { sourcePartition: this.#records.sourcePartition, sourceOffset: offsetOf(this.#position) };
+    return this.#config["legacy.types.enabled"] ? markedLegacy(offset) : offset;
   }
 
   committed([stored]: readonly SourceOffset[]): void {
@@ -198,6 +206,10 @@ export class PostgresSourceTask implements SourceTask {
     this.#session = null;
     await connections?.close();
   }
+}
+
+function markedLegacy<Located extends SourceOffset>(located: Located): Located {
+  return { ...located, sourceOffset: { ...located.sourceOffset, legacy_types: true } };
 }
 
 function hintFor(error: unknown): string {

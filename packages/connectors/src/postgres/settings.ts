@@ -157,6 +157,11 @@ const FORMAT = {
   "interval.handling.mode": choice("Intervals as microseconds, or as exact ISO strings.", "numeric", "string"),
   "binary.handling.mode": choice("How bytea values are sent.", "bytes", "base64", "base64-url-safe", "hex"),
   "hstore.handling.mode": choice("How hstore values are sent.", "json", "map"),
+  "legacy.types.enabled": {
+    type: "boolean",
+    doc: "Send intervals, money, bits, points, hstore, timetz, domains and uncommon arrays as PostgreSQL's text. Unset: true if the stored offset requires it.",
+    default: null,
+  },
   "include.unknown.datatypes": {
     type: "boolean",
     doc: "Columns of types without a mapping: true sends bytes, false leaves them out. Unset: PostgreSQL's text.",

@@ -59,7 +59,9 @@ export function tableShape(table: TableDescription, rules: CaptureRules, config:
 function plainField(column: TableColumn, kind: ValueKind, config: PostgresSourceConfig) {
   const { isRequired, defaultExpression: expression, type } = column;
   // Converters replace null with the default, so a nullable column has none.
-  const initial = isRequired && expression !== null ? columnDefault(expression, type, kind) : undefined;
+  // With legacy types, a default would give keys a new schema id, and so another partition.
+  const hasDefault = isRequired && expression !== null && config["legacy.types.enabled"] !== true;
+  const initial = hasDefault ? columnDefault(expression, type, kind) : undefined;
   const marker = config["unavailable.value.placeholder"];
   const isHstoreJson = type.name === "hstore" && kind.schema.type === "string";
   return {
