@@ -191,6 +191,20 @@ test("a search decodes only if its filter reads the data, and counts records who
   await expect(search("filter=value.n%3E1&download=ndjson")).rejects.toThrow("terminated");
 });
 
+test("a search decodes every record once, and records with an unknown schema in growing batches", async () => {
+  const batches: number[] = [];
+  const decode = (_topic: string, values: readonly Uint8Array[]) => {
+    batches.push(values.length);
+    return Promise.resolve(values.map(() => ({ fault: "unknown schema" })));
+  };
+  const { ask } = await serve({ schemas: () => Promise.resolve({ decode } as never) });
+  await ask("PUT", "/topics/t", { partitions: 1 });
+  await ask("POST", "/topics/t/records", { records: Array.from({ length: 900 }, () => ({ value_text: "\0abc" })) });
+  const { text } = await ask("GET", "/topics/t/search?filter=abc&limit=1000", undefined, STREAMED);
+  expect(JSON.parse(text.trimEnd().split("\n").at(-1)!)).toMatchObject({ search: { state: "done", found: 900 } });
+  expect(batches).toEqual([250, 650]);
+});
+
 const AWKWARD = [
   { value: { n: 1 }, key: "=1+2", headers: { reason: 'no, "never"' } },
   { value_text: '{\n  "pretty": 12345678901234567890\n}\n', key: "" },

@@ -23,9 +23,12 @@ export class DecodedMatches {
 
   async add(records: readonly LogRecord[], matches: RecordFilter, decoder: ValueDecoder): Promise<void> {
     const encoded = records.filter((record) => decoder.mayDecode(record) && !this.#decideEarly(record, matches));
-    for (let from = 0; from < encoded.length; from += DECODED_AT_ONCE) {
-      const batch = encoded.slice(from, from + DECODED_AT_ONCE);
+    for (let from = 0, count = DECODED_AT_ONCE; from < encoded.length;) {
+      const batch = encoded.slice(from, from + count);
       const texts = await decoder.textsOf(batch);
+      from += batch.length;
+      // Each batch with an unknown schema id costs a request to the registry's topic.
+      count = texts.some(({ key, value }) => key !== null || value !== null) ? DECODED_AT_ONCE : count * 4;
       batch.forEach((record, at) => {
         const decoded = texts[at]!;
         if (decoded.isUnfinished) this.undecoded.push(record.offset);
