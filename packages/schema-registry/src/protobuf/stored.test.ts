@@ -54,6 +54,11 @@ test.each([
   await expectFound(registry, body(stored.schema), 1);
 });
 
+test("SR53 an option that earlier versions of protoc had is accepted", async () => {
+  const content = body(proto("option php_generic_services = false; message M {}"));
+  expect(await new MemoryRegistry().call("POST", "/subjects/s/versions", content)).toEqual([200, { id: 1 }]);
+});
+
 test("SR50 Confluent's decimal is imported under both of its names", async () => {
   const imports = 'import "confluent/types/decimal.proto"; import "confluent/type/decimal.proto";';
   const content = body(proto(`${imports} message M { confluent.type.Decimal sum = 1; }`));

@@ -26,6 +26,9 @@ import { parentOf } from "./symbols.ts";
 
 export type Options = Message & { uninterpretedOption: UninterpretedOption[] };
 
+/** Valid in earlier versions of protoc, which clients still use. */
+const REMOVED = "php_generic_services";
+
 /** A descriptor that can have options. */
 interface OptionSite {
   readonly owner: Message & { options?: Options | undefined };
@@ -68,7 +71,8 @@ export function interpretOptions(site: OptionSite, written: readonly Option[], n
   for (const option of written)
     try {
       const { isExtension, namePart } = option.name[0]!;
-      if (isExtension && names.extension(site.scope, namePart) === undefined) invalid.push(uninterpreted(option));
+      const isUndefined = isExtension ? names.extension(site.scope, namePart) === undefined : namePart === REMOVED;
+      if (isUndefined) invalid.push(uninterpreted(option));
       else setOption(fields, option, site.scope, names);
     } catch (error) {
       if (!(error instanceof ProtoError)) throw error;
