@@ -17,7 +17,7 @@ const json = JSON as unknown as JsonWithSource;
 export function parseExact(text: string): unknown {
   const value: unknown = JSON.parse(text);
   // Without a reviver parsing is several times as fast, and to look at the value costs less than to look for long numbers in the text.
-  if (isExact(value)) return value;
+  if (hasOnlySafeNumbers(value)) return value;
   return json.parse(text, (_name, member, { source }) =>
     typeof member === "number" && source !== undefined && !Number.isSafeInteger(member) && /^-?\d+$/.test(source)
       ? BigInt(source)
@@ -26,11 +26,11 @@ export function parseExact(text: string): unknown {
 }
 
 /** Beyond the safe integers a double may stand for another number than the text had. */
-function isExact(value: unknown): boolean {
+export function hasOnlySafeNumbers(value: unknown): boolean {
   if (typeof value === "number") return value <= Number.MAX_SAFE_INTEGER && value >= Number.MIN_SAFE_INTEGER;
   if (typeof value !== "object" || value === null) return true;
-  if (Array.isArray(value)) return value.every(isExact);
-  for (const name in value) if (!isExact(ownValue(value as Record<string, unknown>, name))) return false;
+  if (Array.isArray(value)) return value.every(hasOnlySafeNumbers);
+  for (const name in value) if (!hasOnlySafeNumbers(ownValue(value as Record<string, unknown>, name))) return false;
   return true;
 }
 

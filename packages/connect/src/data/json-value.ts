@@ -1,5 +1,5 @@
 /** Values as JSON text and back. Numbers keep all their digits, and bytes are base64. */
-import { exactNumber, objectOf, ownValue, parseExact } from "@vitrine/core";
+import { exactNumber, hasOnlySafeNumbers, objectOf, ownValue } from "@vitrine/core";
 import type { ConnectValue, SchemaAndValue } from "../plugin/schema.ts";
 import { exactDigits, hasExactDigits, keepDigits } from "./exact-digits.ts";
 import { isJsonNumber } from "./numbers.ts";
@@ -56,13 +56,10 @@ export function isMembers(value: ConnectValue): value is Readonly<Record<string,
   return value !== null && typeof value === "object" && !(value instanceof Uint8Array) && !isList(value);
 }
 
-/** A double holds 15 digits; a number with more has at least 8 on one side of its point. */
-const MAY_BE_ROUNDED = /\.\d{8}|\d{8}[.eE]|\d[eE][+-]?\d{3,}\s*(?:[,\]}]|$)/;
-
 /** Throws SyntaxError as `JSON.parse` does. */
 export function parseJson(text: string): ConnectValue {
-  if (!MAY_BE_ROUNDED.test(text) || !text.match(/\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g)!.some(isRounded))
-    return parseExact(text) as ConnectValue;
+  const parsed = JSON.parse(text) as ConnectValue;
+  if (hasOnlySafeNumbers(parsed) && !hasRoundedFraction(text)) return parsed;
   return json.parse(text, function (name, value, { source }) {
     if (typeof value !== "number" || source === undefined) return value;
     if (/^-?\d+$/.test(source)) return Number.isSafeInteger(value) ? value : BigInt(source);
@@ -75,6 +72,23 @@ export function parseJson(text: string): ConnectValue {
 export function parseJsonData(text: string): SchemaAndValue {
   const data = { schema: null, value: parseJson(text) };
   return typeof data.value === "number" && isRounded(text.trim()) ? keepDigits(data, "value", text.trim()) : data;
+}
+
+/** A double holds 15 digits. A fraction with more has at least 8 on one side of its point, or a negative exponent. */
+const LONG_FRACTION = /\.\d{8}|(?<=\d{8})\.|(?<=\d[eE])-\d+\s*(?:[,\]}]|$)/y;
+
+function hasRoundedFraction(text: string): boolean {
+  if (!hasLongFractionAt(".", text) && !hasLongFractionAt("-", text)) return false;
+  return text.match(/\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g)?.some(isRounded) ?? false;
+}
+
+/** Scanning every record with a regular expression costs half as much as parsing it; `indexOf` costs almost nothing. */
+function hasLongFractionAt(character: "." | "-", text: string): boolean {
+  for (let at = text.indexOf(character); at !== -1; at = text.indexOf(character, at + 1)) {
+    LONG_FRACTION.lastIndex = at;
+    if (LONG_FRACTION.test(text)) return true;
+  }
+  return false;
 }
 
 /** Whether the nearest double prints as another number. Integer literals become bigints instead. */
