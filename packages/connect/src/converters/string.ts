@@ -9,27 +9,37 @@ const BYTES: Schema = { type: "bytes", optional: true };
 
 /** Both return null for input that the encoding cannot represent. */
 interface Encoding {
-  decode(bytes: Buffer): string | null;
+  decode(bytes: Uint8Array): string | null;
   encode(text: string): Buffer | null;
 }
 
+const utf8Decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
 const UTF_8: Encoding = {
-  decode: (bytes) => (isUtf8(bytes) ? bytes.toString() : null),
+  decode(bytes) {
+    const text = utf8Decoder.decode(bytes);
+    // Invalid bytes always become U+FFFD, so most records need no second pass.
+    return !text.includes("\ufffd") || isUtf8(bytes) ? text : null;
+  },
   encode: (text) => (text.isWellFormed() ? Buffer.from(text) : null),
 };
 
 function singleByte(invalid: RegExp): Encoding {
   return {
-    decode: (bytes) => (invalid.test(bytes.toString("latin1")) ? null : bytes.toString("latin1")),
+    decode(bytes) {
+      const text = Buffer.from(bytes).toString("latin1");
+      return invalid.test(text) ? null : text;
+    },
     encode: (text) => (invalid.test(text) ? null : Buffer.from(text, "latin1")),
   };
 }
 
 function utf16(isBigEndian: boolean): Encoding {
-  const ordered = (bytes: Buffer) => (isBigEndian ? Buffer.from(bytes).swap16() : bytes);
+  /** Swaps in place. */
+  const ordered = (bytes: Buffer) => (isBigEndian ? bytes.swap16() : bytes);
   return {
     decode(bytes) {
-      const text = bytes.length % 2 === 0 ? ordered(bytes).toString("utf16le") : null;
+      const text = bytes.length % 2 === 0 ? ordered(Buffer.from(bytes)).toString("utf16le") : null;
       return text?.isWellFormed() ? text : null;
     },
     encode: (text) => (text.isWellFormed() ? ordered(Buffer.from(text, "utf16le")) : null),
@@ -71,7 +81,7 @@ export const stringConverter: ConverterPlugin = {
     return {
       toConnect(topic, bytes) {
         if (bytes === null) return { schema: STRING, value: null };
-        const text = encoding.decode(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+        const text = encoding.decode(bytes);
         if (text !== null) return { schema: STRING, value: text };
         // This is the default key converter, and many sinks never use the key.
         if (of !== "value") return { schema: BYTES, value: bytes };

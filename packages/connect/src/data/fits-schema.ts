@@ -1,11 +1,7 @@
 /** Whether a value is as its schema says already, so that nothing of it has to be changed or copied: so it is with most records. */
-import { ownValue } from "@vitrine/core";
 import type { ConnectValue, Schema } from "../plugin/schema.ts";
 import { isList, isMembers } from "./json-value.ts";
 import { isJsonNumber, shortestFloat32 } from "./numbers.ts";
-
-/** What a whole number has to be below, and not below the negative of. */
-const BEYOND = { int8: 2 ** 7, int16: 2 ** 15, int32: 2 ** 31, int64: 2 ** 63 } as const;
 
 /** Also false if a default has to be filled in, bytes are still base64, or a number needs a special form in JSON. */
 export function fitsSchema(schema: Schema, value: ConnectValue | undefined, keepsNull: boolean): boolean {
@@ -13,20 +9,22 @@ export function fitsSchema(schema: Schema, value: ConnectValue | undefined, keep
   if (value === null) return schema.optional === true && (keepsNull || schema.default === undefined);
   switch (schema.type) {
     case "int8":
+      return isIntegerWithin(2 ** 7, value);
     case "int16":
+      return isIntegerWithin(2 ** 15, value);
     case "int32":
-    case "int64": {
-      const beyond = BEYOND[schema.type];
-      return Number.isInteger(value) && (value as number) < beyond && (value as number) >= -beyond;
-    }
+      return isIntegerWithin(2 ** 31, value);
+    case "int64":
+      return isIntegerWithin(2 ** 63, value);
     case "float32":
       if (typeof value !== "number" || !isJsonNumber(value)) return false;
       return Math.fround(value) === value ? shortestFloat32(value) === value : Number.isFinite(Math.fround(value));
     case "float64":
       return typeof value === "number" && isJsonNumber(value);
     case "boolean":
+      return typeof value === "boolean";
     case "string":
-      return typeof value === schema.type;
+      return typeof value === "string";
     case "bytes":
       return value instanceof Uint8Array;
     case "array": {
@@ -44,16 +42,21 @@ export function fitsSchema(schema: Schema, value: ConnectValue | undefined, keep
   }
 }
 
+function isIntegerWithin(limit: number, value: ConnectValue): boolean {
+  return typeof value === "number" && Number.isInteger(value) && value < limit && value >= -limit;
+}
+
 /** Its fields alone, all of them, in their order. */
 function fitsFields(
   { fields = [] }: Schema,
   value: Readonly<Record<string, ConnectValue>>,
   keepsNull: boolean,
 ): boolean {
+  const members = Object.values(value);
   let at = 0;
   for (const name in value) {
-    const wanted = fields[at++];
-    if (wanted?.field !== name || !fitsSchema(wanted.schema, ownValue(value, name), keepsNull)) return false;
+    const wanted = fields[at];
+    if (wanted?.field !== name || !fitsSchema(wanted.schema, members[at++], keepsNull)) return false;
   }
   return at === fields.length;
 }
