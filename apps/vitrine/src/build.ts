@@ -19,7 +19,7 @@ const ENTRIES = {
   "registry-converters": "packages/connectors/src/registry-converters/index.ts",
   "schema-registry-main": "apps/cluster/src/services/schema-registry-main.ts",
   "check-thread": "apps/broker/src/batch-checks/check-thread.ts",
-  "schema-thread": "packages/schema-registry/src/work/schema-thread.ts",
+  "schema-thread": "packages/schema-registry/src/budget/schema-thread.ts",
   "storage-thread": "packages/log-sqlite/src/storage-thread.ts",
   "reader-thread": "packages/log-sqlite/src/reader-thread.ts",
   "cleaner-thread": "packages/log-sqlite/src/cleaner-thread.ts",

@@ -20,7 +20,7 @@ export { hasPresence } from "./protobuf/values/fields.ts";
 export { formatEditable } from "./value-json.ts";
 export { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 export { truncated } from "./error-size.ts";
-export { bounded, timed } from "./work/bounded.ts";
+export { bounded, timed } from "./budget/bounded.ts";
 export { framed, frameOf } from "./frame.ts";
 export {
   type ParsedSchema,

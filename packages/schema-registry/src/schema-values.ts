@@ -14,9 +14,9 @@ import {
 import { guidOf } from "./state/guid.ts";
 import type { Registry } from "./state/registry.ts";
 import type { EditableValue } from "./words.ts";
-import type { SchemaSource } from "./work/schema-source.ts";
-import { type Outcome, schemaWork } from "./work/schema-work.ts";
-import type { Unfinished } from "./work/time-limit.ts";
+import type { SchemaSource } from "./budget/schema-source.ts";
+import { type Outcome, schemaWork } from "./budget/schema-work.ts";
+import type { Unfinished } from "./budget/time-limit.ts";
 
 /** Which schema a value has, for people. */
 export interface SchemaOfValue {

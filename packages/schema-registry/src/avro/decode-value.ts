@@ -1,7 +1,7 @@
 /** From Avro's binary form to JSON values that encode to the same value again (SR33). */
 import { isUtf8 } from "node:buffer";
 import { objectOf } from "@vitrine/core";
-import { spend } from "../work/bounded.ts";
+import { spend } from "../budget/bounded.ts";
 import { DECIMAL_BYTES_MAX, decimalTypeOf, formatDecimal, SCALE_MAX, unscaledOf } from "./decimal.ts";
 import { type AvroType, type AvroUnion, branchesWithValue, branchName, DEPTH_MAX, type Json } from "./types.ts";
 import { BranchChooser } from "./union-branch.ts";

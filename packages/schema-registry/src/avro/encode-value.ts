@@ -1,6 +1,6 @@
 /** From JSON values to Avro's binary form, as Confluent's serializers write it (SR33). */
 import { ownValue } from "@vitrine/core";
-import { spend } from "../work/bounded.ts";
+import { spend } from "../budget/bounded.ts";
 import { type Decimal, twosComplement } from "./decimal.ts";
 import { invalidDefault } from "./default-value.ts";
 import { type AvroInput, type AvroMembers, isMembers } from "./input.ts";

@@ -1,6 +1,6 @@
 /** Which branch of a union a value means (SR33). The decoder uses the same choice to know when to name a branch. */
 import { ownValue } from "@vitrine/core";
-import { spend } from "../work/bounded.ts";
+import { spend } from "../budget/bounded.ts";
 import { type AvroInput, type AvroMembers, isMembers } from "./input.ts";
 import { isExact, Mismatch, scalarValue } from "./scalar.ts";
 import { type AvroRecord, type AvroType, type AvroUnion, branchesWithValue, branchName, DEPTH_MAX } from "./types.ts";

@@ -3,7 +3,7 @@
  * time is linear; the others run in V8, which backtracks, under the time budget.
  */
 import { RE2JS } from "re2js";
-import { spend } from "../work/bounded.ts";
+import { spend } from "../budget/bounded.ts";
 
 export type Pattern = (text: string) => boolean;
 

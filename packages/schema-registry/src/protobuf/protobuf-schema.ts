@@ -10,7 +10,7 @@ import {
   type SchemaMatch,
   ValueFault,
 } from "../words.ts";
-import { rethrowIfOutOfSteps } from "../work/bounded.ts";
+import { rethrowIfOutOfSteps } from "../budget/bounded.ts";
 import { compile, type CompiledFile, isDescriptor } from "./compile/compile.ts";
 import { validate } from "./compile/validate.ts";
 import { protobufDifferences } from "./differences.ts";

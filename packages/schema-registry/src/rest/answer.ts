@@ -1,7 +1,7 @@
 /** Confluent's REST API as one function: which path is which question. */
 import { KafkaError } from "@vitrine/kafka-client";
 import { Refusal } from "../refusal.ts";
-import { budgeted } from "../work/budgeted-registry.ts";
+import { budgeted } from "../budget/budgeted-registry.ts";
 import {
   type Call,
   PlainText,

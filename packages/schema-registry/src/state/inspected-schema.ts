@@ -1,7 +1,7 @@
 /** What the registry's decisions know of a schema. Each question is a task, so that it has a time budget. */
-import type { SchemaSource } from "../work/schema-source.ts";
-import type { Work } from "../work/schema-work.ts";
-import type { TaskInput, TaskName, TaskOutput } from "../work/tasks.ts";
+import type { SchemaSource } from "../budget/schema-source.ts";
+import type { Work } from "../budget/schema-work.ts";
+import type { TaskInput, TaskName, TaskOutput } from "../budget/tasks.ts";
 import type { Difference, RegistrySettings, SchemaMatch, SchemaType } from "../words.ts";
 
 /** May throw to abandon the decision. */

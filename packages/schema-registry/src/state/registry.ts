@@ -1,8 +1,8 @@
 /** The state with its schemas understood, and the settings in effect: what decisions and answers are made from. */
 import { contextOf, GLOBAL_CONTEXT, subjectIn, wholeContext } from "../qualified-subject.ts";
 import type { Mode, RegistrySettings, ResolvedReference, SchemaContent, SchemaReference } from "../words.ts";
-import { runUnbounded } from "../work/run-steps.ts";
-import { type SchemaSource, schemaSource } from "../work/schema-source.ts";
+import { runUnbounded } from "../budget/run-steps.ts";
+import { type SchemaSource, schemaSource } from "../budget/schema-source.ts";
 import { guidOf } from "./guid.ts";
 import { inspect, type InspectedSchema, type RunTask } from "./inspected-schema.ts";
 import { type IdentifiedSchema, RegistryState, type SchemaVersion } from "./registry-state.ts";

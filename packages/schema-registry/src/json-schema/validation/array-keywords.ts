@@ -1,5 +1,5 @@
 /** Keywords that apply to arrays. */
-import { spend } from "../../work/bounded.ts";
+import { spend } from "../../budget/bounded.ts";
 import { equalityKey } from "../exact-json.ts";
 import type { Check, Site } from "./check.ts";
 import { failure, inside } from "./failure.ts";

@@ -1,5 +1,5 @@
 /** Keywords that apply to objects. Only own properties count: one may be called `constructor` or `__proto__`. */
-import { spend } from "../../work/bounded.ts";
+import { spend } from "../../budget/bounded.ts";
 import { isJsonObject, type JsonObject } from "../exact-json.ts";
 import type { Check, Site } from "./check.ts";
 import { describeFailure, type Failure, failure, inside } from "./failure.ts";

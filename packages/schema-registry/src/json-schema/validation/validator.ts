@@ -1,6 +1,6 @@
 /** Validates values against a JSON Schema (SR43). A subschema is compiled when the first value reaches it. */
 import { ownValue } from "@vitrine/core";
-import { spend } from "../../work/bounded.ts";
+import { spend } from "../../budget/bounded.ts";
 import type { JsonSchema } from "../documents.ts";
 import { isJsonObject, type JsonObject } from "../exact-json.ts";
 import { isNumber } from "../exact-number.ts";

@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { type JsonValue, type Registry, ScalarType } from "@bufbuild/protobuf";
 import { objectOf } from "@vitrine/core";
-import { rethrowIfOutOfSteps, spend } from "../../work/bounded.ts";
+import { rethrowIfOutOfSteps, spend } from "../../budget/bounded.ts";
 import {
   type Entry,
   type Field,
