@@ -46,7 +46,7 @@ export class SourceSide {
     const records = await health
       .retrying(() => this.#task.poll(signal), signal)
       .catch((error: unknown) => {
-        // Nobody waits for what is away any more: that is a pause or the end, and no failure.
+        // A pause or a stop interrupted the retries; that is not a failure.
         if (signal.aborted && isRetriable(error)) return [];
         throw error;
       });

@@ -68,7 +68,7 @@ export function parquetFormat(config: S3Config, store: ObjectStore, warn: (messa
   const compile = (schema: Schema): Layout => {
     const own = columnOf("value", schema, "");
     const isStruct = schema.type === "struct" && own.elements.length > 1;
-    // A value that is not a struct is a column by itself.
+    // A value that is not a struct becomes a single column.
     const names = isStruct ? schema.fields!.map(({ field }) => field) : ["value"];
     const elements = isStruct ? own.elements.slice(1) : own.elements;
     const cellOf = (row: unknown, name: string) => (isStruct ? ownValue(row as Record<string, unknown>, name) : row);

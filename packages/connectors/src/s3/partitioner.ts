@@ -5,9 +5,9 @@ import { partitionerName, type S3Config } from "./s3-settings.ts";
 
 export interface Placement {
   readonly folder: string;
-  /** The time that `rotate.interval.ms` goes by. */
+  /** The timestamp that `rotate.interval.ms` is measured against. */
   readonly timeMs: number;
-  /** Orders the folders of a partitioner that goes by time; 0 for the others. */
+  /** Orders the folders of a time-based partitioner; 0 for the others. */
   readonly period: number;
 }
 
