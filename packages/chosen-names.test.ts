@@ -13,13 +13,13 @@ import { expect, test } from "vitest";
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const PROGRAMS = ["tsconfig.json", "apps/console/tsconfig.json"];
 const THIS_FILE = "packages/chosen-names.test.ts";
-const THE_DOOR = "packages/core/src/chosen-names.ts";
+const ALLOWED_ACCESSORS = "packages/core/src/chosen-names.ts";
 
 /** Ours, and in the product: a test may name what it likes. */
 const isChecked = (path: string) =>
   path === THIS_FILE ||
   (/^(?:packages|apps)\/(?!.*node_modules\/)/.test(path) &&
-    path !== THE_DOOR &&
+    path !== ALLOWED_ACCESSORS &&
     !/\.(?:test|contract)\.tsx?$|\/(?:test|testdata|bench|gen)\//.test(path));
 
 interface Access {

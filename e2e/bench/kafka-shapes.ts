@@ -25,7 +25,7 @@ const BATCH_16_KB = { ...LINGER_5_MS, "batch.size": "16384" };
 const ONE_PER_REQUEST = { "linger.ms": "0", "batch.num.messages": "1", "max.in.flight": "50" };
 
 /** What has to be unpacked before it is acknowledged. Without zstd, because the load generator is built without it. */
-export const PACKED: readonly Shape[] = ["gzip", "snappy", "lz4"].map((codec) => ({
+export const COMPRESSED: readonly Shape[] = ["gzip", "snappy", "lz4"].map((codec) => ({
   name: `produce-${codec}`,
   title: `produce acks=1, RF 1, 1 MB batches in ${codec}`,
   kind: "produce",

@@ -72,16 +72,16 @@ export async function startKafkaPeer(
 export async function createTopic(
   target: Target,
   topic: string,
-  wishes: { readonly partitions: number; readonly replication: number },
+  settings: { readonly partitions: number; readonly replication: number },
 ): Promise<void> {
   const brokers = target.bootstrapServers.split(",");
   const admin = new Kafka({ clientId: "bench", brokers, logLevel: logLevel.NOTHING }).admin();
   await admin.connect();
   try {
-    const { partitions: numPartitions, replication: replicationFactor } = wishes;
+    const { partitions: numPartitions, replication: replicationFactor } = settings;
     const configEntries = Object.entries(target.topicConfig).map(([name, value]) => ({ name, value }));
-    const wish = { topic, numPartitions, replicationFactor, configEntries };
-    await admin.createTopics({ topics: [wish], waitForLeaders: false });
+    const spec = { topic, numPartitions, replicationFactor, configEntries };
+    await admin.createTopics({ topics: [spec], waitForLeaders: false });
     // kafkajs gives up where the broker that it asks has not heard of the topic yet.
     await untilKnown(brokers, topic, numPartitions);
   } finally {

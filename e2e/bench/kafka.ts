@@ -7,7 +7,7 @@ import { residentBytes } from "../fixtures/process-memory.ts";
 import { performanceTool } from "../native/performance-tool.ts";
 import { type CpuSeconds, CpuMeter } from "./cpu-seconds.ts";
 import { type ClientRun, consume, pacing, produce, produceToMock } from "./kafka-client.ts";
-import { IN_TRANSACTIONS, PACKED, PLAIN, RECORD_BYTES, type Shape } from "./kafka-shapes.ts";
+import { IN_TRANSACTIONS, COMPRESSED, PLAIN, RECORD_BYTES, type Shape } from "./kafka-shapes.ts";
 import { createTopic, deleteTopic, startKafkaPeer, startVitrine, type Target } from "./kafka-targets.ts";
 import { median } from "./percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, type Measured, rounded } from "./result.ts";
@@ -48,7 +48,7 @@ interface Spent {
 }
 
 export const kafka = benchOf("kafka", "Kafka's protocol, an unmodified C client", PLAIN);
-export const kafkaPacked = benchOf("kafka-packed", "Kafka's protocol, packed batches", PACKED);
+export const kafkaCompressed = benchOf("kafka-packed", "Kafka's protocol, packed batches", COMPRESSED);
 export const kafkaTransactions = benchOf("kafka-transactions", "Kafka's protocol, transactions", IN_TRANSACTIONS);
 
 function benchOf(name: string, title: string, shapes: readonly Shape[]): Bench {

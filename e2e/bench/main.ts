@@ -13,7 +13,7 @@ import { consoleCost, consoleMemory } from "./console.ts";
 import { failover } from "./failover.ts";
 import { groups } from "./groups.ts";
 import { growingGroup } from "./growing-group.ts";
-import { kafka, kafkaPacked, kafkaTransactions } from "./kafka.ts";
+import { kafka, kafkaCompressed, kafkaTransactions } from "./kafka.ts";
 import { thisMachine } from "./machine.ts";
 import { keepResults } from "./page.ts";
 import { partitions } from "./partitions.ts";
@@ -27,7 +27,7 @@ import { subscribers } from "./subscribers.ts";
 const BENCHES: readonly Bench[] = [
   produceHttp,
   kafka,
-  kafkaPacked,
+  kafkaCompressed,
   kafkaTransactions,
   append,
   failover,

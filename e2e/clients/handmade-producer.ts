@@ -35,7 +35,7 @@ const PASSING = new Set([
   "CONCURRENT_TRANSACTIONS",
   "UNKNOWN_TOPIC_OR_PARTITION",
 ]);
-const PATIENCE_MS = 40_000;
+const RETRY_TIMEOUT_MS = 40_000;
 
 /**
  * transaction.version 1 names every partition to the coordinator before it writes there; 2 (KIP-890) leaves that to the leaders, and gets a new
@@ -168,7 +168,7 @@ export class HandmadeProducer {
         last = await once();
         return PASSING.has(last) ? null : last;
       },
-      { what: () => `a final answer to ${this.transactionalId}; the last was ${last}`, timeoutMs: PATIENCE_MS },
+      { what: () => `a final answer to ${this.transactionalId}; the last was ${last}`, timeoutMs: RETRY_TIMEOUT_MS },
     );
   }
 }

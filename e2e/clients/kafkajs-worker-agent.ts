@@ -20,10 +20,10 @@ const fail = (error: unknown) => {
 let finishing = false;
 process.stdin.on("end", () => (finishing = true)).resume();
 
-async function transform({ input, output, group, ...wishes }: TransformJob): Promise<void> {
+async function transform({ input, output, group, ...settings }: TransformJob): Promise<void> {
   const producer = kafka.producer({
-    transactionalId: wishes.transactionalId,
-    transactionTimeout: wishes.transactionTimeoutMs,
+    transactionalId: settings.transactionalId,
+    transactionTimeout: settings.transactionTimeoutMs,
     idempotent: true,
     maxInFlightRequests: 1,
     allowAutoTopicCreation: false,
@@ -34,7 +34,7 @@ async function transform({ input, output, group, ...wishes }: TransformJob): Pro
   say({ event: "ready" });
   const consumer = kafka.consumer({
     groupId: group,
-    sessionTimeout: wishes.sessionTimeoutMs,
+    sessionTimeout: settings.sessionTimeoutMs,
     rebalanceTimeout: 10_000,
     heartbeatInterval: 500,
     maxWaitTimeInMs: 100,
@@ -49,10 +49,10 @@ async function transform({ input, output, group, ...wishes }: TransformJob): Pro
   let transactions = 0;
 
   const write = async (partition: number, offsets: readonly number[]) => {
-    const isWanted = transactions++ % wishes.abortEvery !== 0;
+    const isWanted = transactions++ % settings.abortEvery !== 0;
     const transaction = await producer.transaction();
     const messages = offsets.map((offset) => ({
-      partition: (partition + offset) % wishes.outputPartitions,
+      partition: (partition + offset) % settings.outputPartitions,
       value: `${isWanted ? "" : "aborted "}${partition}:${offset}`,
     }));
     // One partition at a time: where a send has several and their leaders change, it remembers brokers, not partitions, and doubles records.
@@ -76,9 +76,9 @@ async function transform({ input, output, group, ...wishes }: TransformJob): Pro
     const { batch } = payload;
     const offsets = batch.messages.map(({ offset }) => Number(offset));
     const fresh = offsets.filter((offset) => offset >= (next.get(batch.partition) ?? 0));
-    for (let at = 0; at < fresh.length; at += wishes.batch) {
+    for (let at = 0; at < fresh.length; at += settings.batch) {
       if (finishing) break;
-      const some = fresh.slice(at, at + wishes.batch);
+      const some = fresh.slice(at, at + settings.batch);
       await write(batch.partition, some).catch(fail);
       payload.resolveOffset(String(some.at(-1)));
       await payload.heartbeat();

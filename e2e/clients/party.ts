@@ -47,10 +47,10 @@ export class Party {
   }
 
   /** A client makes a topic; comes back when every broker tells of it. */
-  async createTopic(client: Client, wishes: Operations["createTopic"][0]): Promise<void> {
-    await this.admin(client).call("createTopic", wishes);
+  async createTopic(client: Client, settings: Operations["createTopic"][0]): Promise<void> {
+    await this.admin(client).call("createTopic", settings);
     const addresses = this.target.brokerIds.map((id) => this.target.addressOf(id));
-    await untilKnown(addresses, wishes.topic, wishes.partitions);
+    await untilKnown(addresses, settings.topic, settings.partitions);
   }
 
   /** One more process of it. */

@@ -42,7 +42,7 @@ const BROKER_VERSION = "4.1.0.0";
 /** As upstream's own continuous integration has it. */
 const TIMEOUT_MULTIPLIER = 2;
 /** One of them goes through a hundred rebalances, each with the delay: ten minutes where nothing is wrong. */
-const PATIENCE = 4;
+const TIME_LIMIT_FACTOR = 4;
 /** Looks for Kafka's JmxTool where it finds Kafka's scripts, and skips itself where not. */
 const WITHOUT_SCRIPTS = new Set(["0016"]);
 /** Starts a Java program of the suite, which writes the transactions. */
@@ -220,7 +220,7 @@ function runOnce(options: SuiteOptions, cluster: TargetCluster, run: SuiteRun, w
         timedOut = true;
         kill();
       },
-      options.timeLimitMs * (run.scenario === "patient" ? PATIENCE : 1),
+      options.timeLimitMs * (run.scenario === "patient" ? TIME_LIMIT_FACTOR : 1),
     );
     child.on("error", (error) => (output += String(error)));
     child.on("close", (exitCode) => {

@@ -11,7 +11,7 @@ import { createTopic, describeTopic, json, produce, valuesOf } from "../fixtures
 
 /** Longer than the start itself waits, which then ends what it began. */
 const START_MS = 300_000;
-const IMPATIENT = { "group.initial.rebalance.delay.ms": "0", "transaction.state.log.num.partitions": "3" };
+const SHORT_TIMEOUTS = { "group.initial.rebalance.delay.ms": "0", "transaction.state.log.num.partitions": "3" };
 
 describe.each([
   { release: "2.7.2", zookeeper: true, describesTransactions: false },
@@ -24,7 +24,7 @@ describe.each([
   let attached: Attached;
   beforeAll(async () => {
     if (!jars.ok) return;
-    kafka = await startKafka(jars.classPath, { brokers: 1, heap: "300m", zookeeper, settings: IMPATIENT });
+    kafka = await startKafka(jars.classPath, { brokers: 1, heap: "300m", zookeeper, settings: SHORT_TIMEOUTS });
     attached = await attachTo(kafka.bootstrapServers);
   }, START_MS);
   afterAll(async () => {

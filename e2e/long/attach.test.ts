@@ -14,7 +14,7 @@ import { createTopic, describeTopic, json, produce } from "../fixtures/topics.ts
 import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
 
 /** Kafka waits for more members; here nobody else is coming. */
-const IMPATIENT = { "group.initial.rebalance.delay.ms": "0" };
+const SHORT_TIMEOUTS = { "group.initial.rebalance.delay.ms": "0" };
 
 /** Longer than the start itself waits, which then ends what it began. */
 const START_MS = 300_000;
@@ -24,7 +24,7 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
   let attached: Attached;
   const dir = tourDirectory();
   beforeAll(async () => {
-    kafka = await startKafka(jars.classPath, { heap: "300m", secure: true, settings: IMPATIENT });
+    kafka = await startKafka(jars.classPath, { heap: "300m", secure: true, settings: SHORT_TIMEOUTS });
     const { servers, clientProperties } = kafka.secure!;
     attached = await attachTo(servers, ["--command-config", clientProperties]);
   }, START_MS);

@@ -55,10 +55,10 @@ describe("a group", () => {
       const admin = party.admin(client);
       await party.createTopic(client, { topic, partitions: 4, replication: 3 });
       const [first, second] = [party.another(client), party.another(client)];
-      const wishes = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: commitsItself(client) };
-      await first.call("join", wishes);
+      const settings = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: commitsItself(client) };
+      await first.call("join", settings);
       await untilShared([first], [0, 1, 2, 3]);
-      await second.call("join", wishes);
+      await second.call("join", settings);
       await untilShared([first, second], [0, 1, 2, 3]);
       await produceNumbers(admin, topic, 4, 0, 40);
       await untilRead([first, second], 0, 40);
@@ -103,9 +103,9 @@ test("members of different clients, one of them over HTTP, share a topic in one 
   const members: ClientAgent[] = thatKnowRange.map((client) => party.another(client));
   // Apache Kafka speaks no HTTP.
   if (party.target.httpUrl !== null) members.push(new HttpMember(party.target.httpUrl));
-  const wishes = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: true };
+  const settings = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: true };
   try {
-    await Promise.all(members.map((member) => member.call("join", wishes)));
+    await Promise.all(members.map((member) => member.call("join", settings)));
     await untilShared(members, all);
     await produceNumbers(admin, topic, all.length, 0, 80);
     await untilRead(members, 0, 80);
@@ -133,18 +133,18 @@ describe("static members", () => {
       // kafkajs, which speaks for those without words for administration, does not tell the names.
       const admin = party.agent(CLIENTS.find(({ name }) => name === "platformatic")!);
       await party.createTopic(client, { topic, partitions: 4, replication: 3 });
-      const wishes = { group, topic, sessionTimeoutMs: STATIC_SESSION_TIMEOUT_MS, autoCommit: false };
+      const settings = { group, topic, sessionTimeoutMs: STATIC_SESSION_TIMEOUT_MS, autoCommit: false };
       const [first, second] = [party.another(client), party.another(client)];
-      await first.call("join", { ...wishes, instanceId: "one" });
+      await first.call("join", { ...settings, instanceId: "one" });
       await untilShared([first], [0, 1, 2, 3]);
-      await second.call("join", { ...wishes, instanceId: "two" });
+      await second.call("join", { ...settings, instanceId: "two" });
       await untilShared([first, second], [0, 1, 2, 3]);
       const ids = (await admin.call("describeGroup", { group })).members.map((member) => member.instanceId);
       expect(new Set(ids)).toEqual(new Set(["one", "two"]));
       const before = { events: first.events.length, share: assignedTo(second)! };
       await second.kill();
       const returned = party.another(client);
-      await returned.call("join", { ...wishes, instanceId: "two" });
+      await returned.call("join", { ...settings, instanceId: "two" });
       await untilShared([returned], before.share);
       expect(first.events.length).toBe(before.events);
       const after = await admin.call("describeGroup", { group });
@@ -171,10 +171,10 @@ describe("a member that stops polling", () => {
       await party.createTopic(client, { topic, partitions: 4, replication: 3 });
       const [first, second] = [party.another(client), party.another(client)];
       const timing = { sessionTimeoutMs: MAX_POLL_INTERVAL_MS, maxPollIntervalMs: MAX_POLL_INTERVAL_MS };
-      const wishes = { group, topic, ...timing, autoCommit: false };
-      await first.call("join", wishes);
+      const settings = { group, topic, ...timing, autoCommit: false };
+      await first.call("join", settings);
       await untilShared([first], [0, 1, 2, 3]);
-      await second.call("join", wishes);
+      await second.call("join", settings);
       await untilShared([first, second], [0, 1, 2, 3]);
       await produceNumbers(admin, topic, 4, 0, 40);
       await untilRead([first, second], 0, 40);
@@ -244,10 +244,10 @@ describe("groups of the consumer protocol", () => {
     await party.createTopic(CLIENTS[0]!, { topic, partitions: all.length, replication: 3 });
     const classic = party.another(thatKnowRange[0] ?? CLIENTS[0]!);
     const members = thatKnowIt.map((client) => party.another(client));
-    const wishes = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: true };
-    await classic.call("join", wishes);
+    const settings = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: true };
+    await classic.call("join", settings);
     await untilShared([classic], all);
-    await Promise.all(members.map((member) => member.call("join", { ...wishes, protocol })));
+    await Promise.all(members.map((member) => member.call("join", { ...settings, protocol })));
     await untilShared([classic, ...members], all);
     await produceNumbers(admin, topic, all.length, 0, 60);
     await untilRead([classic, ...members], 0, 60);
@@ -264,15 +264,15 @@ describe("groups of the consumer protocol", () => {
       const [topic, group] = [`returning-${client.name}`, `g-returning-${client.name}`];
       await party.createTopic(client, { topic, partitions: 4, replication: 3 });
       const [first, second] = [party.another(client), party.another(client)];
-      const wishes = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: false, protocol };
-      await first.call("join", { ...wishes, instanceId: "one" });
+      const settings = { group, topic, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: false, protocol };
+      await first.call("join", { ...settings, instanceId: "one" });
       await untilShared([first], [0, 1, 2, 3]);
-      await second.call("join", { ...wishes, instanceId: "two" });
+      await second.call("join", { ...settings, instanceId: "two" });
       await untilShared([first, second], [0, 1, 2, 3]);
       const before = { events: first.events.length, share: assignedTo(second)! };
       await second.call("leave", {});
       const returned = party.another(client);
-      await returned.call("join", { ...wishes, instanceId: "two" });
+      await returned.call("join", { ...settings, instanceId: "two" });
       await untilShared([returned], before.share);
       expect(first.events.length).toBe(before.events);
       await Promise.all([first.kill(), returned.kill()]);
@@ -283,8 +283,8 @@ describe("groups of the consumer protocol", () => {
     const topicOf = (name: string) => `found-${client.name}-${name}`;
     await party.createTopic(client, { topic: topicOf("a"), partitions: 2, replication: 3 });
     const member = party.another(client);
-    const wishes = { group: `g-${topicOf("x")}`, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: false, protocol };
-    await member.call("join", { ...wishes, topic: `^${topicOf("[a-z]")}` });
+    const settings = { group: `g-${topicOf("x")}`, sessionTimeoutMs: SESSION_TIMEOUT_MS, autoCommit: false, protocol };
+    await member.call("join", { ...settings, topic: `^${topicOf("[a-z]")}` });
     await untilShared([member], [0, 1]);
     await party.createTopic(client, { topic: topicOf("b"), partitions: 3, replication: 3 });
     await untilShared([member], [0, 0, 1, 1, 2]);

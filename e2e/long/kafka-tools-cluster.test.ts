@@ -5,7 +5,7 @@ import { javaProgram } from "../clients/available.ts";
 import { HandmadeProducer } from "../clients/handmade-producer.ts";
 import type { KafkaTools } from "../clients/kafka-tools.ts";
 import { endOffset, fetchAll } from "../clients/log-questions.ts";
-import { createTopic, describeTopic, LINES, produceLines, rowsOf } from "../clients/tool-words.ts";
+import { createTopic, describeTopic, LINES, produceLines, rowsOf } from "../clients/tool-helpers.ts";
 import { ToolsSession } from "../clients/tools-session.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
@@ -283,10 +283,10 @@ describeWith(program, "transactions", () => {
       return Number(/transaction\.version\s.*FinalizedVersionLevel: (\d+)/.exec(described)?.[1]);
     };
     const move = async (way: "upgrade" | "downgrade", to: number) => {
-      const wish = [way, "--feature", `transaction.version=${to}`];
-      expect(await tools.run("kafka-features", [...wish, "--dry-run"])).toContain(`can be ${way}d to ${to}`);
+      const requested = [way, "--feature", `transaction.version=${to}`];
+      expect(await tools.run("kafka-features", [...requested, "--dry-run"])).toContain(`can be ${way}d to ${to}`);
       expect(await level()).not.toBe(to);
-      expect(await tools.run("kafka-features", wish)).toContain(`was ${way}d to ${to}`);
+      expect(await tools.run("kafka-features", requested)).toContain(`was ${way}d to ${to}`);
       await waitFor(async () => (await level()) === to, { what: `transaction.version to be ${to}` });
     };
     const load = ["--topic", "levels", "--num-records", "20", "--throughput", "1000", "--payload-monotonic"];

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { javaProgram } from "../clients/available.ts";
 import { type KafkaTools, VerifiableConsumer } from "../clients/kafka-tools.ts";
-import { createTopic, describeTopic, LINES, produceLines, rowsOf } from "../clients/tool-words.ts";
+import { createTopic, describeTopic, LINES, produceLines, rowsOf } from "../clients/tool-helpers.ts";
 import { ToolsSession } from "../clients/tools-session.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
@@ -153,9 +153,9 @@ describeWith(program, "groups", () => {
     if (!program.ok) return;
     await createTopic(tools, "both", "--partitions", "2", "--replication-factor", "3");
     await produceLines(tools, "both", LINES);
-    const wishes = ["--topic", "both", "--reset-policy", "earliest", "--enable-autocommit"];
+    const settings = ["--topic", "both", "--reset-policy", "earliest", "--enable-autocommit"];
     const members = ["classic", "consumer"].map((protocol) => {
-      const args = [...wishes, "--group-id", `both-${protocol}`, "--group-protocol", protocol];
+      const args = [...settings, "--group-id", `both-${protocol}`, "--group-protocol", protocol];
       return new VerifiableConsumer(program.classPath, session.party.target.bootstrapServers, args);
     });
     const groups = (...args: string[]) => tools.run("kafka-consumer-groups", args);
@@ -220,8 +220,8 @@ describeWith(program, "groups", () => {
       const all = [0, 1, 2, 3, 4, 5];
       await createTopic(tools, "shared", "--partitions", String(all.length), "--replication-factor", "3");
       const assignor = "org.apache.kafka.clients.consumer.CooperativeStickyAssignor";
-      const wishes = ["--topic", "shared", "--group-id", "cooperative", "--reset-policy", "earliest"];
-      const args = [...wishes, "--assignment-strategy", assignor, "--session-timeout", "4000"];
+      const settings = ["--topic", "shared", "--group-id", "cooperative", "--reset-policy", "earliest"];
+      const args = [...settings, "--assignment-strategy", assignor, "--session-timeout", "4000"];
       const members = all
         .slice(0, 3)
         .map(() => new VerifiableConsumer(program.classPath, session.party.target.bootstrapServers, args));

@@ -186,8 +186,8 @@ test("HTTP is a client with quotas, too: used up for long it is 429, at every pr
     );
   expect((await quota(false)).entries[0]!.errorCode).toBe(0);
   const gateway = cluster.url;
-  const ownFace = cluster.ready.brokers[0]!.http;
-  for (const base of [gateway, ownFace]) {
+  const ownHttp = cluster.ready.brokers[0]!.http;
+  for (const base of [gateway, ownHttp]) {
     const post = () => fetch(new URL("/topics/posted/values", base), { method: "POST", body: "x".repeat(40_000) });
     const refused = await waitFor(
       async () => {

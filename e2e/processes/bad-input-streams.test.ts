@@ -148,11 +148,15 @@ describe("a stream that is not whole", () => {
 
   test("a compressed stream cut in the middle: what could be unpacked whole is taken, the end is told", async () => {
     const lines = Array.from({ length: 20_000 }, (_, i) => `"${i}-${(i * 2_654_435_761) % 4_294_967_296}"\n`).join("");
-    const packed = gzipSync(lines);
-    const receipts = await stream("/topics/half-gzip/values?partition=0", packed.subarray(0, packed.length >> 1), {
-      ...NDJSON,
-      "content-encoding": "gzip",
-    });
+    const compressed = gzipSync(lines);
+    const receipts = await stream(
+      "/topics/half-gzip/values?partition=0",
+      compressed.subarray(0, compressed.length >> 1),
+      {
+        ...NDJSON,
+        "content-encoding": "gzip",
+      },
+    );
     const taken = receipts.filter((receipt) => receipt.offset !== undefined);
     expect(taken.length).toBeGreaterThan(100);
     expect(taken.length).toBeLessThan(20_000);

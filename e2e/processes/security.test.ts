@@ -1,4 +1,4 @@
-/** The door of HTTP, WebSocket and SSE: who may come in, who may control processes, and which bodies, paths and names are refused. */
+/** The endpoint of HTTP, WebSocket and SSE: who may come in, who may control processes, and which bodies, paths and names are refused. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,13 +11,13 @@ import { call, RawSocket, type RawCall } from "../fixtures/raw-http.ts";
 import { createTopic, valuesOf } from "../fixtures/topics.ts";
 
 let cluster: RunningCluster;
-/** The gateway and every broker: all of them have the same door. */
-let doors: string[];
+/** The gateway and every broker: all of them have the same endpoint. */
+let endpoints: string[];
 let host: string;
 
 beforeAll(async () => {
   cluster = await startCluster();
-  doors = [cluster.url, ...cluster.ready.brokers.map((broker) => broker.http)];
+  endpoints = [cluster.url, ...cluster.ready.brokers.map((broker) => broker.http)];
   host = new URL(cluster.url).host;
   await createTopic(cluster, "kept");
 });
@@ -37,7 +37,7 @@ describe("foreign pages", () => {
     ["the same name on another port", { origin: "http://127.0.0.1:1" }],
     ["a browser without Origin", { "sec-fetch-site": "cross-site", "sec-fetch-mode": "websocket" }],
   ])("a WebSocket from %s gets 403 and no frame", async (_what, headers) => {
-    for (const door of doors) expect(await upgradeStatus(door, { headers })).toBe(403);
+    for (const endpoint of endpoints) expect(await upgradeStatus(endpoint, { headers })).toBe(403);
   });
 
   test("the console's own Origin and a program without one get in", async () => {
@@ -48,18 +48,18 @@ describe("foreign pages", () => {
   });
 
   test("a rebound Host gets 421 or 403 over HTTP, SSE and WebSocket", async () => {
-    for (const door of doors) {
+    for (const endpoint of endpoints) {
       for (const name of [
         "evil.test",
-        `evil.test:${new URL(door).port}`,
+        `evil.test:${new URL(endpoint).port}`,
         "127.0.0.1.evil.test",
         "localhost.evil.test:80",
       ]) {
-        await expectProblem(await call(door, "/topics", { headers: { host: name } }), { status: [403, 421] });
+        await expectProblem(await call(endpoint, "/topics", { headers: { host: name } }), { status: [403, 421] });
         const tail = { host: name, accept: "text/event-stream" };
-        await expectProblem(await call(door, "/topics/kept/records", { headers: tail }), { status: [403, 421] });
+        await expectProblem(await call(endpoint, "/topics/kept/records", { headers: tail }), { status: [403, 421] });
       }
-      expect([403, 421]).toContain(await upgradeStatus(door, { headers: { host: "evil.test" } }));
+      expect([403, 421]).toContain(await upgradeStatus(endpoint, { headers: { host: "evil.test" } }));
     }
     for (const name of ["localhost:1", "127.0.0.1", "[::1]:99"])
       expect((await call(cluster.url, "/topics", { headers: { host: name } })).status).toBe(200);
@@ -75,7 +75,8 @@ describe("foreign pages", () => {
       { "sec-fetch-site": "same-site" },
     ]) {
       const post: RawCall = { method: "POST", headers: { ...type, ...foreign }, body: '{"id":1}' };
-      for (const door of doors) await expectProblem(await call(door, "/topics/kept/values", post), { status: 403 });
+      for (const endpoint of endpoints)
+        await expectProblem(await call(endpoint, "/topics/kept/values", post), { status: 403 });
     }
     await nothingWritten();
     expect(
@@ -161,7 +162,7 @@ describe("process control", () => {
 
   test("brokers control no processes", async () => {
     const headers = { authorization: `Bearer ${cluster.ready.token}` };
-    const answer = await call(doors[1]!, "/brokers/2/kill", { method: "POST", headers });
+    const answer = await call(endpoints[1]!, "/brokers/2/kill", { method: "POST", headers });
     expect([401, 403, 404, 405, 501]).toContain(answer.status);
   });
 
@@ -247,9 +248,9 @@ test("the token of an earlier start is worth nothing at the next", async () => {
 
 describe("answers", () => {
   test("every answer carries the headers that keep a browser honest", async () => {
-    for (const door of doors) {
+    for (const endpoint of endpoints) {
       for (const path of ["/", "/topics", "/nowhere", "/topics/kept/records", "/metrics", "/openapi.json"]) {
-        const answer = await call(door, path, { headers: { accept: path === "/" ? "text/html" : "*/*" } });
+        const answer = await call(endpoint, path, { headers: { accept: path === "/" ? "text/html" : "*/*" } });
         const csp = headerOf(answer, "content-security-policy");
         for (const part of ["default-src 'self'", "object-src 'none'", "base-uri 'none'", "frame-ancestors 'none'"])
           expect(csp, path).toContain(part);

@@ -1,5 +1,5 @@
 /** A node inside another program's process: `vitrine up --ephemeral` with one broker is that. */
 export { parseNodeConfig } from "./config.ts";
-export type { FrontDoor } from "./http-face.ts";
+export type { EmbeddedGateway } from "./http-listener.ts";
 export { startNode } from "./wire.ts";
 export type { RunningNode } from "./wire.ts";

@@ -12,8 +12,8 @@ import { schemaRefusal } from "./batch-checks/registered-schemas.ts";
 import { type SchemaValues, schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type ClientListener, listenOnceRegistered } from "./client-listener.ts";
 import type { NodeConfig } from "./config.ts";
-import type { FrontDoor, HttpFaceParts } from "./http-face.ts";
-import { type NodeJournal, openJournal } from "./journal.ts";
+import type { EmbeddedGateway, HttpListenerParts } from "./http-listener.ts";
+import { type NodeLogger, openLogger } from "./logger.ts";
 import { realClock, realRandom, realScheduler } from "./real-time.ts";
 import { compileTopicRegex } from "./topic-regex.ts";
 
@@ -21,7 +21,7 @@ export interface NodeOptions {
   readonly config: NodeConfig;
   readonly secret: string;
   /** Where no gateway stands before this node. */
-  readonly frontDoor?: FrontDoor;
+  readonly embeddedGateway?: EmbeddedGateway;
   /** Once, when it serves. */
   onReady(): void;
   /** It cannot go on; the process must end. */
@@ -46,22 +46,22 @@ const READY_CHECK_MS = 5;
 
 export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const { config, secret } = options;
-  const journal = openJournal({ file: config.logFile, level: config.logLevel, node: config.nodeId });
+  const logger = openLogger({ file: config.logFile, level: config.logLevel, node: config.nodeId });
   for (const name of config.unknown)
-    journal.write(
+    logger.write(
       "warn",
       `there is no setting ${name}: it changes nothing; GET /brokers/N/config lists those there are`,
     );
   // The HTTP face is most of what a node has to load: that goes on while the storage thread opens the files. Controllers do without.
-  const httpFace = config.listen.http ? import("./http-face.ts") : null;
-  const opened = await openStore(config, journal);
+  const httpListener = config.listen.http ? import("./http-listener.ts") : null;
+  const opened = await openStore(config, logger);
   if (!opened.ok) return opened;
   const { store } = opened;
   const network = new TcpPeerNetwork({
     clientId: `node-${config.nodeId}`,
     auth: { user: `node-${config.nodeId}`, secret },
     allocate: (sizeBytes) => store.allocate(sizeBytes),
-    journal: journal.write,
+    logger: logger.write,
   });
   const random = realRandom();
   let ownEngine: Engine | null = null;
@@ -70,7 +70,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const schemas = schemaValuesOnDemand(engine);
   const batchChecks = new CheckThreads({
     allocate: (sizeBytes) => store.allocate(sizeBytes),
-    journal: journal.write,
+    logger: logger.write,
     schemaRefusal: async (rules, ids) => schemaRefusal(await schemas(), rules, ids),
   });
   const scheduler = realScheduler();
@@ -81,41 +81,55 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     network,
     store,
     random,
-    journal: journal.write,
+    logger: logger.write,
     scramKeys,
     compileTopicRegex,
     batchChecks,
     onFatal(reason) {
-      journal.flush();
+      logger.flush();
       options.onFatal(reason);
     },
   });
-  const openHttpFace = (await httpFace)?.openHttpFace ?? null;
-  const { frontDoor = null } = options;
+  const openHttpListener = (await httpListener)?.openHttpListener ?? null;
+  const { embeddedGateway = null } = options;
   // A gateway looks for a broker's HTTP as soon as that has registered. Where there is none, election and registration go on while HTTP opens.
-  const startsEarly = frontDoor !== null;
+  const startsEarly = embeddedGateway !== null;
   const beforeHttp = () => (startsEarly ? broker.start() : undefined);
-  const parts = { config, secret, broker, engine, schemas, store, journal, frontDoor, openHttpFace, beforeHttp };
-  const faces = await openFaces(parts);
-  if (!faces.ok) {
+  const parts = {
+    config,
+    secret,
+    broker,
+    engine,
+    schemas,
+    store,
+    logger,
+    embeddedGateway,
+    openHttpListener,
+    beforeHttp,
+  };
+  const listeners = await openListeners(parts);
+  if (!listeners.ok) {
     network.close();
     // A running broker would take a closed store for a broken disk.
     scheduler.halt();
     await Promise.all([batchChecks.close(), store.close(-1)]);
-    return faces;
+    return listeners;
   }
   if (!startsEarly) broker.start();
   const onReady = () => {
-    journal.write("info", "ready");
+    logger.write("info", "ready");
     options.onReady();
   };
-  void Promise.resolve(faces.faces.client?.opened).then(
+  void Promise.resolve(listeners.listeners.client?.opened).then(
     () => whenReady(broker, onReady),
-    (error: unknown) => options.onFatal(reportListenError(config, journal, error)),
+    (error: unknown) => options.onFatal(reportListenError(config, logger, error)),
   );
   // The turn and the log directory end the node by themselves: what is thrown beside them is a timer's or a socket's (B59).
   process.on("uncaughtException", (error) => broker.errors.take("callback", "a timer or a socket", error));
-  return { ok: true, node: runningNode({ broker, batchChecks, network, store, journal, faces: faces.faces }) };
+  return {
+    ok: true,
+    node: runningNode({ broker, batchChecks, network, store, logger, listeners: listeners.listeners }),
+  };
 }
 
 function brokerConfig(config: NodeConfig): BrokerConfig {
@@ -126,7 +140,7 @@ function brokerConfig(config: NodeConfig): BrokerConfig {
 
 async function openStore(
   config: NodeConfig,
-  journal: NodeJournal,
+  logger: NodeLogger,
 ): Promise<{ ok: true; store: LogStore } | { ok: false; sentence: string }> {
   try {
     return {
@@ -135,12 +149,12 @@ async function openStore(
         dir: config.dataDir,
         durability: config.durability,
         ephemeral: config.ephemeral,
-        journal: journal.write,
+        logger: logger.write,
       }),
     };
   } catch (error) {
-    journal.write("error", "the log directory cannot be opened", { error: String(error) });
-    journal.flush();
+    logger.write("error", "the log directory cannot be opened", { error: String(error) });
+    logger.flush();
     return {
       ok: false,
       sentence: `The data of node ${config.nodeId} in ${config.dataDir} cannot be opened: ${messageOf(error)}`,
@@ -148,33 +162,35 @@ async function openStore(
   }
 }
 
-interface FaceParts {
+interface ListenerParts {
   readonly config: NodeConfig;
   readonly secret: string;
   readonly broker: Broker;
   readonly engine: () => Engine;
   readonly schemas: () => Promise<SchemaValues>;
   readonly store: LogStore;
-  readonly journal: NodeJournal;
-  readonly frontDoor: FrontDoor | null;
+  readonly logger: NodeLogger;
+  readonly embeddedGateway: EmbeddedGateway | null;
   /** Called when the peer listener is open. */
   readonly beforeHttp: () => void;
   /** null where the node has no HTTP face. */
-  readonly openHttpFace: ((parts: HttpFaceParts) => Promise<() => Promise<void>>) | null;
+  readonly openHttpListener: ((parts: HttpListenerParts) => Promise<() => Promise<void>>) | null;
 }
 
-interface Faces {
+interface Listeners {
   readonly peer: Listener;
   readonly client: ClientListener | null;
   readonly closeHttp: () => Promise<void>;
 }
 
-async function openFaces(parts: FaceParts): Promise<{ ok: true; faces: Faces } | { ok: false; sentence: string }> {
-  const { config, secret, broker, store, journal } = parts;
+async function openListeners(
+  parts: ListenerParts,
+): Promise<{ ok: true; listeners: Listeners } | { ok: false; sentence: string }> {
+  const { config, secret, broker, store, logger } = parts;
   const requestBytesMax = config.properties.get("socket.request.max.bytes");
   const common = {
     handler: broker,
-    journal: journal.write,
+    logger: logger.write,
     shouldPauseProduce: () => broker.isOverloaded,
     allocate: (sizeBytes: number) => store.allocate(sizeBytes),
     limits: requestBytesMax === undefined ? {} : { frameBytesMax: Number(requestBytesMax) },
@@ -192,25 +208,27 @@ async function openFaces(parts: FaceParts): Promise<{ ok: true; faces: Faces } |
         })
       : null;
     if (client) opened.push(client);
-    const { openHttpFace, beforeHttp } = parts;
+    const { openHttpListener, beforeHttp } = parts;
     beforeHttp();
     const { http: address } = config.listen;
     const connections = () => opened.reduce((sum, listener) => sum + listener.connectionCount, 0);
     const clients = () => client?.clients() ?? [];
     const closeHttp =
-      address && openHttpFace ? await openHttpFace({ ...parts, address, connections, clients }) : async () => {};
-    return { ok: true, faces: { peer, client, closeHttp } };
+      address && openHttpListener
+        ? await openHttpListener({ ...parts, address, connections, clients })
+        : async () => {};
+    return { ok: true, listeners: { peer, client, closeHttp } };
   } catch (error) {
     await Promise.all(opened.map((listener) => listener.close()));
-    return { ok: false, sentence: reportListenError(config, journal, error) };
+    return { ok: false, sentence: reportListenError(config, logger, error) };
   }
 }
 
 /** Logs the error and returns its message. */
-function reportListenError(config: NodeConfig, journal: NodeJournal, error: unknown): string {
+function reportListenError(config: NodeConfig, logger: NodeLogger, error: unknown): string {
   const message = `Node ${config.nodeId} cannot listen: ${messageOf(error)}; stop the process that has the port, or move the block with --port P.`;
-  journal.write("error", message);
-  journal.flush();
+  logger.write("error", message);
+  logger.flush();
   return message;
 }
 
@@ -228,25 +246,28 @@ function runningNode(parts: {
   batchChecks: CheckThreads;
   network: TcpPeerNetwork;
   store: LogStore;
-  journal: NodeJournal;
-  faces: Faces;
+  logger: NodeLogger;
+  listeners: Listeners;
 }): RunningNode {
-  const { broker, batchChecks, network, store, journal, faces } = parts;
+  const { broker, batchChecks, network, store, logger, listeners } = parts;
   return {
     async stop({ handOver, withinMs }) {
-      journal.write("info", handOver ? "stopping: handing leadership over" : "stopping");
+      logger.write("info", handOver ? "stopping: handing leadership over" : "stopping");
       if (handOver) await new Promise<void>((resolve) => broker.stop(withinMs * 0.6, resolve));
       else broker.retire();
-      await within(withinMs * 0.2, Promise.all([faces.closeHttp(), faces.client?.close(), faces.peer.close()]));
+      await within(
+        withinMs * 0.2,
+        Promise.all([listeners.closeHttp(), listeners.client?.close(), listeners.peer.close()]),
+      );
       network.close();
       await within(withinMs * 0.2, batchChecks.close());
       await within(withinMs * 0.8, store.close(broker.brokerEpoch));
-      journal.write("info", "stopped");
-      journal.flush();
+      logger.write("info", "stopped");
+      logger.flush();
     },
     isolate(on) {
-      journal.write("warn", on ? "isolated: cut from its peers" : "rejoined: the cut is healed");
-      faces.peer.isolate(on);
+      logger.write("warn", on ? "isolated: cut from its peers" : "rejoined: the cut is healed");
+      listeners.peer.isolate(on);
       network.isolate(on);
     },
     playFullDisk: (forMs) => store.playFullDisk(forMs),

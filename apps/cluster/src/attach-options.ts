@@ -3,9 +3,9 @@ import { type AttachedSpec, parseAttached, type RawAttachedOptions } from "./att
 import { parseConnectConfig, type RawConnectOptions } from "./connect/worker-properties.ts";
 import { type Outcome, refused } from "./outcome.ts";
 import { parsePort } from "./ports.ts";
-import { type DoorOptions, isLoopback, parseDoorOptions, type RawDoorOptions } from "./up-options.ts";
+import { type HttpAccessOptions, isLoopback, parseHttpAccessOptions, type RawHttpAccessOptions } from "./up-options.ts";
 
-export interface RawAttachOptions extends RawDoorOptions, RawAttachedOptions, RawConnectOptions {
+export interface RawAttachOptions extends RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions {
   readonly port: string;
   readonly host: string;
   readonly readyFile?: string;
@@ -19,7 +19,7 @@ export interface AttachOptions {
   readonly port: number;
   readonly host: string;
   readonly readyFile: string | null;
-  readonly door: DoorOptions;
+  readonly httpAccess: HttpAccessOptions;
   /** Settings of Kafka Connect's worker; null: its defaults. */
   readonly connectConfig: string | null;
 }
@@ -33,8 +33,8 @@ export function parseAttachOptions(clusters: readonly string[], raw: RawAttachOp
     return refused(
       `--host ${raw.host} would let other machines in without encryption or accounts; say --insecure if that is what you want.`,
     );
-  const door = parseDoorOptions(raw);
-  if (!door.ok) return door;
+  const httpAccess = parseHttpAccessOptions(raw);
+  if (!httpAccess.ok) return httpAccess;
   const connectConfig = parseConnectConfig(raw);
   if (!connectConfig.ok) return connectConfig;
   const { host, readyFile = null } = raw;
@@ -43,7 +43,7 @@ export function parseAttachOptions(clusters: readonly string[], raw: RawAttachOp
     port: port.value,
     host,
     readyFile,
-    door: door.value,
+    httpAccess: httpAccess.value,
     connectConfig: connectConfig.value,
   };
   return { ok: true, value };

@@ -9,7 +9,7 @@ import { prepareConsole } from "./console-build.ts";
 import { endWith } from "./end-with.ts";
 import { INSTALLATION } from "./installation.ts";
 import { hostPort, reachable } from "./layout.ts";
-import { errorCodeOf, wordsOf } from "./outcome.ts";
+import { errorCodeOf, errorMessageOf } from "./outcome.ts";
 import { portSentence } from "./ports.ts";
 import { createProgress, type Progress } from "./progress.ts";
 import { noteReady, removeReadyFile } from "./ready-file.ts";
@@ -33,14 +33,14 @@ export async function attach(clusters: readonly string[], raw: RawAttachOptions)
   } catch (error) {
     const code = errorCodeOf(error);
     const { port, host } = options.value;
-    const reason = wordsOf(error);
+    const reason = errorMessageOf(error);
     progress.refuse(code === "" ? `${reason}.` : portSentence({ name: "gateway", port }, host, code));
     process.exit(1);
   }
 }
 
 async function serve(options: AttachOptions, progress: Progress): Promise<void> {
-  const { clusters, port, host, door, readyFile } = options;
+  const { clusters, port, host, httpAccess, readyFile } = options;
   const startedAtMs = performance.now();
   removeReadyFile(readyFile);
   const errors = new ContainedErrors({ nowMs: () => performance.now() });
@@ -49,7 +49,7 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
   const services = await openServices({
     port,
     host,
-    door,
+    httpAccess,
     bootstrap,
     commandConfig,
     connectConfig: options.connectConfig,
@@ -65,14 +65,14 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
     const one = await serveAttached({
       engine,
       host,
-      door,
+      httpAccess,
       path,
       clusters: name === null ? null : list,
       services: () => beside,
       errors,
     });
     served.push(one);
-    if (name !== null) list.add(name, { engine, instance: one.instance, path: `${door.pathPrefix}${path}/` });
+    if (name !== null) list.add(name, { engine, instance: one.instance, path: `${httpAccess.pathPrefix}${path}/` });
   }
   const { instance, engine } = served[0]!;
   const console = prepareConsole(INSTALLATION);

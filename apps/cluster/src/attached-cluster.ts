@@ -6,7 +6,7 @@ import {
   asyncApiDocument,
   createHttpServer,
   type HttpInstance,
-  liveFaces,
+  liveEndpoints,
   type ServedClusters,
 } from "@vitrine/http-api";
 import { KeptMinutes, LiveCluster, PolledFeed } from "@vitrine/live";
@@ -14,14 +14,14 @@ import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type AttachedSpec, readProperties } from "./attached-specs.ts";
 import { INSTALLATION } from "./installation.ts";
 import type { ServiceAddresses } from "./services/open-services.ts";
-import { acceptedHosts, type DoorOptions } from "./up-options.ts";
+import { acceptedHosts, type HttpAccessOptions } from "./up-options.ts";
 
 const VERSION = "0.1.0";
 
 export interface AttachedParts {
   readonly engine: KafkaEngine;
   readonly host: string;
-  readonly door: DoorOptions;
+  readonly httpAccess: HttpAccessOptions;
   /** Behind the path prefix of the door; empty for the first. */
   readonly path: string;
   readonly clusters: ServedClusters | null;
@@ -47,7 +47,7 @@ export function engineOptions(
     ...properties.value,
     label: { name, colour },
     software: { name: "vitrine-http", version: VERSION },
-    journal: (level, message) => {
+    logger: (level, message) => {
       if (level === "warn" || level === "error") tell(name === null ? message : `${name}: ${message}`);
     },
     errors,
@@ -55,8 +55,8 @@ export function engineOptions(
 }
 
 export async function serveAttached(parts: AttachedParts): Promise<AttachedCluster> {
-  const { engine, host, door, path, clusters, services, errors } = parts;
-  const pathPrefix = `${door.pathPrefix}${path}`;
+  const { engine, host, httpAccess, path, clusters, services, errors } = parts;
+  const pathPrefix = `${httpAccess.pathPrefix}${path}`;
   const live = new LiveCluster({
     engine,
     version: VERSION,
@@ -72,12 +72,12 @@ export async function serveAttached(parts: AttachedParts): Promise<AttachedClust
       clusterId: engine.clusterId || path.replaceAll("/", "_"),
       token: null,
       tickets: [],
-      allowedHosts: acceptedHosts({ host, door }),
-      allowedOrigins: door.allowedOrigins,
+      allowedHosts: acceptedHosts({ host, httpAccess }),
+      allowedOrigins: httpAccess.allowedOrigins,
     },
     pathPrefix,
     version: VERSION,
-    live: liveFaces(live),
+    live: liveEndpoints(live),
     schemas: schemaValuesOnDemand(() => engine),
     errors,
     ...(clusters === null ? {} : { clusters }),

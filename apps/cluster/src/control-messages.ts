@@ -1,10 +1,10 @@
 /** What the supervisor and its children say to each other over the IPC channel. Everything that arrives is `unknown` until one of the readers here has looked at it. */
-import type { ProcessRow, ProcessVerb } from "@vitrine/api";
-import { PROCESS_VERBS } from "@vitrine/api";
+import type { ProcessRow, ProcessAction } from "@vitrine/api";
+import { PROCESS_ACTIONS } from "@vitrine/api";
 import type { AttachedSpec } from "./attached-specs.ts";
 import type { GatewaySpec } from "./layout.ts";
 import type { ServiceAddresses } from "./services/open-services.ts";
-import type { DoorOptions } from "./up-options.ts";
+import type { HttpAccessOptions } from "./up-options.ts";
 
 /** To every child. */
 export type ToChild =
@@ -30,7 +30,7 @@ export interface GatewayStart {
   readonly insecure: boolean;
   /** The cluster keeps nothing beyond its end. */
   readonly ephemeral: boolean;
-  readonly door: DoorOptions;
+  readonly httpAccess: HttpAccessOptions;
   /** Apache Kafkas that it serves beside. */
   readonly attached: readonly AttachedSpec[];
   /** Services on ports of their own. */
@@ -45,7 +45,7 @@ export interface GatewayStart {
 }
 
 export interface ProcessCommandMessage {
-  readonly verb: ProcessVerb;
+  readonly verb: ProcessAction;
   readonly kind: "broker" | "controller";
   readonly id: number;
   /** Where the gateway dies before it has brought the process back, the supervisor does. */
@@ -55,7 +55,7 @@ export interface ProcessCommandMessage {
 export type CommandRefusal = "unknown" | "unsupported" | "conflict" | "failed";
 
 export type CommandResult =
-  | { readonly ok: true; readonly reply: { readonly verb: ProcessVerb; readonly process: ProcessRow } }
+  | { readonly ok: true; readonly reply: { readonly verb: ProcessAction; readonly process: ProcessRow } }
   | { readonly ok: false; readonly reason: CommandRefusal; readonly detail: string };
 
 export type ToGateway =
@@ -107,7 +107,7 @@ export function readFromChild(message: unknown): FromChild | null {
 function readCommand(value: unknown): ProcessCommandMessage | null {
   if (typeof value !== "object" || value === null) return null;
   const { verb, kind, id, lent } = { verb: undefined, kind: undefined, id: undefined, lent: false, ...value };
-  const known = PROCESS_VERBS.find((candidate) => candidate === verb);
+  const known = PROCESS_ACTIONS.find((candidate) => candidate === verb);
   if (!known || (kind !== "broker" && kind !== "controller") || typeof id !== "number") return null;
   return { verb: known, kind, id, lent: lent === true };
 }

@@ -14,7 +14,7 @@ import type { ProcessRow, ProcessState } from "@vitrine/api";
 import { readFromChild, type ToGateway, type ToNode } from "./control-messages.ts";
 import { heapFlags } from "./heap-flags.ts";
 import type { NodeSpec } from "./layout.ts";
-import { unsupportedOn, verbsIn } from "./verbs.ts";
+import { unsupportedOn, actionsAllowedIn } from "./process-actions.ts";
 
 export interface ManagedProcessHooks {
   onChange(): void;
@@ -86,7 +86,7 @@ export class ManagedProcess {
       state: this.#current,
       since_ms: this.#sinceMs,
       exit: this.#exit,
-      verbs: verbsIn(this.#current, process.platform),
+      verbs: actionsAllowedIn(this.#current, process.platform),
       unsupported: unsupportedOn(process.platform),
     };
   }

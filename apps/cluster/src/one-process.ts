@@ -1,7 +1,7 @@
 /** `vitrine up --ephemeral --brokers 1`: broker, HTTP and console in this very process. Nothing to replicate, nothing to kill: it starts in a third of the time. */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { PROCESS_VERBS, type ProcessRow } from "@vitrine/api";
+import { PROCESS_ACTIONS, type ProcessRow } from "@vitrine/api";
 import type { RunningNode } from "@vitrine/app-broker";
 import type { ProcessControl } from "@vitrine/http-api";
 import { prepareConsole } from "./console-build.ts";
@@ -13,20 +13,20 @@ import { openServices } from "./services/open-services.ts";
 import { acceptedHosts } from "./up-options.ts";
 
 const STOP_WITHIN_MS = 2_000;
-const NO_VERBS =
+const NO_PROCESS_CONTROL =
   "this cluster is one process, which cannot act on itself; start it without --ephemeral, or with more brokers, to have processes to break";
 
 export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const { options, directory, ports, progress, startedAtMs, stop, onStop } = plan;
   const { cluster } = directory;
-  const { host, door } = options;
+  const { host, httpAccess } = options;
   const layout = planLayout({
     cluster,
     ports,
     dataDir: directory.path,
     host,
     rackPrefix: options.rackPrefix,
-    allowedOrigins: door.allowedOrigins,
+    allowedOrigins: httpAccess.allowedOrigins,
     ephemeral: true,
   });
   const spec = layout.nodes[0]!;
@@ -39,7 +39,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const services = await openServices({
     port: options.port,
     host,
-    door,
+    httpAccess,
     bootstrap: [{ host: reachable(host), port: ports.brokers[0]!.kafka }],
     commandConfig: null,
     connectConfig: options.connectConfig,
@@ -55,14 +55,14 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const refuse = (sentence: string): StartFailure => ({ sentence, hasServed: false, needsLogs: false });
 
   const { parseNodeConfig, startNode } = await import("@vitrine/app-broker");
-  const properties = { ...spec.properties, "vitrine.http.path.prefix": door.pathPrefix };
+  const properties = { ...spec.properties, "vitrine.http.path.prefix": httpAccess.pathPrefix };
   const parsed = parseNodeConfig(JSON.stringify(properties), process.env, "the settings of the broker");
   if (!parsed.ok) return refuse(parsed.sentence);
   const served = Promise.withResolvers<void>();
   const started = await startNode({
     config: parsed.config,
     secret: cluster.secret,
-    frontDoor: {
+    embeddedGateway: {
       token,
       ticket,
       allowedHosts: acceptedHosts(options),
@@ -98,7 +98,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
     ephemeral: true,
     startedInMs: performance.now() - startedAtMs,
     consoleState: console.state,
-    hasVerbs: false,
+    hasProcessControl: false,
   });
   const failed = await console.run();
   if (failed !== null && !stop.begun) progress.line(failed);
@@ -116,11 +116,11 @@ function noProcessControl({ kind, id, roles }: NodeSpec): ProcessControl {
     since_ms: Date.now(),
     exit: null,
     verbs: [],
-    unsupported: Object.fromEntries(PROCESS_VERBS.map((verb) => [verb, NO_VERBS])),
+    unsupported: Object.fromEntries(PROCESS_ACTIONS.map((verb) => [verb, NO_PROCESS_CONTROL])),
   };
   return {
     rows: () => [row],
-    run: () => Promise.resolve({ ok: false, reason: "unsupported", detail: NO_VERBS }),
+    run: () => Promise.resolve({ ok: false, reason: "unsupported", detail: NO_PROCESS_CONTROL }),
     onChange: () => () => {},
   };
 }

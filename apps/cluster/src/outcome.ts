@@ -13,6 +13,6 @@ export function errorCodeOf(error: unknown): string {
 }
 
 /** What an error says, for the end of a sentence: Kafka's words come with a full stop, ours do not. */
-export function wordsOf(error: unknown): string {
+export function errorMessageOf(error: unknown): string {
   return (error instanceof Error ? error.message : String(error)).replace(/(?<!\.)\.$/, "");
 }

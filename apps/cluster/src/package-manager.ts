@@ -91,7 +91,12 @@ function fromProc(pid: number): Ancestor | null {
     const parentPid = Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
     // npm writes over its own command line: one text with blanks.
     const words = readFileSync(`/proc/${pid}/cmdline`, "utf8").replace(/\0+$/, "").split("\0");
-    return { pid, parentPid, words: words.length === 1 ? wordsOf(words[0]!) : words, hasManager: () => isTold(pid) };
+    return {
+      pid,
+      parentPid,
+      words: words.length === 1 ? argumentsOf(words[0]!) : words,
+      hasManager: () => isTold(pid),
+    };
   } catch {
     return null;
   }
@@ -126,11 +131,11 @@ export function ancestorsIn(list: string): (pid: number) => Ancestor | null {
     all.set(Number(pid), {
       pid: Number(pid),
       parentPid: Number(parentPid),
-      words: wordsOf(command!),
+      words: argumentsOf(command!),
       hasManager: () => false,
     });
   return (pid) => all.get(pid) ?? null;
 }
 
-const wordsOf = (command: string): string[] =>
+const argumentsOf = (command: string): string[] =>
   [...command.matchAll(/"([^"]*)"|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? "");

@@ -4,10 +4,10 @@ import { INSTALLATION } from "./installation.ts";
 import type { GatewaySpec } from "./layout.ts";
 import { errorCodeOf } from "./outcome.ts";
 import { parsePort, portSentence } from "./ports.ts";
-import { isLoopback, parseDoorOptions, type RawDoorOptions } from "./up-options.ts";
+import { isLoopback, parseHttpAccessOptions, type RawHttpAccessOptions } from "./up-options.ts";
 import { openGateway } from "./wire.ts";
 
-export interface RawGatewayOptions extends RawDoorOptions {
+export interface RawGatewayOptions extends RawHttpAccessOptions {
   readonly controllers: string;
   readonly clusterId: string;
   readonly secretFile: string;
@@ -27,8 +27,8 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
       `--host ${raw.host} would let other machines in without encryption or accounts; say --insecure if that is what you want.`,
     );
   }
-  const door = parseDoorOptions(raw);
-  if (!door.ok) return refuse(door.sentence);
+  const httpAccess = parseHttpAccessOptions(raw);
+  if (!httpAccess.ok) return refuse(httpAccess.sentence);
   const secret = readSecret(raw.secretFile);
   if (secret === null) return refuse(`No cluster secret can be read from ${raw.secretFile}.`);
   const nodes = voters.map(({ nodeId, host, port: peerPort }) => ({
@@ -47,7 +47,7 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
         ticket: null,
         insecure: raw.insecure ?? false,
         ephemeral: false,
-        door: door.value,
+        httpAccess: httpAccess.value,
         attached: [],
         services: {},
         consoleDir: INSTALLATION.consoleDir,

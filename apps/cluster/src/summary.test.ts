@@ -37,7 +37,15 @@ test("the ready file says what other programs need", () => {
 
 test("the summary has the URL with the ticket, the token, the bootstrap addresses and three curl lines", () => {
   const text = summaryText(
-    { ready, ticket: "once", dataDir: "/d", ephemeral: false, startedInMs: 840, consoleState: "ready", hasVerbs: true },
+    {
+      ready,
+      ticket: "once",
+      dataDir: "/d",
+      ephemeral: false,
+      startedInMs: 840,
+      consoleState: "ready",
+      hasProcessControl: true,
+    },
     PLAIN,
   );
   expect(text).toContain("Ready after 0.84 s");

@@ -12,7 +12,7 @@ export interface Summary {
   readonly startedInMs: number;
   readonly consoleState: "ready" | "building" | "missing";
   /** Whether there are processes to kill. */
-  readonly hasVerbs: boolean;
+  readonly hasProcessControl: boolean;
   /** A sentence; Ctrl-C unless it says something else. */
   readonly howToStop?: string;
 }
@@ -47,19 +47,19 @@ export function consoleUrl(gateway: string, ticket: string): string {
 
 export function summaryText(summary: Summary, paint: Paint): string {
   const { gateway, token, brokers } = summary.ready;
-  const { hasVerbs, howToStop = "Ctrl-C stops everything." } = summary;
+  const { hasProcessControl, howToStop = "Ctrl-C stops everything." } = summary;
   const lines = [
     `${paint.green("Ready")} after ${(summary.startedInMs / 1000).toFixed(2)} s. ${whereData(summary)} ${howToStop}`,
     "",
     `  Console    ${paint.bold(consoleUrl(gateway, summary.ticket))}${consoleNote(summary.consoleState)}`,
     `  Kafka      ${brokers.map((broker) => broker.kafka).join(",")}`,
     ...serviceLines(summary.ready),
-    ...(hasVerbs ? [`  Token      ${token}  ${paint.dim("(process control with curl)")}`] : []),
+    ...(hasProcessControl ? [`  Token      ${token}  ${paint.dim("(process control with curl)")}`] : []),
     "",
     "  Try:",
     `    curl -d 'hello' ${gateway}/topics/orders/values`,
     `    curl '${gateway}/topics/orders/records?offset=earliest'`,
-    hasVerbs
+    hasProcessControl
       ? `    curl -X POST -H 'Authorization: Bearer ${token}' ${gateway}/brokers/${brokers.at(-1)?.id ?? 1}/kill`
       : `    curl -X POST ${gateway}/v1/reset`,
     "",

@@ -2,12 +2,12 @@
  * Starts the processes of a cluster, carries out verbs on them, and stops them in order. Nothing that it starts outlives it: children end
  * when their channel closes, and whoever is frozen at that moment is woken by the others, which know the frozen pids.
  */
-import type { ProcessRow, ProcessVerb } from "@vitrine/api";
+import type { ProcessRow, ProcessAction } from "@vitrine/api";
 import type { CommandResult, ProcessCommandMessage } from "./control-messages.ts";
 import { GatewayProcess, type GatewayPlan } from "./gateway-process.ts";
 import type { Layout } from "./layout.ts";
 import { ManagedProcess, type StartPlace } from "./managed-process.ts";
-import { unsupportedOn, verbConflict } from "./verbs.ts";
+import { unsupportedOn, actionConflict } from "./process-actions.ts";
 
 export interface SupervisorOptions {
   readonly layout: Layout;
@@ -33,7 +33,7 @@ const RESTART_BACKOFF_MIN_MS = 500;
 const RESTART_BACKOFF_MAX_MS = 30_000;
 const QUIET_MS = 60_000;
 
-const RETURN_OF: ReadonlyMap<ManagedProcess["state"], ProcessVerb> = new Map([
+const RETURN_OF: ReadonlyMap<ManagedProcess["state"], ProcessAction> = new Map([
   ["frozen", "unfreeze"],
   ["isolated", "rejoin"],
   ["exited", "restart"],
@@ -100,7 +100,7 @@ export class Supervisor {
     if (missing !== undefined) return { ok: false, reason: "unsupported", detail: missing };
     const conflict = this.#stopping
       ? "the cluster is stopping"
-      : verbConflict(command.verb, process.state, process.name);
+      : actionConflict(command.verb, process.state, process.name);
     if (conflict !== null) return { ok: false, reason: "conflict", detail: conflict };
     if (command.lent) this.#lent.add(process);
     else this.#lent.delete(process);
@@ -126,7 +126,7 @@ export class Supervisor {
     this.gateway.kill();
   }
 
-  async #act(verb: ProcessVerb, process: ManagedProcess): Promise<string | null> {
+  async #act(verb: ProcessAction, process: ManagedProcess): Promise<string | null> {
     switch (verb) {
       case "stop":
         return this.#stopOne(process);

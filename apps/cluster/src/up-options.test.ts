@@ -15,7 +15,7 @@ test("nothing said gives Kafka's ports on loopback, three brokers by the data di
       restartOnCrash: false,
       readyFile: null,
       insecure: false,
-      door: { allowedHosts: [], allowedOrigins: [], pathPrefix: "" },
+      httpAccess: { allowedHosts: [], allowedOrigins: [], pathPrefix: "" },
       connectConfig: null,
       json: false,
     },
@@ -51,14 +51,14 @@ test("--rack-per-broker takes a prefix, and has one of its own", () => {
 
 test("--allowed-host and --path-prefix say how a proxy in front of it is called", () => {
   expect(parseUpOptions({ allowedHost: ["Kafka.Example.org", "kafka"], pathPrefix: "/ops/kafka/" })).toMatchObject({
-    value: { door: { allowedHosts: ["kafka.example.org", "kafka"], pathPrefix: "/ops/kafka" } },
+    value: { httpAccess: { allowedHosts: ["kafka.example.org", "kafka"], pathPrefix: "/ops/kafka" } },
   });
 });
 
 test("--allow-origin takes an address as it is copied", () => {
   const allowOrigin = ["http://localhost:5173/", "https://Shop.example.org:443"];
   expect(parseUpOptions({ allowOrigin })).toMatchObject({
-    value: { door: { allowedOrigins: ["http://localhost:5173", "https://shop.example.org"] } },
+    value: { httpAccess: { allowedOrigins: ["http://localhost:5173", "https://shop.example.org"] } },
   });
 });
 

@@ -20,14 +20,14 @@ export interface UpOptions {
   readonly restartOnCrash: boolean;
   readonly readyFile: string | null;
   readonly insecure: boolean;
-  readonly door: DoorOptions;
+  readonly httpAccess: HttpAccessOptions;
   /** Settings of Kafka Connect's worker; null: its defaults. */
   readonly connectConfig: string | null;
   readonly json: boolean;
 }
 
 /** How the world in front of a gateway calls it. */
-export interface DoorOptions {
+export interface HttpAccessOptions {
   /** Names besides the loopback ones. */
   readonly allowedHosts: readonly string[];
   /** Other origins whose pages may call: `http://localhost:5173`. */
@@ -37,14 +37,14 @@ export interface DoorOptions {
 }
 
 /** As commander gives them. */
-export interface RawDoorOptions {
+export interface RawHttpAccessOptions {
   readonly allowedHost?: readonly string[];
   readonly allowOrigin?: readonly string[];
   readonly pathPrefix?: string;
 }
 
 /** As commander gives them: text or flags. */
-export interface RawUpOptions extends RawDoorOptions, RawAttachedOptions, RawConnectOptions {
+export interface RawUpOptions extends RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions {
   readonly attach?: readonly string[];
   readonly brokers?: string;
   readonly controllers?: string;
@@ -89,8 +89,8 @@ export function parseUpOptions(raw: RawUpOptions): Outcome<UpOptions> {
       `--host ${host} would let other machines in without encryption or accounts; bind to 127.0.0.1, or say --insecure if that is what you want.`,
     );
   }
-  const door = parseDoorOptions(raw);
-  if (!door.ok) return door;
+  const httpAccess = parseHttpAccessOptions(raw);
+  if (!httpAccess.ok) return httpAccess;
   const connectConfig = parseConnectConfig(raw);
   if (!connectConfig.ok) return connectConfig;
   const { rackPerBroker = false, json = false, ephemeral = false } = raw;
@@ -115,14 +115,14 @@ export function parseUpOptions(raw: RawUpOptions): Outcome<UpOptions> {
       restartOnCrash,
       readyFile,
       insecure,
-      door: door.value,
+      httpAccess: httpAccess.value,
       connectConfig: connectConfig.value,
       json,
     },
   };
 }
 
-export function parseDoorOptions(raw: RawDoorOptions): Outcome<DoorOptions> {
+export function parseHttpAccessOptions(raw: RawHttpAccessOptions): Outcome<HttpAccessOptions> {
   const allowedHosts: string[] = [];
   for (const text of raw.allowedHost ?? []) {
     const name = readHostName(text);
@@ -155,8 +155,8 @@ function wholeNumber(text: string | undefined, min: number, max: number): number
 }
 
 /** Whoever lets other machines in and names no host is called by whatever name leads there. */
-export function acceptedHosts({ host, door }: Pick<UpOptions, "host" | "door">): readonly string[] {
-  return isLoopback(host) || door.allowedHosts.length > 0 ? [host, ...door.allowedHosts] : ["*"];
+export function acceptedHosts({ host, httpAccess }: Pick<UpOptions, "host" | "httpAccess">): readonly string[] {
+  return isLoopback(host) || httpAccess.allowedHosts.length > 0 ? [host, ...httpAccess.allowedHosts] : ["*"];
 }
 
 /** Addresses that only this machine can reach. */

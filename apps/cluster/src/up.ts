@@ -161,9 +161,9 @@ async function run(plan: Run): Promise<StartFailure | null> {
     dataDir: directory.path,
     host: options.host,
     rackPrefix: options.rackPrefix,
-    allowedHosts: options.door.allowedHosts,
+    allowedHosts: options.httpAccess.allowedHosts,
     ephemeral: options.ephemeral,
-    allowedOrigins: options.door.allowedOrigins,
+    allowedOrigins: options.httpAccess.allowedOrigins,
   });
   const console = prepareConsole(INSTALLATION);
   const token = randomBytes(24).toString("base64url");
@@ -173,7 +173,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
   const services = await openServices({
     port: options.port,
     host: options.host,
-    door: options.door,
+    httpAccess: options.httpAccess,
     bootstrap: layout.nodes.flatMap(({ host, ports: { kafka } }) =>
       kafka === null ? [] : [{ host: reachable(host), port: kafka }],
     ),
@@ -207,7 +207,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
         token,
         insecure: options.insecure,
         ephemeral: options.ephemeral,
-        door: options.door,
+        httpAccess: options.httpAccess,
         attached,
         services: services.addresses,
         consoleDir: INSTALLATION.consoleDir,
@@ -260,7 +260,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
     ephemeral: options.ephemeral,
     startedInMs: performance.now() - startedAtMs,
     consoleState: console.state,
-    hasVerbs: true,
+    hasProcessControl: true,
   });
   void services.goOn(async (topic) => (await fetch(`${gatewayUrl}/v1/topics/${topic}`).catch(() => null))?.ok === true);
   const failed = await console.run();

@@ -1,7 +1,7 @@
 /** Puts the gateway together: an observer of the metadata log, the engine over it, HTTP with the console. The only file that knows them all. */
 import { randomBytes } from "node:crypto";
-import { openJournal } from "@vitrine/app-broker/journal";
-import { Broker, type Clock, type Journal, type Scheduler } from "@vitrine/broker";
+import { openLogger } from "@vitrine/app-broker/logger";
+import { Broker, type Clock, type Logger, type Scheduler } from "@vitrine/broker";
 import { openNodeLine } from "@vitrine/live-client";
 import { type ContainedErrors, randomUuid, seededRandom } from "@vitrine/core";
 import { awaitKafkaEngine } from "@vitrine/engine-kafka";
@@ -11,7 +11,7 @@ import {
   asyncApiDocument,
   createHttpServer,
   type HealthCheck,
-  liveFaces,
+  liveEndpoints,
   type ProcessControl,
 } from "@vitrine/http-api";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
@@ -47,14 +47,14 @@ export interface GatewayParts {
 /** Resolves when it listens and follows the quorum; rejects with the system's error when the port cannot be had. */
 export async function openGateway({ start, processControl, onFatal }: GatewayParts): Promise<RunningGateway> {
   const { spec } = start;
-  const { write: journal } = openJournal({ file: start.logFile, level: "info", node: "gateway" });
-  const peers = new TcpPeerNetwork({ clientId: "gateway", auth: { user: "gateway", secret: start.secret }, journal });
+  const { write: logger } = openLogger({ file: start.logFile, level: "info", node: "gateway" });
+  const peers = new TcpPeerNetwork({ clientId: "gateway", auth: { user: "gateway", secret: start.secret }, logger });
   const clients = new TcpPeerNetwork({
     clientId: "gateway",
     auth: null,
     software: { name: "vitrine-http", version: VERSION },
     advertised: GATEWAY_SPEAKS,
-    journal,
+    logger,
   });
   const nobody = { host: spec.host, port: 0 };
   const broker = new Broker({
@@ -73,7 +73,7 @@ export async function openGateway({ start, processControl, onFatal }: GatewayPar
     network: peers,
     store: new MemoryLogStore(randomUuid({ nextUint32: randomUint32 }), { auto: (run) => void setImmediate(run) }),
     random: seededRandom(randomUint32()),
-    journal,
+    logger,
     onFatal,
   });
   const engine = embeddedEngine({ broker, peers, clients, nowMs: () => clock.nowMs() });
@@ -86,7 +86,7 @@ export async function openGateway({ start, processControl, onFatal }: GatewayPar
     minutes: new KeptMinutes({
       file: start.chartsFile,
       onFault: (error) =>
-        journal("warn", `the figures for the charts cannot be kept in ${start.chartsFile}: ${String(error)}`),
+        logger("warn", `the figures for the charts cannot be kept in ${start.chartsFile}: ${String(error)}`),
     }),
     errors: broker.errors,
   });
@@ -104,18 +104,18 @@ export async function openGateway({ start, processControl, onFatal }: GatewayPar
       clusterId: spec.clusterId,
       token: start.token,
       tickets: start.ticket === null ? [] : [start.ticket],
-      allowedHosts: acceptedHosts({ host: spec.host, door: start.door }),
-      allowedOrigins: start.door.allowedOrigins,
+      allowedHosts: acceptedHosts({ host: spec.host, httpAccess: start.httpAccess }),
+      allowedOrigins: start.httpAccess.allowedOrigins,
     },
-    pathPrefix: start.door.pathPrefix,
+    pathPrefix: start.httpAccess.pathPrefix,
     version: VERSION,
     ...(processControl ? { processControl, lab: new ClusterLab({ engine, processControl }) } : {}),
     topicRates: () => live.topicRates(),
-    live: liveFaces(live),
+    live: liveEndpoints(live),
     schemas: schemaValuesOnDemand(() => engine),
     compactionOf: (topic) => live.compactionOf(topic),
     errors: broker.errors,
-    asyncapi: () => asyncApiDocument(VERSION, start.door.pathPrefix),
+    asyncapi: () => asyncApiDocument(VERSION, start.httpAccess.pathPrefix),
     ephemeral: start.ephemeral,
     services: () => start.services,
     consoleDir: start.consoleDir,
@@ -123,8 +123,8 @@ export async function openGateway({ start, processControl, onFatal }: GatewayPar
     docsDir: start.docsDir,
     health: () => healthOf(broker),
   });
-  const attached = clusters === null ? [] : await serveBeside(start, clusters, broker.errors, journal);
-  clusters?.add(OWN_NAME, { engine, instance: app, path: `${start.door.pathPrefix}/`, colour: OWN_COLOUR });
+  const attached = clusters === null ? [] : await serveBeside(start, clusters, broker.errors, logger);
+  clusters?.add(OWN_NAME, { engine, instance: app, path: `${start.httpAccess.pathPrefix}/`, colour: OWN_COLOUR });
   await app.listen({ host: spec.host, port: spec.port });
   broker.start();
   merge.start();
@@ -147,17 +147,17 @@ export async function openGateway({ start, processControl, onFatal }: GatewayPar
 
 /** Each behind its name; one that is down is there as soon as it answers. */
 function serveBeside(
-  { spec: { host }, door, attached }: GatewayStart,
+  { spec: { host }, httpAccess, attached }: GatewayStart,
   clusters: ClusterList,
   errors: ContainedErrors,
-  journal: Journal,
+  logger: Logger,
 ): Promise<readonly AttachedCluster[]> {
   return Promise.all(
     attached.map(async (one) => {
-      const engine = awaitKafkaEngine(engineOptions(one, { errors, tell: (sentence) => journal("warn", sentence) }));
+      const engine = awaitKafkaEngine(engineOptions(one, { errors, tell: (sentence) => logger("warn", sentence) }));
       const path = `/clusters/${one.name}`;
-      const served = await serveAttached({ engine, host, door, path, clusters, errors, services: () => ({}) });
-      clusters.add(one.name!, { engine, instance: served.instance, path: `${door.pathPrefix}${path}/` });
+      const served = await serveAttached({ engine, host, httpAccess, path, clusters, errors, services: () => ({}) });
+      clusters.add(one.name!, { engine, instance: served.instance, path: `${httpAccess.pathPrefix}${path}/` });
       return served;
     }),
   );

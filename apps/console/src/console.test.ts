@@ -1,6 +1,6 @@
 import type { LiveEvent, ViewEvent } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
-import { verbsShown, whyNot } from "./features/brokers/verbs.ts";
+import { actionsShown, whyNot } from "./features/brokers/process-actions.ts";
 import { clusterMarks } from "./features/events/cluster-marks.ts";
 import { passes } from "./features/events/event-facts.ts";
 import { foldEvents } from "./features/events/folded-events.ts";
@@ -67,9 +67,9 @@ describe("process control", () => {
     expect(whyNot("kill", { state: "online", processControl: true, mayControl: false })).toContain("guest");
   });
   test("freeze and unfreeze, isolate and rejoin take turns", () => {
-    expect(verbsShown("online")).toContain("freeze");
-    expect(verbsShown("frozen")).toContain("unfreeze");
-    expect(verbsShown("isolated")).toContain("rejoin");
+    expect(actionsShown("online")).toContain("freeze");
+    expect(actionsShown("frozen")).toContain("unfreeze");
+    expect(actionsShown("isolated")).toContain("rejoin");
   });
 });
 
@@ -102,9 +102,9 @@ describe("small parts", () => {
     expect(visibleColumns(columns, 400).map(({ id }) => id)).toEqual(["a", "b", "c"]);
     expect(visibleColumns(columns, 300).map(({ id }) => id)).toEqual(["a", "b"]);
     expect(visibleColumns(columns, 90).map(({ id }) => id)).toEqual(["a"]);
-    const wishful = [...columns, { id: "d", min: 50, wish: 200 }, { id: "e", min: 50, priority: 7 }];
-    expect(visibleColumns(wishful, 480).map(({ id }) => id)).toEqual(["a", "b", "c", "d"]);
-    expect(visibleColumns(wishful, 700).map(({ id }) => id)).toEqual(["a", "b", "c", "d", "e"]);
+    const withPreferredWidths = [...columns, { id: "d", min: 50, preferred: 200 }, { id: "e", min: 50, priority: 7 }];
+    expect(visibleColumns(withPreferredWidths, 480).map(({ id }) => id)).toEqual(["a", "b", "c", "d"]);
+    expect(visibleColumns(withPreferredWidths, 700).map(({ id }) => id)).toEqual(["a", "b", "c", "d", "e"]);
   });
   test("the palette finds by start, by word, then by letters", () => {
     const found = rankCommands(

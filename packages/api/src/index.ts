@@ -23,7 +23,7 @@ export * from "./cluster-view.ts";
 export * from "./ws-terms.ts";
 export * from "./ws.ts";
 export * from "./ws-groups.ts";
-export * from "./door.ts";
+export * from "./http-access.ts";
 export * from "./lab.ts";
 export * from "./transaction-states.ts";
 export * from "./transaction-rows.ts";

@@ -1,7 +1,7 @@
 /** The lab: scenarios that break this very cluster so that one can learn from it, and what is told while one runs. */
 import type { PreflightSeverity } from "./preflight.ts";
 import type { Problem } from "./problem.ts";
-import type { ProcessVerb } from "./rest/process-control.ts";
+import type { ProcessAction } from "./rest/process-control.ts";
 
 export const LAB_SCENARIO_NAMES = [
   "acks",
@@ -23,7 +23,7 @@ export interface LabScenario {
   /** Brokers that it takes. */
   readonly brokers: number;
   /** What it does to the process of one broker. */
-  readonly verbs: readonly ProcessVerb[];
+  readonly verbs: readonly ProcessAction[];
   /** Whether topics of others feel it. */
   readonly disturbs: boolean;
   /** Roughly, with the time in which the cluster becomes whole again. */
@@ -82,7 +82,7 @@ export type LabLine =
 
 /** What a scenario would do to a broker. */
 export interface LabAct {
-  readonly verb: ProcessVerb;
+  readonly verb: ProcessAction;
   readonly broker: number;
   readonly severity: PreflightSeverity;
   readonly verdict: string;
@@ -103,7 +103,7 @@ export interface LabReply {
   readonly running: LabScenarioName | null;
 }
 
-const COUNT_WORDS: Readonly<Record<LabCount, string>> = {
+const COUNT_LABELS: Readonly<Record<LabCount, string>> = {
   sent: "sent",
   acknowledged: "acknowledged",
   refused: "refused",
@@ -124,7 +124,7 @@ const COUNT_WORDS: Readonly<Record<LabCount, string>> = {
 export function labColumns(clients: readonly LabClient[]): { readonly count: LabCount; readonly words: string }[] {
   return LAB_COUNTS.filter((count) => clients.some(({ counts }) => counts[count] !== undefined)).map((count) => ({
     count,
-    words: COUNT_WORDS[count],
+    words: COUNT_LABELS[count],
   }));
 }
 

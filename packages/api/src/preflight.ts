@@ -3,7 +3,7 @@
  * Used by `?dry_run=1`, by the console's dialog and by the tests; it reads nothing and changes nothing.
  */
 import type { NodeId, PartitionIndex } from "@vitrine/core";
-import type { ProcessVerb } from "./rest/process-control.ts";
+import type { ProcessAction } from "./rest/process-control.ts";
 
 export interface PreflightPartition {
   readonly partition: PartitionIndex;
@@ -32,7 +32,7 @@ export interface PreflightNode {
 }
 
 export interface PreflightInput {
-  readonly verb: ProcessVerb;
+  readonly verb: ProcessAction;
   readonly node: NodeId;
   readonly topics: readonly PreflightTopic[];
   readonly nodes: readonly PreflightNode[];
@@ -62,7 +62,7 @@ export interface PartitionLoss {
 }
 
 export interface PreflightReport {
-  readonly verb: ProcessVerb;
+  readonly verb: ProcessAction;
   readonly node: NodeId;
   readonly severity: PreflightSeverity;
   /** One sentence for the head of the dialog. */
@@ -215,7 +215,7 @@ function severityOf(quorum: Quorum, counts: { moves: number; below: number; lead
   return counts.moves > 0 || quorum.controller_moves ? "notice" : "none";
 }
 
-const ACTS: Record<ProcessVerb, string> = {
+const ACTS: Record<ProcessAction, string> = {
   stop: "Stopping",
   kill: "Killing",
   restart: "Restarting",

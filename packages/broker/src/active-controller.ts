@@ -112,14 +112,14 @@ export class ActiveController {
     const predecessor = this.#predecessor;
     this.#controller = new Controller({ settings: this.#settings, image, epoch, random: runtime.random });
     this.#epoch = epoch;
-    runtime.journal("info", `node ${runtime.config.nodeId} is the active controller in epoch ${epoch}`);
+    runtime.logger("info", `node ${runtime.config.nodeId} is the active controller in epoch ${epoch}`);
     const { nowMs, settings } = runtime;
     const isBroker = predecessor !== runtime.config.nodeId && image.brokers.get(predecessor)?.fenced === false;
-    const patienceMs = this.#patienceMs();
-    const deadlineMs = nowMs + patienceMs + Math.max(0, settings.sessionTimeoutMs - settings.quorumFetchTimeoutMs);
+    const gracePeriodMs = this.#gracePeriodMs();
+    const deadlineMs = nowMs + gracePeriodMs + Math.max(0, settings.sessionTimeoutMs - settings.quorumFetchTimeoutMs);
     this.#suspect = isBroker ? { brokerId: predecessor, activeSinceMs: nowMs, deadlineMs } : null;
     // Last, because it may end this node's leadership, and with it everything above.
-    this.execute<"becameActive">({ type: "becameActive", patienceMs }, (reply) => {
+    this.execute<"becameActive">({ type: "becameActive", gracePeriodMs }, (reply) => {
       if (reply) this.#onProbe(reply.probe);
     });
   }
@@ -133,7 +133,7 @@ export class ActiveController {
    * When the whole cluster starts, the other brokers have as much to load as this node had, and may need twice its
    * time. Fencing them meanwhile would rewrite every partition, twice. After that time, silence is a failure.
    */
-  #patienceMs(): number {
+  #gracePeriodMs(): number {
     const upMs = this.#runtime.nowMs - this.#startedMs;
     return upMs <= START_MS_MAX ? Math.max(0, 2 * (this.#startupMs ?? upMs) - upMs) : 0;
   }
@@ -142,7 +142,7 @@ export class ActiveController {
     if (!this.#controller) return;
     this.#controller = null;
     this.#suspect = null;
-    this.#runtime.journal("info", `node ${this.#runtime.config.nodeId} is not the active controller any more`);
+    this.#runtime.logger("info", `node ${this.#runtime.config.nodeId} is not the active controller any more`);
     for (const parked of this.#parked.splice(0)) parked.answer(false);
   }
 
@@ -165,10 +165,7 @@ export class ActiveController {
       const proposed = this.#quorum.raft.propose([batch], this.#runtime.nowMs);
       if (!proposed.ok) {
         // The working image is ahead of the log now, so this controller may not decide any more.
-        this.#runtime.journal(
-          "error",
-          `the controller's decision was not taken by the metadata log: ${proposed.error}`,
-        );
+        this.#runtime.logger("error", `the controller's decision was not taken by the metadata log: ${proposed.error}`);
         this.#deactivate();
         this.#quorum.raft.resign(this.#runtime.nowMs);
         this.#quorum.drain();
@@ -216,30 +213,30 @@ export class ActiveController {
   }
 
   #tell(event: ControllerEvent): void {
-    const { journal } = this.#runtime;
+    const { logger } = this.#runtime;
     switch (event.type) {
       case "broker-registered":
-        journal("info", `broker ${event.brokerId} registered with epoch ${event.brokerEpoch}`, {
+        logger("info", `broker ${event.brokerId} registered with epoch ${event.brokerEpoch}`, {
           cleanShutdown: event.cleanShutdown,
         });
         return;
       case "broker-fenced":
-        journal("warn", `broker ${event.brokerId} is fenced: ${event.reason}`);
+        logger("warn", `broker ${event.brokerId} is fenced: ${event.reason}`);
         return;
       case "broker-unfenced":
-        journal("info", `broker ${event.brokerId} is unfenced`);
+        logger("info", `broker ${event.brokerId} is unfenced`);
         return;
       case "broker-shutting-down":
-        journal("info", `broker ${event.brokerId} is shutting down`);
+        logger("info", `broker ${event.brokerId} is shutting down`);
         return;
       case "unclean-election":
-        journal(
+        logger(
           "error",
           `broker ${event.leader} leads ${event.topicName}-${event.partition} by unclean election: records may be lost`,
         );
         return;
       case "leaders-rebalanced":
-        journal("info", `${event.partitions} partitions went back to their preferred leaders`);
+        logger("info", `${event.partitions} partitions went back to their preferred leaders`);
         return;
     }
   }

@@ -79,7 +79,7 @@ export class ArrivingBatches {
     if (
       !line ||
       needsLooking(batch, config) ||
-      (isPacking(batch.records, config) && sizeOf(batch) > this.#checks.leastBytes)
+      (isCompressing(batch.records, config) && sizeOf(batch) > this.#checks.leastBytes)
     )
       this.#checkOutside(key, waiting, config);
   }
@@ -128,10 +128,10 @@ export class ArrivingBatches {
     const { records } = batch;
     if (needsLooking(batch, config)) return null;
     const rules = rulesOf(batch, config, nowMs);
-    if (!isPacking(records, config)) return validateProduceBatch(records, rules);
+    if (!isCompressing(records, config)) return validateProduceBatch(records, rules);
     const { leastBytes } = this.#checks;
     if (records!.length > leastBytes) return null;
-    const check = validateProduceBatch(records, { ...rules, unpackedBytesMax: QUICK_RATIO_MAX * leastBytes });
+    const check = validateProduceBatch(records, { ...rules, decompressedBytesMax: QUICK_RATIO_MAX * leastBytes });
     return check.ok || check.error !== "MESSAGE_TOO_LARGE" ? check : null;
   }
 }
@@ -158,10 +158,10 @@ function needsLooking({ records, topicName }: ArrivingBatch, { needsSchemas: { k
 const SCHEMAS_TOPIC = "_schemas";
 
 /** Whether its check unpacks or packs. What is too short for a batch does neither. */
-function isPacking(records: Uint8Array | null, { compressionType }: TopicConfig): boolean {
+function isCompressing(records: Uint8Array | null, { compressionType }: TopicConfig): boolean {
   if (records === null || records.length < BATCH_HEADER_BYTES) return false;
-  const isPacked = (records[BATCH_AT.attributes + 1]! & ATTRIBUTE.compressionMask) !== 0;
-  return isPacked || (compressionType !== "producer" && compressionType !== "uncompressed");
+  const isCompressed = (records[BATCH_AT.attributes + 1]! & ATTRIBUTE.compressionMask) !== 0;
+  return isCompressed || (compressionType !== "producer" && compressionType !== "uncompressed");
 }
 
 function rulesOf(batch: ArrivingBatch, config: TopicConfig, nowMs: number): ProduceRules {

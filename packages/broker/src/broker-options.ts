@@ -4,7 +4,7 @@ import type { LogStore } from "@vitrine/log";
 import type { ScramKeys } from "@vitrine/metadata";
 import type { BrokerConfig } from "./config.ts";
 import type { BatchChecks, Clock, PeerNetwork, Scheduler } from "./ports.ts";
-import type { Journal } from "./runtime.ts";
+import type { Logger } from "./runtime.ts";
 
 /** All that a node needs from outside: what it is, and its ports. */
 export interface BrokerOptions {
@@ -14,7 +14,7 @@ export interface BrokerOptions {
   readonly network: PeerNetwork;
   readonly store: LogStore;
   readonly random: Random;
-  readonly journal?: Journal;
+  readonly logger?: Logger;
   /** Without it batches are unpacked in this thread, between turns: right for nodes to which nobody writes. */
   readonly batchChecks?: BatchChecks;
   /** Hash functions for SCRAM credentials; without them none can be set here. */

@@ -15,7 +15,7 @@ export interface RuntimeParts {
 
 /** What a broker shares with its parts: the ports it was given, its turn and its reads from disk. */
 export function brokerRuntime(
-  { config, clock, random, store, network, journal = () => {} }: BrokerOptions,
+  { config, clock, random, store, network, logger = () => {} }: BrokerOptions,
   { settings, loop, reads, errors, touch }: RuntimeParts,
 ): Runtime {
   return {
@@ -25,7 +25,7 @@ export function brokerRuntime(
     random,
     store,
     network,
-    journal,
+    logger,
     errors,
     get nowMs() {
       return loop.nowMs;

@@ -104,7 +104,7 @@ export class Broker {
     this.writeStages = new WriteStages(() => options.clock.nowMs(), this.#traces);
     this.errors = new ContainedErrors({
       nowMs: () => options.clock.nowMs(),
-      journal: (level, message, fields) => options.journal?.(level, message, fields),
+      logger: (level, message, fields) => options.logger?.(level, message, fields),
     });
     this.#changes = new News("metadata", this.errors);
     this.#leaders = new News("the quorum", this.errors);
@@ -259,7 +259,7 @@ export class Broker {
     const { store, network } = this.#options;
     const selector = this.config.properties.get("replica.selector.class") ?? "";
     if (selector !== "" && !this.settings.readsFromNearest)
-      this.#runtime.journal("warn", `replica.selector.class ${selector} is not known: consumers read from leaders`);
+      this.#runtime.logger("warn", `replica.selector.class ${selector} is not known: consumers read from leaders`);
     store.onEvent((event) => this.#runtime.enqueue(() => this.#onLogEvent(event)));
     network.onPeerEvent((event) => this.#runtime.enqueue(() => this.#onPeerEvent(event)));
     network.setEndpoints(peerEndpoints(this.#metadata.image, this.config));
@@ -317,7 +317,7 @@ export class Broker {
   ): void {
     const request = { apiKey, apiVersion: -1, clientId: null, body };
     this.#runtime.enqueue(() => {
-      if (isEncodable(request, this.#runtime.journal))
+      if (isEncodable(request, this.#runtime.logger))
         this.#channel.call(apiKey, body, timeoutMs, onResult, { principal, actor });
       else onResult({ ok: false, reason: "not-sent" });
     });
@@ -419,7 +419,7 @@ export class Broker {
 
   #onLeaderChanged(leaderId: NodeId, epoch: number): void {
     this.#active?.onLeaderChanged(leaderId);
-    if (leaderId >= 0) this.#runtime.journal("debug", `node ${leaderId} leads the metadata quorum in epoch ${epoch}`);
+    if (leaderId >= 0) this.#runtime.logger("debug", `node ${leaderId} leads the metadata quorum in epoch ${epoch}`);
     this.#lifecycle?.onLeaderChanged();
     this.#isr.onLeaderChanged();
     this.#leaders.tell();
@@ -449,7 +449,7 @@ export class Broker {
   #die(reason: string): void {
     if (this.#loop.hasEnded) return;
     this.#loop.end();
-    this.#runtime.journal("error", `the broker stops: ${reason}`);
+    this.#runtime.logger("error", `the broker stops: ${reason}`);
     this.#options.onFatal?.(reason);
   }
 }

@@ -19,11 +19,11 @@ function controller() {
       answers.push(onReply);
     },
   };
-  const journal: string[] = [];
+  const logger: string[] = [];
   const runtime = {
     config: { nodeId: 1 },
     network: { probe: (_nodeId: NodeId) => {} },
-    journal: (level: string, message: string) => void journal.push(`${level} ${message}`),
+    logger: (level: string, message: string) => void logger.push(`${level} ${message}`),
   };
   const committed = imageWith({ fenced: false });
   const dead = new DeadBrokers(
@@ -31,32 +31,32 @@ function controller() {
     () => committed,
     () => active as unknown as ActiveController,
   );
-  return { active, answers, journal, dead };
+  return { active, answers, logger, dead };
 }
 
 const refused = { type: "refused", nodeId: 2 } as const;
 
 test("B75 a broker that is being fenced refuses connections as a dead one does: nothing is said or done twice", () => {
-  const { answers, journal, dead } = controller();
+  const { answers, logger, dead } = controller();
   dead.onPeerEvent(refused);
   dead.onPeerEvent(refused);
-  expect([answers.length, journal]).toEqual([1, []]);
+  expect([answers.length, logger]).toEqual([1, []]);
 });
 
 test("B75 one that was heard since lives behind a wrong address, and that is told", () => {
-  const { active, answers, journal, dead } = controller();
+  const { active, answers, logger, dead } = controller();
   dead.onPeerEvent(refused);
   answers[0]!({ fenced: true });
   active.image = imageWith({ fenced: false });
   dead.onPeerEvent(refused);
-  expect([answers.length, journal]).toEqual([1, [expect.stringContaining("error broker 2 is alive")]]);
+  expect([answers.length, logger]).toEqual([1, [expect.stringContaining("error broker 2 is alive")]]);
 });
 
 test("B75 a fencing that was not committed is done again by a later term of this controller", () => {
-  const { active, answers, journal, dead } = controller();
+  const { active, answers, logger, dead } = controller();
   dead.onPeerEvent(refused);
   answers[0]!(null);
   active.image = imageWith({ fenced: false });
   dead.probe([2]);
-  expect([answers.length, journal]).toEqual([2, []]);
+  expect([answers.length, logger]).toEqual([2, []]);
 });

@@ -54,7 +54,7 @@ export class DeadBrokers {
       const at = endpointOf(broker, "PEER");
       const address = at ? `${at.host}:${at.port}` : "unknown";
       const sentence = `broker ${nodeId} is alive, but its peer address ${address} refuses connections: it cannot be followed`;
-      this.#runtime.journal("error", sentence);
+      this.#runtime.logger("error", sentence);
       return;
     }
     this.#fencedIn.set(nodeId, broker.epoch);

@@ -1,6 +1,6 @@
 import { ApiKey, apiName, encodeRequest, newestVersion, PEER_ADVERTISED, ProtocolError } from "@vitrine/protocol";
 import type { ApiRequest } from "./ports.ts";
-import type { Journal } from "./runtime.ts";
+import type { Logger } from "./runtime.ts";
 
 /**
  * Throws ProtocolError when a request of this process to itself has a value that Kafka's field for it cannot hold. What comes over a connection has
@@ -14,13 +14,13 @@ export function checkEncodable({ apiKey, apiVersion, clientId, body }: ApiReques
 }
 
 /** The same for what goes to the controller: where it cannot, the journal says why. */
-export function isEncodable(request: ApiRequest, journal: Journal): boolean {
+export function isEncodable(request: ApiRequest, logger: Logger): boolean {
   try {
     checkEncodable(request);
     return true;
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
-    journal("warn", `a request (${apiName(request.apiKey)}) was not sent to the controller: ${error.message}`);
+    logger("warn", `a request (${apiName(request.apiKey)}) was not sent to the controller: ${error.message}`);
     return false;
   }
 }

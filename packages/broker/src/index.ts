@@ -11,7 +11,7 @@ export type { MetadataStep, PastState } from "./metadata-history.ts";
 export type * from "./observer.ts";
 export type { Arrival, ConnectionQuotas } from "./quotas/connection-quotas.ts";
 export type { BrokerParts, Reply } from "./request.ts";
-export type { Journal, LogLevel } from "./runtime.ts";
+export type { Logger, LogLevel } from "./runtime.ts";
 export type { RecordListener, RecordMark } from "./write-stages/record-traces.ts";
 export type { PushedSeries, PushingClient } from "./telemetry/pushed-metrics.ts";
 export { readSettings, type BrokerSettings } from "./settings.ts";

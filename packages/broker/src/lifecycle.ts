@@ -110,7 +110,7 @@ export class Lifecycle {
     const { nowMs } = this.#runtime;
     if (this.#state === "stopped" || this.#isHeldBack()) return;
     if (this.#state === "draining" && nowMs >= this.#drainDeadlineMs) {
-      this.#runtime.journal("warn", "the controller did not grant the orderly stop in time; stopping without it");
+      this.#runtime.logger("warn", "the controller did not grant the orderly stop in time; stopping without it");
       this.#stopped();
       return;
     }
@@ -158,12 +158,12 @@ export class Lifecycle {
       const error = errorFromCode(reply.errorCode).name;
       if (error !== "NONE") {
         if (error !== "NOT_CONTROLLER")
-          this.#runtime.journal("warn", `the controller did not register this broker: ${error}`);
+          this.#runtime.logger("warn", `the controller did not register this broker: ${error}`);
         return RETRY_MS;
       }
       this.#brokerEpoch = reply.brokerEpoch;
       this.#state = "recovering";
-      this.#runtime.journal("info", `registered with broker epoch ${reply.brokerEpoch}`);
+      this.#runtime.logger("info", `registered with broker epoch ${reply.brokerEpoch}`);
       return 0;
     });
   }
@@ -184,14 +184,14 @@ export class Lifecycle {
 
   /** Returns the pause before the next heartbeat. */
   #onHeartbeat(reply: BrokerHeartbeatResponse): number {
-    const { settings, journal } = this.#runtime;
+    const { settings, logger } = this.#runtime;
     const error = errorFromCode(reply.errorCode).name;
     if (error === "STALE_BROKER_EPOCH" || error === "BROKER_ID_NOT_REGISTERED") {
       if (this.#state === "draining") {
         this.#stopped();
         return 0;
       }
-      journal("warn", `the controller does not know this broker's epoch any more (${error}); registering anew`);
+      logger("warn", `the controller does not know this broker's epoch any more (${error}); registering anew`);
       this.#state = "starting";
       return 0;
     }
@@ -204,7 +204,7 @@ export class Lifecycle {
     const wasRunning = this.#state === "running";
     this.#state = reply.isFenced ? "recovering" : "running";
     if (wasRunning !== (this.#state === "running"))
-      journal("info", reply.isFenced ? "the controller has fenced this broker" : "this broker is unfenced and serves");
+      logger("info", reply.isFenced ? "the controller has fenced this broker" : "this broker is unfenced and serves");
     // A fenced broker asks often: it is unfenced as soon as it has caught up with its own registration.
     return reply.isFenced ? RETRY_MS : settings.heartbeatIntervalMs;
   }

@@ -320,13 +320,13 @@ export class LogCleaner {
       compactions: this.#last.compactions + 1,
     };
     const isForPeople = changed && !partition.topicName.startsWith("__");
-    this.#runtime.journal(
+    this.#runtime.logger(
       isForPeople ? "info" : "debug",
       `${partition.label}: compacted up to ${end}: ${counts.recordsKept} of ${counts.recordsRead} records and ${keptBytes} of ${readBytes} bytes stayed`,
       { dirtyFrom: plan.dirtyFrom, keys: counts.keys, ms: Math.round(cleanTimeMs) },
     );
     if (counts.recordsWithoutKey > 0)
-      this.#runtime.journal(
+      this.#runtime.logger(
         "warn",
         `${partition.label}: ${counts.recordsWithoutKey} records without a key were dropped by compaction; they were written before the topic was compacted`,
       );
@@ -350,7 +350,7 @@ export class LogCleaner {
     const { partition } = run;
     this.#end();
     if (error === "KAFKA_STORAGE_ERROR") {
-      this.#runtime.journal("warn", `${partition.label} could not be compacted: ${reason}; trying again`);
+      this.#runtime.logger("warn", `${partition.label} could not be compacted: ${reason}; trying again`);
       return;
     }
     this.#uncleanable.add(partitionLogKey(partition.topicId, partition.index));
@@ -358,7 +358,7 @@ export class LogCleaner {
       error === "CORRUPT_MESSAGE"
         ? "Move this replica away and back to have it copied from another."
         : "Every replica has it so: copy what is needed into a new topic.";
-    this.#runtime.journal(
+    this.#runtime.logger(
       "error",
       `${partition.label} cannot be compacted and is left as it is until a restart: ${reason} ${advice}`,
     );

@@ -106,7 +106,7 @@ export class MetadataLog {
         this.#runtime.readCold(log, spec, (answer) => {
           this.#reading = false;
           if (!answer.ok) {
-            this.#runtime.journal(
+            this.#runtime.logger(
               "error",
               `the metadata log cannot be read at offset ${this.#reached}: ${answer.reason}`,
             );

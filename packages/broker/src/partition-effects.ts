@@ -53,13 +53,13 @@ export class PartitionEffects {
         isr.push(effect);
         return;
       case "failed":
-        this.#runtime.journal(
+        this.#runtime.logger(
           "error",
           `replica ${partition.label} stopped following: ${effect.reason}. It stays as it is; where the leader's records are the right ones, take it off this broker and put it back, and it is copied anew`,
         );
         return;
       case "truncated":
-        this.#runtime.journal(
+        this.#runtime.logger(
           "info",
           `replica ${partition.label} dropped [${effect.to}, ${effect.from}): its leader's history differs there`,
         );

@@ -228,7 +228,7 @@ export class Partitions {
       const topicId = key.slice(0, 22) as Uuid;
       const assigned = image.topicsById.get(topicId)?.partitions.get(Number(key.slice(23)));
       if (assigned?.replicas.includes(this.#runtime.config.nodeId)) continue;
-      this.#runtime.journal("info", `removing the stray replica ${key}: its topic was deleted or moved away`);
+      this.#runtime.logger("info", `removing the stray replica ${key}: its topic was deleted or moved away`);
       this.#runtime.store.remove(key);
     }
   }

@@ -75,7 +75,7 @@ export class ProducerIds {
       if (reply?.errorCode === 0 && reply.producerIdLen > 0) this.#add(reply.producerIdStart, reply.producerIdLen);
       else {
         const why = reply ? errorFromCode(reply.errorCode).name : result.ok ? "no answer" : result.reason;
-        this.#runtime.journal("warn", `the controller gave no producer ids: ${why}`);
+        this.#runtime.logger("warn", `the controller gave no producer ids: ${why}`);
       }
       this.#serve();
     });

@@ -165,7 +165,7 @@ export class Quorum {
         this.#listener.onLeaderChanged(effect.leaderId, effect.epoch);
         return;
       case "becameLeader":
-        runtime.journal("info", `node ${runtime.config.nodeId} leads the metadata quorum in epoch ${effect.epoch}`);
+        runtime.logger("info", `node ${runtime.config.nodeId} leads the metadata quorum in epoch ${effect.epoch}`);
         return;
       case "leaderReady":
         this.#listener.onLeaderReady(effect.epoch, effect.epochStartOffset);
@@ -180,7 +180,7 @@ export class Quorum {
         this.#listener.onSnapshotInstalled();
         return;
       case "truncated":
-        runtime.journal(
+        runtime.logger(
           "warn",
           `uncommitted metadata from offset ${effect.offset} on is gone: another leader wrote there`,
         );

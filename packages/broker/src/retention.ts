@@ -89,6 +89,6 @@ export class Retention {
     if (!partition.isLeader || target <= before) return;
     partition.deleteRecordsBefore(Offset(target));
     this.#runtime.touch(partitionLogKey(partition.topicId, partition.index));
-    this.#runtime.journal("info", `${partition.label}: records [${before}, ${target}) were let go by ${setting}`);
+    this.#runtime.logger("info", `${partition.label}: records [${before}, ${target}) were let go by ${setting}`);
   }
 }

@@ -22,7 +22,7 @@ import type { BrokerSettings } from "./settings.ts";
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
 /** Where sentences for people go; production gives pino, the simulator its trace. */
-export type Journal = (level: LogLevel, message: string, fields?: Record<string, unknown>) => void;
+export type Logger = (level: LogLevel, message: string, fields?: Record<string, unknown>) => void;
 
 /** What a read below the tail found. */
 export type ColdRead =
@@ -56,7 +56,7 @@ export interface Runtime {
   readonly random: Random;
   readonly store: LogStore;
   readonly network: PeerNetwork;
-  readonly journal: Journal;
+  readonly logger: Logger;
   /** Where the turn calls outward: an error in an answer or in a listener must not end it (B54 to B57). */
   readonly errors: ContainedErrors;
   /** Monotonic time at the start of this turn. */

@@ -48,7 +48,7 @@ function guarded(handler: Handler, parts: BrokerParts, request: ApiRequest, from
     handler(parts, request, from, reply);
   } catch (error) {
     if (error instanceof ProtocolError)
-      parts.runtime.journal("warn", `a request (${apiName(request.apiKey)}) cannot be carried out: ${error.message}`, {
+      parts.runtime.logger("warn", `a request (${apiName(request.apiKey)}) cannot be carried out: ${error.message}`, {
         remote: from.remote,
       });
     else if (READ_ONLY.has(request.apiKey)) parts.runtime.errors.take("answer", apiName(request.apiKey), error);

@@ -111,8 +111,8 @@ describe("the controller", () => {
     cluster.until(() => client.produce("t", text("a")).error === "NONE", "a write");
     cluster.pass(1_000);
     // Its own fencing is under way while the dead broker refuses the next connection: that says nothing new.
-    expect(cluster.journal.filter((line) => line.includes(" error "))).toEqual([]);
-    expect(cluster.journal.filter((line) => line.includes(`broker ${controller} is fenced`))).toHaveLength(1);
+    expect(cluster.logger.filter((line) => line.includes(" error "))).toEqual([]);
+    expect(cluster.logger.filter((line) => line.includes(`broker ${controller} is fenced`))).toHaveLength(1);
   });
 });
 
@@ -168,7 +168,7 @@ describe("nodes that go and come back", () => {
     );
     expect(cluster.broker(victim).brokerEpoch).toBeGreaterThan(epoch);
     // The refusal of its earlier life fences it once, not again.
-    expect(cluster.journal.filter((line) => line.includes(`broker ${victim} is fenced`))).toHaveLength(1);
+    expect(cluster.logger.filter((line) => line.includes(`broker ${victim} is fenced`))).toHaveLength(1);
     const names = [...cluster.nodes.get(victim)!.store.logs.values()].map((log) => log.descriptor.topicName);
     expect(names).not.toContain("gone");
     expect(names).toContain("kept");

@@ -177,7 +177,7 @@ export function runWorkload(cluster: EncodingCluster, topicConfigs: Readonly<Rec
   );
   cluster.pass(1_500);
   const offset = attempt(() => String(group.fetch("t").offset));
-  const errors = cluster.journal.filter((line) => / error |be compacted/.test(line)).join("\n");
+  const errors = cluster.logger.filter((line) => / error |be compacted/.test(line)).join("\n");
   const read = attempt(() => readAll(client));
   return { write, read, classicGroup, consumerGroup, transaction, offset, errors, throttled: cluster.hasThrottled };
 }

@@ -39,7 +39,7 @@ interface SmallClusterOptions {
 
 export class SmallCluster {
   readonly nodes = new Map<NodeId, Node>();
-  readonly journal: string[] = [];
+  readonly logger: string[] = [];
   nowMs = 0;
   /** How long a packed batch is away to be checked: longer than many turns. */
   checkMs = 1;
@@ -86,7 +86,7 @@ export class SmallCluster {
     const endMs = this.nowMs + 10_000;
     while (!condition()) {
       const next = this.#next();
-      if (!next || next.atMs > endMs) throw new Error(`in vain: ${what}\n${this.journal.slice(-20).join("\n")}`);
+      if (!next || next.atMs > endMs) throw new Error(`in vain: ${what}\n${this.logger.slice(-20).join("\n")}`);
       this.nowMs = Math.max(this.nowMs, next.atMs);
       next.run();
     }
@@ -215,7 +215,7 @@ export class SmallCluster {
           ),
         request: (to, _lane, request, timeoutMs, onResult) => this.#request(id, to, request, timeoutMs, onResult),
       },
-      journal: (level, message) => void this.journal.push(`${this.nowMs.toFixed(2)} [${id}] ${level} ${message}`),
+      logger: (level, message) => void this.logger.push(`${this.nowMs.toFixed(2)} [${id}] ${level} ${message}`),
       onFatal: (reason) => {
         throw new Error(`node ${id}: ${reason}`);
       },

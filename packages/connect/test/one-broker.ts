@@ -50,7 +50,7 @@ export async function startBroker(): Promise<OneBroker> {
     network: ALONE,
     store,
     random,
-    journal: () => undefined,
+    logger: () => undefined,
     onFatal(reason) {
       throw new Error(reason);
     },

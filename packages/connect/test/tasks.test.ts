@@ -4,7 +4,7 @@ import { deleteTopic, ensureTopic, failureOf, KafkaError } from "@vitrine/kafka-
 import { ApiKey } from "@vitrine/protocol/types";
 import { readFramework } from "../src/config/task-config.ts";
 import type { Position } from "../src/plugin/record.ts";
-import type { RawRecord } from "../src/thread/record-pack.ts";
+import type { RawRecord } from "../src/thread/record-transfer.ts";
 import { SinkConsumer } from "../src/worker/sink-consumer.ts";
 import { SourceWriter } from "../src/worker/source-writer.ts";
 import { StartOver } from "../src/worker/start-over.ts";

@@ -7,7 +7,7 @@ function contained() {
   const untold: unknown[] = [];
   const errors = new ContainedErrors({
     nowMs: () => at.nowMs,
-    journal: (_level, message, fields) => {
+    logger: (_level, message, fields) => {
       lines.push(message);
       untold.push(fields["untold"]);
     },

@@ -10,7 +10,7 @@ export interface ContainedErrorsOptions {
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
   /** Takes a sentence for people, and the error with its stack. */
-  readonly journal?: (level: "error", message: string, fields: Record<string, unknown>) => void;
+  readonly logger?: (level: "error", message: string, fields: Record<string, unknown>) => void;
 }
 
 /** Lines in the log per span; the same error is told once in it. */
@@ -60,7 +60,7 @@ export class ContainedErrors {
     this.#told.add(text);
     const fields = { ...more, kind, untold: this.#untold, stack: error instanceof Error ? error.stack : undefined };
     this.#untold = 0;
-    this.#options.journal?.("error", `an error was contained in ${text}`, fields);
+    this.#options.logger?.("error", `an error was contained in ${text}`, fields);
   }
 }
 

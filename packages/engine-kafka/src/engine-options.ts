@@ -1,5 +1,5 @@
 import type { ClusterColour, ContainedErrors } from "@vitrine/core";
-import type { ChannelAuth, Journal, Software, TlsChoice } from "@vitrine/kafka-connections";
+import type { ChannelAuth, Logger, Software, TlsChoice } from "@vitrine/kafka-connections";
 
 export interface KafkaAddress {
   readonly host: string;
@@ -12,7 +12,7 @@ export interface KafkaEngineOptions {
   readonly auth: ChannelAuth;
   readonly tls: TlsChoice;
   readonly software: Software;
-  readonly journal: Journal;
+  readonly logger: Logger;
   /** The process's boundary for errors of those who follow. */
   readonly errors: ContainedErrors;
   /** What people here call it; the cluster itself keeps no such thing. */

@@ -111,7 +111,7 @@ class PolledEngine implements KafkaEngine {
       software: options.software,
       advertised: GATEWAY_SPEAKS,
       connectTimeoutMs: CONNECT_MS,
-      journal: options.journal,
+      logger: options.logger,
       onTrouble: (trouble) => (this.#lastTrouble = whyNoConnection(trouble, options)),
     });
     this.#versions = new ServedVersions(this.#network);

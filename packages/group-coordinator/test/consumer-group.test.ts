@@ -118,9 +118,9 @@ describe("balancing", () => {
 
   test("GC72 the assignor that most members ask for is taken", () => {
     const group = new ConsumerTest({ t: 4, u: 4 });
-    const wishes = { subscribedTopicNames: ["t", "u"], serverAssignor: "range" };
+    const settings = { subscribedTopicNames: ["t", "u"], serverAssignor: "range" };
     const members = ["a", "b", "c"].map((id, at) =>
-      group.consumer(id, at < 2 ? wishes : { subscribedTopicNames: ["t", "u"] }),
+      group.consumer(id, at < 2 ? settings : { subscribedTopicNames: ["t", "u"] }),
     );
     group.settle(members);
     expect(group.describeConsumers().assignorName).toBe("range");

@@ -196,7 +196,7 @@ export class GroupMember {
     const found = body.coordinators[0] ?? body;
     const error = nameOf(found.errorCode);
     if (error !== "NONE") {
-      this.#mend(error, afterFind(error), context);
+      this.#repair(error, afterFind(error), context);
       return;
     }
     this.#coordinator = found.nodeId;
@@ -207,7 +207,7 @@ export class GroupMember {
     const error = nameOf(body.errorCode);
     if (error === "NONE" || error === "MEMBER_ID_REQUIRED") this.#memberId = body.memberId;
     if (error !== "NONE") {
-      this.#mend(error, afterJoin(error), context);
+      this.#repair(error, afterJoin(error), context);
       return;
     }
     this.#generation = body.generationId;
@@ -218,15 +218,15 @@ export class GroupMember {
   #onSynced(body: SyncGroupResponse, context: MemberContext): void {
     const error = nameOf(body.errorCode);
     if (error === "NONE") this.#take(readAssignment(body.assignment) ?? [], context);
-    else this.#mend(error, afterSync(error), context);
+    else this.#repair(error, afterSync(error), context);
   }
 
   /** Errors about the membership itself, whichever request they answer. */
   #onMembershipError(error: ErrorName, context: MemberContext): void {
-    if (error !== "NONE" && this.#beats()) this.#mend(error, asMember(error), context);
+    if (error !== "NONE" && this.#beats()) this.#repair(error, asMember(error), context);
   }
 
-  #mend(error: ErrorName, remedy: Remedy, context: MemberContext): void {
+  #repair(error: ErrorName, remedy: Remedy, context: MemberContext): void {
     switch (remedy) {
       case "go on":
         return;

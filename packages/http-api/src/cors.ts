@@ -3,13 +3,13 @@
  * credentials, and only therefore may `*` stand for all headers: cookies are the console's alone, a token goes in `Authorization`.
  */
 import type { IncomingHttpHeaders } from "node:http";
-import type { DoorRules } from "./guard.ts";
+import type { AccessRules } from "./guard.ts";
 
 /** As long as browsers remember a preflight; an origin that is no longer allowed is refused by the request itself. */
 const REMEMBERED_S = 7_200;
 
 /** Headers for the answer to any request, whoever makes it; none where no origin is allowed. */
-export function corsHeaders(rules: DoorRules, { origin }: IncomingHttpHeaders): Readonly<Record<string, string>> {
+export function corsHeaders(rules: AccessRules, { origin }: IncomingHttpHeaders): Readonly<Record<string, string>> {
   if (rules.origins.size === 0) return {};
   if (origin === undefined || !rules.origins.has(origin.toLowerCase())) return { vary: "Origin" };
   return { vary: "Origin", "access-control-allow-origin": origin, "access-control-expose-headers": "*" };

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { checkDoor, createGuard, doorRules } from "./guard.ts";
+import { checkHostAndOrigin, createGuard, accessRules } from "./guard.ts";
 
-const rules = doorRules({ allowedHosts: ["vitrine.lan"], allowedOrigins: ["http://localhost:5173"] });
+const rules = accessRules({ allowedHosts: ["vitrine.lan"], allowedOrigins: ["http://localhost:5173"] });
 
-const DOOR: readonly [string, string, Record<string, string>, number][] = [
+const ACCESS_OPTIONS: readonly [string, string, Record<string, string>, number][] = [
   ["curl", "POST", { host: "localhost:8080" }, 200],
   ["an address", "GET", { host: "127.0.0.1:1" }, 200],
   ["IPv6", "GET", { host: "[::1]:8080" }, 200],
@@ -88,8 +88,8 @@ const DOOR: readonly [string, string, Record<string, string>, number][] = [
   ["the address bar", "GET", { host: "localhost:8080", "sec-fetch-site": "none", "sec-fetch-mode": "navigate" }, 200],
   ["a preflight from elsewhere", "OPTIONS", { host: "localhost:8080", origin: "http://evil.test" }, 403],
 ];
-test.each(DOOR)("%s", (_name, method, headers, status) => {
-  expect(checkDoor(rules, { method, headers, upgrade: false })?.status ?? 200).toBe(status);
+test.each(ACCESS_OPTIONS)("%s", (_name, method, headers, status) => {
+  expect(checkHostAndOrigin(rules, { method, headers, upgrade: false })?.status ?? 200).toBe(status);
 });
 
 test.each([
@@ -100,7 +100,7 @@ test.each([
   ["a sandboxed frame", { host: "localhost:8080", origin: "null" }, 403],
   ["rebinding", { host: "evil.test", origin: "http://evil.test" }, 421],
 ] as const)("an upgrade by %s", (_name, headers, status) => {
-  expect(checkDoor(rules, { method: "GET", headers, upgrade: true })?.status ?? 200).toBe(status);
+  expect(checkHostAndOrigin(rules, { method: "GET", headers, upgrade: true })?.status ?? 200).toBe(status);
 });
 
 function guard() {
@@ -109,7 +109,9 @@ function guard() {
 
 test("a proxy that does not pass the Host header on is named", () => {
   const headers = { host: "127.0.0.1:8080", origin: "https://vitrine.lan", "sec-fetch-site": "same-origin" };
-  expect(checkDoor(rules, { method: "POST", headers, upgrade: false })?.detail).toContain("pass the Host header on");
+  expect(checkHostAndOrigin(rules, { method: "POST", headers, upgrade: false })?.detail).toContain(
+    "pass the Host header on",
+  );
 });
 
 test.each([
@@ -117,15 +119,15 @@ test.each([
   ["null", "serve it over HTTP"],
 ])("a page of %s is told what to do", (origin, hint) => {
   const headers = { host: "127.0.0.1:8080", origin };
-  expect(checkDoor(rules, { method: "POST", headers, upgrade: false })?.detail).toContain(hint);
+  expect(checkHostAndOrigin(rules, { method: "POST", headers, upgrade: false })?.detail).toContain(hint);
 });
 
 test("process control takes the token of this start and no other", () => {
-  const door = guard();
-  expect(door.mayControl({ authorization: "Bearer secret" })).toBe(true);
+  const access = guard();
+  expect(access.mayControl({ authorization: "Bearer secret" })).toBe(true);
   for (const authorization of ["Bearer secre", "Bearer secrets", "Basic secret", "secret", ""])
-    expect(door.mayControl({ authorization })).toBe(false);
-  expect(door.mayControl({})).toBe(false);
+    expect(access.mayControl({ authorization })).toBe(false);
+  expect(access.mayControl({})).toBe(false);
   expect(createGuard({ clusterId: "C1", token: null }).mayControl({ authorization: "Bearer null" })).toBe(false);
 });
 
@@ -137,39 +139,39 @@ test("who may not is told how to get a ticket: a session ends with the process t
 });
 
 test("a ticket opens one session, once; logout ends it", () => {
-  const door = guard();
-  const cookie = door.redeem("first")!;
+  const access = guard();
+  const cookie = access.redeem("first")!;
   expect(cookie).toMatch(/^vitrine_C1=[\w-]{43}; Path=\/; HttpOnly; SameSite=Strict$/);
-  expect(door.redeem("first")).toBeNull();
-  expect(door.redeem("unknown")).toBeNull();
+  expect(access.redeem("first")).toBeNull();
+  expect(access.redeem("unknown")).toBeNull();
   const session = { cookie: `other=1; ${cookie.split(";")[0]!}` };
-  expect(door.mayControl(session)).toBe(true);
-  expect(door.mayControl({ cookie: cookie.split(";")[0]!.replace("vitrine_C1", "vitrine_C2") })).toBe(false);
-  expect(door.logout(session)).toContain("Max-Age=0");
-  expect(door.mayControl(session)).toBe(false);
+  expect(access.mayControl(session)).toBe(true);
+  expect(access.mayControl({ cookie: cookie.split(";")[0]!.replace("vitrine_C1", "vitrine_C2") })).toBe(false);
+  expect(access.logout(session)).toContain("Max-Age=0");
+  expect(access.mayControl(session)).toBe(false);
 });
 
 test("tickets end with their time, and the oldest sessions give way at the bound", () => {
-  const door = guard();
-  expect(door.redeem(door.issueTicket(-1)!)).toBeNull();
-  const first = door.redeem(door.issueTicket(60_000)!)!.split(";")[0]!;
-  for (let i = 0; i < 1_000; i++) door.redeem(door.issueTicket(60_000)!);
-  expect(door.mayControl({ cookie: first })).toBe(false);
+  const access = guard();
+  expect(access.redeem(access.issueTicket(-1)!)).toBeNull();
+  const first = access.redeem(access.issueTicket(60_000)!)!.split(";")[0]!;
+  for (let i = 0; i < 1_000; i++) access.redeem(access.issueTicket(60_000)!);
+  expect(access.mayControl({ cookie: first })).toBe(false);
 });
 
 test("the session is the console's: pages that may call need the token for process control", () => {
-  const door = createGuard({
+  const access = createGuard({
     clusterId: "C1",
     token: "secret",
     tickets: ["first"],
     allowedOrigins: ["http://localhost:5173"],
   });
-  const cookie = door.redeem("first")!.split(";")[0]!;
+  const cookie = access.redeem("first")!.split(";")[0]!;
   const host = "localhost:8080";
-  expect(door.mayControl({ host, cookie, origin: "http://localhost:8080" })).toBe(true);
+  expect(access.mayControl({ host, cookie, origin: "http://localhost:8080" })).toBe(true);
   const page = { host, cookie, origin: "http://localhost:5173", "sec-fetch-site": "same-site" };
-  expect(door.mayControl(page)).toBe(false);
-  door.logout(page);
-  expect(door.mayControl({ host, cookie })).toBe(true);
-  expect(door.mayControl({ ...page, authorization: "Bearer secret" })).toBe(true);
+  expect(access.mayControl(page)).toBe(false);
+  access.logout(page);
+  expect(access.mayControl({ host, cookie })).toBe(true);
+  expect(access.mayControl({ ...page, authorization: "Bearer secret" })).toBe(true);
 });

@@ -1,6 +1,6 @@
 /**
  * The door: which Host, Origin and Sec-Fetch-Site may come in, who may control processes, and the headers that keep
- * browsers honest. `checkDoor` is pure and serves requests and WebSocket upgrades alike; curl sends none of the headers and passes.
+ * browsers honest. `checkHostAndOrigin` is pure and serves requests and WebSocket upgrades alike; curl sends none of the headers and passes.
  */
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
@@ -22,20 +22,20 @@ export interface GuardOptions {
 
 const LOOPBACK = new Set(["localhost", "127.0.0.1", "[::1]", "::1"]);
 
-export interface DoorRules {
+export interface AccessRules {
   readonly hosts: ReadonlySet<string>;
   readonly origins: ReadonlySet<string>;
 }
 
-export interface DoorRequest {
+export interface AccessRequest {
   readonly method: string;
   readonly headers: IncomingHttpHeaders;
   /** A WebSocket upgrade. */
   readonly upgrade: boolean;
 }
 
-/** The names and origins of `options`, in the form that `checkDoor` compares. */
-export function doorRules(options: Pick<GuardOptions, "allowedHosts" | "allowedOrigins">): DoorRules {
+/** The names and origins of `options`, in the form that `checkHostAndOrigin` compares. */
+export function accessRules(options: Pick<GuardOptions, "allowedHosts" | "allowedOrigins">): AccessRules {
   return {
     hosts: new Set([...LOOPBACK, ...(options.allowedHosts ?? []).map((host) => host.toLowerCase())]),
     origins: new Set((options.allowedOrigins ?? []).map((origin) => origin.toLowerCase())),
@@ -43,7 +43,7 @@ export function doorRules(options: Pick<GuardOptions, "allowedHosts" | "allowedO
 }
 
 /** Why a request may not come in, or null. */
-export function checkDoor(rules: DoorRules, request: DoorRequest): Problem | null {
+export function checkHostAndOrigin(rules: AccessRules, request: AccessRequest): Problem | null {
   const { headers } = request;
   const host = headers.host?.toLowerCase() ?? "";
   if (!rules.hosts.has("*") && !rules.hosts.has(hostName(host)))
@@ -85,7 +85,7 @@ export function checkDoor(rules: DoorRules, request: DoorRequest): Problem | nul
 }
 
 /** What whoever runs the server or the page can do about it. */
-function wayIn(rules: DoorRules, origin: string, host: string): string {
+function wayIn(rules: AccessRules, origin: string, host: string): string {
   const page = hostName(origin.replace(/^https?:\/\//, ""));
   if (rules.hosts.has(page) && !LOOPBACK.has(page) && page !== hostName(host))
     return `the request came with the host ${quote(host)}: a proxy in front of it must pass the Host header on as the browser sent it`;
@@ -127,9 +127,9 @@ export function isFromOwnPage(headers: IncomingHttpHeaders): boolean {
 }
 
 export interface Guard {
-  readonly rules: DoorRules;
+  readonly rules: AccessRules;
   /** The same check for requests and upgrades; null lets it in. */
-  check(request: DoorRequest): Problem | null;
+  check(request: AccessRequest): Problem | null;
   /** Whether the caller showed the start-up token or a session made from a ticket. */
   mayControl(headers: IncomingHttpHeaders): boolean;
   /** The problem for a caller who may not: 401, or 501 where there is no token to show. */
@@ -148,7 +148,7 @@ const TICKETS_MAX = 1_000;
 
 /** The guard of one process: its token, and the sessions and tickets made from it, which end with the process. */
 export function createGuard(options: GuardOptions, pathPrefix = ""): Guard {
-  const rules = doorRules(options);
+  const rules = accessRules(options);
   const cookieName = `vitrine_${options.clusterId}`;
   const cookiePath = pathPrefix || "/";
   const sessions = new Set<string>();
@@ -162,7 +162,7 @@ export function createGuard(options: GuardOptions, pathPrefix = ""): Guard {
 
   return {
     rules,
-    check: (request) => checkDoor(rules, request),
+    check: (request) => checkHostAndOrigin(rules, request),
     mayControl(headers) {
       const bearer = /^Bearer +(\S+)$/i.exec(headers.authorization ?? "")?.[1];
       if (bearer !== undefined && tokenDigest !== null && timingSafeEqual(digest(bearer), tokenDigest)) return true;

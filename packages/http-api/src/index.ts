@@ -16,6 +16,6 @@ export { putTopic } from "./routes/put-topic.ts";
 export type { ServedClusters } from "./clusters/pass-on.ts";
 export { servedCluster } from "./routes/clusters.ts";
 export { foreseenProblem } from "./problem-error.ts";
-export { liveFaces } from "./live-faces.ts";
-export type { LiveFacesOptions } from "./live-faces.ts";
+export { liveEndpoints } from "./live-endpoints.ts";
+export type { LiveEndpointsOptions } from "./live-endpoints.ts";
 export { asyncApiDocument } from "./asyncapi.ts";

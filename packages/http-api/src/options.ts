@@ -1,6 +1,6 @@
 /** What the HTTP face is given: a cluster to speak for, a guard for the door, and the faces that others add. */
 import type { ServiceAddresses } from "./services/service-routes.ts";
-import type { Compaction, LabLine, LabScenarioName, ProcessReply, ProcessRow, ProcessVerb } from "@vitrine/api";
+import type { Compaction, LabLine, LabScenarioName, ProcessReply, ProcessRow, ProcessAction } from "@vitrine/api";
 import type { ContainedErrors } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
@@ -25,7 +25,7 @@ export interface ProcessControl {
 }
 
 export interface ProcessCommand {
-  readonly verb: ProcessVerb;
+  readonly verb: ProcessAction;
   readonly kind: "broker" | "controller";
   readonly id: number;
   /** The caller brings the process back; should this process end before, its owner does. */
@@ -43,7 +43,7 @@ export type ProcessResult =
 
 /** What a scenario of the lab would do, and why it cannot run now; null: it can. */
 export interface LabPrognosis {
-  readonly acts: readonly { readonly verb: ProcessVerb; readonly node: number }[];
+  readonly acts: readonly { readonly verb: ProcessAction; readonly node: number }[];
   readonly hindrance: string | null;
 }
 
@@ -134,7 +134,7 @@ export interface HttpContext {
 }
 
 /** Adds routes that this package's core does not know (the WebSocket, the views). Called once, on the encapsulated instance. */
-export type HttpFace = (app: FastifyInstance, context: HttpContext) => void | Promise<void>;
+export type HttpExtension = (app: FastifyInstance, context: HttpContext) => void | Promise<void>;
 
 export interface HttpApiOptions {
   readonly engine: Engine;
@@ -155,8 +155,8 @@ export interface HttpApiOptions {
   readonly services?: () => ServiceAddresses;
   /** Values with schemas, loaded with the first question for them. */
   readonly schemas?: () => Promise<SchemaValues>;
-  /** The WebSocket and the live views; `liveFaces(...)` makes it. */
-  readonly live?: HttpFace;
+  /** The WebSocket and the live views; `liveEndpoints(...)` makes it. */
+  readonly live?: HttpExtension;
   /** Compaction of a topic, as the live views have it; without it nobody is told. */
   readonly compactionOf?: (topic: string) => Compaction | null;
   /** The console's built files; without it `/` is the JSON index for everybody. */

@@ -3,7 +3,7 @@ import { STATUS_CODES } from "node:http";
 import { httpProblem } from "@vitrine/api";
 import type { Problem, SideEffects } from "@vitrine/api";
 import { KafkaError } from "@vitrine/kafka-client";
-import { problemOf } from "./failure-words.ts";
+import { problemOf } from "./failure-problems.ts";
 
 /** Thrown by handlers at any depth; the error handler of the plugin answers with the document. */
 export class ProblemError extends Error {

@@ -79,7 +79,7 @@ function closeSilentConnections(app: FastifyInstance): void {
 }
 
 /** A broken socket stays this long for the reply; the records it brought are confirmed within it, or nobody is there to be told. */
-const LAST_WORDS_MS = 30_000;
+const FINAL_OUTPUT_MS = 30_000;
 
 /** After the last word the peer may still be sending; bytes of a broken message are thrown away for so long. */
 const LINGER_MS = 2_000;
@@ -96,7 +96,7 @@ function refuseSocket(error: NodeJS.ErrnoException, socket: Socket): void {
       socket.end();
       setTimeout(() => socket.destroy(), LINGER_MS).unref();
     });
-    setTimeout(() => socket.destroy(), LAST_WORDS_MS).unref();
+    setTimeout(() => socket.destroy(), FINAL_OUTPUT_MS).unref();
     return;
   }
   if (error.code === "ECONNRESET" || !socket.writable) {

@@ -11,12 +11,12 @@ import { valueLines } from "./read/format.ts";
 import { pieceOf } from "./read/json-bytes.ts";
 import { putWireRecord, roomFor, wireLines } from "./read/record-json.ts";
 import { valueNdjson } from "./read/value-ndjson.ts";
-import { packCursor } from "./read/packed-cursor.ts";
+import { encodeCompactCursor } from "./read/compact-cursor.ts";
 import type { ValueFormat } from "./read/format.ts";
 import { type ReadOptions, TOO_LONG_ID } from "./read/read-options.ts";
 import type { RecordTail, TailEvent } from "@vitrine/kafka-client";
 import { StreamReply } from "./stream-reply.ts";
-import { problemOf } from "./failure-words.ts";
+import { problemOf } from "./failure-problems.ts";
 
 interface Exchange {
   readonly request: FastifyRequest;
@@ -107,7 +107,7 @@ function sseBody(event: Exclude<TailEvent, RecordsEvent>, { topicId }: RecordTai
 function idOf(tail: RecordTail): string {
   const positions = tail.positions();
   if (positions.size <= TEXT_IDS_MAX) return formatCursor(positions, tail.topicId);
-  const packed = packCursor(positions, tail.topicId);
+  const packed = encodeCompactCursor(positions, tail.topicId);
   return packed.length <= ID_CHARS_MAX ? packed : TOO_LONG_ID;
 }
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, mkdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ProcessRow, ProcessVerb } from "@vitrine/api";
+import type { ProcessRow, ProcessAction } from "@vitrine/api";
 import { expect, test } from "vitest";
 import type { ProcessCommand, ProcessControl } from "../src/index.ts";
 import { TOKEN, serve } from "./harness.ts";
@@ -353,7 +353,7 @@ test("process control: token or session, preflight without doing it, words for w
     verb: "kill",
     process: { pid: 101 },
   });
-  expect(run).toEqual([{ verb: "kill" satisfies ProcessVerb, kind: "broker", id: 1 }]);
+  expect(run).toEqual([{ verb: "kill" satisfies ProcessAction, kind: "broker", id: 1 }]);
   expect((await h.ask("POST", "/brokers/1/rejoin", undefined, bearer)).status).toBe(409);
   expect((await h.ask("POST", "/brokers/9/kill", undefined, bearer)).status).toBe(404);
   expect((await h.ask("POST", "/controllers/101/kill", undefined, bearer)).status).toBe(404);

@@ -7,18 +7,18 @@ import { serve } from "./harness.ts";
 import { ViewEngine } from "./view-engine.ts";
 
 function contained() {
-  const journal: [message: string, fields: Record<string, unknown>][] = [];
+  const logger: [message: string, fields: Record<string, unknown>][] = [];
   const errors = new ContainedErrors({
     nowMs: () => 0,
-    journal: (_level, message, fields) => void journal.push([message, fields]),
+    logger: (_level, message, fields) => void logger.push([message, fields]),
   });
-  return { errors, journal };
+  return { errors, logger };
 }
 
 function liveCluster() {
-  const { errors, journal } = contained();
+  const { errors, logger } = contained();
   const live = new LiveCluster({ engine: new ViewEngine(), version: "t", run: "r", nowMs: () => 1_000_000, errors });
-  return { live, errors, journal };
+  return { live, errors, logger };
 }
 
 const fail = (): never => {
@@ -26,7 +26,7 @@ const fail = (): never => {
 };
 
 test("B57 a group that cannot be shown hides no other", () => {
-  const { live, errors, journal } = liveCluster();
+  const { live, errors, logger } = liveCluster();
   const tell = (group: string, members: string) => {
     const fields = {
       group,
@@ -43,7 +43,7 @@ test("B57 a group that cannot be shown hides no other", () => {
   live.second();
   expect(live.tables.snapshot("groups").map(([id]) => id)).toEqual(["whole"]);
   expect(errors.counts.get("view")).toBeGreaterThan(0);
-  expect(journal[0]![0]).toContain("group broken: TypeError");
+  expect(logger[0]![0]).toContain("group broken: TypeError");
 });
 
 test("B57 who looks at a view that cannot be drawn is told, and the subscription ends; others look on", () => {
@@ -83,20 +83,20 @@ test("B57 a number that cannot be read is NaN, and the others are there", async 
 });
 
 test("B57 an answer that fails, also for what may never be, is 500 and in the log under its id", async () => {
-  const { errors, journal } = contained();
+  const { errors, logger } = contained();
   const h = await serve({ errors });
   h.engine.topics = () => invariant(false, "no such thing") ?? [];
   const { status, json } = await h.ask("GET", "/topics");
   expect(status).toBe(500);
-  expect(journal).toMatchObject([
+  expect(logger).toMatchObject([
     ["an error was contained in the answer to GET /topics: InvariantViolation: no such thing", {}],
   ]);
-  expect(json["instance"]).toBe(`/v1/requests/${journal[0]![1]["request"] as string}`);
+  expect(json["instance"]).toBe(`/v1/requests/${logger[0]![1]["request"] as string}`);
   expect((await h.ask("GET", "/")).status).toBe(200);
 });
 
 test("B57 a stream that fails after it has begun breaks off, and its caller waits for nothing", async () => {
-  const { errors, journal } = contained();
+  const { errors, logger } = contained();
   const h = await serve({ errors });
   h.engine.create("orders");
   const call = h.engine.call.bind(h.engine);
@@ -104,7 +104,7 @@ test("B57 a stream that fails after it has begun breaks off, and its caller wait
   await h.ask("POST", "/topics/orders/values", "alice");
   const streamed = { "content-type": "application/x-ndjson" };
   await expect(h.ask("GET", "/topics/orders/search?filter=alice", undefined, streamed)).rejects.toThrow("terminated");
-  expect(journal).toMatchObject([
+  expect(logger).toMatchObject([
     ["an error was contained in the stream of /topics/:topic/search: TypeError: cannot read this", {}],
   ]);
 });

@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { WS_SUBPROTOCOL } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { WebSocket } from "ws";
-import { liveFaces } from "../src/index.ts";
+import { liveEndpoints } from "../src/index.ts";
 import { LiveCluster } from "@vitrine/live";
 import { type Harness, serve } from "./harness.ts";
 import { MemoryEngine } from "./memory-engine.ts";
@@ -63,7 +63,7 @@ test("what a browser keeps of a closed range is for pages of that origin alone",
 
 test("event streams and sockets are open to the same pages", async () => {
   const engine = new MemoryEngine();
-  const live = liveFaces(new LiveCluster({ engine, version: "1.2.3", run: "r" }));
+  const live = liveEndpoints(new LiveCluster({ engine, version: "1.2.3", run: "r" }));
   const { app } = await serve({ engine, live, guard: { clusterId: "C1", token: "t", allowedOrigins: [SHOP] } });
   await app.listen({ port: 0, host: "127.0.0.1" });
   const { port } = app.server.address() as AddressInfo;

@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { WS_SUBPROTOCOL } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { WebSocket } from "ws";
-import { createHttpServer, type HttpApiOptions, liveFaces, type LiveFacesOptions } from "../src/index.ts";
+import { createHttpServer, type HttpApiOptions, liveEndpoints, type LiveEndpointsOptions } from "../src/index.ts";
 import { LiveCluster } from "@vitrine/live";
 
 export interface LiveServer {
@@ -19,7 +19,7 @@ let runs = 0;
 
 export async function liveServer(
   engine: Engine,
-  { schemas, ...options }: LiveFacesOptions & Pick<HttpApiOptions, "schemas"> = {},
+  { schemas, ...options }: LiveEndpointsOptions & Pick<HttpApiOptions, "schemas"> = {},
   cluster?: LiveCluster,
 ): Promise<LiveServer> {
   const live = cluster ?? new LiveCluster({ engine, version: "1.2.3", run: `run${++runs}` });
@@ -29,7 +29,7 @@ export async function liveServer(
     role: engine.selfId === null ? "gateway" : "broker",
     guard: { clusterId: engine.clusterId, token: "token-of-tests" },
     ...(schemas === undefined ? {} : { schemas }),
-    live: liveFaces(live, { ...options, timing: { reconnectMs: 24, ...options.timing } }),
+    live: liveEndpoints(live, { ...options, timing: { reconnectMs: 24, ...options.timing } }),
   });
   const sockets = new Set<WebSocket>();
   app.websocketServer.on("connection", (socket) => sockets.add(socket.once("close", () => sockets.delete(socket))));

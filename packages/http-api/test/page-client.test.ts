@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Cluster, connect, type ConsumerRecord, type TopicState } from "@vitrine/live-client/browser";
 import { afterEach, expect, test, vi } from "vitest";
-import type { LiveFacesOptions } from "../src/index.ts";
+import type { LiveEndpointsOptions } from "../src/index.ts";
 import { serve } from "./harness.ts";
 import { liveServer, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
@@ -15,7 +15,7 @@ afterEach(async () => {
   for (const close of toClose.splice(0).toReversed()) await close();
 });
 
-async function open(engine: MemoryEngine | ViewEngine, options: LiveFacesOptions = {}): Promise<Cluster> {
+async function open(engine: MemoryEngine | ViewEngine, options: LiveEndpointsOptions = {}): Promise<Cluster> {
   const server = await liveServer(engine, options);
   toClose.push(() => server.close());
   const cluster = connect(`${server.url}/`);

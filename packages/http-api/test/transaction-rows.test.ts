@@ -108,7 +108,7 @@ function watched() {
   const engine = new TransactionEngine();
   const tables = new LiveTables();
   const told: string[] = [];
-  const errors = new ContainedErrors({ nowMs: () => 0, journal: (_level, message) => told.push(message) });
+  const errors = new ContainedErrors({ nowMs: () => 0, logger: (_level, message) => told.push(message) });
   const rows = new TransactionRows({ engine, tables, errors });
   const shown = () => tables.snapshot("transactions").map((row) => transactionColumns.fields(row));
   const info = () => tables.info("transactions").value as TransactionsViewInfo | null;

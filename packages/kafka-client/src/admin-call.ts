@@ -7,7 +7,7 @@ import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/type
 import { Attempts } from "./attempts.ts";
 import { fail, type Failure, type FailureDetails, failureOf, unserved } from "./failure.ts";
 import { nextMetadata, untilMetadata } from "./metadata-wait.ts";
-import { tellingWords } from "./rights.ts";
+import { informativeMessage } from "./rights.ts";
 
 /** How long an admin request may take, retries included. */
 export const ADMIN_MS = 10_000;
@@ -80,7 +80,7 @@ export function check(code: number, message: string | null, about: string, detai
   if (code === 0) return;
   const { name, message: sentence } = errorFromCode(code);
   fail(
-    failureOf(name, tellingWords(name, message) ?? `${about}: ${sentence}`, {
+    failureOf(name, informativeMessage(name, message) ?? `${about}: ${sentence}`, {
       ...details,
       ...(name === "UNKNOWN_TOPIC_OR_PARTITION" ? { retriable: false } : {}),
     }),

@@ -5,7 +5,7 @@ import { ADMIN_MS, check, controllerCall, echo, passing } from "./admin-call.ts"
 import { Attempts } from "./attempts.ts";
 import { fail, failureOf } from "./failure.ts";
 
-export interface TopicWish {
+export interface TopicSpec {
   readonly name: string;
   /** -1: as the cluster has it. */
   readonly partitions: number;
@@ -19,8 +19,8 @@ export interface TopicWish {
  * Creates a topic, and waits until this process sees who leads it. False: there is one of the name. Fails where it cannot be created. `validateOnly`: asks
  * whether it could be.
  */
-export async function createTopic(engine: Engine, wish: TopicWish, validateOnly = false): Promise<boolean> {
-  const { name, partitions, replicationFactor, assignments = {}, configs } = wish;
+export async function createTopic(engine: Engine, spec: TopicSpec, validateOnly = false): Promise<boolean> {
+  const { name, partitions, replicationFactor, assignments = {}, configs } = spec;
   const request = newCreateTopicsRequest({
     topics: [
       {

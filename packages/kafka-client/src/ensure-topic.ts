@@ -1,11 +1,11 @@
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { createTopic, type TopicWish } from "./create-topic.ts";
+import { createTopic, type TopicSpec } from "./create-topic.ts";
 import { findTopic } from "./topic-lookup.ts";
 
 /** A topic that has to be there: created as wished, or left as it is. Fails where it cannot be had. */
-export async function ensureTopic(engine: Engine, wish: TopicWish): Promise<TopicInfo> {
-  const known = engine.topic(wish.name);
+export async function ensureTopic(engine: Engine, spec: TopicSpec): Promise<TopicInfo> {
+  const known = engine.topic(spec.name);
   if (known !== undefined) return known;
-  await createTopic(engine, wish);
-  return findTopic(engine, wish.name);
+  await createTopic(engine, spec);
+  return findTopic(engine, spec.name);
 }

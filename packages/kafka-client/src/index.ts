@@ -3,7 +3,7 @@ export { ADMIN_MS, brokerCall, check, controllerCall, echo, passing } from "./ad
 export { Attempts } from "./attempts.ts";
 export { anyBroker, brokerSettings } from "./broker-settings.ts";
 export { createPartitions } from "./create-partitions.ts";
-export { type TopicWish, createTopic } from "./create-topic.ts";
+export { type TopicSpec, createTopic } from "./create-topic.ts";
 export { deleteTopic } from "./delete-topic.ts";
 export { closest, editDistance } from "./did-you-mean.ts";
 export { awayFromHome, electPreferred } from "./elect-leaders.ts";
@@ -73,7 +73,7 @@ export type { OffsetRange, SearchOrder } from "./search/search-window.ts";
 export type { ValueDecoder } from "./search/record-texts.ts";
 export type { FoundRecord } from "./search/time-merge.ts";
 export { type SearchPlan, TopicSearch } from "./search/topic-search.ts";
-export { hiddenTopic, tellingWords } from "./rights.ts";
+export { hiddenTopic, informativeMessage } from "./rights.ts";
 export { isAnyRecreated, storableTopicId } from "./topic-ids.ts";
 export { FRESHNESS_MS, checkName, findTopic, refreshTopic, unknownTopic } from "./topic-lookup.ts";
 export { addOffsetsToTransaction, addPartitionsToTransaction } from "./transactions/add-partitions.ts";

@@ -23,6 +23,6 @@ export async function hiddenTopic(engine: Engine, name: string): Promise<Failure
 }
 
 /** The controller's own words, or null where others say more: about rights they tell no more than the error, or quote objects of its program. */
-export function tellingWords(error: ErrorName, words: string | null): string | null {
+export function informativeMessage(error: ErrorName, words: string | null): string | null {
   return error.endsWith("_AUTHORIZATION_FAILED") ? null : words;
 }

@@ -15,7 +15,7 @@ import type { FrameMemory } from "./frame-cutter.ts";
 import { failCall, type LaneLimits, type PeerCall } from "./peer-lane.ts";
 import { type ConnectionTrouble, PeerNode, type PeerNodeSettings } from "./peer-node.ts";
 import type { ChannelAuth, Software, TlsChoice } from "./request-channel.ts";
-import type { Journal } from "./journal.ts";
+import type { Logger } from "./logger.ts";
 
 export interface PeerNetworkOptions {
   /** Client id of the requests that have none. */
@@ -28,7 +28,7 @@ export interface PeerNetworkOptions {
   readonly tls?: TlsChoice;
   /** What the other side serves; requests of other versions are "not-sent". Everything, unless told otherwise. */
   readonly advertised?: Advertised;
-  readonly journal?: Journal;
+  readonly logger?: Logger;
   /** Told at every attempt, for whoever has to say why nobody answers; the journal hears of each peer once. */
   readonly onTrouble?: (trouble: ConnectionTrouble) => void;
   readonly connectTimeoutMs?: number;
@@ -72,7 +72,7 @@ export class TcpPeerNetwork implements PeerNetwork {
       pollConnectionsMax: options.pollConnectionsMax ?? 1_024,
       pollQueuedMax: options.pollQueuedMax ?? 4_096,
       ...(options.allocate ? { frameMemory: memoryForAnswers(options.allocate) } : {}),
-      journal: options.journal ?? (() => {}),
+      logger: options.logger ?? (() => {}),
       onTrouble: options.onTrouble ?? (() => {}),
       emit: (event) => {
         for (const listener of this.#listeners) listener(event);
@@ -139,7 +139,7 @@ export class TcpPeerNetwork implements PeerNetwork {
   #encode(request: ApiRequest): Uint8Array | null {
     const { apiKey, apiVersion, clientId, body } = request;
     if (!isServed(this.#advertised, apiKey, apiVersion)) {
-      this.#settings.journal(
+      this.#settings.logger(
         "error",
         `${apiName(apiKey)} version ${apiVersion} was not sent: the other side does not serve it`,
       );
@@ -152,7 +152,7 @@ export class TcpPeerNetwork implements PeerNetwork {
       );
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      this.#settings.journal("error", `${apiName(apiKey)} version ${apiVersion} was not sent: ${error.message}`);
+      this.#settings.logger("error", `${apiName(apiKey)} version ${apiVersion} was not sent: ${error.message}`);
       return null;
     }
   }

@@ -3,7 +3,7 @@ import type { FrameMemory } from "./frame-cutter.ts";
 import { LanePool } from "./lane-pool.ts";
 import { failCall, PeerLane, type LaneLimits, type PeerCall } from "./peer-lane.ts";
 import { RequestChannel, type ChannelAuth, type ChannelEnd, type Software, type TlsChoice } from "./request-channel.ts";
-import type { Journal } from "./journal.ts";
+import type { Logger } from "./logger.ts";
 
 /** What all peers of a network share. */
 export interface PeerNodeSettings {
@@ -18,7 +18,7 @@ export interface PeerNodeSettings {
   /** Connections of the lane "poll". */
   readonly pollConnectionsMax: number;
   readonly pollQueuedMax: number;
-  readonly journal: Journal;
+  readonly logger: Logger;
   readonly onTrouble: (trouble: ConnectionTrouble) => void;
   readonly emit: (event: PeerEvent) => void;
 }
@@ -197,7 +197,7 @@ export class PeerNode {
   // ---- what is known of the process -----------------------------------------------------------------------------------------------
 
   #onConnected(): void {
-    if (this.#told !== null) this.#settings.journal("info", `${this.#name()} answers again`);
+    if (this.#told !== null) this.#settings.logger("info", `${this.#name()} answers again`);
     this.#told = null;
     if (this.#state === "connected") return;
     this.#state = "connected";
@@ -206,7 +206,7 @@ export class PeerNode {
 
   #onLost(detail: string): void {
     if (this.#closed || this.#isolated) return;
-    this.#settings.journal("info", `the connection to ${this.#name()} broke: ${detail}`);
+    this.#settings.logger("info", `the connection to ${this.#name()} broke: ${detail}`);
     this.#state = "lost";
     this.#emit("lost");
     // One try at once: a dead process refuses it, a broken connection does not. The probe's own connection may be about to break too.
@@ -232,7 +232,7 @@ export class PeerNode {
       case "auth":
         if (this.#told === "distrusts") return;
         this.#told = "distrusts";
-        this.#settings.journal(
+        this.#settings.logger(
           "error",
           this.#settings.software === null
             ? `${this.#name()} does not believe this node: ${detail}. Both need the same cluster secret.`
@@ -243,7 +243,7 @@ export class PeerNode {
       case "unopened":
         if (this.#told !== null) return;
         this.#told = "away";
-        this.#settings.journal(
+        this.#settings.logger(
           "info",
           `no connection to ${this.#name()}: ${detail}; it is tried again until it answers`,
         );

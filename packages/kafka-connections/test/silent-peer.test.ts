@@ -34,7 +34,7 @@ test("a peer that accepts and says nothing is told of once, however often it is 
     clientId: "test",
     auth: { user: "alice", secret: "s" },
     connectTimeoutMs: 200,
-    journal: (_level, message) => told.push(message),
+    logger: (_level, message) => told.push(message),
   });
   const ask = () => {
     const request = { apiKey: ApiKey.ListGroups, apiVersion: 4, clientId: null, body: newListGroupsRequest() };

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { RequestContext } from "@vitrine/broker";
 import { ANONYMOUS, principalText } from "@vitrine/core";
-import { FrameCutter, FrameError, type FrameMemory, FrameTooLarge, type Journal } from "@vitrine/kafka-connections";
+import { FrameCutter, FrameError, type FrameMemory, FrameTooLarge, type Logger } from "@vitrine/kafka-connections";
 import {
   ApiKey,
   apiName,
@@ -33,7 +33,7 @@ export interface ConnectionSettings {
   readonly listener: "client" | "peer";
   readonly advertised: Advertised;
   readonly handler: RequestHandler;
-  readonly journal: Journal;
+  readonly logger: Logger;
   readonly limits: ListenerLimits;
   readonly reads: BorrowedReads;
   readonly frameMemory: FrameMemory;
@@ -111,7 +111,7 @@ export class Connection implements Receiver {
     socket.setTimeout(settings.limits.idleTimeoutMs, () => this.#onIdle());
     socket.on("drain", () => this.run());
     socket.on("error", (error: NodeJS.ErrnoException) =>
-      this.#journal("debug", `failed: ${error.code ?? error.message}`),
+      this.#logger("debug", `failed: ${error.code ?? error.message}`),
     );
     socket.on("close", () => this.#onClosed());
     if (sasl !== null)
@@ -297,7 +297,7 @@ export class Connection implements Receiver {
         ? sasl.handshake(body as SaslHandshakeRequest)
         : sasl.authenticate(body as SaslAuthenticateRequest);
     if (step.outcome === "refused") {
-      this.#journal("warn", "was refused: it does not know the cluster secret");
+      this.#logger("warn", "was refused: it does not know the cluster secret");
       this.#ending = true;
       setTimeout(() => {
         reply(step.body);
@@ -322,7 +322,7 @@ export class Connection implements Receiver {
         slot.frame = encodeResponseParts(apiKey, apiVersion, correlationId, body);
       } catch (error) {
         if (!(error instanceof ProtocolError)) throw error;
-        this.#journal("error", `gets no answer to ${apiName(apiKey)} v${apiVersion}: ${error.message}`);
+        this.#logger("error", `gets no answer to ${apiName(apiKey)} v${apiVersion}: ${error.message}`);
         slot.close = true;
       }
     }
@@ -350,7 +350,7 @@ export class Connection implements Receiver {
   #end(reason: string, level: "info" | "warn" = "info"): void {
     if (this.#closed || this.#silent || this.#ending) return;
     this.#ending = true;
-    this.#journal(level, `is closed: it ${reason}`);
+    this.#logger(level, `is closed: it ${reason}`);
     this.#leave();
   }
 
@@ -376,9 +376,9 @@ export class Connection implements Receiver {
     this.#settings.onClosed(this);
   }
 
-  #journal(level: "debug" | "info" | "warn" | "error", what: string): void {
+  #logger(level: "debug" | "info" | "warn" | "error", what: string): void {
     const who = this.#settings.listener === "client" ? "the client" : "the peer";
-    this.#settings.journal(level, `${who} at ${this.remote} ${what}`, { connection: this.id });
+    this.#settings.logger(level, `${who} at ${this.remote} ${what}`, { connection: this.id });
   }
 }
 

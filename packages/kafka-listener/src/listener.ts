@@ -1,5 +1,5 @@
 import { createServer, type AddressInfo, type Socket } from "node:net";
-import type { FrameMemory, Journal } from "@vitrine/kafka-connections";
+import type { FrameMemory, Logger } from "@vitrine/kafka-connections";
 import { ApiKey, CLIENT_ADVERTISED, PEER_ADVERTISED, type Advertised } from "@vitrine/protocol/types";
 import { Arrivals } from "./arrivals.ts";
 import { type ConnectedClient, hostOf, RefusedClients, refusedArrival } from "./connected-client.ts";
@@ -18,7 +18,7 @@ export interface ListenerOptions {
   readonly handler: RequestHandler;
   /** The cluster secret; a peer listener needs it. */
   readonly secret?: string;
-  readonly journal?: Journal;
+  readonly logger?: Logger;
   readonly limits?: Partial<ListenerLimits>;
   /** The log's own memory: produce requests are read into it, which spares a copy of their batches. */
   readonly allocate?: (sizeBytes: number) => Uint8Array;
@@ -59,7 +59,7 @@ export interface Listener {
 /** Opens a listener. Rejects with the operating system's error (EADDRINUSE, EACCES) when the port cannot be had. */
 export function listen(options: ListenerOptions): Promise<Listener> {
   const limits: ListenerLimits = { ...DEFAULT_LIMITS, ...options.limits };
-  const journal = options.journal ?? (() => {});
+  const logger = options.logger ?? (() => {});
   const connections = new Set<Connection>();
   const waiting = new Set<Connection>();
   const refused = new RefusedClients();
@@ -86,7 +86,7 @@ export function listen(options: ListenerOptions): Promise<Listener> {
     listener,
     advertised: options.advertised ?? (listener === "client" ? CLIENT_ADVERTISED : PEER_ADVERTISED),
     handler: options.handler,
-    journal,
+    logger,
     limits,
     reads: new BorrowedReads(),
     frameMemory: memoryForRequests(options.allocate),
@@ -127,7 +127,7 @@ export function listen(options: ListenerOptions): Promise<Listener> {
             lastId += 1;
             const client = refusedArrival(`${listener}-${lastId}`, socket, reason);
             refused.add(client);
-            journal("info", `the client at ${client.remote} is closed: it ${reason}`);
+            logger("info", `the client at ${client.remote} is closed: it ${reason}`);
           },
         });
   /** After `max.connections` was lowered: whoever was quiet longest goes. */
@@ -145,14 +145,14 @@ export function listen(options: ListenerOptions): Promise<Listener> {
   );
   server.maxConnections = limits.connectionsMax;
   server.on("drop", () =>
-    journal("warn", `a connection was refused: the ${listener} listener has its ${limits.connectionsMax} already`),
+    logger("warn", `a connection was refused: the ${listener} listener has its ${limits.connectionsMax} already`),
   );
 
   return new Promise((resolve, reject) => {
     server.once("error", reject);
     server.listen({ host: options.host, port: options.port, backlog: BACKLOG }, () => {
       server.off("error", reject);
-      server.on("error", (error) => journal("error", `the ${listener} listener failed: ${error.message}`));
+      server.on("error", (error) => logger("error", `the ${listener} listener failed: ${error.message}`));
       const { port } = server.address() as AddressInfo;
       resolve({
         host: options.host,

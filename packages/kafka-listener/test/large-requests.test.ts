@@ -66,11 +66,11 @@ test("B71 a large request that is announced and never sent is in nobody's way", 
 test("B72 what is too large is said with its size and the setting; what begins with no request is not read to its end", async () => {
   const { port } = await opened.listen({ handler: new Inbox() });
   (await opened.raw(port)).write(Buffer.from("0640000100000009", "hex"));
-  await opened.journalSays(
+  await opened.expectLogged(
     /^the client at 127\.0\.0\.1:\d+ is closed: it sent a frame of 104857601 bytes: .*socket\.request\.max\.bytes/,
   );
   const junk = Buffer.alloc(100_000, "x");
   junk.writeInt32BE(90 * MIB);
   (await opened.raw(port)).write(junk);
-  await opened.journalSays(/sent what is no request: .* no known API key/);
+  await opened.expectLogged(/sent what is no request: .* no known API key/);
 });

@@ -150,7 +150,7 @@ describe("versions", () => {
     frame.writeInt16BE(apiVersion, 6);
     socket.write(frame);
     await once(socket, "close");
-    expect(await opened.journalSays(/does not serve/)).toContain(`version ${apiVersion}`);
+    expect(await opened.expectLogged(/does not serve/)).toContain(`version ${apiVersion}`);
     expect(handler.seen).toHaveLength(0);
   });
 
@@ -188,7 +188,7 @@ describe("bytes that lie, and sides that do not listen", () => {
     const socket = await opened.raw(port);
     socket.write(bytes);
     await once(socket, "close");
-    await opened.journalSays(says);
+    await opened.expectLogged(says);
     const client = await opened.client(port);
     expect(await client.request(ApiKey.DescribeCluster, 0, ask)).toMatchObject({ clusterId: "alive" });
   });
@@ -339,7 +339,7 @@ describe("bytes that lie, and sides that do not listen", () => {
     await first.request(ApiKey.DescribeCluster, 0, ask);
     const socket = await opened.raw(port);
     await once(socket, "close");
-    await opened.journalSays(/refused/);
+    await opened.expectLogged(/refused/);
     first.close();
     for (;;) {
       const again = await opened.client(port);
@@ -352,6 +352,6 @@ describe("bytes that lie, and sides that do not listen", () => {
     const { port } = await opened.listen({ handler: new Inbox(), limits: { idleTimeoutMs: 20 } });
     const socket = await opened.raw(port);
     await once(socket, "close");
-    await opened.journalSays(/was silent for 20 ms/);
+    await opened.expectLogged(/was silent for 20 ms/);
   });
 });

@@ -39,14 +39,14 @@ describe("the cluster secret", () => {
 
   test("who does not is refused in words, and its requests were not sent", async () => {
     const { handler, port } = await peer();
-    const journal: string[] = [];
+    const logger: string[] = [];
     const { network: net } = network(port, {
       auth: { user: "1", secret: "wrong" },
-      journal: (_level, message) => journal.push(message),
+      logger: (_level, message) => logger.push(message),
     });
     expect(await askPeer(net, 2)).toEqual({ ok: false, reason: "not-sent" });
-    await opened.journalSays(/does not know the cluster secret/);
-    expect(journal.join()).toContain("Both need the same cluster secret");
+    await opened.expectLogged(/does not know the cluster secret/);
+    expect(logger.join()).toContain("Both need the same cluster secret");
     expect(handler.seen).toHaveLength(0);
   });
 
@@ -55,7 +55,7 @@ describe("the cluster secret", () => {
     const socket = await opened.raw(port);
     socket.write(askFrame(1));
     await once(socket, "close");
-    await opened.journalSays(/before the cluster secret/);
+    await opened.expectLogged(/before the cluster secret/);
     expect(handler.seen).toHaveLength(0);
   });
 
@@ -64,7 +64,7 @@ describe("the cluster secret", () => {
     const socket = await opened.raw(port);
     socket.write(Buffer.from("00100000", "hex"));
     await once(socket, "close");
-    await opened.journalSays(/the most allowed here is 524288/);
+    await opened.expectLogged(/the most allowed here is 524288/);
   });
 
   test("a mechanism other than PLAIN gets error 33 with the list", async () => {

@@ -56,17 +56,17 @@ export function produce(acks: number, bytes = 10) {
 /** Everything a test opened, to be closed behind it. */
 export class Opened {
   readonly #closers: (() => unknown)[] = [];
-  readonly journal: string[] = [];
-  #onJournal: (() => void)[] = [];
+  readonly logger: string[] = [];
+  #onLogged: (() => void)[] = [];
 
   async listen(options: Partial<ListenerOptions> & Pick<ListenerOptions, "handler">): Promise<Listener> {
     const listener = await listen({
       listener: "client",
       host: "127.0.0.1",
       port: 0,
-      journal: (_level, message) => {
-        this.journal.push(message);
-        for (const wake of this.#onJournal.splice(0)) wake();
+      logger: (_level, message) => {
+        this.logger.push(message);
+        for (const wake of this.#onLogged.splice(0)) wake();
       },
       ...options,
     });
@@ -94,11 +94,11 @@ export class Opened {
     return network;
   }
 
-  async journalSays(pattern: RegExp): Promise<string> {
+  async expectLogged(pattern: RegExp): Promise<string> {
     for (;;) {
-      const found = this.journal.find((message) => pattern.test(message));
+      const found = this.logger.find((message) => pattern.test(message));
       if (found !== undefined) return found;
-      await new Promise<void>((resolve) => this.#onJournal.push(resolve));
+      await new Promise<void>((resolve) => this.#onLogged.push(resolve));
     }
   }
 

@@ -22,7 +22,7 @@ export interface Member {
 /** Shorter than Kafka's for both protocols, so that nobody has to wait for it. */
 const HEARTBEAT_MS = 500;
 const SESSION_MS = 6_000;
-const PATIENCE_MS = 120_000;
+const WAIT_TIMEOUT_MS = 120_000;
 const LEAVES = -1;
 
 /** `group.protocol=classic` with the assignor range: before each rebalance it puts everything down. */
@@ -37,7 +37,7 @@ export function joinClassic({ engine, group, topic, ownership, finishMs }: Membe
     assignors: ["range"] as const,
     sessionTimeoutMs: SESSION_MS,
     heartbeatIntervalMs: HEARTBEAT_MS,
-    maxPollIntervalMs: PATIENCE_MS,
+    maxPollIntervalMs: WAIT_TIMEOUT_MS,
   };
   const driver = new MemberDriver(engine, settings, {
     assigned: (partitions, _added, generation) =>
@@ -72,7 +72,7 @@ export function joinConsumer({ engine, group, topic, ownership, finishMs }: Memb
       groupId: group,
       memberId,
       memberEpoch,
-      ...(isNew ? { rebalanceTimeoutMs: PATIENCE_MS, subscribedTopicNames: [topic] } : {}),
+      ...(isNew ? { rebalanceTimeoutMs: WAIT_TIMEOUT_MS, subscribedTopicNames: [topic] } : {}),
       topicPartitions: topicId === undefined || owned.length === 0 ? [] : [{ topicId, partitions: [...owned] }],
     });
     const errorOf = ({ errorCode }: { readonly errorCode: number }) => errorCode;

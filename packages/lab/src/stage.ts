@@ -1,5 +1,5 @@
 /** Where a scenario plays: its topics and groups, its producers, what it does to brokers, and the way back to a whole cluster. */
-import type { LabClient, LabLine, ProcessVerb } from "@vitrine/api";
+import type { LabClient, LabLine, ProcessAction } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine, PartitionInfo } from "@vitrine/engine";
 import { deleteGroup, deleteTopic, untilMetadata } from "@vitrine/kafka-client";
@@ -106,7 +106,7 @@ export class Stage {
   }
 
   /** Does something to a broker's process, as its button in the console does. */
-  async act(verb: ProcessVerb, id: NodeId, text: string): Promise<void> {
+  async act(verb: ProcessAction, id: NodeId, text: string): Promise<void> {
     this.#goOn();
     this.say(text);
     this.#touched.add(id);
@@ -196,7 +196,7 @@ export class Stage {
   }
 
   /** null: done. */
-  async #control(verb: ProcessVerb, id: NodeId, lent: boolean): Promise<string | null> {
+  async #control(verb: ProcessAction, id: NodeId, lent: boolean): Promise<string | null> {
     const { processControl: control, acted } = this.#parts;
     const before = control?.rows().find((row) => row.kind === "broker" && row.id === id)?.state ?? "running";
     const result = await control?.run({ verb, kind: "broker", id, lent });

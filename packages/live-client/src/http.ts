@@ -16,7 +16,7 @@ import type {
   PatchConfigBody,
   PreflightReport,
   ProcessReply,
-  ProcessVerb,
+  ProcessAction,
   ProduceReply,
   ReassignBody,
   ReassignmentPlan,
@@ -245,11 +245,11 @@ export class HttpClient {
   }
 
   /** What the verb would do; nothing happens. */
-  preflight(kind: "broker" | "controller", id: number, verb: ProcessVerb): Promise<PreflightReport> {
+  preflight(kind: "broker" | "controller", id: number, verb: ProcessAction): Promise<PreflightReport> {
     return this.json("POST", `/${kind}s/${id}/${verb}`, { query: { dry_run: 1 } });
   }
 
-  control(kind: "broker" | "controller", id: number, verb: ProcessVerb): Promise<ProcessReply> {
+  control(kind: "broker" | "controller", id: number, verb: ProcessAction): Promise<ProcessReply> {
     return this.json("POST", `/${kind}s/${id}/${verb}`);
   }
 

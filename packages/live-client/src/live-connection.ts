@@ -142,8 +142,8 @@ export class LiveConnection {
   }
 
   #kind(): "websocket" | "sse" {
-    const wish = this.#options.transport ?? "auto";
-    return wish === "auto" ? this.#choice.next(this.#backoff.attempt) : wish;
+    const requested = this.#options.transport ?? "auto";
+    return requested === "auto" ? this.#choice.next(this.#backoff.attempt) : requested;
   }
 
   /** Whether the connection that was welcomed is of the right kind. */

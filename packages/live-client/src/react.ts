@@ -24,12 +24,12 @@ export function useRecords<Value = unknown>(
   // By what it says: components make the same request anew each time they render.
   const request = JSON.stringify([topics, options]);
   useEffect(() => {
-    const [names, { keep = 100, ...wishes }] = JSON.parse(request) as [string | string[], UseRecordsOptions];
+    const [names, { keep = 100, ...requested }] = JSON.parse(request) as [string | string[], UseRecordsOptions];
     const subscription = cluster.subscribe<Value>(
       names,
       (batch) => setRecords((held) => [...held, ...batch].slice(-keep)),
       {
-        ...wishes,
+        ...requested,
         onGap({ topic, partition, to, reason }) {
           if (reason !== "truncated" && reason !== "topic_recreated") return;
           const stays = (record: ConsumerRecord) =>

@@ -111,8 +111,8 @@ class SseTransport implements Transport {
     this.#viewStream = stream;
     const subs = [...this.#views.values()];
     const params = new URLSearchParams(subs.map((sub): [string, string] => ["view", sub.view]));
-    const wishes = subs.flatMap((sub) => sub.hz ?? []);
-    if (wishes.length > 0) params.set("hz", String(Math.max(...wishes)));
+    const requested = subs.flatMap((sub) => sub.hz ?? []);
+    if (requested.length > 0) params.set("hz", String(Math.max(...requested)));
     const from = subs.find((sub) => sub.from !== undefined)?.from;
     if (from !== undefined) params.set("from", from);
     await this.#read(`/v1/live?${params.toString()}`, stream, (type, data) => {

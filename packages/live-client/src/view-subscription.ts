@@ -17,8 +17,8 @@ export class ViewSubscription {
 
   /** The highest wish of those who watch. */
   get hz(): number | undefined {
-    const wishes = [...this.watchers.values()].flatMap((options) => options.hz ?? []);
-    return wishes.length === 0 ? undefined : Math.max(...wishes);
+    const requested = [...this.watchers.values()].flatMap((options) => options.hz ?? []);
+    return requested.length === 0 ? undefined : Math.max(...requested);
   }
 
   subFrame(id: SubId): ClientFrame {

@@ -113,7 +113,7 @@ test("L64 a batch that cannot be unpacked is not taken for a damaged one", async
 });
 
 test("L76 L77 aborted records and then their marker go, wherever the index says that they were aborted", async () => {
-  const store = await open({ segmentBytes: 1, careMs: 2 });
+  const store = await open({ segmentBytes: 1, maintenanceIntervalMs: 2 });
   const by = { leaderEpoch: 0, producerId: 7, isTransactional: true };
   const record = (baseOffset: number, key: string) =>
     batchOf(buildBatch([{ key: encoder.encode(key), value: VALUE, timestampMs: 1000 }], { ...by, baseOffset }));

@@ -3,7 +3,7 @@ import { describeLogStoreContract, type LogStoreHarness } from "@vitrine/log/con
 import { freshDir, removeDir, TestStore } from "../test/open-store.ts";
 
 async function open(dir: string, tailBytesMax: number): Promise<LogStoreHarness> {
-  const files = { segmentBytes: 1, copyForwardBelow: 2, careMs: 2 };
+  const files = { segmentBytes: 1, copyForwardBelow: 2, maintenanceIntervalMs: 2 };
   const test = await TestStore.open(dir, { tailBytesMax, ...files });
   return {
     store: test.store,

@@ -12,7 +12,7 @@ const open = openInFreshDir((fresh) => (dir = fresh));
 
 const SIZE = 10_000;
 /** About eight batches per file. */
-const SMALL: TestOptions = { segmentBytes: 160_000, careMs: 20 };
+const SMALL: TestOptions = { segmentBytes: 160_000, maintenanceIntervalMs: 20 };
 const dataFiles = () => readdirSync(dir).filter((name) => /^data-.*\.db$/.test(name));
 const logOf = (store: TestStore, partition = 0) => store.store.logs.get(descriptor(partition).key)!;
 
@@ -46,7 +46,7 @@ test("L82 the log start moves into it, and the store goes on", async () => {
   logOf(store).setLogStartOffset(Offset(2));
   await store.append(descriptor(), makeBatch({ baseOffset: 30 }));
   expect(store.store.health.state).toBe("online");
-  expect(store.journal.filter((sentence) => sentence.includes("damaged pages"))).toHaveLength(1);
+  expect(store.logger.filter((sentence) => sentence.includes("damaged pages"))).toHaveLength(1);
   logOf(store).setLogStartOffset(Offset(20));
   await store.commit();
   expect(logOf(store).sizeBytes).toBe(10 * SIZE + 200);
@@ -55,7 +55,7 @@ test("L82 the log start moves into it, and the store goes on", async () => {
 test("L82 nothing is copied out of it, and it goes when nothing in it is needed", async () => {
   logOf(store).setLogStartOffset(Offset(30));
   await store.commit();
-  await expect.poll(() => store.journal.join()).toMatch(/damaged pages/);
+  await expect.poll(() => store.logger.join()).toMatch(/damaged pages/);
   await store.append(descriptor(), makeBatch({ baseOffset: 30 }));
   expect(store.store.health.state).toBe("online");
   expect(dataFiles()).toContain(oldest);

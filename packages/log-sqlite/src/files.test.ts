@@ -45,7 +45,7 @@ test("B59 a report that cannot be taken in makes the log directory fail", async 
   store.store.handOver({ checkpoint: true });
   await store.until(() => events.includes("failed"));
   expect(store.store.health.state).toBe("offline");
-  expect(store.journal.at(-1)).toMatch(/could not be taken in: TypeError: cannot read this/);
+  expect(store.logger.at(-1)).toMatch(/could not be taken in: TypeError: cannot read this/);
 });
 
 describe("files", () => {
@@ -286,9 +286,9 @@ describe("a full disk", () => {
   test("gives up the ballast, commits what was handed over, and refuses more until there is room", async () => {
     const store = await open({ pagesMax: 40, freeSpacePollMs: 20 });
     await fill(store, 0, 20);
-    expect(store.journal.join()).toMatch(/is full: produce is refused/);
+    expect(store.logger.join()).toMatch(/is full: produce is refused/);
     expect(await store.readAll(descriptor())).toEqual(batches(0, 20));
-    await whenFiles(() => store.journal.join().includes("There is room again"));
+    await whenFiles(() => store.logger.join().includes("There is room again"));
     expect(store.store.health).toMatchObject({ state: "online", nearlyFull: false });
   });
 
@@ -310,7 +310,7 @@ describe("a full disk", () => {
     writeFileSync(join(dir, "ballast"), "room");
     const store = await open({ ballastBytes: Number.MAX_SAFE_INTEGER });
     expect(readdirSync(dir)).not.toContain("ballast");
-    expect(store.journal.join()).toMatch(/the ballast is given up, so that the node can start/);
+    expect(store.logger.join()).toMatch(/the ballast is given up, so that the node can start/);
   });
 
   // The device that is always full.
@@ -339,6 +339,6 @@ describe("a full disk", () => {
   test("nearly full is told before it happens", async () => {
     const store = await open({ freeBytesMin: Number.MAX_SAFE_INTEGER });
     expect(store.store.health.nearlyFull).toBe(true);
-    expect(store.journal.join()).toMatch(/produce is refused, reading goes on/);
+    expect(store.logger.join()).toMatch(/produce is refused, reading goes on/);
   });
 });

@@ -2,7 +2,7 @@
 import { statfs } from "node:fs/promises";
 import { type FileSystemBlocks, RESUME_FACTOR, spaceOf } from "@vitrine/log";
 import { layBallast } from "./ballast.ts";
-import type { Journal, SettledOptions } from "./options.ts";
+import type { Logger, SettledOptions } from "./options.ts";
 
 const MEBIBYTE = 1024 * 1024;
 /** The ballast waits so long after a start: its writes would hold up the first commits. */
@@ -15,7 +15,7 @@ export class FreeSpace {
   totalBytes = Number.MAX_SAFE_INTEGER;
   nearlyFull = false;
   readonly #options: SettledOptions;
-  readonly #journal: Journal;
+  readonly #logger: Logger;
   readonly #stopped = new AbortController();
   #timer: NodeJS.Timeout | null = null;
   #ballastTimer: NodeJS.Timeout | null = null;
@@ -28,9 +28,9 @@ export class FreeSpace {
   /** The question that is under way. */
   #looking: Promise<void> | null = null;
 
-  constructor(options: SettledOptions, journal: Journal, ask: (dir: string) => Promise<FileSystemBlocks> = statfs) {
+  constructor(options: SettledOptions, logger: Logger, ask: (dir: string) => Promise<FileSystemBlocks> = statfs) {
     this.#options = options;
-    this.#journal = journal;
+    this.#logger = logger;
     this.#ask = ask;
   }
 
@@ -58,12 +58,12 @@ export class FreeSpace {
   /** For people who want to see what a full disk does: nothing is filled, and it ends by itself. 0 ends it now. */
   playFull(forMs: number): void {
     this.#playsUntilMs = performance.now() + Math.min(forMs, PLAY_FULL_MS_MAX);
-    this.#journal("warn", forMs > 0 ? "The disk plays full: produce is refused." : "The disk plays full no more.");
+    this.#logger("warn", forMs > 0 ? "The disk plays full: produce is refused." : "The disk plays full no more.");
   }
 
   noteFull(): void {
     if (this.#fullAtBytes < 0)
-      this.#journal("error", `The disk of ${this.#options.dir} is full: produce is refused until there is room.`);
+      this.#logger("error", `The disk of ${this.#options.dir} is full: produce is refused until there is room.`);
     this.#fullAtBytes = this.freeBytes;
     this.nearlyFull = true;
     void this.look();
@@ -93,14 +93,14 @@ export class FreeSpace {
     if (this.#fullAtBytes >= 0 && this.freeBytes < freeBytesMin * RESUME_FACTOR) return;
     if (!this.nearlyFull && this.freeBytes < freeBytesMin) {
       this.nearlyFull = true;
-      this.#journal(
+      this.#logger(
         "warn",
         `Only ${Math.floor(this.freeBytes / MEBIBYTE)} MB are free for ${dir} (bound: ${Math.floor(freeBytesMin / MEBIBYTE)} MB): produce is refused, reading goes on. Make room on that disk, but leave this directory as it is.`,
       );
     } else if (this.nearlyFull && this.freeBytes >= freeBytesMin * RESUME_FACTOR) {
       this.nearlyFull = false;
       this.#fullAtBytes = -1;
-      this.#journal("info", `There is room again for ${dir}: produce is taken.`);
+      this.#logger("info", `There is room again for ${dir}: produce is taken.`);
     }
     if (this.#timer && !this.nearlyFull && this.freeBytes > freeBytesMin * RESUME_FACTOR + ballastBytes)
       this.#layBallast();

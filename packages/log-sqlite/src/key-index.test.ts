@@ -28,13 +28,13 @@ const ORDERS = ["newest", "oldest"] as const;
 let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));
 
-function put(baseOffset: number, keys: readonly (string | null)[], isPacked = false): Batch {
+function put(baseOffset: number, keys: readonly (string | null)[], isCompressed = false): Batch {
   const records = keys.map((key) => ({
     key: key === null ? null : Buffer.from(key),
     value: Buffer.alloc(300, baseOffset),
     timestampMs: 1000 + baseOffset,
   }));
-  return batchOf(buildBatch(records, { baseOffset, leaderEpoch: 0, compression: isPacked ? "gzip" : "none" }));
+  return batchOf(buildBatch(records, { baseOffset, leaderEpoch: 0, compression: isCompressed ? "gzip" : "none" }));
 }
 
 const isIndex = (name: string) => name.endsWith(".db-keys");
@@ -107,7 +107,7 @@ const steps = fc.array(
       arbitrary: fc.record({
         do: fc.constant("append" as const),
         keys: fc.array(fc.integer({ min: -1, max: KEYS.length - 1 }), { minLength: 1, maxLength: 4 }),
-        isPacked: fc.boolean(),
+        isCompressed: fc.boolean(),
       }),
     },
     {
@@ -126,7 +126,7 @@ test("L80 the places of a key are those where a reader finds it, through appends
   await fc.assert(
     fc.asyncProperty(steps, async (history) => {
       const at = freshDir();
-      const options = { segmentBytes: 100_000, careMs: 2 };
+      const options = { segmentBytes: 100_000, maintenanceIntervalMs: 2 };
       let store = await TestStore.open(at, options);
       let run = 0;
       try {
@@ -137,7 +137,7 @@ test("L80 the places of a key are those where a reader finds it, through appends
             Offset(from + Math.floor(((to - from) * ("share" in step ? step.share : 0)) / 10));
           if (step.do === "append" && "keys" in step) {
             const keys = step.keys.map((key) => KEYS[key]?.[0] ?? null);
-            await store.append(LOG, put(log.logEndOffset, keys, step.isPacked));
+            await store.append(LOG, put(log.logEndOffset, keys, step.isCompressed));
             await store.append(OTHER, put(store.store.logs.get(OTHER.key)?.logEndOffset ?? 0, ["a", "café"]));
           } else if (step.do === "truncate") {
             log.truncateTo(share(log.logStartOffset, log.logEndOffset), { unclean: true });
@@ -172,7 +172,7 @@ test("L81 files of a version without an index get one, and a damaged one is thro
   expect(indexes()).toEqual([]);
   expect((await findAll(before, "7", "newest")).indexed).toBe(0);
   await before.close();
-  const after = await open({ segmentBytes: 20_000, careMs: 2 });
+  const after = await open({ segmentBytes: 20_000, maintenanceIntervalMs: 2 });
   await whenIndexed();
   const { spans, indexed } = await findAll(after, "7", "newest");
   expect(spans).toHaveLength(100);
@@ -191,7 +191,7 @@ test("L81 files of a version without an index get one, and a damaged one is thro
 });
 
 test("L81 a log whose keys are not wanted is left out, and looked through", async () => {
-  const store = await open({ segmentBytes: 20_000, careMs: 2 });
+  const store = await open({ segmentBytes: 20_000, maintenanceIntervalMs: 2 });
   store.store.indexKeys(LOG.key, false);
   for (let at = 0; at < 100; at += 20) {
     const batches = Array.from({ length: 20 }, (_, i) => put(at + i, ["a"]));
@@ -205,7 +205,7 @@ test("L81 a log whose keys are not wanted is left out, and looked through", asyn
 });
 
 test("L81 an index goes with its file, and one without a file, or of the file that is written, goes at the next start", async () => {
-  const store = await open({ segmentBytes: 20_000, careMs: 2 });
+  const store = await open({ segmentBytes: 20_000, maintenanceIntervalMs: 2 });
   for (let at = 0; at < 200; at += 20)
     await store.append(LOG, ...Array.from({ length: 20 }, (_, i) => put(at + i, ["a"])));
   await whenIndexed();

@@ -15,7 +15,7 @@ function stepsInOneMinute(idleShare: number): number {
         setTimeout(() => onStep({ isDone: false, tookMs: 100, fault: null }), 100);
       },
     },
-    journal: () => {},
+    logger: () => {},
     settledAfterMs: 0,
     idleShare: () => idleShare,
     hasRoom: () => true,

@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import type { LogKey } from "@vitrine/log";
 import { keyIndexPath, METADATA_FILE_NO, parseDataFileName } from "./file-names.ts";
 import type { IndexStep } from "./messages.ts";
-import type { Journal } from "./options.ts";
+import type { Logger } from "./options.ts";
 import type { ReadPool } from "./read-pool.ts";
 
 /** Pause after a step, in times of what it took: a fiftieth of one processor while records are written or others need the machine, else half of it. */
@@ -23,7 +23,7 @@ interface DataFile {
 
 export interface KeyIndexerPorts {
   readonly cleaner: Pick<ReadPool, "indexKeys">;
-  readonly journal: Journal;
+  readonly logger: Logger;
   /** The storage thread closes a file first: a reader would be in its way. */
   readonly settledAfterMs: number;
   /** Share of the machine's processors that nobody used lately. */
@@ -109,7 +109,7 @@ export class KeyIndexer {
   #onStep(fileNo: number, path: string, step: IndexStep | null): void {
     if (step === null || step.isDone || step.fault !== null) this.#due.delete(fileNo);
     if (step?.fault && existsSync(path) && !this.#isStopped)
-      this.#ports.journal("warn", `The keys of ${path} are not indexed (${step.fault}); searches look through it.`);
+      this.#ports.logger("warn", `The keys of ${path} are not indexed (${step.fault}); searches look through it.`);
     const isBusy = this.#ports.idleShare() < IDLE_SHARE_MIN || this.#isBusy;
     this.#pause(Math.min(PAUSE_MS_MAX, (step?.tookMs ?? 0) * (isBusy ? PAUSES.busy : PAUSES.idle)));
   }

@@ -11,7 +11,7 @@ const open = openInFreshDir((fresh) => (dir = fresh));
 
 const LARGE_BYTES = 1_100_000;
 /** A quarter of it must be written before a file is left, and sixteen commits are judged. */
-const OPTIONS = { segmentBytes: 40_000_000, careMs: 5 };
+const OPTIONS = { segmentBytes: 40_000_000, maintenanceIntervalMs: 5 };
 const offsetsUntil = (end: number) => Array.from({ length: end }, (_, offset) => offset);
 
 function newestFile(): string {
@@ -80,7 +80,7 @@ test("L83: whoever reads such a file for long does not hold up the commits", asy
   const rows = other.prepare("SELECT id FROM batches").iterate();
   rows.next();
   await append(store, end, end + 2);
-  expect(store.journal).toEqual([]);
+  expect(store.logger).toEqual([]);
   expect(newestFile()).not.toBe(path);
   expect(hasWal(newestFile())).toBe(true);
   expect([...rows].length).toBeGreaterThanOrEqual(3);

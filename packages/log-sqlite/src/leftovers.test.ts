@@ -12,7 +12,7 @@ const open = openInFreshDir((fresh) => (dir = fresh));
 const SIZE = 40_000;
 const COUNT = 40;
 /** Some twenty batches per file. */
-const SMALL: TestOptions = { segmentBytes: 800_000, careMs: 5 };
+const SMALL: TestOptions = { segmentBytes: 800_000, maintenanceIntervalMs: 5 };
 /** Of whom half of each file is. */
 const GOING = 0;
 const STAYING = 1;

@@ -14,7 +14,7 @@ import type {
   SurveySpec,
 } from "@vitrine/log";
 import type { LoadedLog } from "@vitrine/log";
-import type { JournalLevel, SettledOptions } from "./options.ts";
+import type { LogLevel, SettledOptions } from "./options.ts";
 
 /** A place in a shared slab; `slab` indexes the slabs of its message. */
 export interface SharedBytes {
@@ -136,8 +136,8 @@ export type FromStorage =
   | { readonly type: "full" }
   | { readonly type: "failed"; readonly reason: string }
   | {
-      readonly type: "journal";
-      readonly level: JournalLevel;
+      readonly type: "log";
+      readonly level: LogLevel;
       readonly message: string;
       readonly fields: Record<string, unknown>;
     }

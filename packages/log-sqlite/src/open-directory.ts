@@ -12,7 +12,7 @@ import { FileTurns } from "./file-turns.ts";
 import { loadSideTables, loadStates } from "./load-logs.ts";
 import { layoutOf, sizeOf } from "./log-state.ts";
 import type { FromStorage, OpenedDirectory } from "./messages.ts";
-import type { JournalLevel, SettledOptions } from "./options.ts";
+import type { LogLevel, SettledOptions } from "./options.ts";
 import { whySqliteRefused } from "./shard-file.ts";
 import { Shards } from "./shards.ts";
 import { Storage } from "./storage.ts";
@@ -35,8 +35,8 @@ export function openDirectory(
   post: (message: FromStorage) => void,
   turns = new FileTurns(),
 ): OpenStorage {
-  const say = (level: JournalLevel, message: string, fields: Record<string, unknown> = {}) =>
-    post({ type: "journal", level, message, fields: { dir: options.dir, ...fields } });
+  const say = (level: LogLevel, message: string, fields: Record<string, unknown> = {}) =>
+    post({ type: "log", level, message, fields: { dir: options.dir, ...fields } });
   const lock = lockDirectory(options.dir);
   if (isShortOfRoom(options) && releaseBallast(options.dir))
     say("warn", `The disk of ${options.dir} is full: the ballast is given up, so that the node can start.`);

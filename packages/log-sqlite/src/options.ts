@@ -1,10 +1,10 @@
 import { FREE_BYTES_MIN } from "@vitrine/log";
 
 /** Weight of a line in the broker's journal. */
-export type JournalLevel = "info" | "warn" | "error";
+export type LogLevel = "info" | "warn" | "error";
 
 /** Where the disk tells people what it found or did; one sentence each. */
-export type Journal = (level: JournalLevel, message: string, fields?: Readonly<Record<string, unknown>>) => void;
+export type Logger = (level: LogLevel, message: string, fields?: Readonly<Record<string, unknown>>) => void;
 
 export interface SqliteDiskOptions {
   /** The node's log directory; made (mode 0700) when it does not exist. */
@@ -36,17 +36,17 @@ export interface SqliteDiskOptions {
   /** A file of which a quarter is not needed is emptied when nothing has left it for so long; at once where room is short. Default 10 min: two looks at retention. */
   readonly leftoverMs?: number;
   /** How often files are looked over: rotation by age, unlinking, copying forward. Default 500 ms. */
-  readonly careMs?: number;
+  readonly maintenanceIntervalMs?: number;
   /** How often free space is looked up. Default 1 s. */
   readonly freeSpacePollMs?: number;
   /** Bound on the pages of each file, for tests of the full disk; lifted when the ballast goes, or never where negative. */
   readonly pagesMax?: number;
   /** Share of the machine's processors that nobody used lately, which indexes of keys are made with. Default: what the system says. */
   readonly idleShare?: () => number;
-  readonly journal?: Journal;
+  readonly logger?: Logger;
 }
 
-export type SettledOptions = Required<Omit<SqliteDiskOptions, "journal" | "idleShare">>;
+export type SettledOptions = Required<Omit<SqliteDiskOptions, "logger" | "idleShare">>;
 
 const MEBIBYTE = 1024 * 1024;
 
@@ -67,7 +67,7 @@ export function settleOptions(options: SqliteDiskOptions): SettledOptions {
     fullRetryMs: options.fullRetryMs ?? 10_000,
     copyForwardBelow: options.copyForwardBelow ?? 0.25,
     leftoverMs: options.leftoverMs ?? 600_000,
-    careMs: options.careMs ?? 500,
+    maintenanceIntervalMs: options.maintenanceIntervalMs ?? 500,
     freeSpacePollMs: options.freeSpacePollMs ?? 1000,
     pagesMax: options.pagesMax ?? 0,
   };

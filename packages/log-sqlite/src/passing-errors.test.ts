@@ -26,13 +26,13 @@ test("a log whose retention class changes waits for whoever holds the file, as e
   setTimeout(() => other.exec("ROLLBACK").close(), 100);
   store.store.create(descriptor(0, "compact"));
   await store.commit();
-  expect(store.journal).toEqual([]);
+  expect(store.logger).toEqual([]);
   expect(await store.offsets(descriptor())).toEqual([0]);
   expect(dataFiles()).toHaveLength(2);
 });
 
 test("files are cared for later where somebody holds the one that is written", async () => {
-  const options = { segmentBytes: 160_000, careMs: 1_000_000 };
+  const options = { segmentBytes: 160_000, maintenanceIntervalMs: 1_000_000 };
   const store = await open(options);
   await store.append(descriptor(1), makeBatch({ baseOffset: 0, sizeBytes: 10_000 }));
   for (let baseOffset = 0; baseOffset < 30; baseOffset++)
@@ -45,10 +45,10 @@ test("files are cared for later where somebody holds the one that is written", a
   const { storage, lock } = openDirectory(settled, (message) => posted.push(message));
   const other = new Database(join(dir, dataFiles().at(-1)!));
   other.exec("BEGIN IMMEDIATE");
-  expect(storage.care()).toBe(false);
+  expect(storage.maintain()).toBe(false);
   expect(storage.failed).toBe(false);
   other.exec("ROLLBACK").close();
-  expect(storage.care()).toBe(true);
+  expect(storage.maintain()).toBe(true);
   expect(posted.map(({ type }) => type)).not.toContain("failed");
   storage.shards.closeAll();
   storage.shards.marker.close();
@@ -79,7 +79,7 @@ test("an orderly stop that cannot be noted is no failure", async ({ skip }) => {
   symlinkSync("/dev/full", join(dir, "clean-shutdown.json"));
   await store.close();
   expect(store.events.map(({ type }) => type)).not.toContain("failed");
-  expect(store.journal.join()).toMatch(/could not be noted: Error: ENOSPC/);
+  expect(store.logger.join()).toMatch(/could not be noted: Error: ENOSPC/);
 });
 
 test("a file that found no room to be made keeps none", ({ skip }) => {

@@ -196,7 +196,7 @@ describe("damage", () => {
     truncateSync(walPath(), Math.floor(statSync(walPath()).size * 0.7));
     const after = await open();
     expect(after.store.cleanShutdown).toBe(false);
-    expect(after.journal.join()).toMatch(/lost commits that were confirmed .* cut or damaged/);
+    expect(after.logger.join()).toMatch(/lost commits that were confirmed .* cut or damaged/);
     const left = await after.offsets(descriptor());
     expect(left.length).toBeLessThan(60);
     expect(left).toEqual(left.map((_, offset) => offset));
@@ -210,7 +210,7 @@ describe("damage", () => {
     rmSync(walPath());
     const after = await open();
     expect(after.store.cleanShutdown).toBe(false);
-    expect(after.journal.join()).toMatch(/-wal file is missing/);
+    expect(after.logger.join()).toMatch(/-wal file is missing/);
   });
 
   test("a marker that cannot be read is not taken for one that misses nothing", async () => {
@@ -222,7 +222,7 @@ describe("damage", () => {
     symlinkSync(path, path);
     const after = await open();
     expect(after.store.cleanShutdown).toBe(false);
-    expect(after.journal.join()).toMatch(/durable-marker cannot be read/);
+    expect(after.logger.join()).toMatch(/durable-marker cannot be read/);
     expect(await after.offsets(descriptor())).toEqual([0, 1, 2]);
   });
 
@@ -233,7 +233,7 @@ describe("damage", () => {
     rmSync(join(dir, dataFiles()[0]!));
     const after = await open();
     expect(after.store.cleanShutdown).toBe(false);
-    expect(after.journal.join()).toMatch(/data file .* missing/i);
+    expect(after.logger.join()).toMatch(/data file .* missing/i);
     expect(after.store.logs.size).toBe(0);
   });
 

@@ -22,7 +22,7 @@ import { FileTurns } from "./file-turns.ts";
 import { FreeSpace } from "./free-space.ts";
 import { KeyIndexer } from "./key-indexer.ts";
 import type { FromStorage, OpenedDirectory, StorageThreadData, ToStorage } from "./messages.ts";
-import { type Journal, settleOptions, type SettledOptions, type SqliteDiskOptions } from "./options.ts";
+import { type Logger, settleOptions, type SettledOptions, type SqliteDiskOptions } from "./options.ts";
 import { postedFrom } from "./posted-hand-over.ts";
 import { ProcessorRest } from "./processor-rest.ts";
 import { ReadPool } from "./read-pool.ts";
@@ -35,7 +35,7 @@ const HELD_BYTES_MAX = 256 * 1024;
 /** Opens the log directory, making it where there is none. Rejects with a sentence when it must not be opened: in use, newer, damaged. */
 export async function openSqliteDisk(options: SqliteDiskOptions): Promise<SqliteDisk> {
   const settled = settleOptions(options);
-  const journal = options.journal ?? (() => {});
+  const logger = options.logger ?? (() => {});
   mkdirSync(settled.dir, { recursive: true, mode: 0o700 });
   const { directoryId } = readDirectoryIdentity(settled.dir);
   const turns = new FileTurns().memory;
@@ -46,18 +46,18 @@ export async function openSqliteDisk(options: SqliteDiskOptions): Promise<Sqlite
     workerData: data,
     name: "vitrine storage",
   });
-  const free = new FreeSpace(settled, journal);
+  const free = new FreeSpace(settled, logger);
   try {
     const looked = free.look();
     // Nothing may be awaited between the two: a message that found no listener would be lost.
     const disk = new SqliteDisk(
       settled,
-      { journal, idleShare: options.idleShare ?? idleShareOfMachine() },
+      { logger, idleShare: options.idleShare ?? idleShareOfMachine() },
       worker,
       { reads, cleaner },
       free,
       directoryId,
-      await whenOpened(worker, journal),
+      await whenOpened(worker, logger),
     );
     await looked;
     return disk;
@@ -73,12 +73,12 @@ function idleShareOfMachine(): () => number {
   return () => processors.idleShare();
 }
 
-function whenOpened(worker: Worker, journal: Journal): Promise<OpenedDirectory> {
+function whenOpened(worker: Worker, logger: Logger): Promise<OpenedDirectory> {
   return new Promise((resolve, reject) => {
     worker.on("error", reject);
     worker.on("exit", () => reject(new Error("The storage thread ended before the log directory was open.")));
     const listen = (message: FromStorage) => {
-      if (message.type === "journal") journal(message.level, message.message, message.fields);
+      if (message.type === "log") logger(message.level, message.message, message.fields);
       else if (message.type === "refused") reject(new Error(message.reason));
       else if (message.type === "opened") {
         worker.removeAllListeners("error").removeAllListeners("exit").off("message", listen);
@@ -92,7 +92,7 @@ function whenOpened(worker: Worker, journal: Journal): Promise<OpenedDirectory> 
 export class SqliteDisk implements LogDisk {
   readonly loaded: LoadedDisk;
   readonly #options: SettledOptions;
-  readonly #journal: Journal;
+  readonly #logger: Logger;
   readonly #worker: Worker;
   readonly #reads: ReadPool;
   /** A thread of its own: consumers never wait behind a compaction. */
@@ -113,7 +113,7 @@ export class SqliteDisk implements LogDisk {
 
   constructor(
     options: SettledOptions,
-    { journal, idleShare }: Required<Pick<SqliteDiskOptions, "journal" | "idleShare">>,
+    { logger, idleShare }: Required<Pick<SqliteDiskOptions, "logger" | "idleShare">>,
     worker: Worker,
     { reads, cleaner }: { readonly reads: ReadPool; readonly cleaner: ReadPool },
     free: FreeSpace,
@@ -121,7 +121,7 @@ export class SqliteDisk implements LogDisk {
     opened: OpenedDirectory,
   ) {
     this.#options = options;
-    this.#journal = journal;
+    this.#logger = logger;
     this.#worker = worker;
     this.#reads = reads;
     this.#cleaner = cleaner;
@@ -135,8 +135,8 @@ export class SqliteDisk implements LogDisk {
     this.#keyIndexer = new KeyIndexer({
       cleaner,
       idleShare,
-      journal,
-      settledAfterMs: options.careMs,
+      logger,
+      settledAfterMs: options.maintenanceIntervalMs,
       hasRoom: () => !free.nearlyFull,
     });
     if (options.indexesKeys) this.#keyIndexer.learn(opened.files);
@@ -308,8 +308,8 @@ export class SqliteDisk implements LogDisk {
       case "failed":
         this.#fail(message.reason);
         return;
-      case "journal":
-        this.#journal(message.level, message.message, message.fields);
+      case "log":
+        this.#logger(message.level, message.message, message.fields);
         return;
       case "closed":
       case "opened":
@@ -321,7 +321,7 @@ export class SqliteDisk implements LogDisk {
   #fail(reason: string): void {
     if (this.#state === "offline") return;
     this.#state = "offline";
-    this.#journal("error", reason);
+    this.#logger("error", reason);
     this.#listener({ type: "failed", reason });
   }
 }

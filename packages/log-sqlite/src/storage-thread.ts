@@ -6,13 +6,13 @@ import { whyNotOpened } from "./disk-errors.ts";
 import { CLEAN_SHUTDOWN_FILE } from "./file-names.ts";
 import { FileTurns } from "./file-turns.ts";
 import type { FromStorage, PostedHandOver, StorageThreadData, ToStorage } from "./messages.ts";
-import { hasOldTimes } from "./mend-times.ts";
+import { hasOldTimes } from "./timestamp-repair.ts";
 import { describeDirectory, DirectoryRefused, openDirectory, type OpenStorage } from "./open-directory.ts";
 
 /** Quiet for so long: the WAL is moved into the files. */
 const IDLE_MS = 200;
 /** The durable marker is synced at every so manieth look at the files. */
-const MARKER_SYNC_CARES = 10;
+const MARKER_SYNC_INTERVAL_PASSES = 10;
 
 const port = parentPort!;
 const { options, turns } = workerData as StorageThreadData;
@@ -27,7 +27,8 @@ async function start(): Promise<OpenStorage | null> {
   try {
     const open = openDirectory(options, post, new FileTurns(turns));
     // The record format is loaded only for the sake of a directory that needs it.
-    if (hasOldTimes(open.storage.shards)) open.storage.mendTimes((await import("@vitrine/protocol")).newestTimestamp);
+    if (hasOldTimes(open.storage.shards))
+      open.storage.repairTimestamps((await import("@vitrine/protocol")).newestTimestamp);
     post({ type: "opened", opened: describeDirectory(open) });
     return open;
   } catch (error) {
@@ -40,11 +41,11 @@ async function start(): Promise<OpenStorage | null> {
 const open = await start();
 if (open) {
   const { storage } = open;
-  let cares = 0;
-  const careTimer = setInterval(() => {
-    storage.care();
-    if (++cares % MARKER_SYNC_CARES === 0) storage.syncMarker();
-  }, options.careMs);
+  let maintenancePasses = 0;
+  const maintenanceTimer = setInterval(() => {
+    storage.maintain();
+    if (++maintenancePasses % MARKER_SYNC_INTERVAL_PASSES === 0) storage.syncMarker();
+  }, options.maintenanceIntervalMs);
   const drain = () => {
     drainDue = false;
     const group: PostedHandOver[] = [];
@@ -72,10 +73,10 @@ if (open) {
     idleTimer = null;
     if (queue.length > 0) return;
     storage.idle();
-    if (storage.care()) idleTimer = setTimeout(whenIdle, IDLE_MS / 10);
+    if (storage.maintain()) idleTimer = setTimeout(whenIdle, IDLE_MS / 10);
   };
   const stop = (brokerEpoch: number) => {
-    clearInterval(careTimer);
+    clearInterval(maintenanceTimer);
     if (idleTimer) clearTimeout(idleTimer);
     void storage.closeCheckpointer().then(() => {
       if (!storage.failed) {
@@ -107,6 +108,6 @@ function noteCleanShutdown(brokerEpoch: number): void {
     }
   } catch (error) {
     const message = `The orderly stop of ${options.dir} could not be noted: ${String(error)}.`;
-    post({ type: "journal", level: "warn", message, fields: {} });
+    post({ type: "log", level: "warn", message, fields: {} });
   }
 }

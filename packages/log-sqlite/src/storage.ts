@@ -5,13 +5,13 @@ import { releaseBallast } from "./ballast.ts";
 import { Checkpointer } from "./checkpointer.ts";
 import { isBusy, isFull, sqliteCode } from "./disk-errors.ts";
 import type { FileTurns } from "./file-turns.ts";
-import { copyForwardStep, deadActiveFiles, isOutgrown, liveBytesByFile, moveLogs, rotate } from "./file-care.ts";
+import { copyForwardStep, deadActiveFiles, isOutgrown, liveBytesByFile, moveLogs, rotate } from "./file-maintenance.ts";
 import { METADATA_SHARD } from "./file-names.ts";
 import { Leftovers } from "./leftovers.ts";
 import { loadStates } from "./load-logs.ts";
 import { type LogState, sizeOf } from "./log-state.ts";
 import type { FromStorage, PostedHandOver } from "./messages.ts";
-import { TimeMender } from "./mend-times.ts";
+import { TimestampRepair } from "./timestamp-repair.ts";
 import { OpWriter } from "./op-writer.ts";
 import type { ShardFile } from "./shard-file.ts";
 import type { Shards } from "./shards.ts";
@@ -21,11 +21,11 @@ import { pause, sharedNowMs } from "./thread-clock.ts";
 const FULL_RETRY_PAUSE_MS = 100;
 const BUSY_PAUSE_MS = 2;
 const BUSY_TRIES = 500;
-/** A file's size is looked at after so many bytes of batches, besides every `careMs`: to ask SQLite after each small commit costs a percent. */
+/** A file's size is looked at after so many bytes of batches, besides every `maintenanceIntervalMs`: to ask SQLite after each small commit costs a percent. */
 const LOOK_BYTES = 1024 * 1024;
 /** How long files of an earlier version are looked through at start, and then at a time. */
-const FIRST_MEND_MS = 250;
-const MEND_STEP_MS = 10;
+const STARTUP_REPAIR_MS = 250;
+const REPAIR_STEP_MS = 10;
 
 /** What is known when it begins. */
 interface StorageStart {
@@ -45,10 +45,10 @@ export class Storage {
   readonly #garbage = new PassingGarbage(64 * 1024 * 1024);
   #failed = false;
   /** Something was cut or removed: a file may have become free of live batches. */
-  #careDue = true;
+  #maintenanceDue = true;
   #wrote = false;
   /** While files of an earlier version are looked through. */
-  #mender: TimeMender | null = null;
+  #timestampRepair: TimestampRepair | null = null;
   /** Bytes of batches since the files' sizes were looked at. */
   #unlookedBytes = 0;
 
@@ -110,21 +110,21 @@ export class Storage {
   }
 
   /** Does a bounded piece of the work that nobody waits for. True when more is left. */
-  care(): boolean {
+  maintain(): boolean {
     if (this.#failed) return false;
     try {
       this.#rotateWhatIsLarge();
       const nowMs = performance.now();
       const isLookDue = this.#leftovers.isDue(nowMs);
-      if (!this.#careDue && !this.#mender && !isLookDue) return false;
+      if (!this.#maintenanceDue && !this.#timestampRepair && !isLookDue) return false;
       const live = liveBytesByFile(this.writer.logs);
       if (isLookDue) this.#leftovers.look(live, nowMs);
       this.#sealWhatIsDead(live);
       this.#unlinkDead(live);
       // Before anything is copied: what is copied must have its own time.
-      if (this.#mendFor(MEND_STEP_MS)) return true;
+      if (this.#repairFor(REPAIR_STEP_MS)) return true;
       const copied = copyForwardStep(this.shards, this.writer, live, this.#leftovers.emptied, () => this.#commitOpen());
-      this.#careDue = copied;
+      this.#maintenanceDue = copied;
       if (copied) this.#postMoved([]);
       return copied;
     } catch (error) {
@@ -134,22 +134,22 @@ export class Storage {
     }
   }
 
-  /** Puts right under which times earlier versions filed batches: what can be done soon before anybody asks, the rest with `care`. */
-  mendTimes(newestTimestamp: (batch: Uint8Array) => number): void {
-    this.#mender = new TimeMender(this.shards, this.writer, newestTimestamp);
+  /** Puts right under which times earlier versions filed batches: what can be done soon before anybody asks, the rest with `maintain`. */
+  repairTimestamps(newestTimestamp: (batch: Uint8Array) => number): void {
+    this.#timestampRepair = new TimestampRepair(this.shards, this.writer, newestTimestamp);
     try {
-      this.#mendFor(FIRST_MEND_MS);
+      this.#repairFor(STARTUP_REPAIR_MS);
     } catch (error) {
       this.#failUnlessPassing(error);
     }
   }
 
   /** True while there is more to mend. */
-  #mendFor(budgetMs: number): boolean {
-    if (!this.#mender) return false;
-    if (!this.#mender.step(budgetMs, () => this.#commitOpen())) this.#mender = null;
+  #repairFor(budgetMs: number): boolean {
+    if (!this.#timestampRepair) return false;
+    if (!this.#timestampRepair.step(budgetMs, () => this.#commitOpen())) this.#timestampRepair = null;
     this.#postMoved([]);
-    return this.#mender !== null;
+    return this.#timestampRepair !== null;
   }
 
   /** With nothing to write: moves the WAL into the files, so that it is small when somebody comes. */
@@ -298,7 +298,7 @@ export class Storage {
   #leaveToReaders(file: ShardFile): void {
     file.preferWal();
     rotate(this.shards, this.writer, file);
-    this.#careDue = true;
+    this.#maintenanceDue = true;
   }
 
   /** Back to what the files say. */
@@ -330,7 +330,7 @@ export class Storage {
       }
     }
     for (const [target, logs] of moves) if (logs.size > 0) moveLogs(this.shards, this.writer, logs, target);
-    if (moves.size > 0) this.#careDue = true;
+    if (moves.size > 0) this.#maintenanceDue = true;
   }
 
   #rotateWhatIsLarge(): void {
@@ -347,7 +347,7 @@ export class Storage {
 
   /** A file may have become free of what is needed, or partly so. */
   #noteCut(): void {
-    this.#careDue = true;
+    this.#maintenanceDue = true;
     this.#leftovers.noteCut();
   }
 

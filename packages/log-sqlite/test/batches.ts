@@ -3,7 +3,7 @@ import { crc32c } from "@node-rs/crc32";
 import type { Batch } from "@vitrine/log";
 import { batchOf } from "../src/batch-header.ts";
 
-export interface BatchWish {
+export interface BatchSpec {
   readonly baseOffset: number;
   readonly records?: number;
   /** Of the whole batch; at least its header. */
@@ -16,7 +16,7 @@ export interface BatchWish {
 
 const HEADER_BYTES = 61;
 
-export function makeBatch(wish: BatchWish): Batch {
+export function makeBatch(spec: BatchSpec): Batch {
   const {
     baseOffset,
     records = 1,
@@ -24,7 +24,7 @@ export function makeBatch(wish: BatchWish): Batch {
     epoch = 0,
     timestampMs = 1_000_000 + baseOffset,
     producerId = -1,
-  } = wish;
+  } = spec;
   const bytes = Buffer.alloc(Math.max(sizeBytes, HEADER_BYTES));
   for (let i = HEADER_BYTES, x = baseOffset + 1; i < bytes.length; i++) {
     x = (x * 75 + 74) % 65537;
@@ -39,7 +39,7 @@ export function makeBatch(wish: BatchWish): Batch {
   bytes.writeBigInt64BE(BigInt(timestampMs), 35);
   bytes.writeBigInt64BE(BigInt(producerId), 43);
   bytes.writeInt16BE(producerId < 0 ? -1 : 0, 51);
-  bytes.writeInt32BE(producerId < 0 ? -1 : (wish.baseSequence ?? 0), 53);
+  bytes.writeInt32BE(producerId < 0 ? -1 : (spec.baseSequence ?? 0), 53);
   bytes.writeInt32BE(records, 57);
   bytes.writeUInt32BE(crc32c(bytes.subarray(21)), 17);
   return batchOf(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));

@@ -44,7 +44,7 @@ export class TestStore {
   readonly store: QueuedStore;
   readonly disk: SqliteDisk;
   readonly events: LogEvent[] = [];
-  readonly journal: string[];
+  readonly logger: string[];
   /** Questions without an answer; hand-overs are known by their tickets, because one report may be about many. */
   #questions = 0;
   #handedOver = 0;
@@ -52,16 +52,16 @@ export class TestStore {
   #waiting: (() => void)[] = [];
   #lastId = 0;
 
-  private constructor(disk: SqliteDisk, journal: string[], tailBytesMax: number) {
+  private constructor(disk: SqliteDisk, logger: string[], tailBytesMax: number) {
     this.disk = disk;
-    this.journal = journal;
+    this.logger = logger;
     this.store = new QueuedStore(this.#counted(disk), { tailBytesMax });
     this.store.onEvent((event) => this.events.push(event));
   }
 
   /** Small limits; a tail so short that all but the newest batches are read from disk. */
   static async open(dir: string, options: TestOptions = {}): Promise<TestStore> {
-    const journal: string[] = [];
+    const logger: string[] = [];
     const disk = await openSqliteDisk({
       dir,
       durability: "fsync",
@@ -70,9 +70,9 @@ export class TestStore {
       // Other tests need the processors, too, and an index that is waited for must come.
       idleShare: () => 1,
       ...options,
-      journal: (_level, message) => journal.push(message),
+      logger: (_level, message) => logger.push(message),
     });
-    return new TestStore(disk, journal, options.tailBytesMax ?? 0);
+    return new TestStore(disk, logger, options.tailBytesMax ?? 0);
   }
 
   /** Waits for the next report; at once when none is due. */

@@ -120,8 +120,8 @@ export interface CommandTable {
   allocateProducerIds: { ask: { request: wire.AllocateProducerIdsRequest }; reply: wire.AllocateProducerIdsResponse };
   /** What somebody did elsewhere, to records, groups or processes: for the log of actions. */
   noteAction: { ask: { action: ActionType; changes: readonly ActionChange[] }; reply: object };
-  /** Leadership of the metadata quorum begins and the log is replayed: sessions start afresh, a new cluster gets its first records. `patienceMs`: so much longer than a session brokers may take to be heard for the first time, because they are starting. */
-  becameActive: { ask: { readonly patienceMs?: number }; reply: { probe: readonly NodeId[] } };
+  /** Leadership of the metadata quorum begins and the log is replayed: sessions start afresh, a new cluster gets its first records. `gracePeriodMs`: so much longer than a session brokers may take to be heard for the first time, because they are starting. */
+  becameActive: { ask: { readonly gracePeriodMs?: number }; reply: { probe: readonly NodeId[] } };
   /** Time has passed: sessions, preferred leaders. */
   tick: { ask: object; reply: null };
 }

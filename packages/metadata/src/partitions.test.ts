@@ -251,7 +251,7 @@ test("M37 an imbalance of 10 % is put up with, more is not, and none is mended w
     [8, true, true],
     [0, false, false],
   ];
-  for (const [others, autoLeaderRebalance, mended] of rows) {
+  for (const [others, autoLeaderRebalance, repaired] of rows) {
     const cluster = TestCluster.of(3, { autoLeaderRebalance });
     cluster.createWith(T, [[1, 2, 3]]);
     cluster.kill(1);
@@ -261,6 +261,6 @@ test("M37 an imbalance of 10 % is put up with, more is not, and none is mended w
     cluster.nowMs += 300_000;
     for (const id of [1, 2, 3]) cluster.heartbeat(id);
     cluster.run({ type: "tick" });
-    expect(cluster.partition(T).leader).toBe(mended ? 1 : 2);
+    expect(cluster.partition(T).leader).toBe(repaired ? 1 : 2);
   }
 });

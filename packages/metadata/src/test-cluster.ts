@@ -76,10 +76,10 @@ export class TestCluster {
   }
 
   /** Another node takes over: what it knows is what the log holds. */
-  failOver(patienceMs = 0): readonly NodeId[] {
+  failOver(gracePeriodMs = 0): readonly NodeId[] {
     this.epoch++;
     this.controller = this.#newController();
-    return this.run({ type: "becameActive", patienceMs }).reply.probe;
+    return this.run({ type: "becameActive", gracePeriodMs }).reply.probe;
   }
 
   get image(): MetadataImage {

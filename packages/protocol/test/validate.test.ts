@@ -7,7 +7,7 @@ import { buildBatch, type RecordToWrite } from "../src/records/build.ts";
 import { compress, COMPRESSIONS, decompress, type Compression } from "../src/records/compression.ts";
 import { sealBatch, verifyBatchCrc } from "../src/records/crc32c.ts";
 import { readRecords } from "../src/records/read.ts";
-import { repackBatch } from "../src/records/repack.ts";
+import { rebuildBatch } from "../src/records/rebuild-batch.ts";
 import { validateProduceBatch, type ProduceRules } from "../src/records/validate.ts";
 import { Writer } from "../src/writer.ts";
 
@@ -85,7 +85,7 @@ function batchOf(records: readonly RawRecord[] | Uint8Array, codec: Compression 
   const count = claims.recordCount ?? (records instanceof Uint8Array ? 1 : records.length);
   const idempotent = claims.producerId === undefined ? {} : { ...claims, producerEpoch: 0, baseSequence: 5 };
   const template = buildBatch([{ key: null, value: null, timestampMs: claims.baseTimestampMs ?? NOW_MS }], idempotent);
-  const batch = repackBatch(template, payload, codec);
+  const batch = rebuildBatch(template, payload, codec);
   const view = new DataView(batch.buffer);
   const deltas = records instanceof Uint8Array ? [0] : records.map(({ timestampDelta }) => timestampDelta);
   const newest = (claims.baseTimestampMs ?? NOW_MS) + Math.max(...deltas);
@@ -99,7 +99,7 @@ function batchOf(records: readonly RawRecord[] | Uint8Array, codec: Compression 
 }
 
 /** The same payload bytes where a codec would pack them, as they are. */
-function packedBytes(codec: Compression, payload: Uint8Array): Uint8Array {
+function compressedBytes(codec: Compression, payload: Uint8Array): Uint8Array {
   const batch = batchOf([raw()]);
   const out = Buffer.concat([batch.subarray(0, BATCH_HEADER_BYTES), payload]);
   out.writeInt32BE(out.length - BATCH_AT.leaderEpoch, BATCH_AT.batchLength);
@@ -270,7 +270,7 @@ test.each(COMPRESSIONS.filter((name) => name !== "none"))(
   "B61 what is no %s is INVALID_RECORD: Kafka says UNKNOWN_SERVER_ERROR, which helps nobody, and after CORRUPT_MESSAGE clients would send it again",
   (codec) => {
     for (const payload of [Buffer.from("this is not what it says"), new Uint8Array()])
-      expect(validateProduceBatch(packedBytes(codec, payload), rules)).toMatchObject({ error: "INVALID_RECORD" });
+      expect(validateProduceBatch(compressedBytes(codec, payload), rules)).toMatchObject({ error: "INVALID_RECORD" });
   },
 );
 
@@ -286,13 +286,13 @@ test("B63 a batch whose times are nanoseconds is INVALID_TIMESTAMP, and the mess
 });
 
 test("an lz4 block holds no more than its frame says: by that alone most batches are known to be small enough", () => {
-  const packed = Buffer.from(compress("lz4", new Uint8Array(3_000_000)));
-  expect(decompress("lz4", packed, 3_000_000)).toHaveLength(3_000_000);
+  const compressed = Buffer.from(compress("lz4", new Uint8Array(3_000_000)));
+  expect(decompress("lz4", compressed, 3_000_000)).toHaveLength(3_000_000);
   // Blocks of 64 KiB, says the frame now; one of the checksums of its header is right.
-  packed[5] = 0x40;
+  compressed[5] = 0x40;
   for (let checksum = 0; checksum < 256; checksum++) {
-    packed[6] = checksum;
-    expect(() => decompress("lz4", packed, 3_000_000)).toThrow(ProtocolError);
+    compressed[6] = checksum;
+    expect(() => decompress("lz4", compressed, 3_000_000)).toThrow(ProtocolError);
   }
 });
 

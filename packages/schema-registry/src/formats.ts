@@ -2,7 +2,7 @@
 import { parseAvroSchema } from "./avro/avro-schema.ts";
 import { parseJsonSchema } from "./json-schema/json-schema.ts";
 import { parseProtobufSchema } from "./protobuf/protobuf-schema.ts";
-import type { ParsedSchema, ResolvedReference, SchemaType } from "./words.ts";
+import type { ParsedSchema, ResolvedReference, SchemaType } from "./types.ts";
 
 export { AvroSchema } from "./avro/avro-schema.ts";
 export { formatDecimal, parseDecimal, rescaled, twosComplement, unscaledOf } from "./avro/decimal.ts";
@@ -28,7 +28,7 @@ export {
   type SchemaReference,
   type SchemaType,
   ValueFault,
-} from "./words.ts";
+} from "./types.ts";
 
 type Parse = (text: string, references: readonly ResolvedReference[]) => ParsedSchema | string;
 

@@ -2,7 +2,7 @@
  * How a key or value names its schema (SR24): a prefix of 0 and a 4-byte id, or of 1 and a 16-byte GUID. The same bytes
  * may be in a record header instead; Protobuf's message indexes then follow them there.
  */
-import type { SchemaType } from "./words.ts";
+import type { SchemaType } from "./types.ts";
 
 const MAGIC_ID = 0;
 const MAGIC_GUID = 1;

@@ -5,7 +5,7 @@ import { versionOf } from "./rest/exchange.ts";
 import { guidOf } from "./state/guid.ts";
 import type { Registry } from "./state/registry.ts";
 import type { IdentifiedSchema, SchemaVersion } from "./state/registry-state.ts";
-import type { SchemaContent } from "./words.ts";
+import type { SchemaContent } from "./types.ts";
 
 export interface Candidate {
   readonly row: SchemaVersion;

@@ -13,7 +13,7 @@ import {
 } from "./schema-lookup.ts";
 import { guidOf } from "./state/guid.ts";
 import type { Registry } from "./state/registry.ts";
-import type { EditableValue } from "./words.ts";
+import type { EditableValue } from "./types.ts";
 import type { SchemaSource } from "./budget/schema-source.ts";
 import { type Outcome, schemaWork } from "./budget/schema-work.ts";
 import type { Unfinished } from "./budget/time-limit.ts";

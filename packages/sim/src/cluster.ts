@@ -107,9 +107,9 @@ export class Cluster {
     for (const other of this.nodes) {
       if (other === node) continue;
       if (on) this.net.cut(node.id, other.id);
-      else this.net.mend(node.id, other.id);
+      else this.net.heal(node.id, other.id);
       if (on) this.net.cut(other.id, node.id);
-      else this.net.mend(other.id, node.id);
+      else this.net.heal(other.id, node.id);
     }
   }
 

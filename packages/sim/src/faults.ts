@@ -42,7 +42,7 @@ export class Faults {
     this.#healed = true;
     this.#note("healed");
     const { net, nodes } = this.#cluster;
-    net.mendAll();
+    net.healAll();
     net.faults = { delayMs: [0.1, 1], tailPercent: 0, tailMs: 1, resetPercent: 0 };
     for (const node of nodes) {
       node.options.disk.faults = { commitMs: [0.2, 3], slowPercent: 0, slowMs: 3, failPercent: 0 };
@@ -113,7 +113,7 @@ export class Faults {
         if (!other) return;
         this.#note(`${node.id} is not heard by ${other.id}`);
         this.#cluster.net.cut(node.id, other.id);
-        return this.#untilHealed(shortly, () => this.#cluster.net.mend(node.id, other.id));
+        return this.#untilHealed(shortly, () => this.#cluster.net.heal(node.id, other.id));
       }
       case "reassign":
         return this.#reassign(node);

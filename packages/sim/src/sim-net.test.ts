@@ -74,7 +74,7 @@ test("S4 a cut swallows; when it is mended the old connection breaks and a new o
   net.cut(1, 2);
   ask("b", 100);
   time.runUntil(200);
-  net.mend(1, 2);
+  net.heal(1, 2);
   time.runUntil(600);
   ask("c");
   time.runUntil(620);

@@ -103,7 +103,7 @@ export class SimNetwork {
     this.#cuts.set(link, (this.#cuts.get(link) ?? 0) + 1);
   }
 
-  mend(from: NodeId, to: NodeId): void {
+  heal(from: NodeId, to: NodeId): void {
     const link = `${from}>${to}`;
     const count = (this.#cuts.get(link) ?? 0) - 1;
     if (count > 0) this.#cuts.set(link, count);
@@ -111,7 +111,7 @@ export class SimNetwork {
     this.#breakSwallowed();
   }
 
-  mendAll(): void {
+  healAll(): void {
     this.#cuts.clear();
     this.#breakSwallowed();
   }

@@ -90,7 +90,7 @@ export class SimNode {
       random: own.random,
       batchChecks: this.#checks(own.stream("checks")),
       changesPerTurn: options.changesPerTurn,
-      journal: (level, message) => options.note(`${nodeId} ${level}: ${message}`),
+      logger: (level, message) => options.note(`${nodeId} ${level}: ${message}`),
       onFatal: (reason) => options.onFatal(this, reason),
     });
     this.broker = broker;

@@ -24,11 +24,11 @@ const records = Array.from({ length: 500 }, (_, at) => ({
   timestampMs: NOW_MS + at,
 }));
 
-const journal: string[] = [];
+const logger: string[] = [];
 const open = () =>
   new CheckThreads({
     allocate: (sizeBytes) => new Uint8Array(new SharedArrayBuffer(sizeBytes)),
-    journal: (_level, message) => void journal.push(message),
+    logger: (_level, message) => void logger.push(message),
     schemaRefusal: ({ topic }, ids) => schemaRefusal({ unregistered }, { topic, keys: false, values: true }, ids),
   });
 /** Schema 7 is the only one. */
@@ -91,7 +91,7 @@ describe("B60 checks in other threads", () => {
     const nonsense = { type: "no codec" } as unknown as NonNullable<ProduceRules["compression"]>;
     const answers = await Promise.all([checked(sent), checked(sent, { compression: nonsense }), checked(sent)]);
     expect(answers.map((answer) => (answer.ok ? "ok" : answer.error))).toEqual(["ok", "UNKNOWN_SERVER_ERROR", "ok"]);
-    expect(journal).toEqual([expect.stringMatching(/could not be checked, and was not taken/)]);
+    expect(logger).toEqual([expect.stringMatching(/could not be checked, and was not taken/)]);
   });
 
   test("B68 once closed nobody is answered", async () => {

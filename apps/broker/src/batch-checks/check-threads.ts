@@ -1,7 +1,7 @@
 /** The broker's `BatchChecks` over threads: unpacking a batch takes up to hundreds of milliseconds, and a turn must not. */
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
-import type { BatchChecks, Journal } from "@vitrine/broker";
+import type { BatchChecks, Logger } from "@vitrine/broker";
 import { invariant } from "@vitrine/core";
 import type { ProduceCheck, ProduceRules } from "@vitrine/protocol";
 import { copyInto } from "@vitrine/protocol/copy-into";
@@ -28,7 +28,7 @@ interface CheckThread {
 export interface CheckThreadsOptions {
   /** Memory that threads share, as the store gives it: what is not in it yet is copied there, and then is where the store wants it. */
   readonly allocate: (sizeBytes: number) => Uint8Array;
-  readonly journal: Journal;
+  readonly logger: Logger;
   /** What is wrong with the schemas that records name; null: nothing. */
   readonly schemaRefusal: (rules: SchemaRules, ids: SchemaIds) => Promise<ProduceCheck | null>;
 }
@@ -114,7 +114,7 @@ export class CheckThreads implements BatchChecks {
     pending.delete(id);
     if (this.#closed) return;
     if (check !== "kept" && !check.ok && check.error === "UNKNOWN_SERVER_ERROR")
-      this.#options.journal("error", check.message);
+      this.#options.logger("error", check.message);
     onChecked(check === "kept" ? kept(records) : check);
   }
 }

@@ -32,8 +32,8 @@ export async function openConnect(
     bootstrap: start.bootstrap,
     ...start.client,
     software: { name: "vitrine-connect", version: VERSION },
-    journal: log,
-    errors: new ContainedErrors({ nowMs: () => performance.now(), journal: log }),
+    logger: log,
+    errors: new ContainedErrors({ nowMs: () => performance.now(), logger: log }),
   });
   const worker = await openConnectWorker({
     engine,

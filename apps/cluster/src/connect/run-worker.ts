@@ -9,7 +9,7 @@ import { hostPort, reachable } from "../layout.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { parsePort, portSentence } from "../ports.ts";
 import { guarded } from "../services/guarded.ts";
-import { acceptedHosts, isLoopback, parseDoorOptions, type RawDoorOptions } from "../up-options.ts";
+import { acceptedHosts, isLoopback, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up-options.ts";
 import { openConnect } from "./open-connect.ts";
 import { readWorkerProperties } from "./worker-properties.ts";
 
@@ -18,7 +18,7 @@ const GRACE_MS = 5_000;
 /** To write what is left to say, and to leave the other workers. */
 const LEAVE_MS = 5_000;
 
-export interface RawWorkerOptions extends RawDoorOptions {
+export interface RawWorkerOptions extends RawHttpAccessOptions {
   readonly config?: string;
   readonly port: string;
   readonly host: string;
@@ -33,8 +33,8 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
     return refuse(
       `--host ${host} would let other machines in without encryption or accounts; say --insecure if that is what you want.`,
     );
-  const door = parseDoorOptions(raw);
-  if (!door.ok) return refuse(door.sentence);
+  const httpAccess = parseHttpAccessOptions(raw);
+  if (!httpAccess.ok) return refuse(httpAccess.sentence);
   const settings = readWorkerProperties(raw.config ?? null);
   if (!settings.ok) return refuse(settings.sentence);
   const named = servers ?? settings.value.get("bootstrap.servers");
@@ -58,7 +58,10 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
   try {
     const connect = await openConnect({ bootstrap, client: client.value, port: served, settings: settings.value });
     answer = guarded(
-      { allowedHosts: acceptedHosts({ host, door: door.value }), allowedOrigins: door.value.allowedOrigins },
+      {
+        allowedHosts: acceptedHosts({ host, httpAccess: httpAccess.value }),
+        allowedOrigins: httpAccess.value.allowedOrigins,
+      },
       connect.answer,
     );
     const graceMs = Number(settings.value.get("task.shutdown.graceful.timeout.ms") ?? GRACE_MS);

@@ -1,5 +1,5 @@
 /** One run of a move: topics, then groups, then a check that neither side has changed meanwhile. */
-import { wordsOf } from "../outcome.ts";
+import { errorMessageOf } from "../outcome.ts";
 import { boundsOf, type Cluster, type Topic } from "./cluster.ts";
 import { GroupMover } from "./move-groups.ts";
 import { type CopiedPartition, mapConcurrently, type MoveContext, moveTopic } from "./move-topic.ts";
@@ -37,7 +37,7 @@ export async function moveAll(source: Cluster, target: Cluster, options: MoveOpt
   const fail = (topic: string, error: unknown) => {
     signal.throwIfAborted();
     if (!source.isReachable() || !target.isReachable()) throw error;
-    const sentence = wordsOf(error);
+    const sentence = errorMessageOf(error);
     differences.push(sentence);
     report("failed", `${topic}: failed: ${sentence}`, { topic, sentence });
   };

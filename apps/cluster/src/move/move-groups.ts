@@ -1,5 +1,5 @@
 /** Copies the offsets of consumer groups without undoing what consumers have committed at the target. */
-import { wordsOf } from "../outcome.ts";
+import { errorMessageOf } from "../outcome.ts";
 import { type GroupOffset, type Log, nameOf } from "./cluster.ts";
 import { decideGroupOffset, isFromMove } from "./group-decision.ts";
 import { type CopiedPartition, mapConcurrently, type MoveContext } from "./move-topic.ts";
@@ -37,7 +37,7 @@ export class GroupMover {
     for (const group of [...groups].toSorted()) {
       const result = await this.#move(group, copies).catch((error: unknown) => {
         if (!source.isReachable() || !target.isReachable()) throw error;
-        return { partitions: 0, ahead: 0, problems: [wordsOf(error)] };
+        return { partitions: 0, ahead: 0, problems: [errorMessageOf(error)] };
       });
       const problem = result.problems.length === 0 ? null : result.problems.join("; ");
       if (result.partitions === 0 && problem === null) continue;

@@ -2,7 +2,7 @@
 import { ContainedErrors } from "@vitrine/core";
 import { type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
 import { parseServers, readProperties } from "../attached-specs.ts";
-import { wordsOf } from "../outcome.ts";
+import { errorMessageOf } from "../outcome.ts";
 import { KafkaCluster } from "./kafka-cluster.ts";
 import { moveAll } from "./move-all.ts";
 import { counted, type Report } from "./report.ts";
@@ -59,7 +59,7 @@ export async function move(raw: RawMoveOptions): Promise<void> {
       exit(EXIT_BEHIND, "incomplete", `the target is behind the source in ${behind.join(", ")}; ${fix}`, { behind });
     } else report("done", `Done: the target matches the source in ${counted(topics, "topic")}.`, { topics });
   } catch (error) {
-    exit(EXIT_FAILED, "refused", wordsOf(error));
+    exit(EXIT_FAILED, "refused", errorMessageOf(error));
   } finally {
     for (const engine of engines) engine.close();
   }
@@ -71,5 +71,5 @@ export async function openEngine(servers: string, config?: string): Promise<Kafk
   const properties = readProperties(config);
   if (!properties.ok) throw new Error(properties.sentence.replace(/\.$/, ""));
   const errors = new ContainedErrors({ nowMs: () => performance.now() });
-  return openKafkaEngine({ bootstrap, ...properties.value, software: SOFTWARE, journal: () => {}, errors });
+  return openKafkaEngine({ bootstrap, ...properties.value, software: SOFTWARE, logger: () => {}, errors });
 }

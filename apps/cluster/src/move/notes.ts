@@ -3,7 +3,7 @@
  * target removes the notes of a topic together with the topic.
  */
 import { ZERO_UUID } from "@vitrine/core";
-import { wordsOf } from "../outcome.ts";
+import { errorMessageOf } from "../outcome.ts";
 import { type Cluster, type GroupOffset, nameOf, type Partition } from "./cluster.ts";
 
 const GROUP_PREFIX = "vitrine-move-";
@@ -77,7 +77,7 @@ export class Notes {
       this.#hasNotes = true;
     } catch (error) {
       if (this.#hasNotes || !this.#target.isReachable()) throw error;
-      this.problem = wordsOf(error);
+      this.problem = errorMessageOf(error);
     }
   }
 

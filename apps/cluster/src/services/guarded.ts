@@ -1,6 +1,12 @@
 /** The door of services that have a port of their own. */
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
-import { checkDoor, corsHeaders, doorRules, preflightHeaders, SECURITY_HEADERS } from "@vitrine/http-api/door";
+import {
+  checkHostAndOrigin,
+  corsHeaders,
+  accessRules,
+  preflightHeaders,
+  SECURITY_HEADERS,
+} from "@vitrine/http-api/http-access";
 import type { ServiceStart } from "./service-messages.ts";
 
 /** The same door as the gateway's: hosts, origins, preflights. */
@@ -8,12 +14,12 @@ export function guarded(
   start: Pick<ServiceStart, "allowedHosts" | "allowedOrigins">,
   answer: RequestListener,
 ): RequestListener {
-  const rules = doorRules(start);
+  const rules = accessRules(start);
   return (request: IncomingMessage, reply: ServerResponse) => {
     const { method = "GET", headers } = request;
     for (const [name, value] of Object.entries({ ...SECURITY_HEADERS, ...corsHeaders(rules, headers) }))
       reply.setHeader(name, value);
-    const problem = checkDoor(rules, { method, headers, upgrade: false });
+    const problem = checkHostAndOrigin(rules, { method, headers, upgrade: false });
     const preflight = preflightHeaders(method, headers);
     if (problem !== null) {
       const body = { error_code: problem.status, message: problem.detail };

@@ -5,7 +5,7 @@ import { childEnv } from "../child-env.ts";
 import { readWorkerProperties } from "../connect/worker-properties.ts";
 import { hostPort, reachable } from "../layout.ts";
 import { portSentence } from "../ports.ts";
-import { acceptedHosts, type DoorOptions } from "../up-options.ts";
+import { acceptedHosts, type HttpAccessOptions } from "../up-options.ts";
 import { type ServicePlan, ServicePort } from "./service-port.ts";
 
 type ServiceName = "schema_registry" | "connect";
@@ -49,7 +49,7 @@ export interface ServicesRequest {
   /** Of the gateway, as it was asked for; 0: the services take any free ones too. */
   readonly port: number;
   readonly host: string;
-  readonly door: DoorOptions;
+  readonly httpAccess: HttpAccessOptions;
   /** Brokers of the cluster, as `bootstrap.servers`. */
   readonly bootstrap: readonly KafkaAddress[];
   /** Kafka's own file of client settings, where the cluster asks for them. */
@@ -70,13 +70,13 @@ export interface OpenServices {
 }
 
 export async function openServices(request: ServicesRequest): Promise<OpenServices> {
-  const { host, door, bootstrap, commandConfig, connectConfig, logDir } = request;
+  const { host, httpAccess, bootstrap, commandConfig, connectConfig, logDir } = request;
   const start: Omit<ServicePlan["start"], "schemaRegistry"> = {
     bootstrap,
     commandConfig,
     connectConfig,
-    allowedHosts: acceptedHosts({ host, door }),
-    allowedOrigins: door.allowedOrigins,
+    allowedHosts: acceptedHosts({ host, httpAccess }),
+    allowedOrigins: httpAccess.allowedOrigins,
   };
   const ports = new Map<Service, ServicePort>();
   const addresses: Partial<Record<ServiceName, string | null>> = {};

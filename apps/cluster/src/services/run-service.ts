@@ -9,7 +9,7 @@ import type { FromService, ServiceStart, ToService } from "./service-messages.ts
 enableCompileCache();
 
 /** What a service is, once it is open. */
-export interface ServiceFace {
+export interface ServiceApi {
   /** Answers every request that the door let in. */
   readonly answer: RequestListener;
   close(): Promise<void> | void;
@@ -25,10 +25,10 @@ const STOP_WITHIN_MS = 2_000;
  * is started again when it dies.
  */
 export function runService(
-  open: (start: ServiceStart, tellWork: (hasWork: boolean) => void) => Promise<ServiceFace>,
+  open: (start: ServiceStart, tellWork: (hasWork: boolean) => void) => Promise<ServiceApi>,
 ): void {
   const connections = new Set<Socket>();
-  let face: ServiceFace | null = null;
+  let api: ServiceApi | null = null;
   let answer: RequestListener = (_request, reply) => void reply.writeHead(503).end();
   const server = createServer({ maxHeaderSize: 16 * 1024, keepAliveTimeout: SILENCE_MS }, (request, reply) =>
     answer(request, reply),
@@ -39,12 +39,12 @@ export function runService(
   const end = () => {
     setTimeout(() => process.exit(0), STOP_WITHIN_MS).unref();
     for (const socket of connections) socket.destroy();
-    void Promise.resolve(face?.close()).finally(() => process.exit(0));
+    void Promise.resolve(api?.close()).finally(() => process.exit(0));
   };
   const begin = async (start: ServiceStart) => {
     try {
-      face = await open(start, (hasWork) => say({ type: "work", hasWork }));
-      answer = guarded(start, face.answer);
+      api = await open(start, (hasWork) => say({ type: "work", hasWork }));
+      answer = guarded(start, api.answer);
       say({ type: "ready" });
     } catch (error) {
       // What the cluster refused is no defect: where it happened here helps nobody.

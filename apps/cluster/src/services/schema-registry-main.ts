@@ -19,7 +19,7 @@ runService(async ({ bootstrap, commandConfig }) => {
     bootstrap,
     ...properties.value,
     software: { name: "vitrine-schema-registry", version: "0.1.0" },
-    journal: (level, message) => {
+    logger: (level, message) => {
       if (level === "warn" || level === "error") process.stderr.write(`${message}\n`);
     },
     errors: new ContainedErrors({ nowMs: () => performance.now() }),

@@ -12,7 +12,7 @@ const WAITING_MAX = 1_000;
 const READY_WITHIN_MS = 30_000;
 const STOP_WITHIN_MS = 3_000;
 /** For the last words to a caller that does not read. */
-const LAST_WORDS_MS = 2_000;
+const FINAL_OUTPUT_MS = 2_000;
 
 export class ServiceProcess {
   readonly #plan: ServicePlan;
@@ -146,7 +146,7 @@ export class ServiceProcess {
     // What the caller sent has to be read, or the system throws the answer away with it.
     socket.resume();
     socket.end(`${head}\r\nretry-after: 1\r\nconnection: close\r\n\r\n${body}`);
-    setTimeout(() => socket.destroy(), LAST_WORDS_MS).unref();
+    setTimeout(() => socket.destroy(), FINAL_OUTPUT_MS).unref();
   }
 }
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { jsonLines, jsonParts } from "./json-lines.ts";
 import { formatByteRate, formatBytes, formatCompact, formatInteger, formatRate, plural, shownOf } from "./numbers.ts";
 import { prettyJson } from "./pretty-json.ts";
-import { momentInWords, parseMoment } from "./moment.ts";
+import { describeMoment, parseMoment } from "./moment.ts";
 import { durationFault, parseDuration, parseSize } from "./quantities.ts";
 import { readableSetting } from "./settings.ts";
 import { formatAge, formatDateTime, formatDuration, formatRetention, formatTime } from "./time.ts";
@@ -139,7 +139,7 @@ describe("moments as people type them", () => {
     (text) => expect(parseMoment(text, at)).toBeNull(),
   );
   test("what was understood is said with its zone and its distance", () =>
-    expect(momentInWords(parseMoment("yesterday 9:00", at)!, at)).toBe(
+    expect(describeMoment(parseMoment("yesterday 9:00", at)!, at)).toBe(
       "2026-11-20 09:00:00 Europe/Berlin, 1 d 1 h ago",
     ));
   test("a number alone asks for its unit", () => expect(durationFault("30")).toBe("30 of what: ms, s, min, h or d?"));

@@ -47,7 +47,7 @@ export function parseMoment(text: string, { zone, nowMs }: TypedAt): number | nu
 }
 
 /** What was understood: `2026-11-21 09:00:00 UTC, 2 d 4 h ago`. */
-export function momentInWords(timestampMs: number, { zone, nowMs }: TypedAt): string {
+export function describeMoment(timestampMs: number, { zone, nowMs }: TypedAt): string {
   const apart = formatDuration(Math.abs(nowMs - timestampMs));
   const shown = formatDateTime(timestampMs, zone).slice(0, 19);
   return `${shown}${zone === "local" ? "" : ` ${zone}`}, ${timestampMs > nowMs ? `in ${apart}` : `${apart} ago`}`;

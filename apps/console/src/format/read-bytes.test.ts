@@ -30,9 +30,9 @@ test("a number is what Kafka's serializers wrote", async () => {
 });
 
 test("gzip is recognized, unpacked, and never into more than a page can hold", async () => {
-  const packed = bytes(gzipSync('{"total":7}'));
-  expect(likelyReading(packed)).toBe("gzip");
-  expect(await readBytes(packed, "gzip")).toEqual({ text: '{"total":7}', fault: null });
+  const compressed = bytes(gzipSync('{"total":7}'));
+  expect(likelyReading(compressed)).toBe("gzip");
+  expect(await readBytes(compressed, "gzip")).toEqual({ text: '{"total":7}', fault: null });
   const bomb = await readBytes(bytes(gzipSync(Buffer.alloc(50_000_000, "a"))), "gzip");
   expect(bomb.text).toHaveLength(262_144);
   expect(bomb.fault).toContain("There is more");
@@ -40,8 +40,8 @@ test("gzip is recognized, unpacked, and never into more than a page can hold", a
 });
 
 test("MessagePack keeps the digits of large numbers, and says why where it is none", async () => {
-  const packed = bytes(encode({ id: 2n ** 63n - 1n, small: 5, raw: new Uint8Array([1]) }, { useBigInt64: true }));
-  expect(JSON.parse((await readBytes(packed, "messagepack")).text)).toEqual({
+  const compressed = bytes(encode({ id: 2n ** 63n - 1n, small: 5, raw: new Uint8Array([1]) }, { useBigInt64: true }));
+  expect(JSON.parse((await readBytes(compressed, "messagepack")).text)).toEqual({
     id: "9223372036854775807",
     small: 5,
     raw: "AQ==",

@@ -36,7 +36,7 @@ async function readAs(bytes: Uint8Array<ArrayBuffer>, reading: BytesReading): Pr
     case "numbers":
       return numbers(bytes);
     case "gzip":
-      return unpack(bytes);
+      return decompress(bytes);
     case "messagepack":
       return messagePack(bytes);
   }
@@ -81,7 +81,7 @@ function numbers(bytes: Uint8Array<ArrayBuffer>): BytesText {
   }
 }
 
-async function unpack(bytes: Uint8Array<ArrayBuffer>): Promise<BytesText> {
+async function decompress(bytes: Uint8Array<ArrayBuffer>): Promise<BytesText> {
   const decoder = new TextDecoder();
   let text = "";
   try {

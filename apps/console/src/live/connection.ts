@@ -225,7 +225,7 @@ function linkOf(status: LiveStatus): LinkState {
 }
 
 /** What is missing in a tail, and why. */
-export function gapInWords({
+export function describeGap({
   partition,
   from,
   to,

@@ -2,7 +2,7 @@ import { httpProblem, type Problem } from "@vitrine/api";
 import { ProblemError, type RecordsGap } from "@vitrine/live-client";
 import { explain } from "../rest/problem-error.ts";
 import { type SearchProgress, type SearchRange, searchRecords } from "../rest/search-records.ts";
-import { connection, gapInWords, previewBytes } from "./connection.ts";
+import { connection, describeGap, previewBytes } from "./connection.ts";
 import type { RecordsHandle } from "./connection.ts";
 import type { TailRecord } from "./tail-record.ts";
 import { TailRing } from "./tail-ring.ts";
@@ -177,7 +177,7 @@ export class TailSession {
   }
 
   #onGap(gap: RecordsGap): void {
-    this.#note(gapInWords(gap));
+    this.#note(describeGap(gap));
     if (gap.reason === "truncated" || gap.reason === "topic_recreated") this.#ring.undo(gap.partition, gap.to);
     this.#schedule();
   }

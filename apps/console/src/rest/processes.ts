@@ -1,4 +1,4 @@
-import type { NodeFields, ProcessVerb } from "@vitrine/api";
+import type { NodeFields, ProcessAction } from "@vitrine/api";
 
 /** Which collection a node's process is in: controllers of their own have one of their own. */
 export function processKind(node: Pick<NodeFields, "roles">): "broker" | "controller" {
@@ -6,6 +6,6 @@ export function processKind(node: Pick<NodeFields, "roles">): "broker" | "contro
 }
 
 /** Where a node's process is controlled, for the curl line. */
-export function processPath(node: Pick<NodeFields, "id" | "roles">, verb: ProcessVerb): string {
+export function processPath(node: Pick<NodeFields, "id" | "roles">, verb: ProcessAction): string {
   return `/${processKind(node)}s/${node.id}/${verb}`;
 }

@@ -6,7 +6,7 @@ import type { KeyboardEvent } from "react";
 import { useDeferredValue, useEffect, useMemo, useRef, useState } from "react";
 import { isHere, samePlace, useClusters } from "../clusters/use-clusters.ts";
 import { ProcessDialog, type ProcessAct } from "../features/brokers/process-dialog.tsx";
-import { verbLooks, verbsShown, whyNot } from "../features/brokers/verbs.ts";
+import { actionButtons, actionsShown, whyNot } from "../features/brokers/process-actions.ts";
 import { connection } from "../live/connection.ts";
 import { useClusterInfo, useRowKeys } from "../live/selectors.ts";
 import { liveStore } from "../live/store.ts";
@@ -136,11 +136,11 @@ function useProcessCommands(onAct: (act: ProcessAct) => void): Command[] {
       const row = rows?.get(key)?.row;
       if (row === undefined) return [];
       const node = nodeColumns.fields(row);
-      return verbsShown(node.state)
+      return actionsShown(node.state)
         .filter((verb) => whyNot(verb, { state: node.state, processControl, mayControl }) === null)
         .map((verb) => ({
           id: `${verb}-${key}`,
-          label: `${verbLooks[verb].label} ${processKind(node)} ${node.id}`,
+          label: `${actionButtons[verb].label} ${processKind(node)} ${node.id}`,
           group: "process",
           run: () => onAct({ node, verb }),
         }));

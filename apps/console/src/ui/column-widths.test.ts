@@ -36,7 +36,7 @@ test("where room is short the short texts are whole, and the long one is cut", (
 
 test("what a column wishes for comes before what others lack", () => {
   const columns = [
-    { id: "what", min: 100, wish: 300, grow: 1 },
+    { id: "what", min: 100, preferred: 300, grow: 1 },
     { id: "topic", min: 100 },
   ];
   const textPx = new Map([

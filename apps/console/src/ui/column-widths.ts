@@ -5,7 +5,7 @@ export interface ColumnShare {
   /** Pixels it has in any case. */
   readonly min: number;
   /** Pixels that its text may take before others get what they lack. */
-  readonly wish?: number;
+  readonly preferred?: number;
   /** Its share of what nobody needs. */
   readonly grow?: number;
 }
@@ -38,7 +38,7 @@ export function columnWidths(
       sparePx -= given;
     }
   };
-  giveUpTo(({ wish = 0 }) => wish);
+  giveUpTo(({ preferred = 0 }) => preferred);
   giveUpTo(() => Infinity);
   if (sparePx < 0) {
     // The table is narrower than the columns that always stay: the widest gives way, and its text is cut.

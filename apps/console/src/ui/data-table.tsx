@@ -18,7 +18,7 @@ export interface Column<T> {
   /** Pixels it needs; columns that do not fit are left out by `priority`. */
   readonly min: number;
   /** Pixels in which it says all that it has to say; the least wanted columns leave for it. */
-  readonly wish?: number;
+  readonly preferred?: number;
   /** Share of the spare width. */
   readonly grow?: number;
   readonly align?: "end";

@@ -1,5 +1,5 @@
-import { leadingSetting, settingFault, settingValue } from "../format/setting-words.ts";
-import type { TopicFacts } from "../format/setting-words.ts";
+import { leadingSetting, settingFault, settingValue } from "../format/setting-labels.ts";
+import type { TopicFacts } from "../format/setting-labels.ts";
 import { readableSetting } from "../format/settings.ts";
 import { Field } from "./field.tsx";
 

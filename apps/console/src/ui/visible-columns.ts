@@ -4,19 +4,23 @@
  */
 export function visibleColumns<C extends ColumnRoom>(columns: readonly C[], widthPx: number): C[] {
   const needed = without(columns, { widthPx, roomOf: ({ min }) => min, leastPriority: 1 });
-  return without(needed, { widthPx, roomOf: ({ min, wish = min }) => wish, leastPriority: leavesForWishes });
+  return without(needed, {
+    widthPx,
+    roomOf: ({ min, preferred = min }) => preferred,
+    leastPriority: priorityBelowPreferredWidths,
+  });
 }
 
 interface ColumnRoom {
   readonly min: number;
-  readonly wish?: number;
+  readonly preferred?: number;
   readonly priority?: number;
 }
 
 /** As `.grid-row` has them. */
 export const columnGapPx = 12;
 export const tablePaddingPx = 24;
-const leavesForWishes = 6;
+const priorityBelowPreferredWidths = 6;
 
 /** Columns leave, one after the other, as long as there is too little room for all and one that may. */
 function without<C extends ColumnRoom>(

@@ -7,13 +7,13 @@ import { FILTER_FIELDS, type FilteredRecord, type FilterField, type FilterValue 
 import {
   type FilterFault,
   type FilterOperator,
-  type FilterWord,
-  filterWords,
+  type FilterToken,
+  tokenizeFilter,
   isWord,
   logicOf,
   TEXT_OPERATORS,
   unknownOperator,
-} from "./filter-words.ts";
+} from "./filter-tokens.ts";
 
 export type RecordFilter = (record: FilteredRecord) => boolean;
 
@@ -32,18 +32,18 @@ const FOREIGN_AFTER_NUMBER = /^(?:[-+*/%,;]+|xor)$/i;
 export function parseRecordFilter(text: string): { readonly ok: true; readonly matches: RecordFilter } | FilterFault {
   if (text.length > FILTER_CHARS_MAX)
     return { ok: false, at: FILTER_CHARS_MAX, detail: `a filter has at most ${FILTER_CHARS_MAX} characters` };
-  const words = filterWords(text);
+  const words = tokenizeFilter(text);
   return "ok" in words ? words : new FilterParser(words, text.length).parse();
 }
 
 class FilterParser {
-  readonly #words: readonly FilterWord[];
+  readonly #words: readonly FilterToken[];
   readonly #end: number;
   #next = 0;
   #depth = 0;
   #fault: FilterFault | null = null;
 
-  constructor(words: readonly FilterWord[], end: number) {
+  constructor(words: readonly FilterToken[], end: number) {
     this.#words = words;
     this.#end = end;
   }
@@ -100,7 +100,7 @@ class FilterParser {
   }
 
   /** Rejects an unquoted word only where it cannot be a search text: `key.pem` and `value in stock` can. */
-  #checkText({ text, at }: FilterWord): void {
+  #checkText({ text, at }: FilterToken): void {
     if (FOREIGN_SYMBOL.test(text)) this.#wrong(unknownOperator(text), at);
     const place = parsePath(text);
     const [next, after] = [this.#words[this.#next], this.#words[this.#next + 1]];
@@ -116,7 +116,7 @@ class FilterParser {
   }
 
   /** Any word is a literal. Only a number that arithmetic or a list of conditions continues is rejected. */
-  #checkOperand({ text, at }: FilterWord): void {
+  #checkOperand({ text, at }: FilterToken): void {
     if (isDecimal(text)) this.#rejectNext(FOREIGN_AFTER_NUMBER);
     else if (/^\d+[,;]$/.test(text) && this.#words[this.#next + 1]?.kind === "operator")
       this.#wrong(`${text} ends with a separator; join conditions with and, or quote the text`, at);
@@ -146,7 +146,7 @@ class FilterParser {
     return textOperator ?? null;
   }
 
-  #comparison(word: FilterWord, comparison: Comparison): RecordFilter {
+  #comparison(word: FilterToken, comparison: Comparison): RecordFilter {
     const place = parsePath(word.text);
     if (place === null)
       return this.#wrong(`${word.text} is no field: ${FILTER_FIELDS.join(", ")}, or value.name, headers.name`, word.at);
@@ -195,7 +195,7 @@ function parsePath(text: string): { readonly field: FilterField; readonly path: 
 
 type ValueTest = (value: FilterValue, record: FilteredRecord) => boolean;
 
-function testOf(comparison: FilterOperator | TextOperator, word: FilterWord & { readonly kind: "word" }): ValueTest {
+function testOf(comparison: FilterOperator | TextOperator, word: FilterToken & { readonly kind: "word" }): ValueTest {
   const { text, isQuoted } = word;
   const lower = text.toLowerCase();
   const has = (check: (found: string) => boolean) => (value: FilterValue) => {

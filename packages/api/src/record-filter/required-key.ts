@@ -1,11 +1,11 @@
-import { filterWords, logicOf } from "./filter-words.ts";
+import { tokenizeFilter, logicOf } from "./filter-tokens.ts";
 
 /**
  * The key that every record must have which passes a filter (FL6); null where it may have another, or where the filter cannot be read. Only a condition counts that
  * stands by itself among others that must all be met.
  */
 export function requiredKey(text: string): string | null {
-  const words = filterWords(text);
+  const words = tokenizeFilter(text);
   if ("ok" in words) return null;
   let depth = 0;
   let found: string | null = null;

@@ -2,15 +2,15 @@
 import Type from "typebox";
 import type { Static } from "typebox";
 
-export const PROCESS_VERBS = ["stop", "kill", "restart", "freeze", "unfreeze", "isolate", "rejoin"] as const;
+export const PROCESS_ACTIONS = ["stop", "kill", "restart", "freeze", "unfreeze", "isolate", "rejoin"] as const;
 
 /**
  * stop: SIGTERM, controlled shutdown. kill: SIGKILL. restart: start again (stops it first where it runs). freeze: SIGSTOP. unfreeze: SIGCONT.
  * isolate: cut from its peers, still reachable by clients. rejoin: the cut is healed.
  */
-export type ProcessVerb = (typeof PROCESS_VERBS)[number];
+export type ProcessAction = (typeof PROCESS_ACTIONS)[number];
 
-export const ProcessVerbSchema = Type.Union([
+export const ProcessActionSchema = Type.Union([
   Type.Literal("stop"),
   Type.Literal("kill"),
   Type.Literal("restart"),
@@ -47,11 +47,11 @@ export const ProcessRow = Type.Object({
     }),
     Type.Null(),
   ]),
-  verbs: Type.Array(ProcessVerbSchema, { description: "verbs that mean something in this state" }),
+  verbs: Type.Array(ProcessActionSchema, { description: "verbs that mean something in this state" }),
   unsupported: Type.Record(Type.String(), Type.String(), { description: "verb to why this platform cannot" }),
 });
 export type ProcessRow = Static<typeof ProcessRow>;
 
 /** Answer of `POST /brokers/{id}/{verb}`: the row afterwards. */
-export const ProcessReply = Type.Object({ verb: ProcessVerbSchema, process: ProcessRow });
+export const ProcessReply = Type.Object({ verb: ProcessActionSchema, process: ProcessRow });
 export type ProcessReply = Static<typeof ProcessReply>;

@@ -172,7 +172,7 @@ export class CoordinatedPartition<
     if (startOffset !== null) {
       partition.deleteRecordsBefore(startOffset);
       runtime.touch(partitionLogKey(partition.topicId, partition.index));
-      runtime.journal(
+      runtime.logger(
         "debug",
         `${partition.label}: the log begins at ${startOffset}, all that is still true was written anew`,
       );

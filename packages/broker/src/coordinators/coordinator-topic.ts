@@ -72,7 +72,7 @@ export class CoordinatorTopic {
       const answer = result.ok ? (result.body as CreateTopicsResponse).topics[0] : null;
       const wrong = answer ? answer.errorCode !== 0 && answer.errorCode !== errorCode("TOPIC_ALREADY_EXISTS") : true;
       if (wrong)
-        this.#runtime.journal(
+        this.#runtime.logger(
           "warn",
           `${name} could not be created: ${answer?.errorMessage ?? "the controller did not answer"}; ${tenants} wait until it can`,
         );

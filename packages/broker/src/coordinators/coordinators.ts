@@ -155,7 +155,7 @@ export class Coordinators<
 
   #onActive(at: CoordinatedPartition<Entry, Decision, Machine>, recordCount: number): void {
     if (recordCount > 0)
-      this.#runtime.journal(
+      this.#runtime.logger(
         "info",
         `coordinating the ${this.#kind.tenants} of ${at.partition.label}: ${recordCount} records were replayed`,
       );
@@ -164,7 +164,7 @@ export class Coordinators<
 
   /** What is in memory and what is in the log differ now: everything is replayed. */
   #onFailed(at: CoordinatedPartition<Entry, Decision, Machine>): void {
-    this.#runtime.journal(
+    this.#runtime.logger(
       "warn",
       `the ${this.#kind.tenants} of ${at.partition.label} are loaded anew: their records were not accepted`,
     );

@@ -23,7 +23,7 @@ test("B41 a log that cannot be read is tried again ever more rarely, and loaded 
   let loaded: number | null = null;
   const runtime = {
     nowMs: 0,
-    journal: (_level: string, message: string) => void told.push(message),
+    logger: (_level: string, message: string) => void told.push(message),
     enqueue: (run: () => void) => run(),
     readCold: (_log: unknown, _spec: unknown, onRead: (answer: ColdRead) => void) => onRead(read),
   };

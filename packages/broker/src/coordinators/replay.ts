@@ -12,7 +12,7 @@ const RETRY_MS = 1_000;
 const RETRY_MS_MAX = 30_000;
 
 export interface ReplayOptions {
-  readonly runtime: Pick<Runtime, "nowMs" | "journal" | "enqueue" | "readCold">;
+  readonly runtime: Pick<Runtime, "nowMs" | "logger" | "enqueue" | "readCold">;
   readonly log: PartitionLog;
   /** Exclusive. */
   readonly endOffset: Offset;
@@ -110,7 +110,7 @@ export class Replay {
   #retry(reason: string): void {
     const { runtime, log, tenants } = this.#options;
     const { topicName, partition } = log.descriptor;
-    runtime.journal(
+    runtime.logger(
       "warn",
       `${topicName}-${partition} cannot be read to load its ${tenants}, which wait; trying again in ${this.#pauseMs / 1_000} s. If it stays so, let another replica lead this partition: ${reason}`,
     );

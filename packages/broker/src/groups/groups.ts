@@ -223,7 +223,7 @@ export class Groups implements GroupObserver {
 
   #tell(event: GroupNotice): void {
     const sentence = sentenceOf(event);
-    if (sentence) this.#runtime.journal("info", sentence);
+    if (sentence) this.#runtime.logger("info", sentence);
     for (const listener of this.#listeners)
       this.#runtime.errors.run("news", "a listener to groups", () => listener(event));
   }

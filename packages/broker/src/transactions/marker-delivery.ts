@@ -150,7 +150,7 @@ export class MarkerDelivery implements BrokerPart {
 
   #tellRefusal({ delivery, at }: Marker, error: ErrorName): void {
     const { transactionalId, producerId, producerEpoch } = delivery.markers;
-    this.#runtime.journal(
+    this.#runtime.logger(
       "warn",
       `transaction ${transactionalId} (producer ${producerId}, epoch ${producerEpoch}): ${at.topic}-${at.partition} refused its marker as one of the past (${error})`,
     );

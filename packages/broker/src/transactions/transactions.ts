@@ -137,16 +137,16 @@ export class Transactions {
   }
 
   #tell(event: TransactionEvent): void {
-    const { journal } = this.#options.runtime;
+    const { logger } = this.#options.runtime;
     if (event.type === "transactionalIdExpired") {
-      journal(
+      logger(
         "info",
         `transactional id ${event.transactionalId} is forgotten: nothing was heard of it for transactional.id.expiration.ms`,
       );
       return;
     }
     const { transactionalId, from, to, producerId, producerEpoch, partitionCount, reason } = event;
-    journal(
+    logger(
       "debug",
       `transaction ${transactionalId}: ${from ?? "new"} to ${to}, producer ${producerId} epoch ${producerEpoch}, ${partitionCount} partitions (${reason})`,
     );

@@ -1,6 +1,6 @@
 /** `topic.creation.*` (KIP-158): how a source connector's missing topics are created (CN45). */
 import { objectOf } from "@vitrine/core";
-import type { TopicWish } from "@vitrine/kafka-client";
+import type { TopicSpec } from "@vitrine/kafka-client";
 import type { Settings } from "../cluster/connector-table.ts";
 import { javaPattern, javaPatternError } from "../java/pattern.ts";
 import type { SettingFault } from "../plugin/connector.ts";
@@ -8,7 +8,7 @@ import type { SettingDef } from "../plugin/setting.ts";
 import { parseSettings } from "./parse-settings.ts";
 
 export interface TopicCreation {
-  readonly specOf: (topic: string) => TopicWish;
+  readonly specOf: (topic: string) => TopicSpec;
   /** The given settings that belong to one of the groups. */
   readonly uses: readonly string[];
   readonly faults: readonly SettingFault[];

@@ -40,7 +40,7 @@ const calls: ThreadCalls = {
   committed: (offsets) => source!.committed(offsets),
   startSink: async (start) => void (sink = await SinkSide.start(taskThread(start), start)),
   open: (partitions) => sink!.open(partitions),
-  put: (pack, topicIds) => sink!.put(pack, topicIds),
+  put: (encoded, topicIds) => sink!.put(encoded, topicIds),
   commit: (offsets) => sink!.commit(offsets),
   close: (partitions) => sink!.close(partitions),
   async stop() {

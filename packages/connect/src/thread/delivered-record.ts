@@ -1,7 +1,7 @@
 /** A record as a sink gets it, with the bytes that were read: as long as the task holds it, it may still report it. */
 import type { ConnectHeader, ConnectRecord, SinkRecord, TopicOffset } from "../plugin/record.ts";
 import type { SchemaAndValue } from "../plugin/schema.ts";
-import type { RawRecord } from "./record-pack.ts";
+import type { RawRecord } from "./record-transfer.ts";
 
 export class DeliveredRecord implements SinkRecord {
   readonly topic: string;

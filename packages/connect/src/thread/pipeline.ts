@@ -7,7 +7,7 @@ import { type Transformation, openTransforms } from "../transforms/open-transfor
 import { carry, isRetriable } from "./call-port.ts";
 import { DeliveredRecord } from "./delivered-record.ts";
 import { findPlugin } from "./load-plugins.ts";
-import type { RawHeader, RawRecord } from "./record-pack.ts";
+import type { RawHeader, RawRecord } from "./record-transfer.ts";
 import { schemaHeaders } from "./schema-headers.ts";
 import type { TaskThread } from "./start-task.ts";
 import type { ErrorPolicy, PipelineConfig, PluginUse, Stage, TopicIds, Trouble } from "./thread-calls.ts";

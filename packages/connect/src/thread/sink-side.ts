@@ -6,7 +6,7 @@ import { isRetriable } from "./call-port.ts";
 import { DeliveredRecord } from "./delivered-record.ts";
 import { findPlugin } from "./load-plugins.ts";
 import { openPipeline, type Pipeline, troubleOf } from "./pipeline.ts";
-import { type RecordPack, unpackRecords } from "./record-pack.ts";
+import { type EncodedRecords, decodeTransferred } from "./record-transfer.ts";
 import { startTask, type TaskThread } from "./start-task.ts";
 import type { TaskStart, TopicIds } from "./thread-calls.ts";
 
@@ -47,8 +47,8 @@ export class SinkSide {
     await this.#retrying(() => this.#task.open?.(partitions));
   }
 
-  async put(pack: RecordPack, topicIds: TopicIds): Promise<void> {
-    const records = await this.#pipeline.toSink(unpackRecords(pack), topicIds);
+  async put(encoded: EncodedRecords, topicIds: TopicIds): Promise<void> {
+    const records = await this.#pipeline.toSink(decodeTransferred(encoded), topicIds);
     if (records.length > 0) await this.#retrying(() => this.#task.put(records));
   }
 

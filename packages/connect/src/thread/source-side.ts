@@ -6,7 +6,7 @@ import type { Position, SourceRecord } from "../plugin/record.ts";
 import { isRetriable, Moved } from "./call-port.ts";
 import { findPlugin } from "./load-plugins.ts";
 import { openPipeline, type Pipeline } from "./pipeline.ts";
-import { packRecords, transferOf } from "./record-pack.ts";
+import { encodeForTransfer, transferOf } from "./record-transfer.ts";
 import { startTask, type TaskThread } from "./start-task.ts";
 import type { Places, SourceBatch, TaskStart } from "./thread-calls.ts";
 
@@ -54,8 +54,8 @@ export class SourceSide {
     const { results, kept } = await this.#pipeline.toLog(records);
     // The task may use its list again for the next poll.
     if (this.hearsPlaces) this.#unplaced.push([...kept]);
-    const pack = packRecords(results);
-    return new Moved({ pack, offsets: offsetsAfter(records), read: records.length }, transferOf(pack));
+    const encoded = encodeForTransfer(results);
+    return new Moved({ encoded, offsets: offsetsAfter(records), read: records.length }, transferOf(encoded));
   }
 
   /** A batch without records that only stores a position. */
@@ -63,8 +63,8 @@ export class SourceSide {
     const checkpoint = this.#task.checkpoint?.() ?? null;
     if (checkpoint === null) return null;
     if (this.hearsPlaces) this.#unplaced.push(null);
-    const pack = packRecords([]);
-    return new Moved({ pack, offsets: offsetsAfter([checkpoint]), read: 0 }, transferOf(pack));
+    const encoded = encodeForTransfer([]);
+    return new Moved({ encoded, offsets: offsetsAfter([checkpoint]), read: 0 }, transferOf(encoded));
   }
 
   interrupt(): void {

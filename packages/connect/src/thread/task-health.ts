@@ -1,6 +1,6 @@
 /** Whether a task can reach its source or target, as its status shows it, and the retries that affect that (CN44). */
 import { type CallPort, carry } from "./call-port.ts";
-import { patiently } from "./patience.ts";
+import { withRetries } from "./retry.ts";
 import type { WorkerCalls } from "./thread-calls.ts";
 
 /** The status is written to a topic and returned by every status request. */
@@ -29,7 +29,7 @@ export class TaskHealth {
 
   /** Retries `act` after retriable errors until it succeeds. Rejects once the signal fires or the time is over. */
   async retrying<Result>(act: () => Promise<Result> | Result, signal: AbortSignal, forMs = Infinity): Promise<Result> {
-    const result = await patiently(act, {
+    const result = await withRetries(act, {
       delayMaxMs: this.#delayMaxMs,
       forMs,
       signal,

@@ -2,7 +2,7 @@
 import type { SettingFault, TaskConfig } from "../plugin/connector.ts";
 import type { ClosedPartition, Position, TopicOffset, TopicPartition } from "../plugin/record.ts";
 import type { PluginDescription } from "./describe-plugin.ts";
-import type { RawRecord, RecordPack } from "./record-pack.ts";
+import type { RawRecord, EncodedRecords } from "./record-transfer.ts";
 
 export type Settings = ReadonlyMap<string, string>;
 
@@ -55,7 +55,7 @@ export interface TaskStart extends PluginUse {
 }
 
 export interface SourceBatch {
-  readonly pack: RecordPack;
+  readonly encoded: EncodedRecords;
   /** Where the source stands after these, by source partition; those that were left out count too. */
   readonly offsets: readonly (readonly [partition: Position, offset: Position])[];
   /** Records that the task gave, before transforms. */
@@ -103,7 +103,7 @@ export type ThreadCalls = {
   committed(offsets: SourceBatch["offsets"]): Promise<void>;
   startSink(start: TaskStart): Promise<void>;
   open(partitions: readonly TopicPartition[]): Promise<void>;
-  put(pack: RecordPack, topicIds: TopicIds): Promise<void>;
+  put(encoded: EncodedRecords, topicIds: TopicIds): Promise<void>;
   /** Offsets that may be committed. */
   commit(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[]>;
   close(partitions: readonly ClosedPartition[]): Promise<void>;

@@ -2,9 +2,9 @@
 import type { Engine } from "@vitrine/engine";
 import { ensureTopic, type NewRecord, type Producer } from "@vitrine/kafka-client";
 import { partitionOfKey } from "@vitrine/protocol";
-import type { RawHeader } from "../thread/record-pack.ts";
+import type { RawHeader } from "../thread/record-transfer.ts";
 import type { DeadLetter } from "./task-host.ts";
-import { isTransient, writePatiently } from "./write-patiently.ts";
+import { isTransient, writeWithRetries } from "./write-with-retries.ts";
 
 /** A header is no place for more. */
 const TRACE_MAX = 10_000;
@@ -41,7 +41,7 @@ async function write({ engine, producer, signal }: Sender, letter: DeadLetter): 
     timestampMs: record.timestampMs < 0 ? Date.now() : record.timestampMs,
   };
   const partition = key === null ? producer.stickyPartition(topic) : partitionOfKey(key, topic.partitions.length);
-  await writePatiently(producer, { topic, partition }, [kept], signal);
+  await writeWithRetries(producer, { topic, partition }, [kept], signal);
 }
 
 function whyHeaders({ connector, task, record, trouble }: DeadLetter): RawHeader[] {

@@ -2,7 +2,7 @@
 import type { TopicInfo } from "@vitrine/engine";
 import { type Failure, KafkaError, type NewRecord, recordBytesMax } from "@vitrine/kafka-client";
 import { type Compression, partitionOfKey } from "@vitrine/protocol";
-import type { RawRecord } from "../thread/record-pack.ts";
+import type { RawRecord } from "../thread/record-transfer.ts";
 
 /** What a writer needs of its task. */
 export interface WriterOptions {

@@ -20,7 +20,7 @@ import type { TopicOffset } from "../plugin/record.ts";
 import type { TopicIds } from "../thread/thread-calls.ts";
 import { adoptOffsets } from "./adopt-offsets.ts";
 import type { TaskHost } from "./task-host.ts";
-import { isTransient } from "./write-patiently.ts";
+import { isTransient } from "./write-with-retries.ts";
 
 export interface SinkConsumerOptions {
   readonly engine: Engine;

@@ -3,8 +3,8 @@ import type { DeliveredRecord } from "@vitrine/kafka-client";
 import { sinkGroup } from "../config/task-config.ts";
 import { type JavaPattern, javaPattern } from "../java/pattern.ts";
 import type { TopicPartition } from "../plugin/record.ts";
-import { pause } from "../thread/patience.ts";
-import { packRecords, type RawRecord, transferOf } from "../thread/record-pack.ts";
+import { pause } from "../thread/retry.ts";
+import { encodeForTransfer, type RawRecord, transferOf } from "../thread/record-transfer.ts";
 import type { TopicIds } from "../thread/thread-calls.ts";
 import { OpenPartitions } from "./open-partitions.ts";
 import { type ReadRecords, SinkConsumer } from "./sink-consumer.ts";
@@ -131,12 +131,12 @@ class SinkLoop {
       this.#ahead = this.#read(0);
       this.#ahead.catch(() => undefined);
     }
-    const pack = packRecords(given.map(rawOf));
-    for (const topic of pack.topics) host.sawTopic(spec.connector, topic, spec.task);
+    const encoded = encodeForTransfer(given.map(rawOf));
+    for (const topic of encoded.topics) host.sawTopic(spec.connector, topic, spec.task);
     counters.read += given.length;
     const skipped = counters.skipped + counters.filtered;
     const realIds = new Map([...topicIds].filter(([topic]) => host.engine.topic(topic)?.hasSubstituteId !== true));
-    await thread.calls.call("put", [pack, realIds], transferOf(pack));
+    await thread.calls.call("put", [encoded, realIds], transferOf(encoded));
     counters.written += given.length - (counters.skipped + counters.filtered - skipped);
     this.#consumer.put(lasts, topicIds);
   }

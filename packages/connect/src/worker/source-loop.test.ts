@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import type { Position } from "../plugin/record.ts";
 import { KafkaError } from "@vitrine/kafka-client";
-import { packRecords } from "../thread/record-pack.ts";
+import { encodeForTransfer } from "../thread/record-transfer.ts";
 import type { SourceBatch } from "../thread/thread-calls.ts";
 import { runSource } from "./source-loop.ts";
 import type { TaskRoom } from "./task-host.ts";
@@ -39,7 +39,7 @@ test("CN31 an offset whose write failed is not stored after a newer one", async 
     const running = runSource(room);
     for (const at of [1, 2]) {
       await vi.advanceTimersByTimeAsync(2_000);
-      poll.resolve({ pack: packRecords([]), offsets: [[{ file: "a" }, { at }]], read: 0 });
+      poll.resolve({ encoded: encodeForTransfer([]), offsets: [[{ file: "a" }, { at }]], read: 0 });
     }
     await vi.advanceTimersByTimeAsync(2_000);
     outage.reject(new KafkaError({ retriable: true, message: "timed out" } as KafkaError["failure"]));

@@ -2,14 +2,14 @@
 import { KafkaError, untilMetadata } from "@vitrine/kafka-client";
 import type { Position } from "../plugin/record.ts";
 import { offsetKey } from "../data/offset-key.ts";
-import { pause } from "../thread/patience.ts";
-import { unpackRecords } from "../thread/record-pack.ts";
+import { pause } from "../thread/retry.ts";
+import { decodeTransferred } from "../thread/record-transfer.ts";
 import type { Places, SourceBatch } from "../thread/thread-calls.ts";
 import { SourceWriter, type SourceWriterOptions } from "./source-writer.ts";
 import { StartOver } from "./start-over.ts";
 import type { TaskRoom } from "./task-host.ts";
 import { TransactionalWriter } from "./transactional-writer.ts";
-import { mayPass } from "./write-patiently.ts";
+import { isRetriable } from "./write-with-retries.ts";
 
 /** A source that gives nothing and does not wait is asked again after so long. */
 const EMPTY_PAUSE_MS = 100;
@@ -119,7 +119,7 @@ class SourceLoop {
     } catch (error) {
       const why = `${spec.connector}-${spec.task} does not know yet how far it came: ${(error as Error).message}`;
       if (this.#transactional === null) host.log("warn", `${why}; some records may come again`);
-      else if (error instanceof KafkaError && !mayPass(error)) throw error;
+      else if (error instanceof KafkaError && !isRetriable(error)) throw error;
       else throw new StartOver(why, AGAIN_MS);
     }
   }
@@ -143,7 +143,7 @@ class SourceLoop {
   /** Waits only while too much does: what comes during a write goes together in the next. */
   async #take(batch: SourceBatch): Promise<void> {
     this.#waiting.push(batch);
-    this.#waitingBytes += batch.pack.bytes.length;
+    this.#waitingBytes += batch.encoded.bytes.length;
     if (!this.#isWriting) this.#writing = this.#writeAll();
     if (this.#waitingBytes > WAITING_BYTES_MAX || this.#waiting.length >= WAITING_MAX) await this.#writing;
   }
@@ -170,7 +170,7 @@ class SourceLoop {
   async #write(batches: readonly SourceBatch[]): Promise<void> {
     const { thread, counters, host, spec } = this.#room;
     for (const { read } of batches) counters.read += read;
-    const records = batches.flatMap(({ pack }) => unpackRecords(pack));
+    const records = batches.flatMap(({ encoded }) => decodeTransferred(encoded));
     const offsets = new Map(
       batches.flatMap((batch) => batch.offsets.map((offset) => [offsetKey(offset[0]), offset] as const)),
     );
@@ -201,7 +201,7 @@ class SourceLoop {
         await host.keepOffsets(spec.connector, [...offsets.values()]);
         await thread.calls.call("committed", [[...offsets.values()]]);
       } catch (error) {
-        if (mayPass(error)) {
+        if (isRetriable(error)) {
           // The records are written: the next time will do. What came since counts more.
           this.#offsets = new Map([...offsets, ...this.#offsets]);
           counters.retries++;
@@ -215,7 +215,7 @@ class SourceLoop {
 
 function placesOfEach(batches: readonly SourceBatch[], { partitions, offsets }: Places): Places[] {
   let from = 0;
-  return batches.map(({ pack: { count } }) => {
+  return batches.map(({ encoded: { count } }) => {
     const until = from + count;
     const own = { partitions: partitions.slice(from, until), offsets: offsets.slice(from, until) };
     from = until;

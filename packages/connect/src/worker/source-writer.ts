@@ -5,8 +5,8 @@
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { batchRoom, brokerCall, FORGOTTEN, sendBatch } from "@vitrine/kafka-client";
 import { ApiKey, newInitProducerIdRequest } from "@vitrine/protocol/types";
-import { pause } from "../thread/patience.ts";
-import type { RawRecord } from "../thread/record-pack.ts";
+import { pause } from "../thread/retry.ts";
+import type { RawRecord } from "../thread/record-transfer.ts";
 import type { Places } from "../thread/thread-calls.ts";
 import { batchesOf, checkRecordIsAtFault, dealRecords, type Indexed, type WriterOptions } from "./deal-records.ts";
 import { checkTopicIsThere } from "./start-over.ts";

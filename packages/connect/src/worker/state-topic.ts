@@ -9,13 +9,13 @@ import {
   openRecordTail,
   type Producer,
   type RecordTail,
-  type TopicWish,
+  type TopicSpec,
   untilSettled,
   within,
 } from "@vitrine/kafka-client";
 import { partitionOfKey } from "@vitrine/protocol";
 import type { Dealt } from "./deal-records.ts";
-import { writePatiently } from "./write-patiently.ts";
+import { writeWithRetries } from "./write-with-retries.ts";
 
 export interface TextRecord {
   readonly key: string;
@@ -27,7 +27,7 @@ export interface StateTopicOptions {
   readonly engine: Engine;
   readonly producer: Producer;
   readonly closing: AbortSignal;
-  readonly topic: TopicWish;
+  readonly topic: TopicSpec;
   /** `isNews`: it was written after this worker had read all that there was. */
   readonly apply: (record: TextRecord, offset: number, isNews: boolean) => void;
   /** The log has begun anew or was cut: forget everything, it is told again. */
@@ -71,12 +71,12 @@ export class StateTopic {
   /** Those of one partition are one batch. Resolves when this worker has read them back; fails with a KafkaError. */
   async write(records: readonly TextRecord[]): Promise<void> {
     if (records.length === 0) return;
-    const { engine, producer, closing, topic: wish } = this.#options;
-    const topic = await ensureTopic(engine, wish);
+    const { engine, producer, closing, topic: spec } = this.#options;
+    const topic = await ensureTopic(engine, spec);
     const byPartition = this.#deal(records, topic);
     const ends = await Promise.all(
       Array.from(byPartition, async ([partition, batch]) => {
-        const firstOffset = await writePatiently(producer, { topic, partition }, batch, closing);
+        const firstOffset = await writeWithRetries(producer, { topic, partition }, batch, closing);
         return [partition, firstOffset + batch.length] as const;
       }),
     );
@@ -95,17 +95,17 @@ export class StateTopic {
 
   /** Resolves when all that was written before is applied, or undone. Fails where that cannot be known now. */
   async readToEnd(): Promise<void> {
-    const { engine, topic: wish } = this.#options;
-    const topic = await ensureTopic(engine, wish);
+    const { engine, topic: spec } = this.#options;
+    const topic = await ensureTopic(engine, spec);
     const partitions = topic.partitions.map(({ partition }) => partition);
     // The true end: transactions that are open before it have to end first.
     const ask = { partitions, timestamp: LATEST, isolation: "uncommitted", timeoutMs: ECHO_MS } as const;
     const ends = Array.from(await listOffsets(engine, topic, ask), ([partition, { error, offset }]) => {
-      if (error !== "NONE") throw new Error(`the end of ${wish.name}-${partition} is not known now: ${error}`);
+      if (error !== "NONE") throw new Error(`the end of ${spec.name}-${partition} is not known now: ${error}`);
       return [partition, offset] as const;
     });
     if (!(await this.#isRead(ends)))
-      throw new Error(`the topic ${wish.name} was not read to its end within ${ECHO_MS / 1_000} s`);
+      throw new Error(`the topic ${spec.name} was not read to its end within ${ECHO_MS / 1_000} s`);
   }
 
   #deal(records: readonly TextRecord[], topic: TopicInfo): Map<number, NewRecord[]> {

@@ -1,12 +1,12 @@
 /** What a running task needs of its worker. */
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import type { TopicWish } from "@vitrine/kafka-client";
+import type { TopicSpec } from "@vitrine/kafka-client";
 import type { Settings } from "../cluster/connector-table.ts";
 import type { Progress } from "../cluster/status-table.ts";
 import type { FrameworkConfig } from "../config/task-config.ts";
 import type { Position } from "../plugin/record.ts";
 import type { PluginThread } from "../thread/plugin-thread.ts";
-import type { RawRecord } from "../thread/record-pack.ts";
+import type { RawRecord } from "../thread/record-transfer.ts";
 import type { Dealt } from "./deal-records.ts";
 import type { PluginRef, TaskStart, Trouble } from "../thread/thread-calls.ts";
 
@@ -26,7 +26,7 @@ export interface TaskHost {
   /** Sources write with transactions (`exactly.once.source.support`): how, else null. */
   readonly transactions: TransactionHost | null;
   /** The topic, created where there is none. */
-  readonly topicOf: (spec: TopicWish) => Promise<TopicInfo>;
+  readonly topicOf: (spec: TopicSpec) => Promise<TopicInfo>;
   /** A topic that the connector works with; told once each. */
   readonly sawTopic: (connector: string, topic: string, task: number) => void;
   readonly deadLetter: (of: DeadLetter) => Promise<void>;

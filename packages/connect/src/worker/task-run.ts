@@ -4,14 +4,14 @@ import type { Progress, UnitStatus } from "../cluster/status-table.ts";
 import { objectOf } from "@vitrine/core";
 import { isRetriable } from "../thread/call-port.ts";
 import { openPluginThread, type PluginThread } from "../thread/plugin-thread.ts";
-import { pause } from "../thread/patience.ts";
+import { pause } from "../thread/retry.ts";
 import type { Counts } from "../thread/thread-calls.ts";
 import { runSink } from "./sink-loop.ts";
 import { runSource } from "./source-loop.ts";
 import { StartOver } from "./start-over.ts";
 import type { Counters, TaskHost, TaskRoom, TaskSpec } from "./task-host.ts";
 import type { UnitRun } from "./units.ts";
-import { isTransient } from "./write-patiently.ts";
+import { isTransient } from "./write-with-retries.ts";
 
 /** After a transient error that no call could retry in place. */
 const RESTART_MS = 2_000;

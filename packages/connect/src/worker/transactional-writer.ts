@@ -10,8 +10,8 @@ import {
   type TransactionalProducer,
   TransactionalProducers,
 } from "@vitrine/kafka-client";
-import { pause } from "../thread/patience.ts";
-import type { RawRecord } from "../thread/record-pack.ts";
+import { pause } from "../thread/retry.ts";
+import type { RawRecord } from "../thread/record-transfer.ts";
 import type { Places } from "../thread/thread-calls.ts";
 import {
   batchesOf,

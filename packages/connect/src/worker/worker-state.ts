@@ -51,11 +51,11 @@ export async function openWorkerState(options: WorkerStateOptions): Promise<Work
   const [connectors, statuses] = [new ConnectorTable(), new StatusTable()];
   const offsets = new OffsetTable({ parse: parseJson, keyOf: offsetKey });
   const replicationFactor = config["storage.replication.factor"];
-  const wish = (name: string, partitions: number) => ({ name, partitions, replicationFactor, configs: COMPACTED });
+  const spec = (name: string, partitions: number) => ({ name, partitions, replicationFactor, configs: COMPACTED });
   const [configTopic, statusTopic, offsetTopic] = await Promise.all([
     StateTopic.open({
       ...common,
-      topic: wish(config["config.storage.topic"], 1),
+      topic: spec(config["config.storage.topic"], 1),
       apply(record, offset, isNews) {
         if (record.key === KEY_OF_OTHERS) isOfOthers = record.value !== null;
         const asked = connectors.apply(record.key, parsed(record), offset);
@@ -66,14 +66,14 @@ export async function openWorkerState(options: WorkerStateOptions): Promise<Work
     }),
     StateTopic.open({
       ...common,
-      topic: wish(config["status.storage.topic"], config["status.storage.partitions"]),
+      topic: spec(config["status.storage.topic"], config["status.storage.partitions"]),
       apply: (record) => statuses.apply(record.key, parsed(record)),
       clear: () => statuses.clear(),
       changed: () => undefined,
     }),
     StateTopic.open({
       ...common,
-      topic: wish(config["offset.storage.topic"], config["offset.storage.partitions"]),
+      topic: spec(config["offset.storage.topic"], config["offset.storage.partitions"]),
       apply: ({ key, value }) => offsets.apply(key, value),
       clear: () => offsets.clear(),
       changed: () => undefined,

@@ -19,7 +19,7 @@ import {
 import { binaryFault } from "./file-text.ts";
 import { moveInto } from "./finished-files.ts";
 import { FollowedFile } from "./followed-file.ts";
-import { absence, type FoundFile, findFiles, findWithRotated, isPacked, isTransient, seen } from "./found-files.ts";
+import { absence, type FoundFile, findFiles, findWithRotated, isCompressed, isTransient, seen } from "./found-files.ts";
 import type { FileRecord } from "./record-cutter.ts";
 
 /** Directory scans may take a tenth of the time. */
@@ -193,7 +193,7 @@ class FileSourceTask implements SourceTask {
 
   async #find(): Promise<FoundFile[]> {
     const { file, "input.path": directory } = this.#config;
-    if (directory !== null) return await findFiles(directory, (name) => this.#accepts(name) && !isPacked(name));
+    if (directory !== null) return await findFiles(directory, (name) => this.#accepts(name) && !isCompressed(name));
     return await findWithRotated(file!, async ({ inode }) => {
       if (this.#sources.has(inode)) return true;
       if (this.#ignored.has(inode)) return false;

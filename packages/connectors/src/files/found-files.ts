@@ -91,7 +91,7 @@ export async function seen(path: string): Promise<FoundFile | null> {
 }
 
 /** By their names: what is in them is no text. */
-export function isPacked(name: string): boolean {
+export function isCompressed(name: string): boolean {
   return /\.(?:gz|bz2|xz|zst|zip|lz4|Z)$/.test(name);
 }
 
@@ -100,7 +100,7 @@ export function isPacked(name: string): boolean {
  */
 export function isRotated(path: string, name: string): boolean {
   const original = basename(path);
-  if (name === original || isPacked(name)) return false;
+  if (name === original || isCompressed(name)) return false;
   const extension = extname(original);
   const stem = original.slice(0, original.length - extension.length);
   const dated = /^[.\-_]\d[\d.\-_T:Z]*$/;

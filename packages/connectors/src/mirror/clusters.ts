@@ -186,7 +186,7 @@ export async function openCluster(end: End, config: object): Promise<KafkaEngine
       bootstrap: servers.map((server) => addressOf(server)!),
       ...properties.value,
       software: { name: "vitrine-mirror", version: "1.0" },
-      journal: () => {},
+      logger: () => {},
       errors: new ContainedErrors({ nowMs: () => performance.now() }),
     });
   } catch (error) {

@@ -27,7 +27,7 @@ const ASK_MS = 10_000;
 /** Of leaders that are moving, or topics that are gone. */
 const PAUSE_MS = 200;
 /** So long a broker may be away before the task says so. */
-const PATIENCE_MS = 10_000;
+const RETRY_TIMEOUT_MS = 10_000;
 
 /** A leader's response, or null if there was none, and the positions that were requested. */
 interface Fetched {
@@ -197,7 +197,7 @@ export class MirrorSourceTask implements SourceTask {
   }
 
   async #wait(signal: AbortSignal, why: string): Promise<void> {
-    if (performance.now() - this.#goodMs > PATIENCE_MS) {
+    if (performance.now() - this.#goodMs > RETRY_TIMEOUT_MS) {
       this.#goodMs = performance.now();
       throw new RetriableError(
         `the source cluster ${this.#config["source.cluster.alias"]} does not give what is to be copied: ${why}`,

@@ -98,15 +98,20 @@ export async function planReset(
       const { logStart, end } = ends.get(topic)?.get(partition) ?? { logStart: null, end: null };
       if (logStart === null || end === null) return fail(unreadable(engine, topic, partition, "LEADER_NOT_AVAILABLE"));
       const was = before.get(`${topic}/${partition}`) ?? null;
-      const wished = wish(target, { logStart, end, was, byTime: times.get(`${topic}/${partition}`) ?? end });
-      const after = Math.min(Math.max(wished, logStart), end);
-      plan.push({ topic, partition, before: was, after, log_start: logStart, end, clamped: after !== wished });
+      const requestedOffset = requested(target, {
+        logStart,
+        end,
+        was,
+        byTime: times.get(`${topic}/${partition}`) ?? end,
+      });
+      const after = Math.min(Math.max(requestedOffset, logStart), end);
+      plan.push({ topic, partition, before: was, after, log_start: logStart, end, clamped: after !== requestedOffset });
     }
   }
   return plan;
 }
 
-function wish(
+function requested(
   target: ResetTarget,
   at: { readonly logStart: number; readonly end: number; readonly was: number | null; readonly byTime: number },
 ): number {

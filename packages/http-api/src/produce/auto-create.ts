@@ -9,7 +9,7 @@ import { acting } from "../acting.ts";
 import {
   failureOf,
   hiddenTopic,
-  tellingWords,
+  informativeMessage,
   passing,
   brokerSettings,
   nextMetadata,
@@ -17,7 +17,7 @@ import {
   FRESHNESS_MS,
   checkName,
 } from "@vitrine/kafka-client";
-import { problemOf } from "../failure-words.ts";
+import { problemOf } from "../failure-problems.ts";
 import { refuse } from "../problem-error.ts";
 
 const CREATE_TOPICS = 19;
@@ -101,7 +101,7 @@ export class TopicMaker {
     if (passing(errorCode) !== null) return false;
     // The writer chose no replication factor: what is wrong is that brokers are missing, and that may pass.
     const missing = error === "INVALID_REPLICATION_FACTOR" ? { status: 503, retriable: true } : {};
-    const detail = `${name} does not exist and cannot be created: ${tellingWords(error, errorMessage) ?? errorInfo(error).message}`;
+    const detail = `${name} does not exist and cannot be created: ${informativeMessage(error, errorMessage) ?? errorInfo(error).message}`;
     return refuse({ ...problemOf(failureOf(error, detail, { topic: name })), ...missing });
   }
 

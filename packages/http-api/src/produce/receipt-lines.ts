@@ -1,6 +1,6 @@
 /**
  * Receipts on their way to the caller: a line per record as long as somebody reads, however slowly. Most HTTP clients read only when they have
- * sent all, so waiting for them would wait for ever: once `unreadBytes` lie here and nothing was taken for PATIENCE_MS, what follows is summed
+ * sent all, so waiting for them would wait for ever: once `unreadBytes` lie here and nothing was taken for RETRY_TIMEOUT_MS, what follows is summed
  * up, until the caller has read what lies here.
  */
 import type { Problem } from "@vitrine/api";
@@ -9,7 +9,7 @@ import { ReceiptSums } from "./receipt-sums.ts";
 import type { Place, ReceiptSink } from "./receipts.ts";
 
 /** Below the shortest time that clients give a write that does not move on (5 s). */
-const PATIENCE_MS = 2_000;
+const RETRY_TIMEOUT_MS = 2_000;
 /** What the socket is given at once: each piece that it takes is a sign of a reader. */
 const PIECE_CHARACTERS = 64 * 1024;
 
@@ -56,7 +56,7 @@ export class ReceiptLines implements ReceiptSink {
     while (this.#sums === null && this.#unread > this.#unreadBytes && !this.#out.ended) {
       const { promise, resolve } = Promise.withResolvers<void>();
       const before = this.#moves;
-      const timer = setTimeout(resolve, PATIENCE_MS);
+      const timer = setTimeout(resolve, RETRY_TIMEOUT_MS);
       this.#moved = resolve;
       await promise;
       clearTimeout(timer);

@@ -1,7 +1,7 @@
 /** What becomes of the records of a streamed body, told in the order of the body. */
 import type { Problem } from "@vitrine/api";
 import type { ProduceOutcome } from "@vitrine/kafka-client";
-import { problemOf } from "../failure-words.ts";
+import { problemOf } from "../failure-problems.ts";
 
 /** Takes what became of each record. `n` is its number in the body, from 0. */
 export interface ReceiptSink {

@@ -11,7 +11,7 @@ import type { ReceiptSink } from "./receipts.ts";
 import type { StreamWrite } from "./stream.ts";
 import { partitionFor } from "./write-options.ts";
 import { foreseenProblem } from "../problem-error.ts";
-import { problemOf } from "../failure-words.ts";
+import { problemOf } from "../failure-problems.ts";
 
 const PENDING_RECORDS_MAX = 200_000;
 

@@ -10,7 +10,7 @@ import type { Failure, NewRecord, Acks, ProduceOutcome, Producer, WriteIdentity 
 import { partitionFor } from "./write-options.ts";
 import type { WriteOptions } from "./write-options.ts";
 import { ProblemError, refuse } from "../problem-error.ts";
-import { problemOf } from "../failure-words.ts";
+import { problemOf } from "../failure-problems.ts";
 
 export interface WholeWrite {
   readonly topic: TopicInfo;

@@ -5,7 +5,7 @@
 import { formatCursor } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
-import { packCursor } from "./packed-cursor.ts";
+import { encodeCompactCursor } from "./compact-cursor.ts";
 import type { ReadResult } from "./read-records.ts";
 
 /** Characters of these headers together. */
@@ -14,7 +14,7 @@ export const POSITION_HEADERS_MAX = 2_000;
 /** `url`: of the request, path and query. Positions are written as text where that has room, else packed. */
 export function positionHeaders(url: string, topic: TopicInfo, result: ReadResult): Record<string, string> {
   const positions = new Map(result.parts.map((part) => [part.partition, part.next]));
-  const cursors = [formatCursor(positions, topic.topicId), packCursor(positions, topic.topicId)];
+  const cursors = [formatCursor(positions, topic.topicId), encodeCompactCursor(positions, topic.topicId)];
   const known = result.parts.filter((part) => part.end !== -1);
   // In order of what is missed most.
   const forms: readonly (readonly [string, readonly string[]])[] = [

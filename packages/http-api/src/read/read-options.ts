@@ -8,7 +8,7 @@ import { DURATION, durationMs, parameterProblem } from "../query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
 import { VALUE_FORMATS } from "./format.ts";
 import type { ValueFormat } from "./format.ts";
-import { unpackCursor } from "./packed-cursor.ts";
+import { decodeCompactCursor } from "./compact-cursor.ts";
 import { refuse } from "../problem-error.ts";
 
 export const ReadQuery = Type.Object(
@@ -197,7 +197,7 @@ function cursorStart(
         },
       ]),
     );
-  const cursor = text.startsWith("b:") ? unpackCursor(text) : parseCursor(text);
+  const cursor = text.startsWith("b:") ? decodeCompactCursor(text) : parseCursor(text);
   if (cursor === null)
     refuse(
       parameterProblem([

@@ -17,13 +17,13 @@ import {
 import type { PartitionChunk, LogRecord } from "@vitrine/kafka-client";
 import type { ReadOptions } from "./read-options.ts";
 import { refuse } from "../problem-error.ts";
-import { problemOf } from "../failure-words.ts";
+import { problemOf } from "../failure-problems.ts";
 
 /** How long a read waits for leaders to say where it begins: without that there is no answer, and a silent leader has a successor sooner. */
-const START_PATIENCE_MS = 5_000;
+const START_RETRY_TIMEOUT_MS = 5_000;
 /** The same for records: one partition may be worth waiting for, one of many is reported instead. */
-const PATIENCE_ONE_MS = 5_000;
-const PATIENCE_MANY_MS = 1_000;
+const RETRY_TIMEOUT_ONE_MS = 5_000;
+const RETRY_TIMEOUT_MANY_MS = 1_000;
 const FETCH_BYTES_MIN = 64 * 1024;
 
 export interface PartRead {
@@ -65,10 +65,10 @@ export async function readRecords(
     partitions: options.partitions,
     start: options.start,
     isolation: options.isolation,
-    deadline: performance.now() + START_PATIENCE_MS,
+    deadline: performance.now() + START_RETRY_TIMEOUT_MS,
   });
   const read = new ClosedRead(engine, topic, options, positions, signal);
-  await read.run(options.partitions.length === 1 ? PATIENCE_ONE_MS : PATIENCE_MANY_MS);
+  await read.run(options.partitions.length === 1 ? RETRY_TIMEOUT_ONE_MS : RETRY_TIMEOUT_MANY_MS);
   const gaps = [...earlierPositions(topic, options.start)].flatMap(([partition, { offset: from }]) => {
     const to = positions.get(partition)?.offset;
     return to === undefined ? [] : [{ partition, from, to, reason: "topic_recreated" as const }];
@@ -108,8 +108,8 @@ class ClosedRead {
     );
   }
 
-  async run(patienceMs: number): Promise<void> {
-    const patient = performance.now() + patienceMs;
+  async run(retryTimeoutMs: number): Promise<void> {
+    const retryDeadlineMs = performance.now() + retryTimeoutMs;
     const waitUntil = performance.now() + this.#options.waitMs;
     while (!this.#signal.aborted && !this.#full()) {
       const open = this.#open();
@@ -121,8 +121,8 @@ class ClosedRead {
         await this.#round(open, 0);
         if (this.#failed.size > 0) {
           const hopeless = [...this.#failed.values()].every(isForGood);
-          if (hopeless || performance.now() >= patient || this.#count > 0) break;
-          await nextMetadata(this.#engine, Math.min(100, patient - performance.now()));
+          if (hopeless || performance.now() >= retryDeadlineMs || this.#count > 0) break;
+          await nextMetadata(this.#engine, Math.min(100, retryDeadlineMs - performance.now()));
         }
       }
     }

@@ -29,7 +29,7 @@ import { NodeParams } from "./brokers.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
 import { refuse, withSideEffects } from "../problem-error.ts";
-import { problemOf } from "../failure-words.ts";
+import { problemOf } from "../failure-problems.ts";
 
 const DESCRIBE_CONFIGS = 32;
 const INCREMENTAL_ALTER_CONFIGS = 44;

@@ -33,8 +33,8 @@ const TYPES = new Map(
 );
 
 /** What a browser asks for once, and keeps: packed anew each time it costs the gateway some 20 ms, and spares the line two thirds. */
-const PACKED = new Set([".html", ".js", ".mjs", ".css", ".json", ".map", ".svg", ".txt"]);
-const PACKED_BYTES_MIN = 1_000;
+const COMPRESSED = new Set([".html", ".js", ".mjs", ".css", ".json", ".map", ".svg", ".txt"]);
+const COMPRESS_BYTES_MIN = 1_000;
 
 /** Names without a dot in front and without anything that could climb out of the directory. */
 const SAFE = /^(?:[\w-][\w.-]*\/)*[\w-][\w.-]*$/;
@@ -122,15 +122,15 @@ async function sendFile(
   const path = join(file.dir, file.name);
   const info = SAFE.test(file.name) && type !== undefined ? await stat(path).catch(() => null) : null;
   if (info === null || !info.isFile()) return sendProblem(reply, missingFile(request, file.name, table));
-  const isPacked = PACKED.has(extname(file.name)) && info.size >= PACKED_BYTES_MIN && takesGzip(request);
-  const etag = `"${info.size.toString(36)}-${Math.trunc(info.mtimeMs).toString(36)}${isPacked ? "-gz" : ""}"`;
+  const isCompressed = COMPRESSED.has(extname(file.name)) && info.size >= COMPRESS_BYTES_MIN && takesGzip(request);
+  const etag = `"${info.size.toString(36)}-${Math.trunc(info.mtimeMs).toString(36)}${isCompressed ? "-gz" : ""}"`;
   reply.headers({ etag, "cache-control": file.cache, vary: "Accept-Encoding, Origin" });
   if (isNotModified(request, reply)) return reply.code(304).send();
   reply.type(type!);
-  if (!isPacked) return reply.header("content-length", info.size).send(createReadStream(path));
+  if (!isCompressed) return reply.header("content-length", info.size).send(createReadStream(path));
   // Who hangs up ends both.
-  const packed = pipeline(createReadStream(path), createGzip(), () => {});
-  return reply.header("content-encoding", "gzip").send(packed);
+  const compressed = pipeline(createReadStream(path), createGzip(), () => {});
+  return reply.header("content-encoding", "gzip").send(compressed);
 }
 
 function takesGzip(request: FastifyRequest): boolean {

@@ -48,7 +48,7 @@ import type { HttpContext } from "../options.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
 import { bodies, replies } from "./schemas.ts";
 import { refuse, withSideEffects } from "../problem-error.ts";
-import { problemOf } from "../failure-words.ts";
+import { problemOf } from "../failure-problems.ts";
 
 export const GroupParams = Type.Object({
   group: Type.String({ maxLength: 1_000, description: "the group's id (group.id), percent-encoded where it must be" }),

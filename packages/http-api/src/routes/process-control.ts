@@ -1,7 +1,7 @@
 /** Verbs on processes: POST /brokers/{id}/{verb} and /controllers/{id}/{verb}; `?dry_run=1` is the preflight. Needs the start-up token. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { PROCESS_VERBS, ProcessReply, httpProblem, preflight } from "@vitrine/api";
-import type { PreflightNode, PreflightReport, PreflightTopic, ProcessRow, ProcessVerb } from "@vitrine/api";
+import { PROCESS_ACTIONS, ProcessReply, httpProblem, preflight } from "@vitrine/api";
+import type { PreflightNode, PreflightReport, PreflightTopic, ProcessRow, ProcessAction } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -12,11 +12,11 @@ import type { HttpContext, ProcessControl, ProcessResult } from "../options.ts";
 import { replies } from "./schemas.ts";
 import { refuse } from "../problem-error.ts";
 
-const VerbParams = Type.Object({
+const ActionParams = Type.Object({
   id: Type.Integer({ minimum: 0, maximum: 2_147_483_647 }),
-  verb: Type.String({ description: PROCESS_VERBS.join(", ") }),
+  verb: Type.String({ description: PROCESS_ACTIONS.join(", ") }),
 });
-const VerbQuery = Type.Object(
+const ActionQuery = Type.Object(
   { dry_run: Type.Optional(Type.Boolean({ description: "only say what would happen" })) },
   { additionalProperties: false },
 );
@@ -28,7 +28,7 @@ const Report = Type.Object(
   },
 );
 
-type VerbRequest = FastifyRequest<{ Params: Static<typeof VerbParams>; Querystring: Static<typeof VerbQuery> }>;
+type ActionRequest = FastifyRequest<{ Params: Static<typeof ActionParams>; Querystring: Static<typeof ActionQuery> }>;
 
 /** Topic defaults that the preflight needs where the topic sets nothing. */
 export interface TopicDefaults {
@@ -41,7 +41,7 @@ export function processControlRoutes(
   defaults: () => Promise<TopicDefaults>,
 ): void {
   for (const kind of ["broker", "controller"] as const)
-    app.post<{ Params: Static<typeof VerbParams>; Querystring: Static<typeof VerbQuery> }>(
+    app.post<{ Params: Static<typeof ActionParams>; Querystring: Static<typeof ActionQuery> }>(
       `/${kind}s/:id/:verb`,
       {
         preHandler: afterCatchingUp(context.engine, previewsOutage),
@@ -50,8 +50,8 @@ export function processControlRoutes(
           operationId: `${kind}Verb`,
           summary: `stop, kill, restart, freeze, unfreeze, isolate or rejoin a ${kind}'s process; ?dry_run=1 says what would move`,
           security: [{ token: [] }],
-          params: VerbParams,
-          querystring: VerbQuery,
+          params: ActionParams,
+          querystring: ActionQuery,
           response: replies({ 200: Type.Union([ProcessReply, Report]) }, [401, 403, 404, 409, 422, 501, 503]),
         },
       },
@@ -61,19 +61,19 @@ export function processControlRoutes(
 
 /** Without metadata the preflight would report that no partition is affected. Verbs that bring a process back stay available. */
 function previewsOutage(request: FastifyRequest): boolean {
-  const { query, params } = request as VerbRequest;
+  const { query, params } = request as ActionRequest;
   return query.dry_run === true && !["restart", "unfreeze", "rejoin"].includes(params.verb);
 }
 
 async function act(
   context: HttpContext,
   kind: "broker" | "controller",
-  request: VerbRequest,
+  request: ActionRequest,
   reply: FastifyReply,
   defaults: () => Promise<TopicDefaults>,
 ): Promise<FastifyReply> {
   const { id } = request.params;
-  const verb = verbOf(request.params.verb);
+  const verb = actionOf(request.params.verb);
   const control = context.processControl;
   if (control === null)
     refuse(
@@ -104,16 +104,16 @@ async function act(
   return reply.header("cache-control", "no-store").send(result.reply);
 }
 
-function verbOf(word: string): ProcessVerb {
-  const verb = PROCESS_VERBS.find((candidate) => candidate === word);
+function actionOf(word: string): ProcessAction {
+  const verb = PROCESS_ACTIONS.find((candidate) => candidate === word);
   if (verb !== undefined) return verb;
-  const near = closest(word, PROCESS_VERBS);
+  const near = closest(word, PROCESS_ACTIONS);
   return refuse(
     httpProblem({
       status: 404,
       slug: "unknown-verb",
       title: "Unknown verb",
-      detail: `there is no verb ${JSON.stringify(word.slice(0, 40))}; there are ${PROCESS_VERBS.join(", ")}`,
+      detail: `there is no verb ${JSON.stringify(word.slice(0, 40))}; there are ${PROCESS_ACTIONS.join(", ")}`,
       ...(near === undefined ? {} : { hint: `did you mean ${near}?` }),
     }),
   );
@@ -134,7 +134,7 @@ function unknownProcess(control: ProcessControl, kind: string, id: number) {
 
 const STATUS = { unknown: 404, unsupported: 501, conflict: 409, failed: 503 } as const;
 
-function refusal(result: ProcessResult & { ok: false }, kind: string, id: number, verb: ProcessVerb) {
+function refusal(result: ProcessResult & { ok: false }, kind: string, id: number, verb: ProcessAction) {
   return httpProblem({
     status: STATUS[result.reason],
     slug: `process-${result.reason}`,
@@ -149,7 +149,7 @@ function refusal(result: ProcessResult & { ok: false }, kind: string, id: number
 export function preflightOf(
   engine: Engine,
   control: ProcessControl,
-  act: { verb: ProcessVerb; node: number },
+  act: { verb: ProcessAction; node: number },
   defaults: TopicDefaults,
 ): PreflightReport {
   const rows = control.rows();

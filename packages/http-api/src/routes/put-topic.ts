@@ -26,8 +26,8 @@ export async function putTopic(
   if (there !== undefined) return ensureSame(engine, there, body);
   const { partitions = DEFAULT, replication = DEFAULT, assignments = {} } = body;
   const configs = objectOf(settingsOf(body));
-  const wish = { name, partitions, replicationFactor: replication, assignments, configs };
-  if (await createTopic(engine, wish, validateOnly)) return true;
+  const spec = { name, partitions, replicationFactor: replication, assignments, configs };
+  if (await createTopic(engine, spec, validateOnly)) return true;
   const now = engine.topic(name);
   if (now !== undefined) return ensureSame(engine, now, body);
   return refuse(kafkaProblem("TOPIC_ALREADY_EXISTS", `${name} exists already`, { topic: name }));

@@ -19,7 +19,7 @@ import { StreamReply } from "../stream-reply.ts";
 import { wireRecord } from "../subscriptions/wire-record.ts";
 import type { TailGate } from "../tail-gate.ts";
 import { bodies, InTypes, replies, TopicParams } from "./schemas.ts";
-import { problemOf } from "../failure-words.ts";
+import { problemOf } from "../failure-problems.ts";
 
 const LIMIT_DEFAULT = 500;
 /** How often a search that finds nothing says how far it is. */

@@ -20,7 +20,7 @@ import { type PumpHost, RecordPump } from "./record-pump.ts";
 import type { RecordSource } from "./record-source.ts";
 import type { RecordSocket } from "./record-subscription.ts";
 import { refuse, toProblem } from "../problem-error.ts";
-import { problemOf } from "../failure-words.ts";
+import { problemOf } from "../failure-problems.ts";
 
 const DEFAULT_MAX_WAIT_MS = 20;
 const DEFAULT_GRACE_MS = 10_000;

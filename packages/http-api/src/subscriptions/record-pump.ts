@@ -6,7 +6,7 @@ import { Latch } from "./latch.ts";
 import type { RecordFilter } from "./record-filter.ts";
 import { Sampler } from "./sampler.ts";
 import { wireRecord } from "./wire-record.ts";
-import { problemOf } from "../failure-words.ts";
+import { problemOf } from "../failure-problems.ts";
 
 type RecordsEvent = Extract<TailEvent, { type: "records" }>;
 

@@ -30,7 +30,7 @@ import type { OffsetOfGroup, TransactionBody } from "./transaction-body.ts";
 import type { TransactionalProducer, TransactionalProducers } from "@vitrine/kafka-client";
 import { untilReadable } from "./until-readable.ts";
 import { foreseenProblem, ProblemError, refuse } from "../problem-error.ts";
-import { problemOf } from "../failure-words.ts";
+import { problemOf } from "../failure-problems.ts";
 
 /** Markers take some milliseconds; with a leader away, until there is another. */
 const SETTLED_MS = 10_000;

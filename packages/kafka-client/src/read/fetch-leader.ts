@@ -7,7 +7,7 @@ import { newFetchRequest, newFetchRequestFetchPartition } from "@vitrine/protoco
 import type { FetchResponsePartitionData } from "@vitrine/protocol/types";
 import type { Position } from "@vitrine/api";
 import { decodeRecords } from "./decode.ts";
-import { NOT_UNPACKED } from "./not-unpacked.ts";
+import { DECOMPRESSION_ERRORS } from "./decompression-errors.ts";
 import { QUOTA_WAIT_MS_MAX } from "../quota-wait.ts";
 import type { LogRecord } from "./log-record.ts";
 
@@ -132,7 +132,7 @@ function chunkOf(answer: FetchResponsePartitionData, from: Position, terms: Fetc
   } catch (failure) {
     if (!(failure instanceof ProtocolError)) throw failure;
     // Damage it is not, whatever the decoder calls it.
-    const error = NOT_UNPACKED.has(failure.errorName) ? failure.errorName : "INVALID_RECORD";
+    const error = DECOMPRESSION_ERRORS.has(failure.errorName) ? failure.errorName : "INVALID_RECORD";
     return decodedChunk({ ...answer, errorCode: errorCode(error), records: null }, from, terms);
   }
 }

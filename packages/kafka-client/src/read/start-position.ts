@@ -8,7 +8,7 @@ import { nextMetadata } from "../metadata-wait.ts";
 import { partitionFacts, partitionState } from "../produce/why.ts";
 import { earlierPositions } from "./earlier-topic.ts";
 import { lastStarts } from "./last-start.ts";
-import { NOT_UNPACKED } from "./not-unpacked.ts";
+import { DECOMPRESSION_ERRORS } from "./decompression-errors.ts";
 import { EARLIEST, LATEST, listOffsets } from "./list-offsets.ts";
 import type { ListedOffset } from "./offsets-of-leader.ts";
 import type { TailStart } from "../record-tail.ts";
@@ -149,7 +149,7 @@ function known(
 
 /** One batch cannot be read, and that stays so: other offsets can. */
 export function isFaultOfBatch(error: ErrorName | CallFailure): boolean {
-  return error === "CORRUPT_MESSAGE" || NOT_UNPACKED.has(error);
+  return error === "CORRUPT_MESSAGE" || DECOMPRESSION_ERRORS.has(error);
 }
 
 /** Waiting does not mend it: who reads has to be told. */
@@ -169,7 +169,7 @@ export function unreadable(
   // A leader that is starting does not know its partitions yet.
   const name = isKnown && UNKNOWN.has(error) ? "LEADER_NOT_AVAILABLE" : kafkaName(error);
   if (name === "CORRUPT_MESSAGE") return damaged(engine, topic, partition, offset ?? -1);
-  if (isFaultOfBatch(name)) return notUnpacked(engine, topic, partition, name, offset ?? -1);
+  if (isFaultOfBatch(name)) return decompressionError(engine, topic, partition, name, offset ?? -1);
   if (name === "TOPIC_AUTHORIZATION_FAILED")
     return failureOf(name, `the user that reads here is not allowed to read ${topic}`, { topic, partition });
   return failureOf(name, `${topic}-${partition} cannot be read now: ${partitionState(engine, topic, partition)}`, {
@@ -198,9 +198,9 @@ function damaged(engine: Engine, topic: string, partition: number, offset: numbe
 }
 
 /** A batch that is as its producer wrote it, and was let in by an earlier version. Nothing is wrong with any broker. */
-function notUnpacked(engine: Engine, topic: string, partition: number, error: ErrorName, offset: number) {
+function decompressionError(engine: Engine, topic: string, partition: number, error: ErrorName, offset: number) {
   const where = offset < 0 ? "a batch" : `the batch at offset ${offset}`;
-  return failureOf(error, `${where} of ${topic}-${partition} ${NOT_UNPACKED.get(error)}`, {
+  return failureOf(error, `${where} of ${topic}-${partition} ${DECOMPRESSION_ERRORS.get(error)}`, {
     ...partitionFacts(engine, topic, partition),
     ...(offset < 0 ? {} : { offset }),
     retriable: false,

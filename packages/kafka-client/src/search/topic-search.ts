@@ -24,7 +24,7 @@ const HELD_BYTES = 128 * 1024 * 1024;
 const WINDOW_FILL = 0.8;
 const PARTITION_HELD_BYTES_MAX = 2 * 1024 * 1024;
 /** How long a leader that does not answer is waited for. */
-const PATIENCE_MS = 10_000;
+const RETRY_TIMEOUT_MS = 10_000;
 const PAUSE_MS = 100;
 
 export interface SearchPlan {
@@ -160,8 +160,8 @@ export class TopicSearch {
 
   /** The next window of every partition that has room. Ends early when the signal says so; what was begun is then looked at again. */
   async step(signal: AbortSignal): Promise<SearchStep> {
-    const patientUntilMs = performance.now() + PATIENCE_MS;
-    const unknown = await this.#findPlaces(signal, patientUntilMs);
+    const retryDeadlineMs = performance.now() + RETRY_TIMEOUT_MS;
+    const unknown = await this.#findPlaces(signal, retryDeadlineMs);
     if (unknown !== null) return { kind: "failed", ...unknown };
     this.#shareBytes = this.#share();
     const refillBelowBytes = this.#shareBytes * (1 - WINDOW_FILL);
@@ -185,7 +185,7 @@ export class TopicSearch {
       if (this.isDeleted) return { kind: "failed", partition: open[0]!.window.partition, error: "UNKNOWN_TOPIC_ID" };
       const failure = await this.#round(open, signal);
       if (failure === null) continue;
-      if (performance.now() >= patientUntilMs) return { kind: "failed", ...failure };
+      if (performance.now() >= retryDeadlineMs) return { kind: "failed", ...failure };
       await nextMetadata(this.#engine, PAUSE_MS);
     }
     if (signal.aborted) return { kind: "found", records: [] };
@@ -209,7 +209,7 @@ export class TopicSearch {
   }
 
   /** Of a key it is asked first where it lies. One question looks only so far, and there may be nothing: then the next step asks on. */
-  async #findPlaces(signal: AbortSignal, patientUntilMs: number): Promise<SearchFailure | null> {
+  async #findPlaces(signal: AbortSignal, retryDeadlineMs: number): Promise<SearchFailure | null> {
     const { keyHash: hash, order, places } = this.#plan;
     if (hash === null || places !== null) return null;
     for (;;) {
@@ -218,7 +218,7 @@ export class TopicSearch {
       if (this.isDeleted) return { partition: windows[0]!.partition, error: "UNKNOWN_TOPIC_ID" };
       const failure = await learnKeyPlaces(this.#engine, this.#topic, windows, { hash, order });
       if (failure === null) return null;
-      if (performance.now() >= patientUntilMs) return failure;
+      if (performance.now() >= retryDeadlineMs) return failure;
       await nextMetadata(this.#engine, PAUSE_MS);
     }
   }

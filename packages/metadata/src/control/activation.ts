@@ -12,7 +12,7 @@ import type { Control, Draft } from "./draft.ts";
 export function becameActive(
   control: Control,
   draft: Draft,
-  { patienceMs = 0 }: Command<"becameActive">,
+  { gracePeriodMs = 0 }: Command<"becameActive">,
 ): ReplyOf<"becameActive"> {
   if (isUnborn(draft)) draft.add(firstRecords(control));
   else if (!draft.image.features.has(METADATA_VERSION))
@@ -20,7 +20,7 @@ export function becameActive(
   const probe: number[] = [];
   for (const broker of draft.image.brokers.values()) {
     if (broker.fenced) continue;
-    control.sessions.begin(broker.id, draft.at.nowMs, patienceMs);
+    control.sessions.begin(broker.id, draft.at.nowMs, gracePeriodMs);
     probe.push(broker.id);
   }
   return { probe };

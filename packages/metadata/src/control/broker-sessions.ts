@@ -8,7 +8,7 @@ interface Session {
   /** When the broker was last heard of, monotonic milliseconds. */
   lastContactMs: number;
   /** So much longer it may be silent, until it is heard for the first time. */
-  patienceMs: number;
+  gracePeriodMs: number;
   /** Last metadata offset the broker has applied; -1 until its first heartbeat here. */
   metadataOffset: number;
   /** What all brokers must have applied before this one may stop; set once (KAFKA-14292). */
@@ -22,18 +22,23 @@ export class BrokerSessions {
    * A registration: the session of an earlier incarnation counts no longer. Or a new controller, which may have patience with who has to start yet; it
    * lasts until the first heartbeat.
    */
-  begin(id: NodeId, nowMs: number, patienceMs = this.#sessions.get(id)?.patienceMs ?? 0): void {
-    this.#sessions.set(id, { lastContactMs: nowMs, patienceMs, metadataOffset: -1, controlledShutdownOffset: null });
+  begin(id: NodeId, nowMs: number, gracePeriodMs = this.#sessions.get(id)?.gracePeriodMs ?? 0): void {
+    this.#sessions.set(id, { lastContactMs: nowMs, gracePeriodMs, metadataOffset: -1, controlledShutdownOffset: null });
   }
 
   heartbeat(id: NodeId, nowMs: number, metadataOffset: number): void {
     const session = this.#sessions.get(id);
     if (session) {
       session.lastContactMs = nowMs;
-      session.patienceMs = 0;
+      session.gracePeriodMs = 0;
       session.metadataOffset = metadataOffset;
     } else
-      this.#sessions.set(id, { lastContactMs: nowMs, patienceMs: 0, metadataOffset, controlledShutdownOffset: null });
+      this.#sessions.set(id, {
+        lastContactMs: nowMs,
+        gracePeriodMs: 0,
+        metadataOffset,
+        controlledShutdownOffset: null,
+      });
   }
 
   /** It lives, whatever it has not said: it is in the process that asks. */
@@ -49,7 +54,7 @@ export class BrokerSessions {
   /** When it has been silent for too long, monotonic milliseconds; null: nobody waits for it. */
   endMs(id: NodeId, timeoutMs: number): number | null {
     const session = this.#sessions.get(id);
-    return session ? session.lastContactMs + session.patienceMs + timeoutMs : null;
+    return session ? session.lastContactMs + session.gracePeriodMs + timeoutMs : null;
   }
 
   lastContactMs(id: NodeId): number | null {

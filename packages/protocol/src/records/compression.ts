@@ -4,7 +4,7 @@ import { compressSync as snappyCompress, uncompressSync as snappyUncompress } fr
 import { ProtocolError } from "../protocol-error.ts";
 import { isLz4Within } from "./lz4-frame.ts";
 import { hasXerialHeader, snappyBlockSize, splitXerial, wrapXerial } from "./xerial.ts";
-import { unpackZstd } from "./zstd-frames.ts";
+import { decompressZstd } from "./zstd-frames.ts";
 
 /** By their number in the attributes of a batch. */
 export const COMPRESSIONS = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
@@ -58,7 +58,7 @@ export function decompress(compression: Compression, bytes: Uint8Array, maxBytes
       case "gzip":
         return zlib.gunzipSync(bytes, { maxOutputLength: maxBytes, chunkSize: roomFor(bytes) });
       case "zstd":
-        return unpackZstd(bytes, maxBytes, roomFor(bytes));
+        return decompressZstd(bytes, maxBytes, roomFor(bytes));
       case "snappy":
         return unsnappy(bytes, maxBytes);
       case "lz4":
@@ -74,8 +74,8 @@ export function decompress(compression: Compression, bytes: Uint8Array, maxBytes
 }
 
 /** Records pack to an eighth at best, mostly: then zlib fills one piece of memory, and nothing is put together. Untouched memory costs nothing. */
-function roomFor(packed: Uint8Array): number {
-  return Math.max(ROOM_BYTES_MIN, Math.min(ROOM_BYTES_MAX, 8 * packed.length));
+function roomFor(compressed: Uint8Array): number {
+  return Math.max(ROOM_BYTES_MIN, Math.min(ROOM_BYTES_MAX, 8 * compressed.length));
 }
 
 /** librdkafka and franz-go write one raw block, the Java client xerial's framing: the magic tells. */

@@ -6,7 +6,7 @@ import { Reader } from "../reader.ts";
 import { Writer } from "../writer.ts";
 import { compressionOf, decompress } from "./compression.ts";
 import { sealBatch } from "./crc32c.ts";
-import { repackBatch } from "./repack.ts";
+import { rebuildBatch } from "./rebuild-batch.ts";
 import { varlongSize } from "./varlong-size.ts";
 
 /** What compaction must know of a record. The key is a view on the batch, or on what it decompressed to. */
@@ -72,7 +72,7 @@ function open(batch: Uint8Array): OpenedBatch {
       const chosen = kept.map((index) => records[index]!);
       const deleteHorizonMs = storableHorizon(wantedHorizonMs, chosen);
       const plain = deleteHorizonMs === null ? cutOut(payload, chosen) : rebase(payload, chosen, deleteHorizonMs);
-      const out = repackBatch(batch, plain, compression);
+      const out = rebuildBatch(batch, plain, compression);
       const view = new DataView(out.buffer);
       view.setInt32(BATCH_AT.recordCount, chosen.length);
       if (deleteHorizonMs !== null) {

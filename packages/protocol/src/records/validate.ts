@@ -4,7 +4,7 @@ import { ProtocolError } from "../protocol-error.ts";
 import { compressionOf, decompress, type Compression } from "./compression.ts";
 import { computeBatchCrc, setMaxTimestamp } from "./crc32c.ts";
 import { hasLinkedBlocks } from "./lz4-frame.ts";
-import { numberRecords, repackBatch } from "./repack.ts";
+import { numberRecords, rebuildBatch } from "./rebuild-batch.ts";
 import { type SchemaIds, schemaIdsIn, type SchemaRules } from "./schema-ids.ts";
 import { walkRecords, type RecordProblem, type RecordRules, type WalkedRecords } from "./walk.ts";
 
@@ -31,7 +31,7 @@ export interface ProduceRules {
   /** Schemas that its records have to name; looked at after everything else, by whoever knows which there are. */
   readonly schemas?: SchemaRules;
   /** For whoever has little time: the check ends with MESSAGE_TOO_LARGE where the batch unpacks to more. */
-  readonly unpackedBytesMax?: number;
+  readonly decompressedBytesMax?: number;
 }
 
 /** A topic's `compression.type`. */
@@ -133,9 +133,9 @@ function checkContent(
   compression: Compression,
   rules: ProduceRules,
 ): ProduceCheck {
-  const isPacked = compression !== "none";
-  const plain = isPacked
-    ? decompress(compression, records.subarray(BATCH_HEADER_BYTES), rules.unpackedBytesMax)
+  const isCompressed = compression !== "none";
+  const plain = isCompressed
+    ? decompress(compression, records.subarray(BATCH_HEADER_BYTES), rules.decompressedBytesMax)
     : records;
   // Asked of new batches only: earlier versions let them in, and what is stored can be read here.
   if (compression === "lz4" && hasLinkedBlocks(records.subarray(BATCH_HEADER_BYTES)))
@@ -143,7 +143,7 @@ function checkContent(
       "INVALID_RECORD",
       "the blocks of the batch's lz4 frame are linked, which Kafka's own clients cannot read: have the producer write independent blocks (block_linked=False, LZ4F_blockIndependent)",
     );
-  const from = isPacked ? 0 : BATCH_HEADER_BYTES;
+  const from = isCompressed ? 0 : BATCH_HEADER_BYTES;
   const walked = walkRecords(plain, from, facts, recordRules(rules));
   if (walked.wrong > 0) return refused(walked);
   const named =
@@ -160,7 +160,7 @@ function checkContent(
   if (isRewritten) {
     const content = plain.subarray(from);
     const { recordCount } = facts;
-    bytes = repackBatch(records, walked.isNumbered ? content : numberRecords(content, recordCount), target, level);
+    bytes = rebuildBatch(records, walked.isNumbered ? content : numberRecords(content, recordCount), target, level);
     if (bytes.length > rules.maxMessageBytes)
       return bad(
         "MESSAGE_TOO_LARGE",

@@ -5,7 +5,7 @@ import { ProtocolError } from "../protocol-error.ts";
 const FRAMES_MAX = 1_000;
 
 /** What Node's decoder tells when it is asked for `info`: `bytesWritten` are those that it took in. */
-interface Unpacked {
+interface Decompressed {
   readonly buffer: Buffer;
   readonly engine: { readonly bytesWritten: number };
 }
@@ -14,7 +14,7 @@ interface Unpacked {
  * Unpacks zstd frames that follow each other (RFC 8878, section 3.1), of which Node's decoder reads the first and passes over the rest. Throws a RangeError
  * beyond `maxBytes`.
  */
-export function unpackZstd(bytes: Uint8Array, maxBytes: number, chunkSize: number): Uint8Array {
+export function decompressZstd(bytes: Uint8Array, maxBytes: number, chunkSize: number): Uint8Array {
   const parts: Buffer[] = [];
   let size = 0;
   let at = 0;
@@ -23,7 +23,7 @@ export function unpackZstd(bytes: Uint8Array, maxBytes: number, chunkSize: numbe
       throw new ProtocolError(`the zstd payload has more than ${FRAMES_MAX} frames`, "CORRUPT_MESSAGE");
     // Node rejects a limit of 0; the check below covers that case.
     const options = { maxOutputLength: Math.max(1, maxBytes - size), chunkSize, info: true };
-    const { buffer, engine } = zlib.zstdDecompressSync(bytes.subarray(at), options) as unknown as Unpacked;
+    const { buffer, engine } = zlib.zstdDecompressSync(bytes.subarray(at), options) as unknown as Decompressed;
     parts.push(buffer);
     size += buffer.length;
     if (size > maxBytes) throw new RangeError(`more than ${maxBytes} bytes`);

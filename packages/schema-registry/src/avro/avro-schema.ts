@@ -6,7 +6,7 @@ import {
   type ParsedSchema,
   type ResolvedReference,
   ValueFault,
-} from "../words.ts";
+} from "../types.ts";
 import { AvroBytesFault, decodeAvro } from "./decode-value.ts";
 import { avroDifferences } from "./differences.ts";
 import { AvroValueFault, encodeAvro } from "./encode-value.ts";

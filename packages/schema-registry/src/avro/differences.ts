@@ -1,5 +1,5 @@
 /** Whether data of one Avro schema can be read with another, by the rules of Apache Avro's own resolution. */
-import type { Difference } from "../words.ts";
+import type { Difference } from "../types.ts";
 import {
   type AvroEnum,
   type AvroNamed,

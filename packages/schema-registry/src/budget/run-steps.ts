@@ -2,7 +2,7 @@
 import { truncated } from "../error-size.ts";
 import { parseSchemaText } from "../formats.ts";
 import type { RunTask } from "../state/inspected-schema.ts";
-import type { ParsedSchema } from "../words.ts";
+import type { ParsedSchema } from "../types.ts";
 import { rethrowIfOutOfSteps, withinSteps } from "./bounded.ts";
 import type { SchemaSource } from "./schema-source.ts";
 import { type TaskName, TASKS } from "./tasks.ts";

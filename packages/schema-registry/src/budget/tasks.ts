@@ -13,7 +13,7 @@ import {
   type RegistrySettings,
   type SchemaMatch,
   ValueFault,
-} from "../words.ts";
+} from "../types.ts";
 
 /** The schema or the value is invalid. */
 export interface Invalid {

@@ -2,7 +2,7 @@
 import { AvroSchema } from "../avro/avro-schema.ts";
 import { JsonSchemaText } from "../json-schema/json-schema.ts";
 import type { ProtobufSchema } from "../protobuf/protobuf-schema.ts";
-import type { ParsedSchema } from "../words.ts";
+import type { ParsedSchema } from "../types.ts";
 import { avroColumns } from "./avro-columns.ts";
 import type { CellKind, Columns } from "./columns.ts";
 import { jsonColumns } from "./json-columns.ts";

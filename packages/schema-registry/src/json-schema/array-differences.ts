@@ -1,5 +1,5 @@
 /** Arrays: how long they are, what the first items are, and what the others. */
-import type { Difference } from "../words.ts";
+import type { Difference } from "../types.ts";
 import { one, type Pair } from "./differences.ts";
 import { isSchema, type JsonSchema, listOf } from "./documents.ts";
 import { boundDifference } from "./scalar-differences.ts";

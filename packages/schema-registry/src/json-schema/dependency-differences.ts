@@ -1,6 +1,6 @@
 /** What the presence of one property demands: other properties, or that the object is something. */
 import { ownValue } from "@vitrine/core";
-import type { Difference } from "../words.ts";
+import type { Difference } from "../types.ts";
 import { one, type Pair } from "./differences.ts";
 import { isObject, isSchema, type JsonSchema } from "./documents.ts";
 

@@ -1,7 +1,7 @@
 /** Whether everything that one JSON Schema lets through passes another. Where nobody can tell, it does not. */
 import { ownValue } from "@vitrine/core";
 import { stableJson } from "../stable-json.ts";
-import type { Difference, RegistrySettings } from "../words.ts";
+import type { Difference, RegistrySettings } from "../types.ts";
 import { type Documents, listOf, type JsonSchema, type Located } from "./documents.ts";
 import { mergeSchemas } from "./merge.ts";
 import { arrayDifferences } from "./array-differences.ts";

@@ -10,7 +10,7 @@ import {
   type RegistrySettings,
   type ResolvedReference,
   ValueFault,
-} from "../words.ts";
+} from "../types.ts";
 import { jsonDifferences } from "./differences.ts";
 import { Documents, isSchema, type JsonSchema, textOf } from "./documents.ts";
 import { type ExactJson, isJsonObject, parseJsonExactly, readJson } from "./exact-json.ts";

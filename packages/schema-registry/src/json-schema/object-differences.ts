@@ -3,7 +3,7 @@
  * the writer does not name may hold anything in what was written with an open model.
  */
 import { ownValue } from "@vitrine/core";
-import type { Difference } from "../words.ts";
+import type { Difference } from "../types.ts";
 import { one, type Pair } from "./differences.ts";
 import { ANNOTATIONS, isObject, isSchema, type JsonSchema } from "./documents.ts";
 import { matches } from "./pattern.ts";

@@ -1,6 +1,6 @@
 /** Texts and numbers: bounds may be relaxed, not narrowed. */
 import { ownValue } from "@vitrine/core";
-import type { Difference } from "../words.ts";
+import type { Difference } from "../types.ts";
 import { one, type Pair } from "./differences.ts";
 import { isMultipleOf } from "./exact-number.ts";
 

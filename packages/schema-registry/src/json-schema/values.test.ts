@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { ValueFault } from "../words.ts";
+import { ValueFault } from "../types.ts";
 import { parseJsonSchema } from "./json-schema.ts";
 import { compilePattern } from "./pattern.ts";
 

@@ -1,7 +1,7 @@
 /** Whether messages of one schema can be read with another. Numbers are what counts on the wire; names are for people. */
 import { type DescField, type DescFile, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { FeatureSet_FieldPresence as Presence } from "@bufbuild/protobuf/wkt";
-import type { Difference } from "../words.ts";
+import type { Difference } from "../types.ts";
 
 /** Types whose bytes mean the same to each other. */
 const ALIKE: ReadonlyMap<ScalarType, string> = new Map([

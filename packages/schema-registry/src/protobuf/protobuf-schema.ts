@@ -9,7 +9,7 @@ import {
   type ResolvedReference,
   type SchemaMatch,
   ValueFault,
-} from "../words.ts";
+} from "../types.ts";
 import { rethrowIfOutOfSteps } from "../budget/bounded.ts";
 import { compile, type CompiledFile, isDescriptor } from "./compile/compile.ts";
 import { validate } from "./compile/validate.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { MemoryRegistry } from "../../test/memory-registry.ts";
-import type { SchemaReference } from "../words.ts";
+import type { SchemaReference } from "../types.ts";
 
 const proto = (body: string) => `syntax = "proto3"; ${body}`;
 const body = (schema: string, references: readonly SchemaReference[] = []) => ({

@@ -14,11 +14,11 @@ import * as schemas from "./schema-routes.ts";
 import * as settings from "./settings-routes.ts";
 import * as subjects from "./subject-routes.ts";
 
-type Verbs = Readonly<Partial<Record<"GET" | "POST" | "PUT" | "DELETE", Route>>>;
+type MethodHandlers = Readonly<Partial<Record<"GET" | "POST" | "PUT" | "DELETE", Route>>>;
 
 const nothing: Route = () => ({});
 
-const ROUTES: readonly (readonly [path: string, verbs: Verbs])[] = [
+const ROUTES: readonly (readonly [path: string, handlers: MethodHandlers])[] = [
   ["/", { GET: nothing, POST: nothing }],
   ["/subjects", { GET: subjects.listSubjects }],
   ["/subjects/:subject", { POST: subjects.findSchema, DELETE: subjects.removeSubject }],
@@ -64,13 +64,13 @@ export async function answerRegistry(
   const isInContext = split[0] === "contexts" && split.length > 2;
   const context = isInContext ? split[1]!.replaceAll(":", "") : ".";
   const parts = isInContext ? split.slice(2) : split;
-  const found = ROUTES.map(([path, verbs]) => ({ names: match(path, parts), verbs })).find(
+  const found = ROUTES.map(([path, handlers]) => ({ names: match(path, parts), handlers })).find(
     ({ names }) => names !== null,
   );
   if (!found) return refused(new Refusal(404, `there is no ${request.path}`));
-  const route = new Map(Object.entries(found.verbs)).get(request.method === "HEAD" ? "GET" : request.method);
+  const route = new Map(Object.entries(found.handlers)).get(request.method === "HEAD" ? "GET" : request.method);
   if (route === undefined)
-    return refused(new Refusal(405, `${request.path} takes ${Object.keys(found.verbs).join(", ")}`));
+    return refused(new Refusal(405, `${request.path} takes ${Object.keys(found.handlers).join(", ")}`));
   const { query, acceptsUnknownProperties, body } = request;
   const call: Call = {
     registry: budgeted(registry, `subject ${found.names?.get("subject") ?? ""}`),

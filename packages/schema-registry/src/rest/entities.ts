@@ -6,7 +6,7 @@ import { guidOf } from "../state/guid.ts";
 import { annotationOf, parseReferences } from "../state/record-value.ts";
 import type { Registry } from "../state/registry.ts";
 import type { SchemaVersion } from "../state/registry-state.ts";
-import { type Annotation, SCHEMA_TYPES, type SchemaContent } from "../words.ts";
+import { type Annotation, SCHEMA_TYPES, type SchemaContent } from "../types.ts";
 
 export interface TellOptions {
   /** A form of the text that the client asked for by name. */

@@ -3,7 +3,7 @@ import { contextOf, hasPrefix, subjectIn } from "../qualified-subject.ts";
 import { Refusal, refusals } from "../refusal.ts";
 import type { Registry } from "../state/registry.ts";
 import type { IdentifiedSchema, SchemaVersion } from "../state/registry-state.ts";
-import { SCHEMA_TYPES } from "../words.ts";
+import { SCHEMA_TYPES } from "../types.ts";
 import { tellContent, tellVersion } from "./entities.ts";
 import { type Call, flag, page, PlainText, type Route } from "./exchange.ts";
 import { isWanted, prefixOf, tellingOf } from "./subject-routes.ts";

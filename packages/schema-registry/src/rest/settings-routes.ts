@@ -9,7 +9,7 @@ import { readSchema } from "../state/register.ts";
 import type { Registry } from "../state/registry.ts";
 import type { SchemaVersion } from "../state/registry-state.ts";
 import { deleteContext } from "../state/remove.ts";
-import { COMPATIBILITY_LEVELS, MODES, type RegistrySettings } from "../words.ts";
+import { COMPATIBILITY_LEVELS, MODES, type RegistrySettings } from "../types.ts";
 import { contentIn } from "./entities.ts";
 import {
   type Call,

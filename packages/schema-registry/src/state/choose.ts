@@ -1,7 +1,7 @@
 /** Settings and modes: of all subjects (null), of a context, of one subject. */
 import { contextOf, nameOf } from "../qualified-subject.ts";
 import { type Refusal, refusals } from "../refusal.ts";
-import type { Mode, RegistrySettings } from "../words.ts";
+import type { Mode, RegistrySettings } from "../types.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
 import type { Registry } from "./registry.ts";
 

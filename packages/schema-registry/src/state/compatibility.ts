@@ -1,5 +1,5 @@
 /** Whether a schema may become the next version, by the level in effect, with a sentence for each hindrance. */
-import type { CompatibilityLevel, Difference, RegistrySettings } from "../words.ts";
+import type { CompatibilityLevel, Difference, RegistrySettings } from "../types.ts";
 import { DIFFERENCES_MAX } from "../error-size.ts";
 import { contextOf } from "../qualified-subject.ts";
 import type { InspectedSchema } from "./inspected-schema.ts";

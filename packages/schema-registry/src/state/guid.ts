@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { stableJson } from "../stable-json.ts";
-import type { SchemaContent } from "../words.ts";
+import type { SchemaContent } from "../types.ts";
 
 const guids = new WeakMap<SchemaContent, string>();
 

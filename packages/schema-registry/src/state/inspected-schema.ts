@@ -2,7 +2,7 @@
 import type { SchemaSource } from "../budget/schema-source.ts";
 import type { Work } from "../budget/schema-work.ts";
 import type { TaskInput, TaskName, TaskOutput } from "../budget/tasks.ts";
-import type { Difference, RegistrySettings, SchemaMatch, SchemaType } from "../words.ts";
+import type { Difference, RegistrySettings, SchemaMatch, SchemaType } from "../types.ts";
 
 /** May throw to abandon the decision. */
 export type RunTask = <Name extends TaskName>(

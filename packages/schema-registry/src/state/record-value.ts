@@ -8,7 +8,7 @@ import {
   SCHEMA_TYPES,
   type SchemaContent,
   type SchemaReference,
-} from "../words.ts";
+} from "../types.ts";
 
 export interface SchemaValue {
   readonly id: number;

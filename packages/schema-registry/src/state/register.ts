@@ -2,7 +2,7 @@
 import { checkSubject, contextOf, DEFAULT_CONTEXT, subjectIn } from "../qualified-subject.ts";
 import { Refusal, refusals } from "../refusal.ts";
 import { stableJson } from "../stable-json.ts";
-import type { SchemaContent, SchemaReference } from "../words.ts";
+import type { SchemaContent, SchemaReference } from "../types.ts";
 import { hindrances } from "./compatibility.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
 import type { InspectedSchema } from "./inspected-schema.ts";

@@ -1,7 +1,7 @@
 /** What the records of `_schemas` say, in their order: loading, following and writing are the same `apply`. */
 import { contextOf, DEFAULT_CONTEXT, subjectIn } from "../qualified-subject.ts";
 import { stableJson } from "../stable-json.ts";
-import type { Mode, RegistrySettings, SchemaContent } from "../words.ts";
+import type { Mode, RegistrySettings, SchemaContent } from "../types.ts";
 import type { RegistryKey } from "./record-key.ts";
 import { parseMode, parseSchema, parseSettings } from "./record-value.ts";
 

@@ -1,6 +1,6 @@
 /** The state with its schemas understood, and the settings in effect: what decisions and answers are made from. */
 import { contextOf, GLOBAL_CONTEXT, subjectIn, wholeContext } from "../qualified-subject.ts";
-import type { Mode, RegistrySettings, ResolvedReference, SchemaContent, SchemaReference } from "../words.ts";
+import type { Mode, RegistrySettings, ResolvedReference, SchemaContent, SchemaReference } from "../types.ts";
 import { runUnbounded } from "../budget/run-steps.ts";
 import { type SchemaSource, schemaSource } from "../budget/schema-source.ts";
 import { guidOf } from "./guid.ts";

@@ -9,7 +9,7 @@ import { kafkaCreateTopic } from "../../rest/kafka-tools.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Drawer } from "../../ui/dialog.tsx";
 import { ShellLines } from "../../ui/shell-lines.tsx";
-import { actionTitle, asItWas, canPutBack } from "./action-words.ts";
+import { actionTitle, asItWas, canPutBack } from "./action-labels.ts";
 
 const recreatable = 3; // lines for more would fill the drawer
 

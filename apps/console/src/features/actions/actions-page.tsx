@@ -16,7 +16,7 @@ import { FilterBar, FilterSearch, FilterSelect } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { ActionDrawer } from "./action-drawer.tsx";
-import { actionSentence, actionTitle, actionWords, softwareInShort } from "./action-words.ts";
+import { actionSentence, actionTitle, actionLabels, softwareInShort } from "./action-labels.ts";
 
 const readAgainMs = 3_000;
 
@@ -67,7 +67,7 @@ export function ActionsPage() {
         <FilterSelect
           label="What was done"
           all="Everything"
-          options={[...actionWords]}
+          options={[...actionLabels]}
           value={type}
           onChange={(next) => change({ action: next })}
           testId="action-filter-type"

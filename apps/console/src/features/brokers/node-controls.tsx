@@ -5,7 +5,7 @@ import { useMayControl } from "../../rest/use-session.ts";
 import { Button } from "../../ui/button.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import type { ProcessAct } from "./process-dialog.tsx";
-import { verbLooks, verbsInBrief, verbsShown, whyNot } from "./verbs.ts";
+import { actionButtons, primaryActions, actionsShown, whyNot } from "./process-actions.ts";
 
 /** The buttons that act on a node's process; each opens the dialog with its preflight. Test ids are `NAME-VERB`. */
 export function NodeControls({
@@ -27,8 +27,8 @@ export function NodeControls({
   const noun = processKind(node);
   return (
     <div className={classNames("flex flex-wrap", isCompact ? "gap-1" : "gap-1.5", className)}>
-      {(isCompact ? verbsInBrief(node.state) : verbsShown(node.state)).map((verb) => {
-        const { label, icon: Icon } = verbLooks[verb];
+      {(isCompact ? primaryActions(node.state) : actionsShown(node.state)).map((verb) => {
+        const { label, icon: Icon } = actionButtons[verb];
         return (
           <Button
             key={verb}

@@ -1,4 +1,4 @@
-import type { NodeFields, PreflightReport, PreflightSeverity, ProcessVerb } from "@vitrine/api";
+import type { NodeFields, PreflightReport, PreflightSeverity, ProcessAction } from "@vitrine/api";
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { LoaderCircle } from "lucide-react";
 import { useState } from "react";
@@ -15,17 +15,17 @@ import { Field } from "../../ui/field.tsx";
 import { Status, toneIcons } from "../../ui/status.tsx";
 import type { Tone } from "../../ui/status.tsx";
 import { MovesTable } from "./moves-table.tsx";
-import { verbLooks } from "./verbs.ts";
+import { actionButtons } from "./process-actions.ts";
 
 export interface ProcessAct {
   readonly node: NodeFields;
-  readonly verb: ProcessVerb;
+  readonly verb: ProcessAction;
 }
 
 /** Before a process is touched: what will move, what would stop accepting writes, what is left of the quorum. */
 export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () => void }) {
   const { node, verb } = act;
-  const { label, does, done, danger } = verbLooks[verb];
+  const { label, does, done, danger } = actionButtons[verb];
   const noun = processKind(node);
   const [typed, setTyped] = useState("");
   // Starting a process that is gone can only bring something back: there is nothing to weigh.

@@ -7,12 +7,12 @@ import { useLiveView, useRows } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Sparkline } from "../../ui/sparkline.tsx";
-import { attributeWords, metricWords, type MetricWords } from "./metric-words.ts";
+import { attributeLabel, metricLabel, type MetricLabel } from "./metric-labels.ts";
 import { ownReport } from "./own-report.ts";
 
 interface Told {
   readonly metric: ClientMetricFields;
-  readonly words: MetricWords;
+  readonly words: MetricLabel;
 }
 
 /** What the client tells of itself, a line and a picture for each number; and how to ask for it where it tells nothing. */
@@ -25,7 +25,7 @@ export function ClientMetrics({ client }: { client: ClientFields }) {
     client,
     rows.map((row) => clientMetricColumns.fields(row)),
   )
-    .map((metric) => ({ metric, words: metricWords(metric.metric) }))
+    .map((metric) => ({ metric, words: metricLabel(metric.metric) }))
     .toSorted(
       (a, b) => a.words.text.localeCompare(b.words.text) || a.metric.attributes.localeCompare(b.metric.attributes),
     );
@@ -59,7 +59,7 @@ function MetricList({ told }: { told: readonly Told[] }) {
           <span className="min-w-0 grow break-words">
             {words.text}
             {metric.attributes !== "" && (
-              <span className="text-ink-3">{` (${attributeWords(metric.attributes)})`}</span>
+              <span className="text-ink-3">{` (${attributeLabel(metric.attributes)})`}</span>
             )}
           </span>
           <Sparkline values={metric.points} width={72} height={18} />

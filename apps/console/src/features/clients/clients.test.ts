@@ -1,6 +1,6 @@
 import type { ClientMetricFields } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { attributeWords, metricWords } from "./metric-words.ts";
+import { attributeLabel, metricLabel } from "./metric-labels.ts";
 import { ownReport } from "./own-report.ts";
 
 const metric = (change: Partial<ClientMetricFields>): ClientMetricFields => ({
@@ -31,16 +31,16 @@ test("of several clients with one id a connection shows the one that told by it,
 });
 
 test("the standard metrics are said in words, whichever client tells them; others keep their name", () => {
-  expect(metricWords("org.apache.kafka.producer.node.request.latency.avg")).toEqual({
+  expect(metricLabel("org.apache.kafka.producer.node.request.latency.avg")).toEqual({
     text: "Time until a broker answers, on average",
     isTime: true,
     isStandard: true,
   });
-  expect(metricWords("org.apache.kafka.producer.batch.size.avg")).toMatchObject({
+  expect(metricLabel("org.apache.kafka.producer.batch.size.avg")).toMatchObject({
     text: "batch size avg",
     isTime: false,
   });
-  expect(["node.id=2", "node_id=node-2", "topic=orders"].map(attributeWords)).toEqual([
+  expect(["node.id=2", "node_id=node-2", "topic=orders"].map(attributeLabel)).toEqual([
     "broker 2",
     "broker 2",
     "topic=orders",

@@ -65,7 +65,7 @@ export function firstLine(trace: string | undefined): string | null {
   return trace?.split("\n", 1)[0] ?? null;
 }
 
-export const stateWords: Readonly<Record<UnitState, readonly [word: string, tone: Tone]>> = {
+export const stateLabels: Readonly<Record<UnitState, readonly [word: string, tone: Tone]>> = {
   RUNNING: ["Running", "good"],
   PAUSED: ["Paused", "note"],
   STOPPED: ["Stopped", "quiet"],

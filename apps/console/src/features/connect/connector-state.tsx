@@ -1,10 +1,10 @@
 import { ownValue } from "@vitrine/core";
 import { Status } from "../../ui/status.tsx";
 import type { UnitState } from "./connect-http.ts";
-import { stateWords } from "./connector-row.ts";
+import { stateLabels } from "./connector-row.ts";
 
 export function ConnectorState({ state, soft = false, testId }: { state: UnitState; soft?: boolean; testId?: string }) {
-  const [word, tone] = ownValue(stateWords, state) ?? [state, "quiet"];
+  const [word, tone] = ownValue(stateLabels, state) ?? [state, "quiet"];
   return (
     <Status tone={tone} soft={soft} {...(testId === undefined ? {} : { testId })}>
       {word}

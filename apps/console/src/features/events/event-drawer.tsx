@@ -7,7 +7,7 @@ import { curl } from "../../rest/curl.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { CommandLine, CopyButton } from "../../ui/command-line.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
-import { typeWords } from "./event-facts.ts";
+import { typeLabels } from "./event-facts.ts";
 
 /** All fields of one event, its cursor, and the URL that leads back to it. */
 export function EventDrawer({
@@ -45,7 +45,7 @@ export function EventDrawer({
     <Drawer
       open
       onClose={onClose}
-      title={typeWords[event.e.type]}
+      title={typeLabels[event.e.type]}
       description={describeEvent(event.e)}
       testId="event-drawer"
     >

@@ -58,7 +58,7 @@ export function toneOf(e: LiveEvent): EventTone {
 }
 
 /** The word of a type. */
-export const typeWords: Record<LiveEventType, string> = {
+export const typeLabels: Record<LiveEventType, string> = {
   leader: "Leader",
   isr: "In-sync set",
   broker: "Broker",

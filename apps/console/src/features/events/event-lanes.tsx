@@ -14,7 +14,7 @@ const labelWidth = 76;
 const footHeight = 20;
 const drawnMax = 2_000; // events looked at; beyond that the oldest are left to the list below
 const leastSpanMs = 60_000;
-const spanWordsPx = 220; // below that the times at both ends have all the room
+const spanLabelPx = 220; // below that the times at both ends have all the room
 const clusterPx = 26; // marks closer than this become one with a count, which stands beside it
 
 const toneColour: Record<EventTone, string> = {
@@ -88,7 +88,7 @@ export function EventLanes({
           <text x={labelWidth + 12} y={height - 6}>
             {formatTime(first, zone)}
           </text>
-          {inner >= spanWordsPx && (
+          {inner >= spanLabelPx && (
             <text x={labelWidth + 12 + inner / 2} y={height - 6} textAnchor="middle">
               {formatDuration(span)}
             </text>

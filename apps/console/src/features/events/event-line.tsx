@@ -5,7 +5,7 @@ import type { LucideIcon } from "lucide-react";
 import { formatTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { classNames } from "../../ui/class-names.ts";
-import { toneOf, typeWords } from "./event-facts.ts";
+import { toneOf, typeLabels } from "./event-facts.ts";
 import type { EventTone } from "./event-facts.ts";
 
 const icons: Record<LiveEvent["type"], LucideIcon> = {
@@ -46,9 +46,9 @@ export function EventLine({ event }: { event: ViewEvent }) {
       <time dateTime={new Date(event.ts).toISOString()} className="mono pt-px text-xs whitespace-nowrap text-ink-3">
         {formatTime(event.ts, zone)}
       </time>
-      <span className="flex items-center gap-1.5 pt-0.5 sm:w-28 sm:shrink-0" title={typeWords[event.e.type]}>
+      <span className="flex items-center gap-1.5 pt-0.5 sm:w-28 sm:shrink-0" title={typeLabels[event.e.type]}>
         <EventIcon e={event.e} />
-        <span className="hidden text-xs text-ink-2 sm:inline">{typeWords[event.e.type]}</span>
+        <span className="hidden text-xs text-ink-2 sm:inline">{typeLabels[event.e.type]}</span>
       </span>
       <span className="min-w-0 flex-1 break-words text-ink">{describeEvent(event.e)}</span>
     </div>

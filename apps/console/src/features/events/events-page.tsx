@@ -20,7 +20,7 @@ import { useHeld } from "../../ui/use-held.ts";
 import { wholeNumber } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { EventDrawer } from "./event-drawer.tsx";
-import { nodesOf, passes, subjectOf, typeWords } from "./event-facts.ts";
+import { nodesOf, passes, subjectOf, typeLabels } from "./event-facts.ts";
 import { EventLanes } from "./event-lanes.tsx";
 import { EventIcon } from "./event-line.tsx";
 import { foldEvents, type FoldedEvents } from "./folded-events.ts";
@@ -93,7 +93,7 @@ export function EventsPage() {
         <FilterSelect
           label="Type"
           all="Every type"
-          options={LIVE_EVENT_TYPES.map((known) => [known, typeWords[known]])}
+          options={LIVE_EVENT_TYPES.map((known) => [known, typeLabels[known]])}
           value={type ?? ""}
           onChange={(known) => change({ type: known })}
           testId="event-filter-type"
@@ -217,7 +217,7 @@ const columns: readonly Column<EventRow>[] = [
     cell: ({ e }) => (
       <span className="inline-flex items-center gap-1.5 align-middle">
         <EventIcon e={e} />
-        <span className="text-ink-2">{typeWords[e.type]}</span>
+        <span className="text-ink-2">{typeLabels[e.type]}</span>
       </span>
     ),
   },
@@ -225,7 +225,7 @@ const columns: readonly Column<EventRow>[] = [
     id: "what",
     header: "What happened",
     min: 150,
-    wish: 560,
+    preferred: 560,
     grow: 1,
     cell: ({ e, folded: many }) =>
       many === undefined ? (

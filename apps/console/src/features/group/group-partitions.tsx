@@ -16,7 +16,7 @@ import type { SortableColumn } from "../../ui/use-row-order.ts";
 import { parseSorting, stringifySorting } from "../../url/search.ts";
 import type { Sorting } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
-import { verdictTones, verdictWords } from "../groups/group-state.tsx";
+import { verdictTones, verdictLabels } from "../groups/group-state.tsx";
 import { behindOf, lagShare } from "./lag-share.ts";
 import { MemberMark } from "./member-mark.tsx";
 
@@ -274,7 +274,7 @@ const columns: readonly Column<PartitionCell>[] = [
     priority: 2,
     cell: (partition) => (
       <span data-testid={`${idOf(partition)}-verdict`} data-verdict={partition.verdict}>
-        <Status tone={verdictTones[partition.verdict]}>{verdictWords[partition.verdict]}</Status>
+        <Status tone={verdictTones[partition.verdict]}>{verdictLabels[partition.verdict]}</Status>
       </span>
     ),
   },

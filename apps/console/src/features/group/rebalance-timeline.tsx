@@ -12,7 +12,7 @@ import type { Rebalance, StateStretch } from "./rebalances.ts";
 
 const shownRounds = 20;
 const shownEvents = 50;
-const wordShare = 0.08; // of the band; below that a state has no room for its word
+const labelShare = 0.08; // of the band; below that a state has no room for its word
 
 const stateColours: Record<GroupState, string> = {
   Stable: "var(--g-green)",
@@ -86,7 +86,7 @@ function StateBand({ stretches }: { stretches: readonly StateStretch[] }) {
             className="min-w-[3px] overflow-hidden border-t-4 bg-raised px-1 text-2xs leading-5 text-ellipsis whitespace-nowrap text-ink-2"
             style={{ flexGrow: (toTs - fromTs) / span, flexBasis: 0, borderColor: stateColours[state] }}
           >
-            {(toTs - fromTs) / span > wordShare && stateLooks[state].label}
+            {(toTs - fromTs) / span > labelShare && stateLooks[state].label}
           </span>
         ))}
       </div>

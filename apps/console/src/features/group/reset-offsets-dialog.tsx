@@ -22,7 +22,7 @@ import { oneOf } from "../../url/search.ts";
 import { blankReset, checkReset, resetBody, resetCommand, resetTargets, understoodReset } from "./reset-request.ts";
 import type { ResetForm, ResetTarget } from "./reset-request.ts";
 
-const targetWords: Record<ResetTarget, { readonly option: string; readonly label: string; readonly example: string }> =
+const targetLabels: Record<ResetTarget, { readonly option: string; readonly label: string; readonly example: string }> =
   {
     earliest: { option: "The earliest record", label: "", example: "" },
     latest: { option: "The end: skip all that is there", label: "", example: "" },
@@ -98,7 +98,7 @@ export function ResetOffsetsDialog({
         : apply.isPending
           ? "They are being reset."
           : null);
-  const value = targetWords[form.target];
+  const value = targetLabels[form.target];
   return (
     <Dialog
       open
@@ -147,7 +147,7 @@ export function ResetOffsetsDialog({
               >
                 {resetTargets.map((target) => (
                   <option key={target} value={target}>
-                    {targetWords[target].option}
+                    {targetLabels[target].option}
                   </option>
                 ))}
               </select>

@@ -1,5 +1,5 @@
 import type { ResetOffsetsBody } from "@vitrine/api";
-import { MOMENT_EXAMPLES, momentInWords, parseMoment, type TypedAt } from "../../format/moment.ts";
+import { MOMENT_EXAMPLES, describeMoment, parseMoment, type TypedAt } from "../../format/moment.ts";
 import { parsePartitions } from "../../format/partition-numbers.ts";
 import { durationFault, parseDuration } from "../../format/quantities.ts";
 import { formatDuration } from "../../format/time.ts";
@@ -62,7 +62,7 @@ function valueFault({ target, value, at }: ResetForm): string | null {
 /** What was understood of a time or a duration, for the person who typed it; null where there is nothing to say. */
 export function understoodReset({ target, value, at }: ResetForm): string | null {
   const timeMs = target === "time" ? parseMoment(value, at) : null;
-  if (timeMs !== null) return momentInWords(timeMs, at);
+  if (timeMs !== null) return describeMoment(timeMs, at);
   const backMs = target === "back" ? parseDuration(value) : null;
   return backMs === null || backMs <= 0 ? null : `${formatDuration(backMs)} back from now`;
 }

@@ -61,7 +61,7 @@ export function GroupStateBadge({
 export const levelTones: Record<VerdictLevel, Tone> = { ok: "good", warning: "warn", critical: "bad" };
 
 /** A verdict in one word, where the sentence has no room. */
-export const verdictWords: Record<GroupVerdictKind, string> = {
+export const verdictLabels: Record<GroupVerdictKind, string> = {
   caught_up: "caught up",
   idle: "idle",
   draining: "draining",

@@ -5,7 +5,7 @@ import { formatTime } from "../../format/time.ts";
 import { useEvents } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { http } from "../../rest/http.ts";
-import { departureInWords, lastDeparture } from "./leader-moves.ts";
+import { describeDeparture, lastDeparture } from "./leader-moves.ts";
 import { lostRecords } from "./lost-records.ts";
 
 /** More are not asked for: then nothing is said of records. */
@@ -57,7 +57,7 @@ export function DepartureLine({
       ) : (
         <>
           <span className="font-medium" data-lost={lost.data ?? ""}>
-            {departureInWords(departure, lost.data ?? null)}
+            {describeDeparture(departure, lost.data ?? null)}
           </span>
           <span className="text-xs text-ink-3 num">{formatTime(departure.sinceMs, zone)}</span>
           {lost.data !== undefined && (

@@ -57,7 +57,7 @@ const whatHappened: Partial<Record<NodeState, string>> = {
 };
 
 /** The one line to read after a departure. It says nothing that was not measured. */
-export function departureInWords({ node, state, moves, tookMs }: Departure, lost: LostRecords): string {
+export function describeDeparture({ node, state, moves, tookMs }: Departure, lost: LostRecords): string {
   const moved = moves.filter(({ leader }) => leader >= 0).length;
   const leaderless = moves.length - moved;
   const parts: string[] = [];
@@ -67,12 +67,12 @@ export function departureInWords({ node, state, moves, tookMs }: Departure, lost
   }
   if (leaderless > 0) parts.push(`${plural(leaderless, "partition")} without a leader`);
   if (parts.length === 0) parts.push("no leader has moved");
-  if (moved > 0 && lost !== null) parts.push(lossInWords(lost));
+  if (moved > 0 && lost !== null) parts.push(describeLoss(lost));
   return `Broker ${node} ${whatHappened[state] ?? state}: ${parts.join(", ")}`;
 }
 
 /** Only offsets below the high watermark are compared. The old leader may have acknowledged more with acks=1. */
-function lossInWords(lost: number): string {
+function describeLoss(lost: number): string {
   if (lost > 0) return `at least ${plural(lost, "record")} lost below the high watermark`;
   return "high watermarks held; acks=1 writes above them may be lost";
 }

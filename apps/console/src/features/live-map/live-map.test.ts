@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { laneX } from "../../lanes/lane-window.ts";
 import { LaneGlide } from "./lane-glide.ts";
 import { laneOf } from "./lane-positions.ts";
-import { departureInWords, lastDeparture } from "./leader-moves.ts";
+import { describeDeparture, lastDeparture } from "./leader-moves.ts";
 import { lostRecords, startOfEpoch } from "./lost-records.ts";
 import { laneHeight, lanesInSight, mapColumns } from "./map-columns.ts";
 import { ReadableEnds } from "./readable-ends.ts";
@@ -154,26 +154,26 @@ describe("when a process goes", () => {
       told(4_130, move(2, 1, 3)),
     ];
     const departure = lastDeparture(events)!;
-    expect(departureInWords(departure, null)).toBe("Broker 2 went down: 2 leaders moved in 140 ms");
-    expect(departureInWords(departure, 0)).toBe(
+    expect(describeDeparture(departure, null)).toBe("Broker 2 went down: 2 leaders moved in 140 ms");
+    expect(describeDeparture(departure, 0)).toBe(
       "Broker 2 went down: 2 leaders moved in 140 ms, high watermarks held; acks=1 writes above them may be lost",
     );
-    expect(departureInWords(departure, 3)).toContain("at least 3 records lost");
+    expect(describeDeparture(departure, 3)).toContain("at least 3 records lost");
     expect(lastDeparture([])).toBeNull();
   });
 
   test("a stop begins when it is asked for, and an earlier end is another one", () => {
     const earlier = [went(1_000, "down"), told(1_010, move(5)), went(3_000, "online")];
     const events = [...earlier, went(9_000, "stopping"), told(9_040, move(0)), went(9_400, "stopped")];
-    expect(departureInWords(lastDeparture(events)!, null)).toBe("Broker 2 stopped: 1 leader moved in 40 ms");
+    expect(describeDeparture(lastDeparture(events)!, null)).toBe("Broker 2 stopped: 1 leader moved in 40 ms");
   });
 
   test("what the leaders did before the end was told counts; what nobody can lead is said", () => {
     const events = [told(3_995, move(0)), told(3_995, move(1, -1)), went(4_000, "down")];
-    expect(departureInWords(lastDeparture(events)!, null)).toBe(
+    expect(describeDeparture(lastDeparture(events)!, null)).toBe(
       "Broker 2 went down: 1 leader moved at once, 1 partition without a leader",
     );
-    expect(departureInWords(lastDeparture([went(4_000, "down")])!, null)).toBe(
+    expect(describeDeparture(lastDeparture([went(4_000, "down")])!, null)).toBe(
       "Broker 2 went down: no leader has moved",
     );
   });

@@ -2,7 +2,7 @@ import { maskOf, partitionColumns } from "@vitrine/api";
 import { expect, test } from "vitest";
 import type { TraceStage } from "../../rest/trace-record.ts";
 import { offsetPicture } from "./offset-cells.ts";
-import { inOrder, stageInWords } from "./trace-stages.ts";
+import { inOrder, describeStage } from "./trace-stages.ts";
 
 function partition({
   leo,
@@ -65,7 +65,7 @@ test("stages stand in the order of time, and a delivery names its group where on
     { stage: "committed", ms: 10, client_id: "b", group: "x" },
     { stage: "committed", ms: 11, client_id: "b", group: "y" },
   ];
-  const words = inOrder(stages.toReversed()).map((stage) => stageInWords(stage, stages, 1));
+  const words = inOrder(stages.toReversed()).map((stage) => describeStage(stage, stages, 1));
   expect(words.slice(1, 4)).toEqual([
     "On the disk of broker 2",
     "The high watermark has passed it",

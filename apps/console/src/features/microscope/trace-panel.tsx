@@ -8,7 +8,7 @@ import type { TraceStage, TraceState } from "../../rest/trace-record.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { inOrder, stageInWords } from "./trace-stages.ts";
+import { inOrder, describeStage } from "./trace-stages.ts";
 
 interface Trace {
   readonly state: TraceState | null;
@@ -83,7 +83,7 @@ export function TracePanel({ topic, partition, leader }: { topic: string; partit
     >
       <div className="flex flex-col gap-3">
         <p role="status" className="text-sm text-ink-2" data-testid="trace-state" data-state={state?.state ?? "idle"}>
-          {trace.fault ?? stateInWords(state, { isRunning, hasCome: stages.length > 0 })}
+          {trace.fault ?? describeState(state, { isRunning, hasCome: stages.length > 0 })}
         </p>
         {stages.length > 0 && (
           <ol className="flex flex-col">
@@ -97,8 +97,8 @@ export function TracePanel({ topic, partition, leader }: { topic: string; partit
                 className="grid grid-cols-[5.5rem_1fr] items-center gap-x-3 border-b border-line py-1 text-sm last:border-b-0 sm:grid-cols-[5.5rem_minmax(0,1fr)_minmax(0,1fr)]"
               >
                 <span className="text-right font-medium num">{inMilliseconds(stage.ms)}</span>
-                <span className="min-w-0 truncate" title={stageInWords(stage, stages, leader)}>
-                  {stageInWords(stage, stages, leader)}
+                <span className="min-w-0 truncate" title={describeStage(stage, stages, leader)}>
+                  {describeStage(stage, stages, leader)}
                 </span>
                 <span aria-hidden className="hidden h-1.5 rounded bg-hover sm:block">
                   <span
@@ -119,7 +119,7 @@ export function TracePanel({ topic, partition, leader }: { topic: string; partit
   );
 }
 
-function stateInWords(
+function describeState(
   state: TraceState | null,
   { isRunning, hasCome }: { readonly isRunning: boolean; readonly hasCome: boolean },
 ): string {

@@ -19,7 +19,7 @@ export function groupOf({ client_id: client }: TraceStage, stages: readonly Trac
 }
 
 /** A stage as a sentence. */
-export function stageInWords(stage: TraceStage, stages: readonly TraceStage[], leader: number | null): string {
+export function describeStage(stage: TraceStage, stages: readonly TraceStage[], leader: number | null): string {
   switch (stage.stage) {
     case "received":
       return "The leader has the whole request";

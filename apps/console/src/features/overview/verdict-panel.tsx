@@ -36,7 +36,7 @@ export function VerdictPanel() {
 }
 
 /** Where a cause says what the verdict says already, a word is enough to lead there. */
-const kindWords: Record<VerdictCause["kind"], string> = {
+const kindLabels: Record<VerdictCause["kind"], string> = {
   "no-quorum": "Quorum",
   offline: "Topics without a leader",
   "below-min-isr": "Topics that refuse writes",
@@ -64,7 +64,7 @@ function CauseLink({ cause, id, verdict }: { cause: VerdictCause; id: string; ve
       data-kind={cause.kind}
       className="link inline-flex min-h-6 items-center gap-1 text-sm"
     >
-      {cause.text === verdict ? kindWords[cause.kind] : cause.text}
+      {cause.text === verdict ? kindLabels[cause.kind] : cause.text}
       <ArrowRight aria-hidden size={13} className="shrink-0" />
     </Link>
   );

@@ -23,7 +23,7 @@ export function stopsOf(history: Pick<HistoryReply, "data" | "quorum_losses"> | 
     at: step.at,
     ts: step.ts,
     address: String(step.at),
-    text: stepInWords(step),
+    text: describeStep(step),
   }));
   const losses = history.quorum_losses
     .filter(({ from, to }) => (to ?? nowMs) - from > electionMs)
@@ -50,7 +50,7 @@ export function addressOf(stops: readonly Stop[], place: number): string {
 }
 
 /** What a step changed, in a sentence or two. */
-export function stepInWords({ events, changes }: HistoryStep): string {
+export function describeStep({ events, changes }: HistoryStep): string {
   const first = events[0]?.text ?? "";
   return changes === 1 ? first : `${first}, and ${plural(changes - 1, "more change")}`;
 }

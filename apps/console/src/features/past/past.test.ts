@@ -1,7 +1,7 @@
 import type { HistoryStep } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { isMoment } from "../../live/moment.ts";
-import { addressOf, placeOf, stepInWords, stopsOf } from "./moments.ts";
+import { addressOf, placeOf, describeStep, stopsOf } from "./moments.ts";
 
 const text = "Topic a was created: 1 partition, replication factor 1";
 const created = {
@@ -21,7 +21,7 @@ test("from any moment the steps lead to the change before and after, and beyond 
   expect([9, 10, 13, 14, 25].map((offset) => placeOf(steps, momentAt(offset)))).toEqual([-1, 0, 0, 1, 2]);
   expect(placeOf(steps, null)).toBe(3);
   expect([-1, 0, 1, 2, 3].map((place) => addressOf(steps, place))).toEqual(["10", "10", "14", "20", "now"]);
-  expect(stepInWords(data[0]!)).toBe(`${text}, and 2 more changes`);
+  expect(describeStep(data[0]!)).toBe(`${text}, and 2 more changes`);
 });
 
 test("a loss of the quorum is a stop between two changes; an ordinary election is not", () => {

@@ -5,7 +5,7 @@ import { Field } from "../../ui/field.tsx";
 import { TopicScopeFields } from "../../ui/topic-scope-fields.tsx";
 import { understoodThrottle, type Goal, type GoalErrors, type GoalForm } from "./goal.ts";
 
-const goalWords: readonly (readonly [Goal, string])[] = [
+const goalLabels: readonly (readonly [Goal, string])[] = [
   ["spread", "Spread evenly over all brokers"],
   ["empty", "Take everything off a broker"],
   ["replication", "Change the replication factor"],
@@ -36,7 +36,7 @@ export function GoalFields({
             onChange={(event) => onChange({ goal: event.target.value, fewer: undefined })}
             data-testid="reassign-goal"
           >
-            {goalWords.map(([goal, words]) => (
+            {goalLabels.map(([goal, words]) => (
               <option key={goal} value={goal}>
                 {words}
               </option>

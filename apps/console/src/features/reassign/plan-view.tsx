@@ -28,7 +28,7 @@ export function PlanView({ plan }: { plan: ReassignmentPlan }) {
         <ul className="flex flex-col gap-1.5 rounded-md bg-warn-soft px-3 py-2.5 text-sm" aria-label="At risk">
           {risks.map(({ kind, text: risk }) => (
             <li key={kind} data-testid={`reassign-risk-${kind}`} className="flex gap-2">
-              <Status tone="warn">{riskWords[kind]}</Status>
+              <Status tone="warn">{riskLabels[kind]}</Status>
               <span className="text-ink">{risk}</span>
             </li>
           ))}
@@ -52,7 +52,7 @@ export function PlanView({ plan }: { plan: ReassignmentPlan }) {
   );
 }
 
-const riskWords: Record<ReassignmentPlan["effect"]["risks"][number]["kind"], string> = {
+const riskLabels: Record<ReassignmentPlan["effect"]["risks"][number]["kind"], string> = {
   "disk-full": "Disk",
   "fewer-replicas": "Fewer replicas",
   "single-copy": "One copy",

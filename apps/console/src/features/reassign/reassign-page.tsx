@@ -41,11 +41,11 @@ export function ReassignPage() {
   });
   const shown = plan.isError || body === null ? undefined : plan.data;
   const throttle = throttleOf(form.throttle);
-  const wish = throttle === null ? {} : { throttle };
+  const preferred = throttle === null ? {} : { throttle };
   const start = useAct({
     refresh: ["reassignments"],
     // The plan itself, so that what was shown is what is done, or nothing.
-    act: () => http.reassign({ version: 1, partitions: shown?.partitions ?? [], ...wish }, { dryRun: false }),
+    act: () => http.reassign({ version: 1, partitions: shown?.partitions ?? [], ...preferred }, { dryRun: false }),
     done: ({ partitions }) => `${plural(partitions.length, "partition")} on the way`,
     onDone: () => void plan.refetch(),
   });
@@ -86,7 +86,7 @@ export function ReassignPage() {
           {body !== null && (
             <>
               <CommandLine
-                command={curl({ method: "POST", path: "/reassignments", json: { ...body, ...wish } })}
+                command={curl({ method: "POST", path: "/reassignments", json: { ...body, ...preferred } })}
                 label="The same from a shell; with ?dry_run=1 it only plans"
                 testId="reassign-curl"
               />

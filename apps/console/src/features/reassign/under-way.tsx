@@ -59,7 +59,7 @@ export function UnderWay({ answer }: { answer: UseQueryResult<ReassignmentsUnder
         {isMoving ? (
           <>
             <p className="text-sm num" data-testid="reassign-left">
-              {leftWords(data)}
+              {remainingLabel(data)}
             </p>
             <div className="overflow-hidden rounded-md border border-line">
               <DataTable
@@ -89,7 +89,7 @@ export function UnderWay({ answer }: { answer: UseQueryResult<ReassignmentsUnder
   );
 }
 
-function leftWords({
+function remainingLabel({
   bytes_left: bytes,
   bytes_per_second: rate,
   seconds_left: seconds,

@@ -16,7 +16,7 @@ import { CommandLine } from "../../ui/command-line.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { Field } from "../../ui/field.tsx";
 import { ReferenceFields } from "./reference-fields.tsx";
-import { typeWords } from "./schema-words.ts";
+import { typeLabels } from "./schema-labels.ts";
 
 const formats: Readonly<Record<SchemaType, { readonly example: string; readonly referenceName: string }>> = {
   AVRO: {
@@ -109,7 +109,7 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
                 }}
                 data-testid="schema-create-type"
               >
-                {Object.entries(typeWords).map(([type, label]) => (
+                {Object.entries(typeLabels).map(([type, label]) => (
                   <option key={type} value={type}>
                     {label}
                   </option>

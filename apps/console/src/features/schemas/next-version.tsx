@@ -9,7 +9,7 @@ import { CommandLine } from "../../ui/command-line.tsx";
 import { Field } from "../../ui/field.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
-import { schemaText } from "./schema-words.ts";
+import { schemaText } from "./schema-labels.ts";
 
 /** A draft of the next version: checked for compatibility before it is registered. */
 export function NextVersion({ latest, level }: { latest: SchemaVersion; level: string }) {

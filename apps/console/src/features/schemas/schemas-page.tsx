@@ -17,7 +17,7 @@ import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { CompatibilityDialog, useOwnConfig } from "./compatibility-dialog.tsx";
 import { CreateSchemaDialog } from "./create-schema-dialog.tsx";
-import { schemaText, typeWords } from "./schema-words.ts";
+import { schemaText, typeLabels } from "./schema-labels.ts";
 
 const readAgainMs = 5_000;
 
@@ -122,7 +122,7 @@ const columns: readonly Column<SchemaVersion>[] = [
     grow: 1,
     cell: (row) => <span title={row.subject}>{row.subject}</span>,
   },
-  { id: "type", header: "Type", min: 96, priority: 1, cell: (row) => typeWords[row.schemaType ?? "AVRO"] },
+  { id: "type", header: "Type", min: 96, priority: 1, cell: (row) => typeLabels[row.schemaType ?? "AVRO"] },
   { id: "version", header: "Version", min: 64, align: "end", cell: (row) => row.version },
   { id: "id", header: "Id", min: 48, align: "end", priority: 2, cell: (row) => row.id },
   {

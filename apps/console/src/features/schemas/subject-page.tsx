@@ -15,7 +15,7 @@ import { CompatibilityDialog } from "./compatibility-dialog.tsx";
 import { DeleteSchemaDialog } from "./delete-schema-dialog.tsx";
 import { NextVersion } from "./next-version.tsx";
 import { SchemaDiff } from "./schema-diff.tsx";
-import { schemaText, topicOf, typeWords } from "./schema-words.ts";
+import { schemaText, topicOf, typeLabels } from "./schema-labels.ts";
 
 /** One subject: what its versions say, what changed between two of them, and what may come next. */
 export function SubjectPage() {
@@ -76,7 +76,7 @@ export function SubjectPage() {
         <>
           <Panel>
             <dl className="grid grid-cols-2 gap-4 sm:grid-cols-5">
-              <Fact label="Type">{typeWords[latest.schemaType ?? "AVRO"]}</Fact>
+              <Fact label="Type">{typeLabels[latest.schemaType ?? "AVRO"]}</Fact>
               <Fact label="Versions" testId="schema-versions">
                 {versions.data!.length}
               </Fact>

@@ -1,6 +1,6 @@
 import type { ConfigEntry } from "@vitrine/api";
-import { leadingSettings } from "../../format/setting-words.ts";
-import type { TopicFacts } from "../../format/setting-words.ts";
+import { leadingSettings } from "../../format/setting-labels.ts";
+import type { TopicFacts } from "../../format/setting-labels.ts";
 import { readableSetting } from "../../format/settings.ts";
 import { Button } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";

@@ -9,7 +9,7 @@ import { Button } from "../../ui/button.tsx";
 import { useViewState } from "../../url/use-search.ts";
 
 /** Without an index a whole partition may have to be looked through. */
-const PATIENCE_MS = 60_000;
+const WAIT_TIMEOUT_MS = 60_000;
 
 const DIRECTIONS = {
   back: { label: "Previous", testId: "record-key-previous", none: "It is the first record with this key." },
@@ -30,7 +30,7 @@ export function SameKey({ topic, record, text }: { topic: string; record: TailRe
     setFault(null);
     try {
       const place = { topic, key: text, partition, offset };
-      const found = await nextOfKey(place, direction, AbortSignal.timeout(PATIENCE_MS));
+      const found = await nextOfKey(place, direction, AbortSignal.timeout(WAIT_TIMEOUT_MS));
       if (found === null) setEnds((known) => [...known, direction]);
       else change({ record: recordKey(found) });
     } catch (error) {

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "react";
-import { MOMENT_EXAMPLES, momentInWords, parseMoment, type TypedAt } from "../../format/moment.ts";
+import { MOMENT_EXAMPLES, describeMoment, parseMoment, type TypedAt } from "../../format/moment.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import type { SearchRange } from "../../rest/search-records.ts";
 import { Button } from "../../ui/button.tsx";
@@ -48,7 +48,7 @@ export function useStartForm(start: Start, { partition, untilMs }: SearchRange) 
           p: kind === "offset" ? (p ?? "0") : p,
         };
   const understood = [next, end]
-    .flatMap((one) => (one?.kind === "time" ? momentInWords(one.timeMs, at) : []))
+    .flatMap((one) => (one?.kind === "time" ? describeMoment(one.timeMs, at) : []))
     .join(" to ");
   return { fields, setFields, change, fault, understood, p };
 }

@@ -77,7 +77,7 @@ export function useTopicSearch(question: Search) {
         rate,
         end: known.end ?? end,
       }));
-      if (problem !== undefined) failed(wordsOf(problem));
+      if (problem !== undefined) failed(errorMessageOf(problem));
     };
     const found = (records: readonly TailRecord[]) =>
       setSearch((known) => {
@@ -109,6 +109,6 @@ export function useTopicSearch(question: Search) {
   return { search, stop, goOn };
 }
 
-function wordsOf({ title, detail }: Problem): { title: string; text: string } {
+function errorMessageOf({ title, detail }: Problem): { title: string; text: string } {
   return { title, text: detail ?? "" };
 }

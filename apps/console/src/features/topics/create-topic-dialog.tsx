@@ -4,7 +4,7 @@ import type { FormEvent } from "react";
 import { useMemo, useState } from "react";
 import { toast } from "sonner";
 import { useClusterInfo, useRowKeys } from "../../live/selectors.ts";
-import { leadingSetting } from "../../format/setting-words.ts";
+import { leadingSetting } from "../../format/setting-labels.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
@@ -15,7 +15,7 @@ import { Button } from "../../ui/button.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { Field } from "../../ui/field.tsx";
 import { ShellLines } from "../../ui/shell-lines.tsx";
-import { blankTopic, checkNewTopic, newSettingInWords, newTopicBody } from "./new-topic.ts";
+import { blankTopic, checkNewTopic, describeNewSetting, newTopicBody } from "./new-topic.ts";
 import type { NewTopic } from "./new-topic.ts";
 import { useTopicDefaults } from "./topic-defaults.ts";
 
@@ -38,7 +38,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
     path: `/topics/${form.name || "NAME"}`,
     ...(Object.keys(body).length === 0 ? {} : { json: body }),
   });
-  const words = (name: string, typed: string) => newSettingInWords(name, typed, { defaults, form });
+  const words = (name: string, typed: string) => describeNewSetting(name, typed, { defaults, form });
   const create = useMutation({
     mutationFn: () => http.createTopic(form.name, body),
     onSuccess: () => {

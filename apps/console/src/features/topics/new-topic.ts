@@ -1,6 +1,6 @@
 import { checkTopicName, metricTopicName } from "@vitrine/core";
 import { durationFault, parseDuration, parseSize } from "../../format/quantities.ts";
-import { leadingSetting, settingFault, settingValue } from "../../format/setting-words.ts";
+import { leadingSetting, settingFault, settingValue } from "../../format/setting-labels.ts";
 
 /** What the form holds, as typed. */
 export interface NewTopic {
@@ -49,7 +49,7 @@ export function checkNewTopic(form: NewTopic, known: { brokers: number; topics: 
 }
 
 /** What a setting will be, in a sentence: what was typed, else the default where that is known. */
-export function newSettingInWords(
+export function describeNewSetting(
   name: string,
   typed: string,
   { defaults, form }: { defaults: ReadonlyMap<string, string>; form: NewTopic },

@@ -13,7 +13,7 @@ export type Abortable =
 
 /** Before a transaction is ended for somebody else: what that does, by the server's word. */
 export function AbortDialog({ what, onClose }: { what: Abortable; onClose: () => void }) {
-  const { name, noun, path, title } = wordsOf(what);
+  const { name, noun, path, title } = errorMessageOf(what);
   const preview = useQuery({
     queryKey: ["abort", path],
     queryFn: () => abort(what, true),
@@ -60,7 +60,7 @@ function abort(what: Abortable, dryRun: boolean): Promise<AbortTransactionReply 
     : http.abortHanging(what.topic, what.partition, what.producer, { dryRun });
 }
 
-function wordsOf(what: Abortable): { name: string; noun: string; path: string; title: string } {
+function errorMessageOf(what: Abortable): { name: string; noun: string; path: string; title: string } {
   if (what.kind === "transaction")
     return {
       name: what.id,

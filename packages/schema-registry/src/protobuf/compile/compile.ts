@@ -1,7 +1,7 @@
 /** Compiles a schema and its references into linked descriptors, as protoc does. */
 import { create, createFileRegistry, type DescFile, type FileRegistry, fromBinary } from "@bufbuild/protobuf";
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
-import type { ResolvedReference } from "../../words.ts";
+import type { ResolvedReference } from "../../types.ts";
 import { allMessages, isMapEntry } from "../descriptors.ts";
 import { parseProto, type SourceFile } from "../source/parse.ts";
 import { ProtoError, type Report } from "../source/tokens.ts";

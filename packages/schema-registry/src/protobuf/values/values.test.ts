@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ValueFault } from "../../words.ts";
+import { ValueFault } from "../../types.ts";
 import { parseProtobufSchema, type ProtobufSchema } from "../protobuf-schema.ts";
 
 const imports = ["any", "duration", "struct", "timestamp"].map((name) => `import "google/protobuf/${name}.proto";`);

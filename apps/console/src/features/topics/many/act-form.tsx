@@ -1,5 +1,5 @@
 import type { TopicFields } from "@vitrine/api";
-import { leadingSettings, settingFault, settingValue } from "../../../format/setting-words.ts";
+import { leadingSettings, settingFault, settingValue } from "../../../format/setting-labels.ts";
 import { Field } from "../../../ui/field.tsx";
 import { SettingInput } from "../../../ui/setting-input.tsx";
 import { wholeNumber } from "../../../url/search.ts";

@@ -1,5 +1,5 @@
 /** Sentences for people about connections; the shape of the broker's journal. */
-export type Journal = (
+export type Logger = (
   level: "debug" | "info" | "warn" | "error",
   message: string,
   fields?: Record<string, unknown>,

@@ -19,7 +19,7 @@ export interface RawRecord {
   readonly headers: readonly RawHeader[];
 }
 
-export interface RecordPack {
+export interface EncodedRecords {
   readonly count: number;
   /** Each topic once. */
   readonly topics: readonly string[];
@@ -28,10 +28,10 @@ export interface RecordPack {
   /** Per record: topic, partition, offset, timestamp, sizes of key and value (-1: none), number of headers. */
   readonly numbers: Float64Array;
   /** Of all records, one after the other; most have none. */
-  readonly headers: readonly PackedHeader[];
+  readonly headers: readonly EncodedHeader[];
 }
 
-interface PackedHeader {
+interface EncodedHeader {
   readonly key: string;
   /** Of its value; -1: none. */
   readonly size: number;
@@ -40,11 +40,11 @@ interface PackedHeader {
 const NUMBERS = 7;
 const NONE: readonly RawHeader[] = [];
 
-export function packRecords(records: readonly RawRecord[]): RecordPack {
+export function encodeForTransfer(records: readonly RawRecord[]): EncodedRecords {
   const bytes = new Uint8Array(sizeOf(records));
   const numbers = new Float64Array(records.length * NUMBERS);
   const topics = new Map<string, number>();
-  const headers: PackedHeader[] = [];
+  const headers: EncodedHeader[] = [];
   let at = 0;
   const put = (part: Uint8Array | null): number => {
     if (part === null) return -1;
@@ -77,12 +77,12 @@ function sizeOf(records: readonly RawRecord[]): number {
   return size;
 }
 
-export function transferOf({ bytes, numbers }: RecordPack): readonly Transferable[] {
+export function transferOf({ bytes, numbers }: EncodedRecords): readonly Transferable[] {
   return [bytes.buffer as ArrayBuffer, numbers.buffer as ArrayBuffer];
 }
 
 /** All bytes are views into the pack's. */
-export function unpackRecords({ count, topics, bytes, numbers, headers }: RecordPack): RawRecord[] {
+export function decodeTransferred({ count, topics, bytes, numbers, headers }: EncodedRecords): RawRecord[] {
   let at = 0;
   let header = 0;
   const take = (size: number): Uint8Array | null => {

@@ -1,27 +1,27 @@
-import { PROCESS_VERBS } from "@vitrine/api";
+import { PROCESS_ACTIONS } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { readFromChild } from "./control-messages.ts";
-import { unsupportedOn, verbConflict, verbsIn } from "./verbs.ts";
+import { unsupportedOn, actionConflict, actionsAllowedIn } from "./process-actions.ts";
 
 test("a frozen process can be woken, killed or started anew, an exited one only started", () => {
-  expect(verbsIn("frozen", "linux")).toEqual(["unfreeze", "kill", "restart"]);
-  expect(verbsIn("exited", "linux")).toEqual(["restart"]);
+  expect(actionsAllowedIn("frozen", "linux")).toEqual(["unfreeze", "kill", "restart"]);
+  expect(actionsAllowedIn("exited", "linux")).toEqual(["restart"]);
 });
 
 test("Windows says why it cannot freeze", () => {
-  expect(verbsIn("running", "win32")).toEqual(["stop", "kill", "restart", "isolate"]);
+  expect(actionsAllowedIn("running", "win32")).toEqual(["stop", "kill", "restart", "isolate"]);
   expect(unsupportedOn("win32").freeze).toContain("no signal that stops a process");
 });
 
 test("a verb out of place is answered with what is possible", () => {
-  expect(verbConflict("kill", "running", "broker 2")).toBe(null);
-  expect(verbConflict("rejoin", "running", "broker 2")).toBe(
+  expect(actionConflict("kill", "running", "broker 2")).toBe(null);
+  expect(actionConflict("rejoin", "running", "broker 2")).toBe(
     "broker 2 is running: it takes no rejoin now, only stop, kill, restart, freeze, isolate",
   );
 });
 
 test("only commands that make sense are read from the gateway", () => {
-  for (const verb of PROCESS_VERBS) {
+  for (const verb of PROCESS_ACTIONS) {
     const command = { verb, kind: "broker", id: 2, lent: true };
     expect(readFromChild({ type: "command", requestId: 1, command })).toEqual({
       type: "command",

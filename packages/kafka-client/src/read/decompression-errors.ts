@@ -2,7 +2,7 @@ import type { ErrorName } from "@vitrine/core";
 import { MAX_DECOMPRESSED_BYTES } from "@vitrine/protocol";
 
 /** Why a stored batch whose bytes are as they were written cannot be read here, by the error that says so: the end of a sentence about it. */
-export const NOT_UNPACKED: ReadonlyMap<string, string> = new Map<ErrorName, string>([
+export const DECOMPRESSION_ERRORS: ReadonlyMap<string, string> = new Map<ErrorName, string>([
   [
     "MESSAGE_TOO_LARGE",
     `unpacks to more than ${MAX_DECOMPRESSED_BYTES} bytes, which is the most that is read here; Kafka's clients may read it`,

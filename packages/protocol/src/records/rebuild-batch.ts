@@ -11,7 +11,7 @@ const writer = new Writer();
  * A batch with other records, packed with `compression`: length and codec are set, all else of the header stays as it was, its CRC too. Whoever asks
  * for it states what else has changed, and seals it (`sealBatch`).
  */
-export function repackBatch(
+export function rebuildBatch(
   batch: Uint8Array,
   records: Uint8Array,
   compression: Compression,

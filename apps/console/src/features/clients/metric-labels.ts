@@ -19,7 +19,7 @@ const endings: readonly (readonly [ending: string, words: string])[] = [
   [".total", "in all"],
 ];
 
-export interface MetricWords {
+export interface MetricLabel {
   readonly text: string;
   /** Stands for a time in milliseconds. */
   readonly isTime: boolean;
@@ -27,7 +27,7 @@ export interface MetricWords {
   readonly isStandard: boolean;
 }
 
-export function metricWords(metric: string): MetricWords {
+export function metricLabel(metric: string): MetricLabel {
   const name = metric.replace(/^org\.apache\.kafka\.(?:producer|consumer|admin)\./, "");
   const known = words.find(([part]) => name.startsWith(part));
   const ending = endings.find(([end]) => name.endsWith(end));
@@ -37,7 +37,7 @@ export function metricWords(metric: string): MetricWords {
 }
 
 /** What a number is about: `node.id=2`, and `node_id=node-2` of the Java client, are broker 2; the rest as the client says it. */
-export function attributeWords(attributes: string): string {
+export function attributeLabel(attributes: string): string {
   const broker = /^node[._]id=(?:node-)?(\d+)$/.exec(attributes);
   return broker === null ? attributes : `broker ${broker[1]}`;
 }

@@ -29,7 +29,7 @@ export function hasOldTimes(shards: Shards): boolean {
   return timesVersionOf(shards.metadata.db) < TIMES_VERSION;
 }
 
-export class TimeMender {
+export class TimestampRepair {
   readonly #shards: Shards;
   readonly #writer: OpWriter;
   readonly #newestTimestamp: (batch: Uint8Array) => number;
@@ -76,7 +76,7 @@ export class TimeMender {
          WHERE id > ? AND id <= ? AND max_timestamp_ms >= ${NO_TIME_MS} AND substr(bytes, 36, 8) = x'ffffffffffffffff'`,
       )
       .all(this.#doneId, windowEnd);
-    if (rows.length > 0) this.#mend(entry, rows, commit);
+    if (rows.length > 0) this.#repair(entry, rows, commit);
     this.#doneId = windowEnd;
     return false;
   }
@@ -96,7 +96,7 @@ export class TimeMender {
     return end;
   }
 
-  #mend(entry: FileEntry, rows: readonly TimelessRow[], commit: () => void): void {
+  #repair(entry: FileEntry, rows: readonly TimelessRow[], commit: () => void): void {
     const writer = this.#writer;
     const logs = new Map([...writer.logs.values()].map((log) => [log.id, log]));
     const lastWrittenMs = this.#lastWrittenMs(entry);

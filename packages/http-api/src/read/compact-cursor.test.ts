@@ -1,6 +1,6 @@
 import type { Position } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { packCursor, unpackCursor } from "./packed-cursor.ts";
+import { encodeCompactCursor, decodeCompactCursor } from "./compact-cursor.ts";
 
 test("a packed cursor survives its text form", () => {
   const cursor = new Map<number, Position>([
@@ -10,16 +10,16 @@ test("a packed cursor survives its text form", () => {
     [999_999_999, { offset: Number.MAX_SAFE_INTEGER, epoch: -1 }],
     [2_147_483_647, { offset: 0, epoch: 2_147_483_647 }],
   ]);
-  expect(unpackCursor(packCursor(cursor))).toEqual(cursor);
+  expect(decodeCompactCursor(encodeCompactCursor(cursor))).toEqual(cursor);
 });
 
 test.each([
   ["a partition", 2_147_483_648, 7],
   ["an epoch", 0, 2_147_483_648],
 ])("%s that no request has room for is no cursor", (_what, partition, epoch) => {
-  expect(unpackCursor(packCursor(new Map([[partition, { offset: 1, epoch }]])))).toBeNull();
+  expect(decodeCompactCursor(encodeCompactCursor(new Map([[partition, { offset: 1, epoch }]])))).toBeNull();
 });
 
 test.each(["b:", "b:!", "b:gA", "0:1", "b:AAA~", "b:AAAA~dW5kX2,0:1"])("%j is no packed cursor", (text) => {
-  expect(unpackCursor(text)).toBeNull();
+  expect(decodeCompactCursor(text)).toBeNull();
 });

@@ -1,6 +1,6 @@
 import { failureOf, groupFailure, KafkaError, memberGone } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
-import { problemOf } from "./failure-words.ts";
+import { problemOf } from "./failure-problems.ts";
 import { ProblemError, toProblem } from "./problem-error.ts";
 
 test("facts keep their values under the names that documents have", () => {

@@ -10,7 +10,7 @@ import {
   createHttpServer,
   type HealthCheck,
   type HttpApiOptions,
-  liveFaces,
+  liveEndpoints,
   type ProcessControl,
 } from "@vitrine/http-api";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
@@ -21,7 +21,7 @@ import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
 type LogStore = Awaited<ReturnType<typeof openSqliteLogStore>>;
 
 /** What makes a broker's HTTP face the one that people come to, where there is no gateway. */
-export interface FrontDoor {
+export interface EmbeddedGateway {
   /** Start-up token. */
   readonly token: string;
   /** One-use, for the first URL. */
@@ -35,7 +35,7 @@ export interface FrontDoor {
   readonly processControl: ProcessControl;
 }
 
-export interface HttpFaceParts {
+export interface HttpListenerParts {
   readonly config: NodeConfig;
   readonly broker: Broker;
   readonly engine: () => Engine;
@@ -43,7 +43,7 @@ export interface HttpFaceParts {
   readonly store: LogStore;
   readonly address: HostPort;
   /** null: a gateway stands before it. */
-  readonly frontDoor: FrontDoor | null;
+  readonly embeddedGateway: EmbeddedGateway | null;
   /** Connections of Kafka's protocol, now. */
   readonly connections: () => number;
   /** Who is connected to the port for clients, and who was refused lately. */
@@ -53,16 +53,16 @@ export interface HttpFaceParts {
 const VERSION = "0.1.0";
 
 /** Opens it and gives the way to close it; rejects with the system's error when the port cannot be had. */
-export async function openHttpFace(parts: HttpFaceParts): Promise<() => Promise<void>> {
-  const { config, broker, schemas, store, address, connections, frontDoor } = parts;
+export async function openHttpListener(parts: HttpListenerParts): Promise<() => Promise<void>> {
+  const { config, broker, schemas, store, address, connections, embeddedGateway } = parts;
   const engine = parts.engine();
   const live = new LiveCluster({
     engine,
     version: VERSION,
     run: randomBytes(4).toString("hex"),
     errors: broker.errors,
-    minutes: frontDoor === null ? null : new KeptMinutes({ file: null }),
-    restsUntilWatched: frontDoor === null,
+    minutes: embeddedGateway === null ? null : new KeptMinutes({ file: null }),
+    restsUntilWatched: embeddedGateway === null,
   });
   const metrics = nodeMetricsReader({ broker, store, connections, stats: () => store.stats() });
   const positions: NodePositions = {
@@ -80,11 +80,11 @@ export async function openHttpFace(parts: HttpFaceParts): Promise<() => Promise<
   live.start();
   const app = await createHttpServer({
     engine,
-    ...(frontDoor === null ? brokerDoor(config, address) : openDoor(config, frontDoor)),
+    ...(embeddedGateway === null ? brokerRoutes(config, address) : openGatewayRoutes(config, embeddedGateway)),
     pathPrefix: config.pathPrefix,
     clientFile: join(import.meta.dirname, "client.js"),
     version: VERSION,
-    live: liveFaces(live),
+    live: liveEndpoints(live),
     schemas,
     compactionOf: (topic) => live.compactionOf(topic),
     errors: broker.errors,
@@ -100,20 +100,23 @@ export async function openHttpFace(parts: HttpFaceParts): Promise<() => Promise<
   };
 }
 
-type Door = Pick<
+type PublicRoutes = Pick<
   HttpApiOptions,
   "role" | "guard" | "processControl" | "services" | "consoleDir" | "docsDir" | "ephemeral"
 >;
 
-function brokerDoor({ clusterId, allowedHosts, allowedOrigins }: NodeConfig, { host }: HostPort): Door {
+function brokerRoutes({ clusterId, allowedHosts, allowedOrigins }: NodeConfig, { host }: HostPort): PublicRoutes {
   return {
     role: "broker",
     guard: { clusterId, token: null, allowedHosts: [host, ...allowedHosts], allowedOrigins },
   };
 }
 
-function openDoor({ clusterId, ephemeral, allowedOrigins }: NodeConfig, frontDoor: FrontDoor): Door {
-  const { token, ticket, allowedHosts, ...rest } = frontDoor;
+function openGatewayRoutes(
+  { clusterId, ephemeral, allowedOrigins }: NodeConfig,
+  embeddedGateway: EmbeddedGateway,
+): PublicRoutes {
+  const { token, ticket, allowedHosts, ...rest } = embeddedGateway;
   const guard = { clusterId, token, tickets: [ticket], allowedHosts, allowedOrigins };
   return { role: "gateway", guard, ephemeral, ...rest };
 }

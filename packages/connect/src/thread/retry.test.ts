@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { patiently } from "./patience.ts";
+import { withRetries } from "./retry.ts";
 
 afterEach(() => void vi.useRealTimers());
 
@@ -9,7 +9,7 @@ test("CN33 a retry waits for the error's retryAfterMs, even beyond the longest b
   const act = () => {
     if (++calls === 1) throw Object.assign(new Error("busy"), { retriable: true, retryAfterMs: 120_000 });
   };
-  const done = patiently(act, {
+  const done = withRetries(act, {
     delayMaxMs: 10,
     forMs: Infinity,
     signal: new AbortController().signal,

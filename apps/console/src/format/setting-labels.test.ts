@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { leadingSetting, settingFault, settingValue } from "./setting-words.ts";
+import { leadingSetting, settingFault, settingValue } from "./setting-labels.ts";
 
 const topic = { rf: 3, cleanup: "delete" };
 

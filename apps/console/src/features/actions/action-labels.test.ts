@@ -1,6 +1,6 @@
 import type { ActionChangeRow } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { actionSentence, asItWas, softwareInShort } from "./action-words.ts";
+import { actionSentence, asItWas, softwareInShort } from "./action-labels.ts";
 
 const change = (name: string, field: string, before: string | null, after: string | null): ActionChangeRow => ({
   of: "topic",

@@ -1,7 +1,7 @@
 import { prettyJson } from "../../format/pretty-json.ts";
 import type { SchemaBody, SchemaType } from "../../rest/schemas.ts";
 
-export const typeWords: Readonly<Record<SchemaType, string>> = {
+export const typeLabels: Readonly<Record<SchemaType, string>> = {
   AVRO: "Avro",
   JSON: "JSON Schema",
   PROTOBUF: "Protobuf",

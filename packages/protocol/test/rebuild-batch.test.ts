@@ -12,7 +12,7 @@ import {
 } from "../src/records/compression.ts";
 import { sealBatch, verifyBatchCrc } from "../src/records/crc32c.ts";
 import { readRecords } from "../src/records/read.ts";
-import { repackBatch } from "../src/records/repack.ts";
+import { rebuildBatch } from "../src/records/rebuild-batch.ts";
 import { validateProduceBatch, type ProduceRules } from "../src/records/validate.ts";
 
 const text = (value: string) => new TextEncoder().encode(value);
@@ -46,7 +46,7 @@ const codecOf = (batch: Uint8Array) =>
 /** The same records in another codec. */
 function recompressed(batch: Uint8Array, target: Compression, level?: number): Uint8Array {
   const plain = decompress(codecOf(batch)!, batch.subarray(BATCH_HEADER_BYTES));
-  const out = repackBatch(batch, plain, target, level);
+  const out = rebuildBatch(batch, plain, target, level);
   sealBatch(out);
   return out;
 }
@@ -134,7 +134,7 @@ describe("bombs", () => {
   test.each(COMPRESSIONS.filter((name) => name !== "none"))(
     "a %s bomb is MESSAGE_TOO_LARGE, and costs no memory for what it would be",
     (compression) => {
-      const sent = repackBatch(buildBatch(records), new Uint8Array(MAX_DECOMPRESSED_BYTES + 1), compression);
+      const sent = rebuildBatch(buildBatch(records), new Uint8Array(MAX_DECOMPRESSED_BYTES + 1), compression);
       sealBatch(sent);
       expect(sent.length).toBeLessThan(MAX_DECOMPRESSED_BYTES / 20);
       const program = fileURLToPath(new URL("./validate-in-process.ts", import.meta.url));

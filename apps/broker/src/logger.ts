@@ -1,7 +1,7 @@
 /** The log for people, as JSON lines: pino to a file in the data directory, or to standard output. */
 import { mkdirSync, renameSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import type { Journal } from "@vitrine/broker";
+import type { Logger } from "@vitrine/broker";
 import { destination, pino } from "pino";
 
 /** Lines that wait to be written; beyond it they are dropped. */
@@ -11,13 +11,13 @@ export const FILE_BYTES_MAX = 16 << 20;
 
 type Destination = ReturnType<typeof destination>;
 
-export interface NodeJournal {
-  readonly write: Journal;
+export interface NodeLogger {
+  readonly write: Logger;
   /** What is buffered goes out; call it before the process ends. */
   flush(): void;
 }
 
-export function openJournal(options: { file: string | null; level: string; node: number | string }): NodeJournal {
+export function openLogger(options: { file: string | null; level: string; node: number | string }): NodeLogger {
   const { file, level, node } = options;
   if (file !== null) mkdirSync(dirname(file), { recursive: true });
   const out = destination({ dest: file ?? 1, sync: false, minLength: 0, maxLength: BUFFERED_BYTES_MAX });

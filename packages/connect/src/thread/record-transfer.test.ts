@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { packRecords, type RawRecord, transferOf, unpackRecords } from "./record-pack.ts";
+import { encodeForTransfer, type RawRecord, transferOf, decodeTransferred } from "./record-transfer.ts";
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const record = { topic: "a", partition: 1, offset: 2 ** 40, timestampMs: 5, key: null, value: null, headers: [] };
@@ -19,8 +19,8 @@ test("records come out of a pack as they went in, headers and what is empty or m
     },
     { ...record, headers: [{ key: "one", value: bytes("x") }], key: bytes("later") },
   ];
-  const pack = packRecords(records);
-  const moved = structuredClone(pack, { transfer: [...transferOf(pack)] as ArrayBuffer[] });
-  expect(unpackRecords(moved)).toEqual(records);
-  expect(pack.bytes).toHaveLength(0);
+  const encoded = encodeForTransfer(records);
+  const moved = structuredClone(encoded, { transfer: [...transferOf(encoded)] as ArrayBuffer[] });
+  expect(decodeTransferred(moved)).toEqual(records);
+  expect(encoded.bytes).toHaveLength(0);
 });

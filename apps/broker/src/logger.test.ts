@@ -2,22 +2,22 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { FILE_BYTES_MAX, openJournal } from "./journal.ts";
+import { FILE_BYTES_MAX, openLogger } from "./logger.ts";
 
 test("a log that has grown long is put aside once, and goes on in a new file", async () => {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-journal-"));
   const file = join(dir, "logs", "broker-1.log");
   try {
-    const first = openJournal({ file, level: "info", node: 1 });
+    const first = openLogger({ file, level: "info", node: 1 });
     first.write("info", "begins");
     await expect.poll(() => existsSync(file) && readFileSync(file, "utf8")).toContain("begins");
     truncateSync(file, FILE_BYTES_MAX);
     writeFileSync(`${file}.1`, "older");
 
-    const journal = openJournal({ file, level: "info", node: 1 });
-    journal.write("warn", "the last of the old file");
+    const logger = openLogger({ file, level: "info", node: 1 });
+    logger.write("warn", "the last of the old file");
     await expect.poll(() => statSync(`${file}.1`).size).toBeGreaterThan(FILE_BYTES_MAX);
-    journal.write("info", "the first of the new one");
+    logger.write("info", "the first of the new one");
     await expect
       .poll(() => existsSync(file) && readFileSync(file, "utf8"))
       .toMatch(/^\{.*"the first of the new one"\}\n$/);

@@ -2,12 +2,12 @@ import type { FastifyInstance } from "fastify";
 import { registerLiveRoutes } from "./live-sse.ts";
 import type { LiveSource } from "@vitrine/live";
 import { ViewHub } from "@vitrine/live";
-import type { HttpContext, HttpFace } from "./options.ts";
+import type { HttpContext, HttpExtension } from "./options.ts";
 import { engineRecordSource, type RecordSource } from "./subscriptions/record-source.ts";
 import type { SessionTiming } from "./subscriptions/session.ts";
 import { serveWebSocket } from "./ws.ts";
 
-export interface LiveFacesOptions {
+export interface LiveEndpointsOptions {
   /** Other gateways, as `ws://host:port/v1/ws`, told to clients when this one closes. */
   readonly alt?: () => readonly string[];
   /** Tests pass their own. */
@@ -16,8 +16,8 @@ export interface LiveFacesOptions {
   readonly socketsMax?: number;
 }
 
-/** The WebSocket and the SSE twin over one source: `createHttpServer({ ..., live: liveFaces(cluster) })`. */
-export function liveFaces(source: LiveSource, options: LiveFacesOptions = {}): HttpFace {
+/** The WebSocket and the SSE twin over one source: `createHttpServer({ ..., live: liveEndpoints(cluster) })`. */
+export function liveEndpoints(source: LiveSource, options: LiveEndpointsOptions = {}): HttpExtension {
   return (app: FastifyInstance, context: HttpContext) => {
     const hub = new ViewHub(source, { errors: context.errors });
     const records = options.records ?? engineRecordSource(context);

@@ -4,7 +4,7 @@ import { isRetriable } from "./call-port.ts";
 const FIRST_DELAY_MS = 300;
 const RETRY_AFTER_MS_MAX = 3_600_000;
 
-export interface Patience {
+export interface RetryPolicy {
   readonly delayMaxMs: number;
   /** So long it is tried again; Infinity: until it goes well. */
   readonly forMs: number;
@@ -13,9 +13,9 @@ export interface Patience {
 }
 
 /** Runs `act` until it goes well; rejects with what it threw last where that will not pass, or the time is over. */
-export async function patiently<Result>(
+export async function withRetries<Result>(
   act: () => Promise<Result> | Result,
-  { delayMaxMs, forMs, signal, onRetry }: Patience,
+  { delayMaxMs, forMs, signal, onRetry }: RetryPolicy,
 ): Promise<Result> {
   const deadline = performance.now() + forMs;
   for (let delayMs = Math.min(delayMaxMs, FIRST_DELAY_MS); ; delayMs = Math.min(delayMaxMs, 2 * delayMs)) {

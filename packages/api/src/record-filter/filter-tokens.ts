@@ -1,5 +1,5 @@
 /** The words of a record filter, with the place where each begins. */
-export type FilterWord =
+export type FilterToken =
   | { readonly kind: "open" | "close"; readonly at: number; readonly text: string }
   | { readonly kind: "logic"; readonly at: number; readonly text: "&&" | "||" | "!" }
   | { readonly kind: "operator"; readonly at: number; readonly text: FilterOperator }
@@ -25,7 +25,7 @@ const BOUNDARY = /^(?:[\s()"=<>]|![=~]|&&|\|\|)/;
 const LOGIC_SYMBOLS = { "&&": "and", "||": "or", "!": "not" } as const;
 
 /** The logical operator that a word stands for, as a keyword or as a symbol. */
-export function logicOf(word: FilterWord | undefined): "and" | "or" | "not" | null {
+export function logicOf(word: FilterToken | undefined): "and" | "or" | "not" | null {
   if (word?.kind === "logic") return LOGIC_SYMBOLS[word.text];
   if (word?.kind !== "word" || word.isQuoted) return null;
   return Object.values(LOGIC_SYMBOLS).find((keyword) => keyword === word.text.toLowerCase()) ?? null;
@@ -36,8 +36,8 @@ export function unknownOperator(text: string): string {
   return `${text} is not an operator; use =, !=, <, >, contains, startswith, endswith, exists, and, or, not, or quote it to search for the text`;
 }
 
-export function filterWords(text: string): readonly FilterWord[] | FilterFault {
-  const words: FilterWord[] = [];
+export function tokenizeFilter(text: string): readonly FilterToken[] | FilterFault {
+  const words: FilterToken[] = [];
   for (let at = 0; at < text.length;) {
     const letter = text[at]!;
     if (SPACE.test(letter)) {
@@ -79,11 +79,11 @@ export function filterWords(text: string): readonly FilterWord[] | FilterFault {
   return words;
 }
 
-export function isWord(word: FilterWord | undefined, text: string): boolean {
+export function isWord(word: FilterToken | undefined, text: string): boolean {
   return word?.kind === "word" && !word.isQuoted && word.text.toLowerCase() === text;
 }
 
-function expectsOperand(words: readonly FilterWord[]): boolean {
+function expectsOperand(words: readonly FilterToken[]): boolean {
   const [field, last] = [words.at(-2), words.at(-1)];
   if (last?.kind === "operator") return true;
   return field?.kind === "word" && logicOf(field) === null && TEXT_OPERATORS.some((known) => isWord(last, known));

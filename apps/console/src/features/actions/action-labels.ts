@@ -2,7 +2,7 @@ import type { ActionChangeRow, ActionRow } from "@vitrine/api";
 import { formatInteger, plural } from "../../format/numbers.ts";
 
 /** What was done, in a word or two: for the filter and as the title of one. */
-export const actionWords: ReadonlyMap<string, string> = new Map([
+export const actionLabels: ReadonlyMap<string, string> = new Map([
   ["create-topics", "Topics created"],
   ["delete-topics", "Topics deleted"],
   ["create-partitions", "Partitions added"],
@@ -21,7 +21,7 @@ export const actionWords: ReadonlyMap<string, string> = new Map([
 ]);
 
 export function actionTitle({ action }: Pick<ActionRow, "action">): string {
-  return actionWords.get(action) ?? action;
+  return actionLabels.get(action) ?? action;
 }
 
 /** One line for an action: what it was done to, and of a single change from what to what. */

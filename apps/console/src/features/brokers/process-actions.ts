@@ -1,9 +1,9 @@
-import type { NodeState, ProcessVerb } from "@vitrine/api";
+import type { NodeState, ProcessAction } from "@vitrine/api";
 import type { LucideIcon } from "lucide-react";
 import { CirclePower, Link2, Play, RotateCcw, Skull, Snowflake, Unplug } from "lucide-react";
 
-export interface VerbLook {
-  readonly verb: ProcessVerb;
+export interface ActionButton {
+  readonly verb: ProcessAction;
   readonly label: string;
   readonly icon: LucideIcon;
   /** What it does to the process, for the dialog. */
@@ -14,7 +14,7 @@ export interface VerbLook {
 }
 
 /** The acts in the order of their buttons. */
-export const verbLooks: Record<ProcessVerb, VerbLook> = {
+export const actionButtons: Record<ProcessAction, ActionButton> = {
   stop: {
     verb: "stop",
     label: "Stop",
@@ -68,7 +68,7 @@ export const verbLooks: Record<ProcessVerb, VerbLook> = {
 };
 
 /** The buttons of a node: freeze and unfreeze, isolate and rejoin share a place. */
-export function verbsShown(state: NodeState): readonly ProcessVerb[] {
+export function actionsShown(state: NodeState): readonly ProcessAction[] {
   return [
     "kill",
     "stop",
@@ -79,13 +79,13 @@ export function verbsShown(state: NodeState): readonly ProcessVerb[] {
 }
 
 /** The few that fit the head of a column. */
-export function verbsInBrief(state: NodeState): readonly ProcessVerb[] {
-  return verbsShown(state).filter((verb) => verb !== "stop" && verb !== "isolate");
+export function primaryActions(state: NodeState): readonly ProcessAction[] {
+  return actionsShown(state).filter((verb) => verb !== "stop" && verb !== "isolate");
 }
 
 /** Why an act is not possible, or makes no sense in this state; null when it does. */
 export function whyNot(
-  verb: ProcessVerb,
+  verb: ProcessAction,
   { state, processControl, mayControl }: { state: NodeState; processControl: boolean; mayControl: boolean },
 ): string | null {
   if (!processControl) return "This gateway does not own the processes of this cluster, so it cannot act on them.";

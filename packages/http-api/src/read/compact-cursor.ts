@@ -5,7 +5,7 @@
 import { type Cursor, isOnTheWire, type Position, positionsByTopic, splitTopic } from "@vitrine/api";
 
 /** `topicId`: of the topic that the positions are in, where they do not say it themselves. */
-export function packCursor(cursor: Cursor, topicId?: string): string {
+export function encodeCompactCursor(cursor: Cursor, topicId?: string): string {
   return Array.from(
     positionsByTopic(cursor, topicId),
     ([topic, positions]) => `b:${pack(positions)}${topic === "" ? "" : `~${topic}`}`,
@@ -31,7 +31,7 @@ function pack(positions: Cursor): string {
 }
 
 /** Reads a packed cursor; null when the text is not one. */
-export function unpackCursor(text: string): Cursor | null {
+export function decodeCompactCursor(text: string): Cursor | null {
   const cursor = new Map<number, Position>();
   for (const part of text.split(",")) {
     const { text: packed, topic } = splitTopic(part);
