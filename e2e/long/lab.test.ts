@@ -179,6 +179,10 @@ test("LB5 the gateway dies in the middle: the supervisor brings the broker back"
     }
   await waitFor(async () => (await states()).every((state) => state === "running"), { what: "every broker to run" });
   await clear(["lab-split"]);
+  // A process that runs again is still fenced until its next heartbeat, and its replicas rejoin the ISR after that.
+  const obstacle = async () =>
+    (await cluster.json<{ hindrance: string | null }>("/lab/split?dry_run=1", { method: "POST" })).hindrance;
+  await waitFor(async () => (await obstacle()) === null, { what: "the cluster to be ready for the next scenario" });
 });
 
 test("LB2 LB3 guests are told what they need, and a scenario that does not exist is answered with those that do", async () => {
