@@ -170,15 +170,15 @@ test("a bind that is not loopback is refused without --insecure", () => {
 });
 
 test.each([
-  [["sttus"], "there is no command 'sttus'; there are up, status, down, "],
+  [["sttus"], "unknown command 'sttus'; the commands are up, status, down, "],
   [["up", "3"], "up takes options only, not '3'"],
   [["start", "--prot", "3"], "Did you mean --port?"],
-  [["exec", "sh", "-c", "true"], "options of the command that it runs go behind --"],
+  [["exec", "sh", "-c", "true"], "put the command to run and its options after --"],
 ])("a command line that is wrong, %j, is told why in three lines at most", (args, sentence) => {
   const { status, output } = vitrine(...args);
   expect(status).toBe(1);
   expect(output).toContain(sentence);
-  expect(output).toMatch(/vitrine (up |exec )?--help` says what/);
+  expect(output).toMatch(/vitrine (up |exec )?--help` for usage/);
   expect(output.trimEnd().split("\n").length).toBeLessThanOrEqual(3);
 });
 

@@ -3,24 +3,14 @@ import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import type { LabLine } from "@vitrine/api";
 import { HttpClient, problemOf } from "@vitrine/live-client";
-import { readLock } from "./cluster-lock.ts";
-import { commandFor } from "./command-name.ts";
+import { type ClusterOptions, locateCluster } from "./commands/locate-cluster.ts";
 import { labLineText, scenarioHeadText, scenarioListText } from "./lab-text.ts";
-import { type Outcome, refused } from "./outcome.ts";
 import { paintFor } from "./progress.ts";
 
-export interface LabCommandOptions {
-  readonly dataDir: string;
-  readonly url?: string;
-  readonly token?: string;
+export interface LabCommandOptions extends ClusterOptions {
   readonly disturb?: boolean;
   readonly keep?: boolean;
   readonly json?: boolean;
-}
-
-interface Gateway {
-  readonly url: string;
-  readonly token: string;
 }
 
 /** As shells have it for Ctrl-C. */
@@ -34,9 +24,10 @@ export async function lab(scenario: string | undefined, options: LabCommandOptio
     process.exitCode = 1;
   };
   if (scenario === undefined) return void say(scenarioListText(options.json === true));
-  const found = findGateway(options);
+  const found = locateCluster(options);
   if (!found.ok) return fail(found.sentence);
   const { url, token } = found.value;
+  if (token === null) return fail("lab needs the cluster's start-up token; pass --token or set VITRINE_TOKEN.");
   const query = new URLSearchParams({
     ...(options.disturb ? { disturb: "1" } : {}),
     ...(options.keep ? { keep: "1" } : {}),
@@ -67,14 +58,4 @@ export async function lab(scenario: string | undefined, options: LabCommandOptio
     if (line.lab === "ends")
       process.exitCode = line.outcome === "stopped" ? INTERRUPTED : line.outcome === "done" && line.healthy ? 0 : 1;
   }
-}
-
-function findGateway({ dataDir, url, token }: LabCommandOptions): Outcome<Gateway> {
-  if (url !== undefined) {
-    if (token === undefined) return refused("With --url goes --token: the start-up token that the cluster printed.");
-    return { ok: true, value: { url: url.replace(/\/+$/, ""), token } };
-  }
-  const ready = readLock(dataDir)?.ready ?? null;
-  if (ready !== null) return { ok: true, value: { url: ready.gateway, token: ready.token } };
-  return refused(`No cluster runs in ${dataDir}; start one first: ${commandFor("up", dataDir)}.`);
 }

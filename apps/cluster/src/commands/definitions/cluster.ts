@@ -1,0 +1,108 @@
+/** Defines `up`, `status`, `down` and `exec`. Implementations are imported when a command runs. */
+import type { Command } from "commander";
+import {
+  ALLOW_ORIGIN,
+  ALLOWED_HOST,
+  collect,
+  COLOUR,
+  COMMAND_CONFIG,
+  CONNECT_CONFIG,
+  HOST,
+  INSECURE,
+  JSON_PROGRESS,
+  PATH_PREFIX,
+} from "./shared-options.ts";
+
+const PORT = "HTTP port; the Kafka and other ports shift by the same amount; 0 picks free ports";
+
+export function defineClusterCommands(program: Command): void {
+  program
+    .command("up", { isDefault: true })
+    .alias("start")
+    .summary("start a cluster (the default command)")
+    .description("Start a cluster on this machine: brokers, HTTP gateway and console.")
+    .option("--brokers <n>", "number of brokers, one process each (default: as in the data directory, or 3)")
+    .option(
+      "--controllers <n>",
+      "number of dedicated controllers; with 0 the brokers are also controllers (default: as in the data directory, or 0)",
+    )
+    .option("--data-dir <dir>", 'data directory (default: "data")')
+    .option("--ephemeral", "use a temporary data directory without fsync, and delete it on exit")
+    .option("--rack-per-broker [prefix]", "put each broker in its own rack, named prefix + broker ID (default: rack-)")
+    .option("--restart <when>", "restart policy for crashed processes: never or on-crash", "never")
+    .option("--connect-config <file>", CONNECT_CONFIG)
+    .option("--ready-file <file>", "write addresses, process IDs and the token to this file once the cluster is ready")
+    .option("--detach", "run in the background and return once the cluster is ready; `vitrine down` stops it")
+    .option("--json", JSON_PROGRESS)
+    .optionsGroup("Network options:")
+    .option("--port <p>", PORT, "8080")
+    .option("--host <h>", HOST, "127.0.0.1")
+    .option("--insecure", INSECURE)
+    .option("--allowed-host <name>", ALLOWED_HOST, collect)
+    .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
+    .option("--path-prefix <path>", PATH_PREFIX)
+    .optionsGroup("Attached clusters:")
+    .option(
+      "--attach <name=servers>",
+      "also serve an Apache Kafka cluster, such as prod=host:9092; repeatable",
+      collect,
+    )
+    .option("--command-config <file>", COMMAND_CONFIG, collect)
+    .option("--colour <name=colour>", COLOUR, collect)
+    .addHelpText("after", "\nCtrl-C shuts down cleanly. Data is kept for the next start, unless --ephemeral is set.")
+    // As the default command, `up` also receives unknown command names.
+    .allowExcessArguments()
+    .action(async ({ detach, ...options }, command) => {
+      if (command.args.length > 0) return rejectArgument(program, command, command.args[0]!);
+      if (detach) {
+        const { upDetached } = await import("../../detach.ts");
+        return upDetached(options, process.argv.slice(2));
+      }
+      const { up } = await import("../../up.ts");
+      return up(options);
+    });
+
+  program
+    .command("status")
+    .summary("show whether a cluster is running, and its addresses")
+    .description("Show whether a cluster is running, and its addresses. Exits with 0 if it is ready, otherwise 1.")
+    .option("--data-dir <dir>", "the cluster's data directory", "data")
+    .option("--json", "print one JSON object")
+    .action(async (options) => {
+      const { status } = await import("../../status.ts");
+      status(options);
+    });
+
+  program
+    .command("down")
+    .alias("stop")
+    .summary("stop a cluster and keep its data")
+    .description("Shut a cluster down cleanly and wait until all its processes have exited. Its data is kept.")
+    .option("--data-dir <dir>", "the cluster's data directory", "data")
+    .action(async (options) => {
+      const { down } = await import("../../status.ts");
+      await down(options);
+    });
+
+  program
+    .command("exec")
+    .summary("run a command against a temporary cluster")
+    .description("Start a temporary cluster, run a command, then delete the cluster. Exits with the command's code.")
+    .usage("[options] -- <command...>")
+    .argument(
+      "<command...>",
+      "the command to run; it receives KAFKA_BOOTSTRAP_SERVERS, VITRINE_URL, SCHEMA_REGISTRY_URL and CONNECT_URL",
+    )
+    .option("--brokers <n>", "number of brokers; 1 starts fastest, 3 allow replication", "1")
+    .option("--port <p>", PORT, "0")
+    .action(async (command, options) => {
+      const { exec } = await import("../../exec.ts");
+      await exec(command, options);
+    });
+}
+
+function rejectArgument(program: Command, up: Command, word: string): void {
+  if (program.args[0] !== word) return up.error(`error: ${up.name()} takes options only, not '${word}'`);
+  const names = program.commands.map((command) => command.name());
+  program.error(`error: unknown command '${word}'; the commands are ${names.join(", ")}`);
+}

@@ -1,0 +1,49 @@
+/** Defines the commands that run one component alone. Implementations are imported when a command runs. */
+import type { Command } from "commander";
+import { ALLOW_ORIGIN, ALLOWED_HOST, collect, CONNECT_CONFIG, HOST, INSECURE, PATH_PREFIX } from "./shared-options.ts";
+
+export function defineComponentCommands(program: Command): void {
+  program
+    .command("connect")
+    .summary("run an additional Kafka Connect worker")
+    .description("Run a Kafka Connect worker on any machine. It shares tasks with the other workers in its group.")
+    .argument("[servers]", "bootstrap servers (default: bootstrap.servers in the --config file)")
+    .option("--config <file>", CONNECT_CONFIG)
+    .option("--port <p>", "port of the worker's REST API; 0 picks a free port", "8083")
+    .option("--host <h>", HOST, "127.0.0.1")
+    .option("--insecure", INSECURE)
+    .option("--allowed-host <name>", ALLOWED_HOST, collect)
+    .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
+    .action(async (servers, options) => {
+      const { runWorker } = await import("../../connect/run-worker.ts");
+      await runWorker(servers, options);
+    });
+
+  program
+    .command("broker")
+    .summary("run one broker or controller")
+    .description("Run one node as a broker, a controller or both, according to its configuration file.")
+    .requiredOption("--config <file>", "JSON file of settings, using Kafka's setting names")
+    .action(async (options) => {
+      const { startNode } = await import("../../single-node.ts");
+      await startNode(options.config);
+    });
+
+  program
+    .command("gateway")
+    .summary("run the HTTP gateway for a remote Vitrine cluster")
+    .description("Serve the console, HTTP API and WebSocket API for a Vitrine cluster that runs elsewhere.")
+    .requiredOption("--controllers <voters>", "controller quorum voters, as id@host:port,id@host:port")
+    .requiredOption("--cluster-id <id>", "cluster ID, from cluster.json")
+    .requiredOption("--secret-file <file>", "cluster.json, or a file that contains the cluster's secret")
+    .option("--port <p>", "port to listen on", "8080")
+    .option("--host <h>", HOST, "127.0.0.1")
+    .option("--insecure", INSECURE)
+    .option("--allowed-host <name>", ALLOWED_HOST, collect)
+    .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
+    .option("--path-prefix <path>", PATH_PREFIX)
+    .action(async (options) => {
+      const { startGateway } = await import("../../single-gateway.ts");
+      await startGateway(options);
+    });
+}

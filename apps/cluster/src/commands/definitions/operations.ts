@@ -1,0 +1,84 @@
+/** Defines the commands that operate on existing clusters. Implementations are imported when a command runs. */
+import type { Command } from "commander";
+import {
+  ALLOW_ORIGIN,
+  ALLOWED_HOST,
+  collect,
+  COLOUR,
+  COMMAND_CONFIG,
+  CONNECT_CONFIG,
+  HOST,
+  INSECURE,
+  JSON_PROGRESS,
+  PATH_PREFIX,
+  withClusterOptions,
+} from "./shared-options.ts";
+
+export function defineOperationCommands(program: Command): void {
+  program
+    .command("attach")
+    .summary("serve the console and HTTP API for an Apache Kafka cluster")
+    .description(
+      "Serve the console, HTTP API and WebSocket API for an existing Apache Kafka cluster. Nothing is installed on its brokers.",
+    )
+    .argument(
+      "<clusters...>",
+      "bootstrap servers, such as host:9092,host:9093; name several clusters as prod=host:9092 staging=host:9092",
+    )
+    .option("--command-config <file>", COMMAND_CONFIG, collect)
+    .option("--colour <name=colour>", COLOUR, collect)
+    .option("--connect-config <file>", CONNECT_CONFIG)
+    .option("--ready-file <file>", "write the addresses to this file once the server is ready")
+    .option("--json", JSON_PROGRESS)
+    .optionsGroup("Network options:")
+    .option("--port <p>", "port to listen on; 0 picks a free port", "8080")
+    .option("--host <h>", HOST, "127.0.0.1")
+    .option("--insecure", INSECURE)
+    .option("--allowed-host <name>", ALLOWED_HOST, collect)
+    .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
+    .option("--path-prefix <path>", PATH_PREFIX)
+    .action(async (clusters, options) => {
+      const { attach } = await import("../../attach.ts");
+      await attach(clusters, options);
+    });
+
+  program
+    .command("move")
+    .summary("copy topics and group offsets to another cluster")
+    .description("Copy topics, their configs and consumer group offsets to another Vitrine or Apache Kafka cluster.")
+    .requiredOption("--from <servers>", "bootstrap servers of the source")
+    .requiredOption("--to <servers>", "bootstrap servers of the target")
+    .option("--from-config <file>", "Kafka client properties file for the source")
+    .option("--to-config <file>", "Kafka client properties file for the target")
+    .option("--topic <name>", "only this topic; repeatable (default: all except internal and Connect topics)", collect)
+    .option("--replication <n>", "replication factor of new topics (default: the source's, at most the broker count)")
+    .option("--json", JSON_PROGRESS)
+    .addHelpText(
+      "after",
+      "\nEach run continues the previous one. Exit codes: 0 the target matches the source, 1 it differs or the run\n" +
+        "failed, 2 the source has newer records (stop its producers and run again).",
+    )
+    .action(async (options) => {
+      const { move } = await import("../../move/move.ts");
+      await move(options);
+    });
+
+  withClusterOptions(
+    program
+      .command("lab")
+      .summary("run a failure scenario against a cluster")
+      .description("Run a failure scenario against a running cluster, report what happens, and restore the cluster.")
+      .argument("[scenario]", "scenario to run; omit it to list the scenarios")
+      .option("--disturb", "run even if other clients are producing to the cluster")
+      .option("--keep", "keep the scenario's topics and groups for inspection")
+      .option("--json", JSON_PROGRESS),
+  )
+    .addHelpText(
+      "after",
+      "\nCtrl-C stops the scenario and restores the cluster.\nExit code 0 means that the scenario completed and all replicas are in sync.",
+    )
+    .action(async (scenario, options) => {
+      const { lab } = await import("../../lab.ts");
+      await lab(scenario, options);
+    });
+}

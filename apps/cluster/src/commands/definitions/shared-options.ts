@@ -1,0 +1,27 @@
+/** Options and help texts that several commands share. */
+import type { Command } from "commander";
+
+export const ALLOWED_HOST = "additional host name to accept in HTTP requests, such as a reverse proxy's; repeatable";
+export const ALLOW_ORIGIN = "additional browser origin to allow (CORS), such as http://localhost:5173; repeatable";
+export const PATH_PREFIX =
+  "path under which a reverse proxy serves the gateway, such as /kafka; the proxy may keep or strip it";
+export const COMMAND_CONFIG =
+  "Kafka client properties file (security.protocol, sasl.*, ssl.*); use prod=FILE for one of several clusters";
+export const COLOUR = "colour that marks a cluster in the console, such as prod=red (default: chosen automatically)";
+export const CONNECT_CONFIG = "Kafka Connect worker properties file (plugin.path, group.id, key.converter, ...)";
+export const HOST = "address to listen on";
+export const INSECURE = "allow a --host that other machines can reach, without TLS or authentication";
+export const JSON_PROGRESS = "print progress as JSON, one object per line";
+
+/** Option parser for a repeatable option. */
+export const collect = (value: string, before: readonly string[] = []): string[] => [...before, value];
+
+/** Adds the options that `locateCluster` reads. */
+export function withClusterOptions(command: Command): Command {
+  return command
+    .optionsGroup("Cluster options:")
+    .option("--url <url>", "HTTP address of the cluster (default: $VITRINE_URL, else the cluster in --data-dir)")
+    .option("--data-dir <dir>", 'data directory of a running local cluster (default: "data")')
+    .option("--token <token>", "the cluster's start-up token (default: from the data directory, or $VITRINE_TOKEN)")
+    .optionsGroup("Options:");
+}
