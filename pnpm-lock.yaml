@@ -231,6 +231,9 @@ catalogs:
     ws:
       specifier: 8.23.0
       version: 8.23.0
+    yaml:
+      specifier: 2.9.1
+      version: 2.9.1
     zustand:
       specifier: 5.1.0
       version: 5.1.0
@@ -376,6 +379,9 @@ importers:
       cross-spawn:
         specifier: 'catalog:'
         version: 8.0.0
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
 
   apps/console:
     dependencies:

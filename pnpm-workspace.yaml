@@ -76,6 +76,7 @@ catalog:
   vite: 8.3.8
   vitest: 5.1.0
   ws: 8.23.0
+  yaml: 2.9.1
   zustand: 5.1.0
 # Key management of clouds, which nobody tests, would be most of an installation.
 overrides:
