@@ -150,6 +150,9 @@ catalogs:
     marked:
       specifier: 18.2.1
       version: 18.2.1
+    minisearch:
+      specifier: 7.2.0
+      version: 7.2.0
     mqtt:
       specifier: 5.17.0
       version: 5.17.0
@@ -816,6 +819,9 @@ importers:
       marked:
         specifier: 'catalog:'
         version: 18.2.1
+      minisearch:
+        specifier: 'catalog:'
+        version: 7.2.0
       prom-client:
         specifier: 'catalog:'
         version: 15.1.3
@@ -4224,6 +4230,9 @@ packages:
   minipass@7.1.3:
     resolution: {integrity: sha512-tEBHqDnIoM/1rXME1zgka9g6Q2lcoCkxHLuc7ODJ5BxbP5d4c2Z5cGgtXAku59200Cx7diuHTOYfSBD8n6mm8A==}
     engines: {node: '>=16 || 14 >=14.17'}
+
+  minisearch@7.2.0:
+    resolution: {integrity: sha512-dqT2XBYUOZOiC5t2HRnwADjhNS2cecp9u+TJRiJ1Qp/f5qjkeT5APcGPjHw+bz89Ms8Jp+cG4AlE+QZ/QnDglg==}
 
   minizlib@3.1.0:
     resolution: {integrity: sha512-KZxYo1BUkWD2TVFLr0MQoM8vUUigWD3LlD83a/75BqC+4qE0Hb1Vo5v1FgcfaNXvfXzr+5EhQ6ing/CaBijTlw==}
@@ -7759,6 +7768,8 @@ snapshots:
   minimist@1.2.8: {}
 
   minipass@7.1.3: {}
+
+  minisearch@7.2.0: {}
 
   minizlib@3.1.0:
     dependencies:

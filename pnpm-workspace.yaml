@@ -49,6 +49,7 @@ catalog:
   lucide-react: 1.73.0
   lz4-napi: 2.10.0
   marked: 18.2.1
+  minisearch: 7.2.0
   mqtt: 5.17.0
   mqtt-packet: 10.0.0
   node: 24.21.0

@@ -21,7 +21,7 @@ export function addPrefix(app: FastifyInstance, prefix: string): void {
     const link = reply.getHeader("link");
     if (typeof link === "string") reply.header("link", link.replaceAll("</", `<${prefix}/`));
     const isPage = String(reply.getHeader("content-type")).startsWith("text/html") && typeof payload === "string";
-    done(null, isPage ? payload.replaceAll(/( (?:href|src|content)=")(?=\/(?!\/))/g, `$1${prefix}`) : payload);
+    done(null, isPage ? payload.replaceAll(/( (?:href|src|action|content)=")(?=\/(?!\/))/g, `$1${prefix}`) : payload);
   });
 }
 

@@ -288,8 +288,8 @@ test("the console's files, its fallback, and the manual", async () => {
   expect((await h.ask("GET", "/docs")).text).toContain("/docs/first");
   for (const name of ["advanced", "begin"]) writeFileSync(join(dir, "docs", `${name}.md`), `# ${name}\n`);
   writeFileSync(join(dir, "docs", "index.md"), "# Manual\n\n- [Begin](begin.md)\n- [More](advanced.md#top)\n");
-  const links = (await h.ask("GET", "/docs/first")).text.matchAll(/<nav>.*<\/nav>/g).next().value![0];
-  expect([...links.matchAll(/href="([^"]*)"/g)].map(([, href]) => href)).toEqual([
+  const links = (await h.ask("GET", "/docs/first")).text.match(/<nav [^]*?<\/nav>/g)!.join("");
+  expect([...links.matchAll(/href="(\/[^"]*)"/g)].map(([, href]) => href)).toEqual([
     "/",
     "/docs",
     "/docs/api",

@@ -1,4 +1,4 @@
-/** The page to read OpenAPI and AsyncAPI by: rendered here, because viewers from elsewhere need scripts that our CSP refuses. */
+/** The API reference page. It is rendered on the server because the usual viewers need scripts that the CSP blocks. */
 import { escapeHtml, htmlPage, textHtml } from "./html.ts";
 
 interface Parameter {
@@ -48,7 +48,7 @@ export function apiPage(openapi: object, asyncapi: unknown): string {
     return `<h2 id="${escapeHtml(tag.name.replaceAll(" ", "-"))}">${escapeHtml(tag.name)}</h2><p class="soft">${textHtml(tag.description ?? "")}</p>${own.map(operationHtml).join("")}`;
   });
   return htmlPage(
-    "API",
+    "API reference",
     `<h1>${escapeHtml(doc.info.title)} ${escapeHtml(doc.info.version)}</h1><p>${textHtml(doc.info.description ?? "")}</p>
 <p><a href="/openapi.json">openapi.json</a> ${asyncapi === null ? "" : '<a href="/asyncapi.json">asyncapi.json</a>'}</p>${sections.join("")}${asyncapi === null ? "" : framesHtml(asyncapi as AsyncApi)}`,
   );
@@ -57,7 +57,7 @@ export function apiPage(openapi: object, asyncapi: unknown): string {
 function operationHtml({ path, method, operation }: { path: string; method: string; operation: Operation }): string {
   const parameters = (operation.parameters ?? []).map(
     (row) =>
-      `<tr><td><code>${escapeHtml(row.name)}</code></td><td>${row.in}${row.required === true ? ", needed" : ""}</td><td>${escapeHtml(row.schema?.enum?.join(", ") ?? row.schema?.type ?? "")}</td><td>${textHtml(row.description ?? row.schema?.description ?? "")}</td></tr>`,
+      `<tr><td><code>${escapeHtml(row.name)}</code></td><td>${row.in}${row.required === true ? ", required" : ""}</td><td>${escapeHtml(row.schema?.enum?.join(", ") ?? row.schema?.type ?? "")}</td><td>${textHtml(row.description ?? row.schema?.description ?? "")}</td></tr>`,
   );
   const body = Object.entries(operation.requestBody?.content ?? {});
   const responses = Object.entries(operation.responses ?? {}).map(
@@ -70,9 +70,9 @@ function operationHtml({ path, method, operation }: { path: string; method: stri
     "application/json"
   ]?.schema;
   return `<details><summary><span class="method">${method.toUpperCase()}</span><code>${escapeHtml(path)}</code> <span class="soft">${textHtml(operation.summary ?? "")}</span></summary>
-${parameters.length === 0 ? "" : `<h3>Parameters</h3><table><tr><th>name</th><th>in</th><th>type</th><th>meaning</th></tr>${parameters.join("")}</table>`}
+${parameters.length === 0 ? "" : `<h3>Parameters</h3><table><tr><th>name</th><th>in</th><th>type</th><th>description</th></tr>${parameters.join("")}</table>`}
 ${body.length === 0 ? "" : `<h3>Body</h3><p>${body.map(([type]) => `<code>${escapeHtml(type)}</code>`).join(" ")}</p>${schemaHtml(body.find(([type]) => type === "application/json")?.[1].schema)}`}
-<h3>Answers</h3><table>${responses.join("")}</table>${schemaHtml(good)}</details>`;
+<h3>Responses</h3><table>${responses.join("")}</table>${schemaHtml(good)}</details>`;
 }
 
 function schemaHtml(schema: unknown): string {

@@ -1,18 +1,18 @@
-/** Documents that exist once: OpenAPI, AsyncAPI, the page to read them, the manual, and the meaning of each problem type. */
-import { readFile, readdir } from "node:fs/promises";
+/** Documentation routes: OpenAPI, AsyncAPI, the API reference page, problem types and the manual. */
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyReply } from "fastify";
 import { httpProblem, problemSlug } from "@vitrine/api";
 import { ERRORS } from "@vitrine/core";
 import Type from "typebox";
 import { apiPage } from "../docs/api-page.ts";
-import { htmlPage } from "../docs/html.ts";
+import { QUERY_CHARS_MAX } from "../docs/html.ts";
+import type { Manual } from "../docs/manual.ts";
 import { refuse } from "../problem-error.ts";
 import { openApiText } from "../openapi.ts";
 import type { HttpApiOptions } from "../options.ts";
 
 const hidden = { schema: { hide: true } };
-const PAGE = /^[a-z0-9][a-z0-9-]*$/;
 const IMAGE = /^[\w-]+\.(png|jpg|svg|webp)$/;
 const IMAGE_TYPES = new Map(
   Object.entries({
@@ -47,7 +47,7 @@ export function documentRoutes(app: FastifyInstance, options: HttpApiOptions): v
       const { slug } = request.params;
       const error = ERRORS.find((row) => problemSlug(row.name) === slug);
       return error === undefined
-        ? { type: `/problems/${slug}`, about: "a problem of HTTP itself; its detail says what happened" }
+        ? { type: `/problems/${slug}`, about: "an HTTP API error without a Kafka error code; see its detail field" }
         : {
             type: `/problems/${slug}`,
             about: error.message,
@@ -59,36 +59,36 @@ export function documentRoutes(app: FastifyInstance, options: HttpApiOptions): v
     },
   );
 
-  const { docsDir } = options;
-  if (docsDir === undefined) return;
-  app.get("/docs", hidden, async (_request, reply) =>
-    reply.type("text/html; charset=utf-8").send(await contents(docsDir)),
-  );
+  if (options.docsDir !== undefined) manualRoutes(app, options.docsDir);
+}
+
+function manualRoutes(app: FastifyInstance, docsDir: string): void {
+  // Loaded on first use: the Markdown parser would cost every start more than all the routes do.
+  let loading: Promise<Manual> | null = null;
+  const manual = () => (loading ??= import("../docs/manual.ts").then((module) => new module.Manual(docsDir)));
+  const sendPage = (reply: FastifyReply, html: string) =>
+    reply.type("text/html; charset=utf-8").header("cache-control", "no-cache").send(html);
+
+  const querystring = Type.Object({ q: Type.Optional(Type.String({ maxLength: QUERY_CHARS_MAX })) });
+  app.get<{ Querystring: { q?: string } }>("/docs", { schema: { hide: true, querystring } }, async (request, reply) => {
+    const query = request.query.q?.trim() ?? "";
+    const site = await manual();
+    return sendPage(reply, await (query === "" ? site.home() : site.search(query)));
+  });
   app.get<{ Params: { page: string } }>(
     "/docs/:page",
     { schema: { hide: true, params: Type.Object({ page: Type.String({ maxLength: 100 }) }) } },
     async (request, reply) => {
       const name = request.params.page.replace(/\.md$/, "");
-      if (IMAGE.test(name)) {
-        const bytes = await readFile(join(docsDir, name)).catch(() => noPage(name));
-        return reply
-          .type(IMAGE_TYPES.get(name.split(".").at(-1)!)!)
-          .header("cache-control", "no-cache")
-          .send(bytes);
-      }
-      const text = PAGE.test(name)
-        ? await readFile(join(docsDir, `${name}.md`), "utf8").catch(() => noPage(name))
-        : noPage(name);
+      if (!IMAGE.test(name)) return sendPage(reply, (await (await manual()).page(name)) ?? noPage(name));
+      const bytes = await readFile(join(docsDir, name)).catch(() => noPage(name));
       return reply
-        .type("text/html; charset=utf-8")
+        .type(IMAGE_TYPES.get(name.split(".").at(-1)!)!)
         .header("cache-control", "no-cache")
-        .send((await markdown()).manualPage(name, text, await pages(docsDir)));
+        .send(bytes);
     },
   );
 }
-
-/** Loaded when somebody reads: its expressions cost every start more than all routes. */
-const markdown = () => import("../docs/manual-page.ts");
 
 function noPage(name: string): never {
   return refuse(
@@ -99,36 +99,5 @@ function noPage(name: string): never {
       detail: `the manual has no page ${JSON.stringify(name.slice(0, 100))}`,
       hint: "GET /docs lists the pages",
     }),
-  );
-}
-
-/** In the order in which the first page names them; others behind, by name. */
-async function pages(docsDir: string): Promise<{ name: string; title: string }[]> {
-  const index = await readFile(join(docsDir, "index.md"), "utf8").catch(() => "");
-  const place = (file: string) => {
-    const at = index.indexOf(`](${file}`);
-    return at === -1 ? index.length : at;
-  };
-  const names = (await readdir(docsDir).catch(() => []))
-    .filter((name) => name.endsWith(".md") && PAGE.test(name.slice(0, -3)))
-    .toSorted()
-    .toSorted((a, b) => place(a) - place(b));
-  return Promise.all(
-    names.map(async (file) => {
-      const first = /^#\s+(.+)$/m.exec(await readFile(join(docsDir, file), "utf8"))?.[1];
-      return { name: file.slice(0, -3), title: first ?? file.slice(0, -3) };
-    }),
-  );
-}
-
-async function contents(docsDir: string): Promise<string> {
-  const [list, { manualPage }] = await Promise.all([pages(docsDir), markdown()]);
-  const index = list.find((page) => page.name === "index" || page.name === "start");
-  if (index !== undefined)
-    return manualPage(index.name, await readFile(join(docsDir, `${index.name}.md`), "utf8"), list);
-  const items = list.map((page) => `- [${page.title}](/docs/${page.name})`).join("\n");
-  return htmlPage(
-    "Manual",
-    manualPage("contents", `# Manual\n\n${items}\n\n- [HTTP and WebSocket reference](/docs/api)`, list),
   );
 }

@@ -1,0 +1,95 @@
+/** The manual as a site: its pages, a sidebar that follows the headings and links of index.md, and search. */
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { escapeHtml, htmlPage } from "./html.ts";
+import { ManualSearch } from "./manual-search.ts";
+import { type RenderedPage, renderMarkdown } from "./markdown.ts";
+
+const PAGE_FILE = /^[a-z0-9][a-z0-9-]*\.md$/;
+const INDEX = "index";
+
+interface Page extends RenderedPage {
+  readonly name: string;
+  readonly title: string;
+  readonly markdown: string;
+}
+
+export class Manual {
+  readonly #dir: string;
+  #pages: ReadonlyMap<string, Page> = new Map();
+  #search: ManualSearch | null = null;
+
+  constructor(dir: string) {
+    this.#dir = dir;
+  }
+
+  /** Null if the manual has no such page. */
+  async page(name: string): Promise<string | null> {
+    await this.#refresh();
+    const page = this.#pages.get(name);
+    return page === undefined ? null : this.#document(page.title, page.html, name);
+  }
+
+  async home(): Promise<string> {
+    return (await this.page(INDEX)) ?? this.#document("Manual", "<h1>Manual</h1>", null);
+  }
+
+  async search(query: string): Promise<string> {
+    await this.#refresh();
+    // The index page only repeats the others' subjects.
+    this.#search ??= new ManualSearch([...this.#pages.values()].filter(({ name }) => name !== INDEX));
+    return this.#document("Search", `<h1>Search</h1>${this.#search.resultsHtml(query)}`, null, query);
+  }
+
+  /** Reads the files for every request, so that an edit shows at once, but renders only those that changed. */
+  async #refresh(): Promise<void> {
+    const files = (await readdir(this.#dir).catch(() => [])).filter((file) => PAGE_FILE.test(file)).toSorted();
+    const texts = await Promise.all(files.map((file) => readFile(join(this.#dir, file), "utf8")));
+    const pages = new Map<string, Page>();
+    for (const [at, markdown] of texts.entries()) {
+      const name = files[at]!.slice(0, -".md".length);
+      const known = this.#pages.get(name);
+      if (known?.markdown === markdown) pages.set(name, known);
+      else {
+        const rendered = renderMarkdown(markdown);
+        pages.set(name, { ...rendered, name, markdown, title: rendered.sections[0]?.heading ?? name });
+        this.#search = null;
+      }
+    }
+    if (pages.size !== this.#pages.size) this.#search = null;
+    this.#pages = pages;
+  }
+
+  #document(title: string, body: string, current: string | null, query = ""): string {
+    const groups = [...this.#groups()].map(
+      ([heading, pages]) =>
+        `<h2>${escapeHtml(heading)}</h2><ul>${pages.map((page) => sidebarItem(page, page.name === current)).join("")}</ul>`,
+    );
+    return htmlPage(title, body, { contents: groups.join(""), query });
+  }
+
+  /** A page belongs to the last index heading above its first table or list entry. Unlisted pages come last. */
+  #groups(): Map<string, Page[]> {
+    const unlisted = new Map(this.#pages);
+    unlisted.delete(INDEX);
+    const groups = new Map<string, Page[]>();
+    const add = (heading: string, page: Page) => groups.set(heading, [...(groups.get(heading) ?? []), page]);
+    let heading = "Pages";
+    for (const line of this.#pages.get(INDEX)?.markdown.split("\n") ?? []) {
+      heading = /^## (.+)/.exec(line)?.[1] ?? heading;
+      const page = unlisted.get(/^[|-] \[[^\]]+\]\(([\w-]+)\.md/.exec(line)?.[1] ?? "");
+      if (page !== undefined && unlisted.delete(page.name)) add(heading, page);
+    }
+    for (const page of unlisted.values()) add("More", page);
+    return groups;
+  }
+}
+
+function sidebarItem({ name, title, sections }: Page, isCurrent: boolean): string {
+  if (!isCurrent) return `<li><a href="/docs/${name}">${escapeHtml(title)}</a></li>`;
+  const links = sections
+    .filter(({ depth }) => depth === 2)
+    .map(({ anchor, heading }) => `<li><a href="#${anchor}">${escapeHtml(heading)}</a></li>`);
+  const outline = links.length > 1 ? `<ul>${links.join("")}</ul>` : "";
+  return `<li><a href="/docs/${name}" aria-current="page">${escapeHtml(title)}</a>${outline}</li>`;
+}

@@ -1,0 +1,69 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { serve } from "./harness.ts";
+
+const PAGES = {
+  index:
+    "# Manual\n\nSee [topics](topics.md).\n\n## Use\n\n| [G](groups.md) | x |\n\n## Run\n\n| [T](topics.md) | y |\n",
+  groups:
+    "# Consumer groups\n\n## Consumer lag\n\nLag is the distance to the end.\n\n## `acks=all`, again\n\nReplicas.\n",
+  topics: "# Topics\n\n## Durability\n\nSet `min.insync.replicas` to 2. A `<b>` stays text. Followers may lag.\n",
+};
+
+async function serveManual(pathPrefix = "") {
+  const docsDir = mkdtempSync(join(tmpdir(), "vitrine-manual-"));
+  onTestFinished(() => rmSync(docsDir, { recursive: true }));
+  for (const [name, text] of Object.entries(PAGES)) writeFileSync(join(docsDir, `${name}.md`), text);
+  const server = await serve({ docsDir, pathPrefix });
+  const get = async (path: string) => (await server.ask("GET", path)).text;
+  const search = (query: string) => get(`/docs?q=${encodeURIComponent(query)}`);
+  const results = async (query: string) =>
+    Array.from((await search(query)).matchAll(/<li><a href="([^"]+)">[^<]*<\/a><p/g), ([, href]) => href);
+  return { docsDir, server, get, search, results };
+}
+
+test("the sidebar groups pages by the index's headings and outlines the current page", async () => {
+  const { get } = await serveManual();
+  const sidebar = (await get("/docs/groups")).split('id="manual-contents"')[1]!;
+  expect(Array.from(sidebar.matchAll(/<h2>([^<]+)|href="([^"]+)"/g), ([, heading, href]) => heading ?? href)).toEqual([
+    "Use",
+    "/docs/groups",
+    "#consumer-lag",
+    "#acksall-again",
+    "Run",
+    "/docs/topics",
+  ]);
+});
+
+test("search ranks headings first and finds setting names, prefixes and typing errors", async () => {
+  const { results, search } = await serveManual();
+  expect(await results("lag")).toEqual(["/docs/groups#consumer-lag", "/docs/topics#durability"]);
+  for (const query of ["min.insync.replicas", "insync", "durab", "durabilty"])
+    expect(await results(query), query).toEqual(["/docs/topics#durability"]);
+  expect(await search("durabilty")).toContain("No exact match");
+  expect(await search("zookeeper")).toContain("No results");
+});
+
+test("the query and the excerpts stay text, and a query that is too long is rejected", async () => {
+  const { search, server } = await serveManual();
+  expect(await search("stays")).toContain("A &#60;b&#62; <mark>stays</mark> text.");
+  expect(await search('"><script>alert(1)</script>')).not.toContain("<script");
+  expect((await server.ask("GET", `/docs?q=${"a".repeat(201)}`)).status).toBe(422);
+});
+
+test("search follows edited and deleted pages", async () => {
+  const { docsDir, results } = await serveManual();
+  expect(await results("quota")).toEqual([]);
+  writeFileSync(join(docsDir, "topics.md"), "# Topics\n\nA quota.\n");
+  expect(await results("quota")).toEqual(["/docs/topics"]);
+  rmSync(join(docsDir, "topics.md"));
+  expect(await results("quota")).toEqual([]);
+});
+
+test("the search form and its results keep the path prefix", async () => {
+  const { get, results } = await serveManual("/kafka");
+  expect(await get("/kafka/docs")).toContain('action="/kafka/docs"');
+  expect(await results("insync")).toEqual(["/kafka/docs/topics#durability"]);
+});
