@@ -122,7 +122,8 @@ emitDeclarations(
 say("building the console ...");
 buildConsole(join(STAGE, "dist/console"));
 cpSync(join(ROOT, "apps/docs"), join(STAGE, "dist/docs"), { recursive: true });
-for (const name of ["README.md", "LICENSE"]) cpSync(join(HOME, name), join(STAGE, name));
+cpSync(join(HOME, "README.md"), join(STAGE, "README.md"));
+cpSync(join(ROOT, "LICENSE"), join(STAGE, "LICENSE"));
 writeFileSync(join(STAGE, "THIRD-PARTY-NOTICES.txt"), thirdPartyNotices(files));
 writeFileSync(join(STAGE, "package.json"), `${JSON.stringify(manifest(), null, 2)}\n`);
 run("npm", ["pack", "--silent", "--pack-destination", OUT], STAGE);
