@@ -1,6 +1,7 @@
 /** A broker's HTTP face: the engine over the broker in this process, the live views from its own positions. Part of the wiring, loaded apart. */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { VERSION } from "@vitrine/core";
 import type { Broker, HostPort } from "@vitrine/broker";
 import type { ConnectedClient } from "@vitrine/kafka-listener";
 import type { Engine } from "@vitrine/engine";
@@ -49,8 +50,6 @@ export interface HttpListenerParts {
   /** Who is connected to the port for clients, and who was refused lately. */
   readonly clients: () => readonly ConnectedClient[];
 }
-
-const VERSION = "0.1.0";
 
 /** Opens it and gives the way to close it; rejects with the system's error when the port cannot be had. */
 export async function openHttpListener(parts: HttpListenerParts): Promise<() => Promise<void>> {

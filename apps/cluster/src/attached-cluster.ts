@@ -1,6 +1,6 @@
 /** One attached cluster: its engine, its live views, and the HTTP instance that serves it. */
 import { randomBytes } from "node:crypto";
-import type { ContainedErrors } from "@vitrine/core";
+import { type ContainedErrors, VERSION } from "@vitrine/core";
 import type { KafkaEngine, KafkaEngineOptions } from "@vitrine/engine-kafka";
 import {
   asyncApiDocument,
@@ -15,8 +15,6 @@ import { type AttachedSpec, readProperties } from "./attached-specs.ts";
 import { INSTALLATION } from "./installation.ts";
 import type { ServiceAddresses } from "./services/open-services.ts";
 import { acceptedHosts, type HttpAccessOptions } from "./up-options.ts";
-
-const VERSION = "0.1.0";
 
 export interface AttachedParts {
   readonly engine: KafkaEngine;

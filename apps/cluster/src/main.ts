@@ -1,5 +1,6 @@
 /** Entry point of the `vitrine` command. Each command is defined in `commands/definitions`. */
 import { enableCompileCache } from "node:module";
+import { VERSION } from "@vitrine/core";
 import { Command } from "commander";
 import { commandFor } from "./command-name.ts";
 import { defineClusterCommands } from "./commands/definitions/cluster.ts";
@@ -12,7 +13,7 @@ enableCompileCache(INSTALLATION.compileCacheDir);
 
 const program = new Command("vitrine")
   .description("A Kafka-compatible cluster with an HTTP API, a web console, a schema registry and Kafka Connect.")
-  .version("0.1.0", "-V, --version", "print the version")
+  .version(VERSION, "-V, --version", "print the version")
   .helpOption("-h, --help", "print help");
 
 defineClusterCommands(program.commandsGroup("Run a local cluster:"));

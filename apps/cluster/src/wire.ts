@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { openLogger } from "@vitrine/app-broker/logger";
 import { Broker, type Clock, type Logger, type Scheduler } from "@vitrine/broker";
 import { openNodeLine } from "@vitrine/live-client";
-import { type ContainedErrors, randomUuid, seededRandom } from "@vitrine/core";
+import { type ContainedErrors, randomUuid, seededRandom, VERSION } from "@vitrine/core";
 import { awaitKafkaEngine } from "@vitrine/engine-kafka";
 import { embeddedEngine } from "@vitrine/engine/embedded";
 import { GatewayMerge, KeptMinutes, LiveCluster } from "@vitrine/live";
@@ -33,7 +33,6 @@ export interface RunningGateway {
   close(): Promise<void>;
 }
 
-const VERSION = "0.1.0";
 /** An observer takes an id that no node has. */
 const OBSERVER_ID = 2_000_000_000;
 

@@ -7,7 +7,11 @@ import { ROOT } from "./root.ts";
 const BUILDS = join(ROOT, "apps/vitrine/.cache");
 /** Enough that a cluster started before some changes can still restart its brokers. */
 const KEPT_MAX = 10;
-const SOURCES = ["packages/*/src/**/*.{ts,sql}", "apps/{broker,cluster,vitrine}/src/**/*.ts", "pnpm-lock.yaml"];
+const SOURCES = [
+  "packages/*/src/**/*.{ts,sql}",
+  "apps/{broker,cluster,vitrine}/src/**/*.ts",
+  "{package.json,pnpm-lock.yaml}",
+];
 
 /** The directory of the build of these sources, made now where it is missing (a second or two). Rejects when it cannot be made. */
 export async function checkoutBuild(): Promise<string> {

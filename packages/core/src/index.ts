@@ -17,5 +17,6 @@ export * from "./principal.ts";
 export { parseProperties } from "./properties.ts";
 export * from "./random.ts";
 export * from "./topic-name.ts";
+export { VERSION } from "./version.ts";
 export * from "./write-parts.ts";
 export { SCHEMA_ID_HEADERS, schemaIdHeader } from "./schema-id-header.ts";

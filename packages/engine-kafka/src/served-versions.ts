@@ -1,4 +1,4 @@
-import type { NodeId } from "@vitrine/core";
+import { type NodeId, VERSION } from "@vitrine/core";
 import type { CallFailure } from "@vitrine/engine";
 import type { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import {
@@ -63,7 +63,7 @@ export class ServedVersions {
       apiKey: ApiKey.ApiVersions,
       apiVersion: API_VERSIONS_VERSION,
       clientId: null,
-      body: newApiVersionsRequest({ clientSoftwareName: "vitrine", clientSoftwareVersion: "0.1.0" }),
+      body: newApiVersionsRequest({ clientSoftwareName: "vitrine", clientSoftwareVersion: VERSION }),
     };
     return new Promise((resolve) =>
       this.#network.request(node, "control", request, ANSWER_WITHIN_MS, (result) => {

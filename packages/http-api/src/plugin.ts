@@ -1,5 +1,5 @@
 /** The Fastify plugin: the door, then the routes at `/` and under `/v1`, then the faces of others (WebSocket, views), then the console's files. */
-import { ContainedErrors } from "@vitrine/core";
+import { ContainedErrors, VERSION } from "@vitrine/core";
 import type { FastifyInstance } from "fastify";
 import { Registry } from "prom-client";
 import type { OpenMetricsContentType } from "prom-client";
@@ -40,7 +40,7 @@ export async function httpApi(app: FastifyInstance, options: HttpApiOptions): Pr
     compactionOf: options.compactionOf ?? (() => null),
     registry: options.metrics ?? openMetrics(),
     schemas: options.schemas ?? null,
-    version: options.version ?? "0.1.0",
+    version: options.version ?? VERSION,
     pathPrefix: options.pathPrefix ?? "",
     members: new MemberRoom(),
     errors: options.errors ?? new ContainedErrors({ nowMs: () => performance.now() }),

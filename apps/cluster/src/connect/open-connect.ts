@@ -3,14 +3,12 @@ import type { RequestListener } from "node:http";
 import { hostname } from "node:os";
 import { openConnectWorker } from "@vitrine/connect";
 import { CONNECTORS_MODULE, CONVERTERS_MODULE } from "@vitrine/connectors/module";
-import { ContainedErrors } from "@vitrine/core";
+import { ContainedErrors, VERSION } from "@vitrine/core";
 import { type ClientProperties, type KafkaAddress, openKafkaEngine } from "@vitrine/engine-kafka";
 import { connectRoutes } from "./connect-routes.ts";
 import { serveJson } from "./json-routes.ts";
 import { LogLevels } from "./log-levels.ts";
 import { workerLog } from "./worker-log.ts";
-
-const VERSION = "0.1.0";
 
 export interface ConnectStart {
   readonly bootstrap: readonly KafkaAddress[];

@@ -1,5 +1,5 @@
 /** The `vitrine move` command: options, connections, signals, output and exit code. */
-import { ContainedErrors } from "@vitrine/core";
+import { ContainedErrors, VERSION } from "@vitrine/core";
 import { type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
 import { parseServers, readProperties } from "../attached-specs.ts";
 import { errorMessageOf } from "../outcome.ts";
@@ -17,7 +17,7 @@ export interface RawMoveOptions {
   readonly json?: boolean;
 }
 
-const SOFTWARE = { name: "vitrine-move", version: "0.1.0" };
+const SOFTWARE = { name: "vitrine-move", version: VERSION };
 const EXIT_FAILED = 1;
 const EXIT_BEHIND = 2;
 

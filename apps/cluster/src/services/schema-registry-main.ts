@@ -1,6 +1,6 @@
 /** The Schema Registry as a service: Confluent's REST API over the cluster that its parent names. */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { ContainedErrors } from "@vitrine/core";
+import { ContainedErrors, VERSION } from "@vitrine/core";
 import { openKafkaEngine } from "@vitrine/engine-kafka";
 import { answerRegistry, SchemaRegistry } from "@vitrine/schema-registry";
 import { readProperties } from "../attached-specs.ts";
@@ -18,7 +18,7 @@ runService(async ({ bootstrap, commandConfig }) => {
   const engine = await openKafkaEngine({
     bootstrap,
     ...properties.value,
-    software: { name: "vitrine-schema-registry", version: "0.1.0" },
+    software: { name: "vitrine-schema-registry", version: VERSION },
     logger: (level, message) => {
       if (level === "warn" || level === "error") process.stderr.write(`${message}\n`);
     },

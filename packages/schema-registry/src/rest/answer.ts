@@ -1,4 +1,5 @@
 /** Confluent's REST API as one function: which path is which question. */
+import { VERSION } from "@vitrine/core";
 import { KafkaError } from "@vitrine/kafka-client";
 import { Refusal } from "../refusal.ts";
 import { budgeted } from "../budget/budgeted-registry.ts";
@@ -49,7 +50,7 @@ const ROUTES: readonly (readonly [path: string, handlers: MethodHandlers])[] = [
   ],
   // Confluent's names for how it is licensed.
   ["/v1/metadata/deployment", { GET: () => ({ attributes: [] }) }],
-  ["/v1/metadata/version", { GET: () => ({ version: "0.1.0", commitId: "vitrine" }) }],
+  ["/v1/metadata/version", { GET: () => ({ version: VERSION, commitId: "vitrine" }) }],
 ];
 
 /** Never rejects. `clusterId`: of the cluster that keeps the schemas. */
