@@ -108,7 +108,7 @@ test("a Protobuf record keeps its message type, with the schema in a prefix or i
   const unknown = [["__value_schema_id", Buffer.alloc(17, 1).toString("base64"), "base64"]];
   const rejected = await post("refunds", "", { value_b64: "CAc=", headers: unknown });
   expect(await rejected.text()).toContain(
-    "01010101-0101-0101-0101-010101010101, which subject refunds-value does not have",
+    "01010101-0101-0101-0101-010101010101, which is not registered under subject refunds-value",
   );
 });
 

@@ -159,7 +159,7 @@ test("a setting that there is none of is named by who starts the cluster: its lo
   ]);
   expect([run.status, run.output.match(/^vitrine: .*/gm)]).toEqual([
     0,
-    ["vitrine: VITRINE_SET_NUM_PARTITONS changes nothing: no setting of a broker has this name."],
+    ["vitrine: VITRINE_SET_NUM_PARTITONS is ignored: it is not a known broker setting."],
   ]);
 });
 

@@ -43,7 +43,7 @@ test("one broker is one process, which has no verbs; it goes with its data when 
   expect(sent.status).toBe(201);
   expect(existsSync(dataDir)).toBe(true);
   const killed = await fetch(`${url}/brokers/1/kill`, { method: "POST" });
-  expect([killed.status, await killed.text()]).toEqual([501, expect.stringContaining("one process")]);
+  expect([killed.status, await killed.text()]).toEqual([501, expect.stringContaining("a single process")]);
   const { data } = (await (await fetch(`${url}/brokers`)).json()) as { data: { process: { pid: number } }[] };
   expect(data.map((broker) => broker.process.pid)).toEqual([child.pid]);
   child.disconnect();

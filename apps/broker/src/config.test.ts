@@ -94,18 +94,18 @@ test("a node that the first release started goes on starting: numbers and lists 
 
 test.each([
   [{ "node.id": undefined }, "node.id is missing"],
-  [{ "node.id": "x" }, "node.id must be a whole number from 0, not x"],
+  [{ "node.id": "x" }, "node.id must be a non-negative integer, not x"],
   [{ "process.roles": "king" }, "process.roles must be broker, controller or both, not king"],
   [{ "controller.quorum.voters": "1@host" }, "controller.quorum.voters must look like 1@host:port"],
   [{ "controller.quorum.voters": "1@a:1,1@b:2" }, "controller.quorum.voters must look like 1@host:port"],
-  [{ "node.id": 9 }, "node 9 is a controller and does not stand in controller.quorum.voters"],
+  [{ "node.id": 9 }, "node 9 is a controller but is not listed in controller.quorum.voters"],
   [{ listeners: "PEER://127.0.0.1:9193" }, "a broker needs a CLIENT listener"],
   [{ listeners: "CLIENT://127.0.0.1:9093" }, "listeners must name PEER://host:port"],
-  [{ "log.dirs": "/a,/b" }, "log.dirs names several directories"],
+  [{ "log.dirs": "/a,/b" }, "log.dirs lists several directories"],
   [{ "log.retention.ms": "soon" }, "Invalid value soon for configuration log.retention.ms: not a number"],
   [{ "auto.create.topics.enable": "yes" }, "auto.create.topics.enable: expected true or false"],
-  [{ "vitrine.http.allowed.origins": "http://a.example, *" }, "takes origins such as https://shop.example.org"],
-  [{ listeners: { a: 1 } }, "listeners must be text, a number, true or false"],
+  [{ "vitrine.http.allowed.origins": "http://a.example, *" }, "list of origins such as https://shop.example.org"],
+  [{ listeners: { a: 1 } }, "listeners must be a string, a number or a boolean"],
 ])("%j is refused in words", (changes, expected) => {
   expect(sentence(changes)).toContain(expected);
 });

@@ -1,4 +1,4 @@
-/** From a JSON file of settings by Kafka's names, with the environment on top, to what a node needs. Pure: reads neither files nor clocks. */
+/** Parses a node's configuration: a JSON file of Kafka properties, overridden by environment variables. No I/O. */
 import { readOrigin, readPathPrefix } from "@vitrine/api";
 import { parseStaticProperties } from "@vitrine/broker";
 import type { HostPort, PeerEndpoint, Roles } from "@vitrine/broker";
@@ -66,10 +66,10 @@ export function parseNodeConfig(
     return refuse(`${path} is not valid JSON (${error instanceof Error ? error.message : String(error)}).`);
   }
   if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed))
-    return refuse(`${path} must hold one JSON object of settings.`);
+    return refuse(`${path} must contain one JSON object of settings.`);
   const properties = new Map<string, string>();
   for (const [name, value] of Object.entries(parsed)) {
-    if (typeof value === "object") return refuse(`${path}: ${name} must be text, a number, true or false.`);
+    if (typeof value === "object") return refuse(`${path}: ${name} must be a string, a number or a boolean.`);
     properties.set(name, String(value));
   }
   const fromEnvironment = environmentSettings(env);
@@ -121,7 +121,7 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
   const text = (name: string) => properties.get(name) ?? "";
   const nodeId = Number(text("node.id"));
   if (!Number.isSafeInteger(nodeId) || nodeId < 0)
-    return refuse(`${path}: node.id must be a whole number from 0, not ${text("node.id")}.`);
+    return refuse(`${path}: node.id must be a non-negative integer, not ${text("node.id")}.`);
   const roles = parseRoles(text("process.roles"));
   if (!roles) return refuse(`${path}: process.roles must be broker, controller or both, not ${text("process.roles")}.`);
   const voters = parseVoters(text("controller.quorum.voters"));
@@ -130,7 +130,7 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
       `${path}: controller.quorum.voters must look like 1@host:port,2@host:port, not ${text("controller.quorum.voters")}.`,
     );
   if (roles.controller && !voters.some((voter) => voter.nodeId === nodeId)) {
-    return refuse(`${path}: node ${nodeId} is a controller and does not stand in controller.quorum.voters.`);
+    return refuse(`${path}: node ${nodeId} is a controller but is not listed in controller.quorum.voters.`);
   }
   const listen = parseListeners(text("listeners"));
   if (!listen?.peer)
@@ -141,7 +141,7 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
   const advertised = properties.has("advertised.listeners") ? parseListeners(text("advertised.listeners")) : listen;
   if (!advertised) return refuse(`${path}: advertised.listeners cannot be read: ${text("advertised.listeners")}.`);
   if (text("log.dirs").includes(","))
-    return refuse(`${path}: log.dirs names several directories; Vitrine keeps a node's data in one.`);
+    return refuse(`${path}: log.dirs lists several directories; Vitrine supports one per node.`);
   const durability = properties.get("vitrine.durability") ?? "fsync";
   if (durability !== "fsync" && durability !== "os")
     return refuse(`${path}: vitrine.durability must be fsync or os, not ${durability}.`);
@@ -155,7 +155,8 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
     const origin = readOrigin(item);
     if (origin === null)
       return refuse(
-        `${path}: vitrine.http.allowed.origins takes origins such as https://shop.example.org, with commas between, not ${item}.`,
+        `${path}: vitrine.http.allowed.origins must be a comma-separated list of origins such as ` +
+          `https://shop.example.org, not ${item}.`,
       );
     allowedOrigins.push(origin);
   }

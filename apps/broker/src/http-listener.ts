@@ -1,4 +1,4 @@
-/** A broker's HTTP face: the engine over the broker in this process, the live views from its own positions. Part of the wiring, loaded apart. */
+/** A broker's HTTP listener: the engine over the in-process broker, and live views of its partitions. Loaded lazily. */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { VERSION } from "@vitrine/core";
@@ -131,7 +131,7 @@ function healthOf(broker: Broker, store: LogStore): HealthCheck[] {
     {
       name: "disk",
       ok: health.state === "online" && !health.nearlyFull,
-      detail: health.nearlyFull ? "nearly full: writes are refused" : health.state,
+      detail: health.nearlyFull ? "nearly full: writes are rejected" : health.state,
     },
   ];
 }

@@ -1,4 +1,4 @@
-/** A node inside another program's process: `vitrine up --ephemeral` with one broker is that. */
+/** Runs a node inside another program's process, as `vitrine up --ephemeral --brokers 1` does. */
 export { parseNodeConfig } from "./config.ts";
 export type { EmbeddedGateway } from "./http-listener.ts";
 export { startNode } from "./wire.ts";

@@ -1,4 +1,4 @@
-/** The log for people, as JSON lines: pino to a file in the data directory, or to standard output. */
+/** A node's logger: pino writes JSON lines to a file in the data directory, or to standard output. */
 import { mkdirSync, renameSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Logger } from "@vitrine/broker";

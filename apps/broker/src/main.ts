@@ -1,4 +1,7 @@
-/** One node as a process: `node main.ts --config broker.json`. Exit codes: 0 stopped in order, 1 could not start, 2 had to end (a failed disk, a bug). */
+/**
+ * Entry point of a node process: `node main.ts --config broker.json`. Exit codes: 0 clean shutdown, 1 failed to start,
+ * 2 fatal error (a disk failure or a bug).
+ */
 import { enableCompileCache } from "node:module";
 import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
@@ -56,14 +59,14 @@ async function main(): Promise<void> {
   };
 
   const path = values.config;
-  if (path === undefined) return refuse("say which configuration to use: --config broker.json");
+  if (path === undefined) return refuse("a configuration file is required: --config broker.json");
   const text = readText(path);
-  if (text === null) return refuse(`the configuration ${path} cannot be read`);
+  if (text === null) return refuse(`cannot read the configuration file ${path}`);
   const parsed = parseNodeConfig(text, process.env, path);
   if (!parsed.ok) return refuse(parsed.sentence);
   const { config } = parsed;
   const secret = secretFrom(readText(config.secretFile) ?? "");
-  if (secret === null) return refuse(`no cluster secret in ${config.secretFile}`);
+  if (secret === null) return refuse(`cannot read the cluster secret from ${config.secretFile}`);
   const { startNode } = await import("./wire.ts");
   const started = await startNode({
     config,

@@ -1,4 +1,4 @@
-/** How the process is: for the console memory, processor, disk, rates; for /metrics what the broker counts. */
+/** Process metrics: memory, CPU, disk and rates for the console, and the broker's counters for /metrics. */
 import type { Broker, BrokerOptions } from "@vitrine/broker";
 import type { Engine } from "@vitrine/engine";
 import { type NodeMetrics } from "@vitrine/live";

@@ -1,6 +1,6 @@
 /**
- * A node's side of the supervisor's IPC channel. Without a supervisor every function here does nothing, and signals mean what they always mean.
- * When the channel closes the supervisor is gone: wake whoever it had frozen, and end.
+ * A node's end of the supervisor's IPC channel. Without a supervisor these functions do nothing and the node handles
+ * signals itself. When the channel closes, the node resumes any frozen siblings and exits.
  */
 export type ControlMessage =
   | { readonly type: "stop"; readonly handOver: boolean; readonly withinMs: number }

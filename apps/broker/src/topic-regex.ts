@@ -1,4 +1,4 @@
-/** RE2's regular expressions for subscriptions to topics. Loaded with the first one: that takes longer than much of a start. */
+/** RE2 regular expressions for topic subscriptions. The library is slow to load, so it is loaded on first use. */
 import { createRequire } from "node:module";
 import type { BrokerOptions } from "@vitrine/broker";
 

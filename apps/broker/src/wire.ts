@@ -1,4 +1,4 @@
-/** Puts a node together: store, network, machines, listeners, HTTP. The only file that knows them all. */
+/** Wires a node: log store, network, state machines, Kafka listeners and HTTP. */
 import { randomBytes } from "node:crypto";
 import { Broker, type BrokerConfig } from "@vitrine/broker";
 import { randomUuid } from "@vitrine/core";
@@ -48,10 +48,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const { config, secret } = options;
   const logger = openLogger({ file: config.logFile, level: config.logLevel, node: config.nodeId });
   for (const name of config.unknown)
-    logger.write(
-      "warn",
-      `there is no setting ${name}: it changes nothing; GET /brokers/N/config lists those there are`,
-    );
+    logger.write("warn", `unknown setting ${name} is ignored; GET /brokers/N/config lists the known settings`);
   // The HTTP face is most of what a node has to load: that goes on while the storage thread opens the files. Controllers do without.
   const httpListener = config.listen.http ? import("./http-listener.ts") : null;
   const opened = await openStore(config, logger);
@@ -157,7 +154,7 @@ async function openStore(
     logger.flush();
     return {
       ok: false,
-      sentence: `The data of node ${config.nodeId} in ${config.dataDir} cannot be opened: ${messageOf(error)}`,
+      sentence: `Cannot open the data of node ${config.nodeId} in ${config.dataDir}: ${messageOf(error)}`,
     };
   }
 }
@@ -226,7 +223,9 @@ async function openListeners(
 
 /** Logs the error and returns its message. */
 function reportListenError(config: NodeConfig, logger: NodeLogger, error: unknown): string {
-  const message = `Node ${config.nodeId} cannot listen: ${messageOf(error)}; stop the process that has the port, or move the block with --port P.`;
+  const message =
+    `Node ${config.nodeId} cannot listen: ${messageOf(error)}; stop the process that uses the port, ` +
+    "or choose another port with --port P or the listeners setting.";
   logger.write("error", message);
   logger.flush();
   return message;
@@ -252,7 +251,7 @@ function runningNode(parts: {
   const { broker, batchChecks, network, store, logger, listeners } = parts;
   return {
     async stop({ handOver, withinMs }) {
-      logger.write("info", handOver ? "stopping: handing leadership over" : "stopping");
+      logger.write("info", handOver ? "stopping: transferring leadership" : "stopping");
       if (handOver) await new Promise<void>((resolve) => broker.stop(withinMs * 0.6, resolve));
       else broker.retire();
       await within(
@@ -266,7 +265,7 @@ function runningNode(parts: {
       logger.flush();
     },
     isolate(on) {
-      logger.write("warn", on ? "isolated: cut from its peers" : "rejoined: the cut is healed");
+      logger.write("warn", on ? "isolated: disconnected from its peers" : "rejoined: reconnecting to its peers");
       listeners.peer.isolate(on);
       network.isolate(on);
     },

@@ -30,7 +30,7 @@ test("a directory without a word starts as it was; brokers may be added and the 
 test("fewer brokers and another quorum are refused", () => {
   const known = made(3);
   expect(sentenceOf(fitClusterFile(known, { brokers: 2, controllers: null }, "/d"))).toContain(
-    "has 3 brokers, and --brokers 2 would leave out",
+    "has 3 brokers; --brokers 2 would remove replicas",
   );
   expect(sentenceOf(fitClusterFile(known, { brokers: 3, controllers: 3 }, "/d"))).toContain(
     "was fixed at its first start (brokers 1, 2, 3)",
@@ -42,7 +42,7 @@ test("what is written is read back; damage, a newer format and gaps are refused"
   expect(parseClusterFile(JSON.stringify(known), "/d/cluster.json")).toEqual({ ok: true, value: known });
   expect(sentenceOf(parseClusterFile("{", "/d/cluster.json"))).toContain("is not valid JSON");
   expect(sentenceOf(parseClusterFile(JSON.stringify({ ...known, formatVersion: 2 }), "f"))).toContain(
-    "written by a newer Vitrine (format 2, this one knows 1)",
+    "written by a newer Vitrine (format 2; this version supports 1)",
   );
   expect(sentenceOf(parseClusterFile(JSON.stringify({ ...known, secret: undefined }), "f"))).toContain("is incomplete");
 });

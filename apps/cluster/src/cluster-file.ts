@@ -1,4 +1,4 @@
-/** `cluster.json`: what a data directory knows of its cluster. Reading it and deciding whether a start fits it are pure. */
+/** `cluster.json`: the cluster ID, secret and node IDs of a data directory. Parsing and validation do no I/O. */
 import { type Outcome, refused } from "./outcome.ts";
 
 /** Grows when the layout of the directory changes; older ones are migrated, newer ones refused. */
@@ -38,13 +38,16 @@ export function fitClusterFile(known: ClusterFile, wanted: WantedCluster, dataDi
   const brokers = wanted.brokers ?? known.brokers.length;
   if (brokers < known.brokers.length) {
     return refused(
-      `The cluster in ${dataDir} has ${known.brokers.length} brokers, and --brokers ${brokers} would leave out replicas that may hold the only copy; start it with --brokers ${known.brokers.length} or more, or choose another --data-dir.`,
+      `The cluster in ${dataDir} has ${known.brokers.length} brokers; --brokers ${brokers} would remove replicas ` +
+        `that may hold the only copy of some records. Use --brokers ${known.brokers.length} or more, or choose ` +
+        "another --data-dir.",
     );
   }
   const controllers = wanted.controllers ?? known.controllers.length;
   if (controllers !== known.controllers.length) {
     return refused(
-      `The quorum of the cluster in ${dataDir} was fixed at its first start (${describeQuorum(known)}); leave --controllers out, or choose another --data-dir.`,
+      `The controller quorum of the cluster in ${dataDir} was fixed at its first start ` +
+        `(${describeQuorum(known)}); omit --controllers, or choose another --data-dir.`,
     );
   }
   return { ok: true, value: { ...known, brokers: sequence(1, brokers) } };
@@ -61,10 +64,11 @@ export function parseClusterFile(text: string, path: string): Outcome<ClusterFil
   if (typeof parsed !== "object" || parsed === null)
     return refused(`${path} does not describe a cluster; choose another --data-dir.`);
   const formatVersion = "formatVersion" in parsed ? parsed.formatVersion : undefined;
-  if (typeof formatVersion !== "number") return refused(`${path} says no format version; choose another --data-dir.`);
+  if (typeof formatVersion !== "number") return refused(`${path} has no format version; choose another --data-dir.`);
   if (formatVersion > FORMAT_VERSION) {
     return refused(
-      `${path} was written by a newer Vitrine (format ${formatVersion}, this one knows ${FORMAT_VERSION}); start that version, or choose another --data-dir.`,
+      `${path} was written by a newer Vitrine (format ${formatVersion}; this version supports ${FORMAT_VERSION}); ` +
+        "use the newer version, or choose another --data-dir.",
     );
   }
   const { clusterId, secret } = { clusterId: "", secret: "", ...parsed };

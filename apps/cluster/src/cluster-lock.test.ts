@@ -36,7 +36,7 @@ test("a lock that cannot be read is not taken for none", () => {
   expect(askLock(join(dir, "not", "there"))).toEqual({ ok: true, value: null });
   // Root may read every file, but no directory as one.
   mkdirSync(join(dir, LOCK_NAME));
-  expect(askLock(dir)).toEqual({ ok: false, sentence: expect.stringContaining("cannot be read (EISDIR)") });
+  expect(askLock(dir)).toEqual({ ok: false, sentence: expect.stringContaining("cluster.lock (EISDIR)") });
 });
 
 test("a living supervisor's lock stays; one whose pid belongs to somebody else by now is taken over", () => {

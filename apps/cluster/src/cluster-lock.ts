@@ -1,4 +1,4 @@
-/** `cluster.lock`: who has a data directory, and how its cluster is reached. Written whole, so that it is never half a lock. */
+/** `cluster.lock`: the process that owns a data directory, and its cluster's addresses. Written atomically. */
 import { readFileSync, realpathSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { errorCodeOf, type Outcome, refused } from "./outcome.ts";
@@ -56,7 +56,7 @@ export function takeLock(directory: string): Lock | { readonly heldBy: number } 
     const text = readText(file);
     const held = text === null ? null : parseLock(text, directory);
     if (held !== null && isHeld(held)) return { heldBy: held.pid };
-    if (takeovers === TAKEOVERS_MAX) throw new Error(`${file} comes back whenever it is removed`);
+    if (takeovers === TAKEOVERS_MAX) throw new Error(`${file} is recreated each time it is removed`);
     if (held !== null) leftovers = livingOf(held.processes);
     if (text !== null) removeStale(directory, text);
   }
@@ -104,7 +104,8 @@ export function askLock(directory: string): Outcome<LockFile | null> {
     const code = errorCodeOf(error);
     if (code === "ENOTDIR") return { ok: true, value: null };
     return refused(
-      `${file} cannot be read (${code || String(error)}), and it alone says whether a cluster runs there; ask as the user who started it.`,
+      `Cannot read ${file} (${code || String(error)}), so the cluster's status is unknown; run the command as the ` +
+        "user who started the cluster.",
     );
   }
 }

@@ -1,4 +1,4 @@
-/** The console's files: built once with Vite when they are missing or older than their sources, as soon as the cluster serves. */
+/** Builds the console with Vite once the cluster is ready, if the build is missing or older than its sources. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -77,8 +77,9 @@ function placeholder(distDir: string): void {
   writeFileSync(join(distDir, PLACEHOLDER), "");
   writeFileSync(
     join(distDir, "index.html"),
-    `<!doctype html><html lang="en"><meta charset="utf-8"><meta http-equiv="refresh" content="2"><link rel="icon" href="data:,"><title>Vitrine</title>
-<p style="font:16px system-ui;margin:3rem">The console is being built for the first time. This page loads again by itself.</p></html>\n`,
+    `<!doctype html><html lang="en"><meta charset="utf-8"><meta http-equiv="refresh" content="2"><link rel="icon" href="data:,"><title>Vitrine</title>\n` +
+      `<p style="font:16px system-ui;margin:3rem">The console is being built for the first time. ` +
+      "This page reloads automatically.</p></html>\n",
   );
 }
 
@@ -103,7 +104,7 @@ async function finished(child: ChildProcess, draft: string, distDir: string): Pr
       resolve(
         code === 0
           ? install(draft, distDir)
-          : `The console could not be built: ${lastLine(said) || `vite ended with code ${code}`}`,
+          : `The console could not be built: ${lastLine(said) || `vite exited with code ${code}`}`,
       ),
     );
   });
@@ -122,7 +123,7 @@ function install(draft: string, distDir: string): string | null {
     rmSync(join(distDir, PLACEHOLDER), { force: true });
     return null;
   } catch (error) {
-    return `The console was built and could not be put in place: ${error instanceof Error ? error.message : String(error)}`;
+    return `The console was built but could not be installed: ${error instanceof Error ? error.message : String(error)}`;
   }
 }
 

@@ -1,4 +1,7 @@
-/** What the supervisor and its children say to each other over the IPC channel. Everything that arrives is `unknown` until one of the readers here has looked at it. */
+/**
+ * IPC messages between the supervisor and its child processes. Incoming messages are `unknown` until a reader in this
+ * file has validated them.
+ */
 import type { ProcessRow, ProcessAction } from "@vitrine/api";
 import { PROCESS_ACTIONS } from "@vitrine/api";
 import type { AttachedSpec } from "./attached-specs.ts";

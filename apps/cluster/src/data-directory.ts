@@ -1,4 +1,4 @@
-/** The directory of a cluster: opened by one supervisor at a time, with a sentence for everything that stands in the way. */
+/** Opens and locks a cluster's data directory, and turns file system errors into messages for the user. */
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
@@ -139,7 +139,8 @@ function lockOf(path: string): Outcome<Lock> {
   }
   if (!("heldBy" in taken)) return { ok: true, value: taken };
   return refused(
-    `The data directory ${path} is in use by another cluster (its supervisor is process ${taken.heldBy}); stop that one, or choose another --data-dir.`,
+    `The data directory ${path} is in use by another cluster (its supervisor is process ${taken.heldBy}); ` +
+      "stop that cluster, or choose another --data-dir.",
   );
 }
 
@@ -154,7 +155,7 @@ export function attempt<Value>(path: string, act: () => Value): Outcome<Value> {
 /** Words for the codes of the system that people meet. */
 const WHY_NOT = new Map(
   Object.entries({
-    ENOENT: "it cannot be made there",
+    ENOENT: "it cannot be created",
     EACCES: "permission denied",
     EPERM: "permission denied",
     EROFS: "the file system is read-only",
@@ -167,7 +168,9 @@ function cannotUse(path: string, error: unknown): { readonly ok: false; readonly
     return refused(`${path} is not a directory; choose another one with --data-dir.`);
   // Another directory would have none of the records.
   if (code === "ENOSPC")
-    return refused(`The disk of ${path} is full; make room there, but leave that directory as it is, and start again.`);
+    return refused(
+      `The disk that holds ${path} is full; free some space without deleting files in that directory, and start again.`,
+    );
   return refused(
     `Cannot write to the data directory ${path}: ${WHY_NOT.get(code) ?? (code || String(error))}; choose another one with --data-dir.`,
   );

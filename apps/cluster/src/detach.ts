@@ -1,4 +1,4 @@
-/** `vitrine up --detach`: the supervisor in a session of its own, and this process gone as soon as it serves. */
+/** `vitrine up --detach`: starts the supervisor in its own session and exits once the cluster is ready. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, fstatSync, mkdtempSync, openSync, readSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -143,6 +143,6 @@ function summaryOf(event: ReadyEvent) {
     ...event,
     ready: event,
     ticket: new URL(event.console).searchParams.get("ticket") ?? "",
-    howToStop: `It runs in the background; \`${commandFor("down", event.dataDir)}\` stops it.`,
+    howToStop: `Running in the background; stop it with \`${commandFor("down", event.dataDir)}\`.`,
   };
 }

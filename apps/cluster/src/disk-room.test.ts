@@ -3,6 +3,7 @@ import { littleRoomSentence } from "./disk-room.ts";
 
 test("a disk that is nearly full gets one sentence, which sends nobody to the records", () => {
   expect(littleRoomSentence("/srv/data", 300 * 1024 * 1024, false)).toBe(
-    "Only 300 MB are free on the disk of /srv/data: writes are refused until it has 640 MB, reading goes on; make room there, but leave that directory as it is.",
+    "Only 300 MB are free on the disk that holds /srv/data: writes are rejected until 640 MB are free, but reads " +
+      "still work; free some space without deleting files in that directory.",
   );
 });

@@ -1,4 +1,4 @@
-/** Said at the start, where it is read: a disk that is nearly full is the reason for writes that are refused later. */
+/** Warns at start-up about a nearly full disk, which explains why writes are rejected later. */
 import { statfsSync } from "node:fs";
 import { FREE_BYTES_MIN, FREE_MEBIBYTES_TO_RESUME, spaceOf } from "@vitrine/log";
 import type { DataDirectory } from "./data-directory.ts";
@@ -18,10 +18,10 @@ export function tellLittleRoom({ path }: Pick<DataDirectory, "path">, ephemeral:
 
 /** Pure. Never says to remove anything of Vitrine's: all of that is records. */
 export function littleRoomSentence(path: string, freeBytes: number, ephemeral: boolean): string {
-  const free = `Only ${Math.floor(freeBytes / MEBIBYTE)} MB are free on the disk of ${path}`;
-  const until = `writes are refused until it has ${FREE_MEBIBYTES_TO_RESUME} MB, reading goes on`;
+  const free = `Only ${Math.floor(freeBytes / MEBIBYTE)} MB are free on the disk that holds ${path}`;
+  const until = `writes are rejected until ${FREE_MEBIBYTES_TO_RESUME} MB are free, but reads still work`;
   const remedy = ephemeral
-    ? "make room there, or let TMPDIR name a directory on another disk"
-    : "make room there, but leave that directory as it is";
+    ? "free some space, or set TMPDIR to a directory on another disk"
+    : "free some space without deleting files in that directory";
   return `${free}: ${until}; ${remedy}.`;
 }

@@ -1,4 +1,4 @@
-/** When a cluster that `vitrine up` started ends, whoever asks for it. */
+/** Stops the cluster of `vitrine up` on a signal, or when its parent process or package manager exits. */
 import { onPackageManagerGone } from "./package-manager.ts";
 
 /** Ends the cluster in order, then this process with the code. Once: what comes later does nothing. */

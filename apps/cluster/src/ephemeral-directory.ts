@@ -1,4 +1,7 @@
-/** The data directory of `vitrine up --ephemeral`: a temporary one that goes with its cluster. What killed clusters left behind goes at the next start. */
+/**
+ * The temporary data directory of `vitrine up --ephemeral`, deleted on exit. Directories left by killed clusters are
+ * deleted at the next start.
+ */
 import { lstatSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,7 +21,7 @@ export function openEphemeralDirectory(wanted: WantedCluster): Outcome<DataDirec
     path = mkdtempSync(join(parent, PREFIX));
   } catch (error) {
     return refused(
-      `No temporary directory can be made in ${parent} (${String(error)}); let TMPDIR name one that can be written.`,
+      `Cannot create a temporary directory in ${parent} (${String(error)}); set TMPDIR to a writable directory.`,
     );
   }
   const opened = openDataDirectory(path, wanted);

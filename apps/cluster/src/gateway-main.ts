@@ -1,4 +1,4 @@
-/** The gateway as a process under the supervisor: what to do comes over IPC, and so do the processes' rows. */
+/** Entry point of the gateway process. The supervisor sends its configuration and process states over IPC. */
 import { enableCompileCache } from "node:module";
 import type { CommandResult, GatewayStart, ToGateway } from "./control-messages.ts";
 import { errorCodeOf } from "./outcome.ts";

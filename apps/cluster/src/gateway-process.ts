@@ -1,4 +1,4 @@
-/** The gateway's process under the supervisor: always wanted, started again when it dies, the voice of the console's commands. */
+/** Supervises the gateway process: restarts it when it exits, and receives the console's process commands from it. */
 import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { randomBytes } from "node:crypto";
@@ -138,7 +138,7 @@ export class GatewayProcess {
     this.#ready = false;
     if (this.#stopping) return;
     if (!wasReady) {
-      this.#failure ??= `the gateway ended while it started; see ${this.#plan.outputFile}`;
+      this.#failure ??= `the gateway exited during start-up; see ${this.#plan.outputFile}`;
       this.#wake();
       return;
     }

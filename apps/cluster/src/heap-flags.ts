@@ -1,4 +1,4 @@
-/** MiB. V8 grows each half of its young generation to twice that where much is allocated, and hardly ever gives it back. */
+/** In MiB. Under heavy allocation V8 grows each semi-space to twice this size and rarely releases the memory. */
 const HALF_OF_YOUNG_MIB = 16;
 /** So much garbage may lie beside what is alive before all of it is collected; V8 itself waits for up to four times what is alive. */
 const GARBAGE_PERCENT = 50;

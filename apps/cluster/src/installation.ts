@@ -1,4 +1,4 @@
-/** Where the parts of this installation are: as sources in a checkout, as built files side by side in the package. */
+/** Paths of this installation's parts: source files in a checkout, built files in the package. */
 import { join, resolve } from "node:path";
 
 const HERE = import.meta.dirname;

@@ -1,4 +1,6 @@
-/** From a cluster file, ports and options to the configuration of every process, in Kafka's words. Pure. */
+/**
+ * Computes the configuration of every process, as Kafka properties, from the cluster file, ports and options. No I/O.
+ */
 import { join } from "node:path";
 import type { ClusterFile } from "./cluster-file.ts";
 import type { ClusterPorts } from "./ports.ts";

@@ -199,7 +199,7 @@ export class ManagedProcess {
     this.#exit = {
       code,
       signal,
-      reason: this.#reason ?? `crashed: ${this.#failure ?? this.#lastOutput() ?? "no word in its log"}`,
+      reason: this.#reason ?? `crashed: ${this.#failure ?? this.#lastOutput() ?? "its log is empty"}`,
     };
     this.#enter("exited");
     this.#hooks.onExit(this);

@@ -1,4 +1,7 @@
-/** `vitrine up --ephemeral --brokers 1`: broker, HTTP and console in this very process. Nothing to replicate, nothing to kill: it starts in a third of the time. */
+/**
+ * `vitrine up --ephemeral --brokers 1`: runs the broker, HTTP API and console in this process. Without replication and
+ * process control it starts in a third of the time.
+ */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { PROCESS_ACTIONS, type ProcessRow } from "@vitrine/api";
@@ -14,7 +17,8 @@ import { acceptedHosts } from "./up-options.ts";
 
 const STOP_WITHIN_MS = 2_000;
 const NO_PROCESS_CONTROL =
-  "this cluster is one process, which cannot act on itself; start it without --ephemeral, or with more brokers, to have processes to break";
+  "process control is not available because this cluster runs in a single process; " +
+  "start it without --ephemeral, or with more brokers";
 
 export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const { options, directory, ports, progress, startedAtMs, stop, onStop } = plan;
@@ -56,7 +60,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
 
   const { parseNodeConfig, startNode } = await import("@vitrine/app-broker");
   const properties = { ...spec.properties, "vitrine.http.path.prefix": httpAccess.pathPrefix };
-  const parsed = parseNodeConfig(JSON.stringify(properties), process.env, "the settings of the broker");
+  const parsed = parseNodeConfig(JSON.stringify(properties), process.env, "the broker configuration");
   if (!parsed.ok) return refuse(parsed.sentence);
   const served = Promise.withResolvers<void>();
   const started = await startNode({
@@ -73,7 +77,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
     },
     onReady: () => served.resolve(),
     onFatal(reason) {
-      progress.refuse(`The broker had to end: ${reason}`);
+      progress.refuse(`The broker stopped after a fatal error: ${reason}`);
       process.exit(2);
     },
   });

@@ -1,4 +1,4 @@
-/** A value, or the one sentence that tells a person what happened, to what, and what to do. */
+/** A value, or an error message that states what failed and how to fix it. */
 export type Outcome<Value> =
   | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly sentence: string };

@@ -1,6 +1,6 @@
 /**
- * The package manager that started this process, as in `npx vitrine` or `npm start`. When it is killed its child hears nothing of it, and would stay
- * behind with its ports.
+ * Watches the package manager that started this process (`npx vitrine`, `npm start`). If it is killed, its child gets
+ * no signal and would keep running and holding its ports.
  */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";

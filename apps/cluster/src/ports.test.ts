@@ -43,7 +43,7 @@ test("a taken port is named with its face", async () => {
   await new Promise<void>((resolve) => squatter.listen(taken, "127.0.0.1", resolve));
   const chosen = await choosePorts({ ...request, port: gateway });
   squatter.close();
-  expect(chosen.ok ? "" : chosen.sentence).toContain(`Port ${taken} (broker 2, peers) on 127.0.0.1 is taken`);
+  expect(chosen.ok ? "" : chosen.sentence).toContain(`Port ${taken} (broker 2, peers) on 127.0.0.1 is in use`);
 });
 
 test("an address that is not ours is refused in words", async () => {

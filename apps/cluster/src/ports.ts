@@ -1,4 +1,4 @@
-/** Which port each face of each process listens on, and whether those ports are free. */
+/** Assigns a port to each listener of each process and checks that the ports are free. */
 import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
 import { type Outcome, errorCodeOf, refused } from "./outcome.ts";
@@ -30,7 +30,7 @@ export function parsePort(text: string, min: 0 | 1): Outcome<number> {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : Infinity;
   return port >= min && port <= PORT_MAX
     ? { ok: true, value: port }
-    : refused(`--port takes a whole number from ${min} to ${PORT_MAX}, not ${text}.`);
+    : refused(`--port must be an integer from ${min} to ${PORT_MAX}, not ${text}.`);
 }
 
 /** The block that begins at `port`. Pure. */
@@ -56,7 +56,7 @@ export async function choosePorts(request: {
   readonly sharesHttp?: boolean;
 }): Promise<Outcome<ClusterPorts>> {
   const whole = portBlock(request.port, request.brokers, request.controllers);
-  const block = request.sharesHttp ? withPorts(whole, (port, face) => (face === "http" ? whole.gateway : port)) : whole;
+  const block = request.sharesHttp ? withPorts(whole, (port, kind) => (kind === "http" ? whole.gateway : port)) : whole;
   const named = namesOf(block);
   const ownFrom = request.port === 0 ? await ownStretch(request.host) : null;
   const opened = await Promise.all(
@@ -67,32 +67,38 @@ export async function choosePorts(request: {
   await Promise.all(opened.map((result) => result.release()));
   if (at !== -1) return refused(portSentence(named[at]!, request.host, opened[at]!.error!));
   if (request.port !== 0) return { ok: true, value: block };
-  const free = new Map(named.map(({ port }, face) => [port, opened[face]!.port]));
+  const free = new Map(named.map(({ port }, index) => [port, opened[index]!.port]));
   return { ok: true, value: withPorts(block, (port) => free.get(port)!) };
 }
 
 /** Also used for what a child reports: its port was taken between our look and its start. */
 export function portSentence(
-  face: { readonly name: string; readonly port: number },
+  listener: { readonly name: string; readonly port: number },
   host: string,
   code: string,
 ): string {
   switch (code) {
     case "EADDRINUSE":
-      return `Port ${face.port} (${face.name}) on ${host} is taken by another process; stop that one, or move the whole block with --port P (--port 0 takes free ones).`;
+      return (
+        `Port ${listener.port} (${listener.name}) on ${host} is in use by another process; stop that process, or move all ` +
+        "ports with --port P (--port 0 picks free ports)."
+      );
     case "EADDRNOTAVAIL":
     case "ENOTFOUND":
       return `${host} is not an address of this machine; choose another one with --host.`;
     case "EACCES":
-      return `Port ${face.port} (${face.name}) needs privileges that this user does not have; choose one above 1023 with --port P.`;
+      return (
+        `Port ${listener.port} (${listener.name}) requires privileges that this user does not have; choose a port above ` +
+        "1023 with --port P."
+      );
     default:
-      return `Port ${face.port} (${face.name}) on ${host} cannot be opened (${code}).`;
+      return `Port ${listener.port} (${listener.name}) on ${host} cannot be opened (${code}).`;
   }
 }
 
 /** Whether a start failed because a port was in use, by the message of the gateway (above) or of a node. */
 export function isPortTaken(sentence: string): boolean {
-  return /is taken by another process|EADDRINUSE/.test(sentence);
+  return /is in use by another process|EADDRINUSE/.test(sentence);
 }
 
 interface Held {
@@ -166,7 +172,7 @@ function namesOf(ports: ClusterPorts): { name: string; port: number }[] {
 }
 
 /** The same block with other ports. */
-function withPorts(block: ClusterPorts, portOf: (port: number, face: string) => number): ClusterPorts {
+function withPorts(block: ClusterPorts, portOf: (port: number, kind: string) => number): ClusterPorts {
   return {
     gateway: portOf(block.gateway, "gateway"),
     brokers: block.brokers.map(({ kafka, peer, http }) => ({

@@ -10,13 +10,13 @@ test("a frozen process can be woken, killed or started anew, an exited one only 
 
 test("Windows says why it cannot freeze", () => {
   expect(actionsAllowedIn("running", "win32")).toEqual(["stop", "kill", "restart", "isolate"]);
-  expect(unsupportedOn("win32").freeze).toContain("no signal that stops a process");
+  expect(unsupportedOn("win32").freeze).toContain("no signals to suspend and resume");
 });
 
 test("a verb out of place is answered with what is possible", () => {
   expect(actionConflict("kill", "running", "broker 2")).toBe(null);
   expect(actionConflict("rejoin", "running", "broker 2")).toBe(
-    "broker 2 is running: it takes no rejoin now, only stop, kill, restart, freeze, isolate",
+    "cannot rejoin broker 2 while it is running; available actions: stop, kill, restart, freeze, isolate",
   );
 });
 

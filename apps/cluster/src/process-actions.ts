@@ -1,4 +1,4 @@
-/** Which verbs mean something for a process in a state, and which this platform cannot do. Pure. */
+/** The process actions that are valid in each state and on each platform. No I/O. */
 import type { ProcessState, ProcessAction } from "@vitrine/api";
 
 const BY_STATE: Readonly<Record<ProcessState, readonly ProcessAction[]>> = {
@@ -18,7 +18,7 @@ export function actionsAllowedIn(state: ProcessState, platform: string): Process
 /** Verb to the reason, in words. */
 export function unsupportedOn(platform: string): Partial<Record<ProcessAction, string>> {
   if (platform !== "win32") return {};
-  const reason = "Windows has no signal that stops a process and lets it go on later";
+  const reason = "Windows has no signals to suspend and resume a process";
   return { freeze: reason, unfreeze: reason };
 }
 
@@ -26,5 +26,5 @@ export function unsupportedOn(platform: string): Partial<Record<ProcessAction, s
 export function actionConflict(verb: ProcessAction, state: ProcessState, name: string): string | null {
   if (BY_STATE[state].includes(verb)) return null;
   const possible = BY_STATE[state].join(", ");
-  return `${name} is ${state}: it takes no ${verb} now, only ${possible}`;
+  return `cannot ${verb} ${name} while it is ${state}; available actions: ${possible}`;
 }

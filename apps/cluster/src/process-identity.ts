@@ -1,4 +1,4 @@
-/** Tells whether a pid still names the process it once did: pids are used again. */
+/** Checks whether a pid still refers to the same process, since pids are reused. */
 import { spawnSync } from "node:child_process";
 import { readFileSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";

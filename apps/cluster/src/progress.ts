@@ -1,4 +1,4 @@
-/** What a person sees while the cluster starts and runs: lines on a terminal, or one JSON object a line. */
+/** Progress output while the cluster starts and runs: text lines, or one JSON object per line. */
 import type { ReadyReport } from "./ready-file.ts";
 import {
   type AttachedSummary,
@@ -47,7 +47,7 @@ function textProgress(out: Output, err: Output): Progress {
     process: (name, what) => say(`  ${paint.bold(name)} ${what}`),
     ready: (summary) => say(`\n${summaryText(summary, paint)}`),
     attached: (summary) => say(`\n${attachedText(summary, paint)}`),
-    gatewayBack: (ready, ticket) => say(`  ${paint.bold("gateway")} is back: ${consoleUrl(ready.gateway, ticket)}`),
+    gatewayBack: (ready, ticket) => say(`  ${paint.bold("gateway")} restarted: ${consoleUrl(ready.gateway, ticket)}`),
     refuse: (sentence) => err.write(`${paintFor(err).red("vitrine:")} ${sentence}\n`),
   };
 }

@@ -1,4 +1,6 @@
-/** What other programs read to find a running cluster: written whole, when everything serves. */
+/**
+ * The ready file, from which other programs read a cluster's addresses. Written atomically once the cluster is ready.
+ */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { hostPort, type NodeSpec } from "./layout.ts";

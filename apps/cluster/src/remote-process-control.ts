@@ -1,4 +1,4 @@
-/** The gateway's hand on the processes: commands go to the supervisor over IPC, rows come from it. */
+/** Process control in the gateway: sends commands to the supervisor over IPC and receives process states from it. */
 import type { ProcessRow } from "@vitrine/api";
 import type { ProcessCommand, ProcessControl, ProcessResult } from "@vitrine/http-api";
 import type { CommandResult } from "./control-messages.ts";
@@ -26,7 +26,7 @@ export class RemoteProcessControl implements ProcessControl {
     const requestId = ++this.#requestIds;
     return new Promise((resolve) => {
       const timer = setTimeout(
-        () => this.settle(requestId, { ok: false, reason: "failed", detail: "the supervisor did not answer" }),
+        () => this.settle(requestId, { ok: false, reason: "failed", detail: "the supervisor did not respond" }),
         ANSWER_WITHIN_MS,
       );
       this.#waiting.set(requestId, (result) => {

@@ -12,7 +12,7 @@ interface Entry {
   readonly colour?: ClusterColour;
 }
 
-/** The clusters behind one gateway: the first at its root, every one behind its name. */
+/** The clusters that one gateway serves: each under its name, and the first also at the root path. */
 export class ClusterList implements ServedClusters {
   readonly #entries = new Map<string, Entry>();
 

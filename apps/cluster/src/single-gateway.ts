@@ -1,4 +1,7 @@
-/** `vitrine gateway`: HTTP, WebSocket and the console for a cluster of ours that runs elsewhere; nothing here starts or stops a broker. */
+/**
+ * `vitrine gateway`: HTTP, WebSocket and the console for a Vitrine cluster that runs elsewhere, without process
+ * control.
+ */
 import { readFileSync } from "node:fs";
 import { INSTALLATION } from "./installation.ts";
 import type { GatewaySpec } from "./layout.ts";
@@ -24,13 +27,14 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
   const port = asked.value;
   if (!isLoopback(raw.host) && !raw.insecure) {
     return refuse(
-      `--host ${raw.host} would let other machines in without encryption or accounts; say --insecure if that is what you want.`,
+      `--host ${raw.host} would accept connections from other machines without encryption or authentication; ` +
+        "add --insecure to allow this.",
     );
   }
   const httpAccess = parseHttpAccessOptions(raw);
   if (!httpAccess.ok) return refuse(httpAccess.sentence);
   const secret = readSecret(raw.secretFile);
-  if (secret === null) return refuse(`No cluster secret can be read from ${raw.secretFile}.`);
+  if (secret === null) return refuse(`Cannot read the cluster secret from ${raw.secretFile}.`);
   const nodes = voters.map(({ nodeId, host, port: peerPort }) => ({
     id: nodeId,
     roles: ["controller" as const],
@@ -62,7 +66,7 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
         process.exit(2);
       },
     });
-    process.stdout.write(`The gateway serves at ${gateway.url}\n`);
+    process.stdout.write(`The gateway is listening on ${gateway.url}\n`);
     for (const signal of ["SIGINT", "SIGTERM"] as const)
       process.once(signal, () => void gateway.close().then(() => process.exit(0)));
   } catch (error) {

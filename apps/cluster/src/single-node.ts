@@ -1,4 +1,4 @@
-/** `vitrine broker`: the same entry that the supervisor starts, in the foreground. */
+/** `vitrine broker`: runs one node in the foreground, from the entry point that the supervisor uses. */
 import { spawn } from "node:child_process";
 import { INSTALLATION } from "./installation.ts";
 

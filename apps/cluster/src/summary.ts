@@ -1,4 +1,4 @@
-/** What `vitrine up` prints when the cluster serves. Pure. */
+/** The start-up summary of `vitrine up` and `vitrine attach`. No I/O. */
 import type { AttachedReport, ReadyReport } from "./ready-file.ts";
 import type { ServiceAddresses } from "./services/open-services.ts";
 
@@ -47,7 +47,7 @@ export function consoleUrl(gateway: string, ticket: string): string {
 
 export function summaryText(summary: Summary, paint: Paint): string {
   const { gateway, token, brokers } = summary.ready;
-  const { hasProcessControl, howToStop = "Ctrl-C stops everything." } = summary;
+  const { hasProcessControl, howToStop = "Press Ctrl-C to stop." } = summary;
   const lines = [
     `${paint.green("Ready")} after ${(summary.startedInMs / 1000).toFixed(2)} s. ${whereData(summary)} ${howToStop}`,
     "",
@@ -73,7 +73,9 @@ export function attachedText({ ready, startedInMs, consoleState }: AttachedSumma
   const isOne = clusters.length < 2;
   const width = Math.max(9, ...clusters.map(({ name }) => name.length));
   return [
-    `${paint.green("Attached")} to ${isOne ? one : `${clusters.length} clusters`} after ${(startedInMs / 1000).toFixed(2)} s. Ctrl-C detaches; ${isOne ? "the cluster goes" : "the clusters go"} on.`,
+    `${paint.green("Attached")} to ${isOne ? one : `${clusters.length} clusters`} after ` +
+      `${(startedInMs / 1000).toFixed(2)} s. Press Ctrl-C to detach; ` +
+      `${isOne ? "the cluster keeps" : "the clusters keep"} running.`,
     "",
     `  ${"Console".padEnd(width)}  ${paint.bold(gateway)}${consoleNote(consoleState)}`,
     ...(isOne
@@ -99,7 +101,7 @@ function serviceLines({ schema_registry: schemas, connect }: ServiceAddresses, w
 }
 
 function whereData({ dataDir, ephemeral }: Summary): string {
-  return ephemeral ? `Data is in ${dataDir} and goes with the cluster.` : `Data is kept in ${dataDir}.`;
+  return ephemeral ? `Data is stored in ${dataDir} and deleted on exit.` : `Data is stored in ${dataDir}.`;
 }
 
 function consoleNote(state: Summary["consoleState"]): string {
@@ -107,7 +109,7 @@ function consoleNote(state: Summary["consoleState"]): string {
     case "ready":
       return "";
     case "building":
-      return "  (being built, a few seconds)";
+      return "  (building; this takes a few seconds)";
     case "missing":
       return "  (not built; see above)";
   }

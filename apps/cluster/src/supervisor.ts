@@ -1,6 +1,6 @@
 /**
- * Starts the processes of a cluster, carries out verbs on them, and stops them in order. Nothing that it starts outlives it: children end
- * when their channel closes, and whoever is frozen at that moment is woken by the others, which know the frozen pids.
+ * Starts a cluster's processes, runs process actions on them, and shuts them down in order. No child outlives the
+ * supervisor: children exit when their IPC channel closes, and first resume any frozen siblings, whose pids they know.
  */
 import type { ProcessRow, ProcessAction } from "@vitrine/api";
 import type { CommandResult, ProcessCommandMessage } from "./control-messages.ts";
@@ -173,7 +173,7 @@ export class Supervisor {
   async #restart(process: ManagedProcess): Promise<string | null> {
     if (process.state === "frozen") process.kill("asked");
     else if (process.state !== "exited") await this.#stopOne(process);
-    if (!(await process.waitFor((state) => state === "exited", STOP_WITHIN_MS))) return `${process.name} does not end`;
+    if (!(await process.waitFor((state) => state === "exited", STOP_WITHIN_MS))) return `${process.name} did not exit`;
     process.start();
     return this.#served(process);
   }
@@ -181,7 +181,7 @@ export class Supervisor {
   async #served(process: ManagedProcess): Promise<string | null> {
     const settled = await process.waitFor((state) => state !== "starting", READY_WITHIN_MS);
     if (process.state === "exited")
-      return process.failedWith ?? `${process.name} ended while it started (${process.row().exit?.reason ?? "?"})`;
+      return process.failedWith ?? `${process.name} exited during start-up (${process.row().exit?.reason ?? "?"})`;
     return settled
       ? null
       : `${process.name} is not ready after ${READY_WITHIN_MS / 1000} s; see the logs in the data directory`;

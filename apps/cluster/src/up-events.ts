@@ -1,4 +1,4 @@
-/** What `vitrine up --json` prints, for those who start it as a program. */
+/** The events that `vitrine up --json` prints, for programs that start a cluster. */
 import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { finished } from "node:stream/promises";
@@ -41,7 +41,7 @@ export function untilReady(cluster: ChildProcess, warn: (sentence: string) => vo
     // Not at "close", which Node never tells where this side has closed the channel.
     cluster.once("exit", async () => {
       await Promise.allSettled([finished(cluster.stdout!), finished(cluster.stderr!)]);
-      resolve(refused(`The cluster ended while it started.${said === "" ? "" : `\n${said.trimEnd()}`}`));
+      resolve(refused(`The cluster exited during start-up.${said === "" ? "" : `\n${said.trimEnd()}`}`));
     });
   });
 }

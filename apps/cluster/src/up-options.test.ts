@@ -23,18 +23,18 @@ test("nothing said gives Kafka's ports on loopback, three brokers by the data di
 });
 
 test.each([
-  [{ brokers: "0" }, "--brokers takes a whole number from 1 to 32, not 0."],
-  [{ brokers: "two" }, "--brokers takes a whole number from 1 to 32, not two."],
-  [{ controllers: "-1" }, "--controllers takes a whole number from 0 to 9"],
-  [{ port: "70000" }, "--port takes a whole number from 0 (any free ones)"],
-  [{ port: "65000" }, "--port takes a whole number from 0 (any free ones)"],
-  [{ restart: "always" }, "--restart takes never or on-crash, not always."],
-  [{ host: "0.0.0.0" }, "--host 0.0.0.0 would let other machines in"],
-  [{ host: "::" }, "--host :: would let other machines in"],
+  [{ brokers: "0" }, "--brokers must be an integer from 1 to 32, not 0."],
+  [{ brokers: "two" }, "--brokers must be an integer from 1 to 32, not two."],
+  [{ controllers: "-1" }, "--controllers must be an integer from 0 to 9"],
+  [{ port: "70000" }, "--port must be an integer from 0 (pick free ports)"],
+  [{ port: "65000" }, "--port must be an integer from 0 (pick free ports)"],
+  [{ restart: "always" }, "--restart must be never or on-crash, not always."],
+  [{ host: "0.0.0.0" }, "--host 0.0.0.0 would accept connections from other machines"],
+  [{ host: "::" }, "--host :: would accept connections from other machines"],
   [{ allowedHost: ["a.example", "b.example:8443"] }, "without scheme, port or *, not b.example:8443."],
-  [{ ephemeral: true, dataDir: "kept" }, "leave out --data-dir kept"],
-  [{ allowOrigin: ["*"] }, "--allow-origin takes one origin, such as http://localhost:5173"],
-  [{ pathPrefix: "kafka" }, "--path-prefix takes a path such as /kafka, not kafka."],
+  [{ ephemeral: true, dataDir: "kept" }, "omit --data-dir kept"],
+  [{ allowOrigin: ["*"] }, "--allow-origin must be one origin, such as http://localhost:5173"],
+  [{ pathPrefix: "kafka" }, "--path-prefix must be a path such as /kafka, not kafka."],
 ])("%j is refused with a sentence", (raw, sentence) => {
   const parsed = parseUpOptions(raw);
   expect(parsed.ok ? "" : parsed.sentence).toContain(sentence);

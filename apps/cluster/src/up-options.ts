@@ -1,4 +1,4 @@
-/** What `vitrine up` was asked to do: checked, with every default filled in that does not depend on the data directory. */
+/** Validates the options of `vitrine up` and fills in the defaults that do not depend on the data directory. */
 import { readHostName, readOrigin, readPathPrefix } from "@vitrine/api";
 import type { RawAttachedOptions } from "./attached-specs.ts";
 import { parseConnectConfig, type RawConnectOptions } from "./connect/worker-properties.ts";
@@ -69,24 +69,26 @@ const PORT_MAX = 65_535 - 1_312;
 export function parseUpOptions(raw: RawUpOptions): Outcome<UpOptions> {
   const brokers = wholeNumber(raw.brokers, 1, BROKERS_MAX);
   if (brokers === undefined)
-    return refused(`--brokers takes a whole number from 1 to ${BROKERS_MAX}, not ${raw.brokers}.`);
+    return refused(`--brokers must be an integer from 1 to ${BROKERS_MAX}, not ${raw.brokers}.`);
   const controllers = wholeNumber(raw.controllers, 0, CONTROLLERS_MAX);
   if (controllers === undefined) {
     return refused(
-      `--controllers takes a whole number from 0 to ${CONTROLLERS_MAX}, not ${raw.controllers}; 0 puts the controllers into the brokers.`,
+      `--controllers must be an integer from 0 to ${CONTROLLERS_MAX}, not ${raw.controllers}; ` +
+        "with 0, the brokers are also the controllers.",
     );
   }
   const port = wholeNumber(raw.port ?? "8080", 0, PORT_MAX);
   if (port === undefined || port === null)
-    return refused(`--port takes a whole number from 0 (any free ones) to ${PORT_MAX}, not ${raw.port}.`);
+    return refused(`--port must be an integer from 0 (pick free ports) to ${PORT_MAX}, not ${raw.port}.`);
   const restart = raw.restart ?? "never";
   if (restart !== "never" && restart !== "on-crash")
-    return refused(`--restart takes never or on-crash, not ${restart}.`);
+    return refused(`--restart must be never or on-crash, not ${restart}.`);
   const host = raw.host ?? "127.0.0.1";
   const insecure = raw.insecure ?? false;
   if (!isLoopback(host) && !insecure) {
     return refused(
-      `--host ${host} would let other machines in without encryption or accounts; bind to 127.0.0.1, or say --insecure if that is what you want.`,
+      `--host ${host} would accept connections from other machines without encryption or authentication; ` +
+        "bind to 127.0.0.1, or add --insecure to allow this.",
     );
   }
   const httpAccess = parseHttpAccessOptions(raw);
@@ -96,7 +98,8 @@ export function parseUpOptions(raw: RawUpOptions): Outcome<UpOptions> {
   const { rackPerBroker = false, json = false, ephemeral = false } = raw;
   if (ephemeral && raw.dataDir !== undefined)
     return refused(
-      `--ephemeral keeps its data in a temporary directory that goes with the cluster; leave out --data-dir ${raw.dataDir}, or --ephemeral to keep the data.`,
+      "--ephemeral stores data in a temporary directory that is deleted on exit; " +
+        `omit --data-dir ${raw.dataDir}, or omit --ephemeral to keep the data.`,
     );
   const rackPrefix = rackPerBroker === false ? null : rackPerBroker === true ? "rack-" : rackPerBroker;
   const dataDir = raw.dataDir ?? "data";
@@ -128,7 +131,7 @@ export function parseHttpAccessOptions(raw: RawHttpAccessOptions): Outcome<HttpA
     const name = readHostName(text);
     if (name === null)
       return refused(
-        `--allowed-host takes one name, such as kafka.example.org, without scheme, port or *, not ${text}.`,
+        `--allowed-host must be one host name, such as kafka.example.org, without scheme, port or *, not ${text}.`,
       );
     allowedHosts.push(name);
   }
@@ -137,12 +140,13 @@ export function parseHttpAccessOptions(raw: RawHttpAccessOptions): Outcome<HttpA
     const origin = readOrigin(text);
     if (origin === null)
       return refused(
-        `--allow-origin takes one origin, such as http://localhost:5173 or https://shop.example.org, without path or *, not ${text}.`,
+        "--allow-origin must be one origin, such as http://localhost:5173 or https://shop.example.org, " +
+          `without path or *, not ${text}.`,
       );
     allowedOrigins.push(origin);
   }
   const pathPrefix = readPathPrefix(raw.pathPrefix ?? "");
-  if (pathPrefix === null) return refused(`--path-prefix takes a path such as /kafka, not ${raw.pathPrefix}.`);
+  if (pathPrefix === null) return refused(`--path-prefix must be a path such as /kafka, not ${raw.pathPrefix}.`);
   return { ok: true, value: { allowedHosts, allowedOrigins, pathPrefix } };
 }
 

@@ -1,4 +1,4 @@
-/** `vitrine up`: from options to a running cluster, and to its orderly end. */
+/** `vitrine up`: starts a cluster and shuts it down gracefully. */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import type { AttachedSpec } from "./attached-specs.ts";
@@ -109,7 +109,7 @@ async function warnOfUnknownSettings(progress: Progress): Promise<void> {
   if (!Object.keys(process.env).some((name) => name.startsWith("VITRINE_SET_"))) return;
   const { unknownVariables } = await import("@vitrine/app-broker/config");
   for (const name of unknownVariables(process.env))
-    progress.warn(`${name} changes nothing: no setting of a broker has this name.`);
+    progress.warn(`${name} is ignored: it is not a known broker setting.`);
 }
 
 function refuse(progress: Progress, sentence: string): void {
@@ -230,7 +230,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
   });
   onStop(async () => {
     console.stop();
-    progress.line("Stopping everything in order ...");
+    progress.line("Shutting down ...");
     await services.close();
     await supervisor.stopAll();
     process.off("uncaughtException", onDefect);

@@ -1,4 +1,4 @@
-/** Files that readers see whole or not at all, and their removal, on systems where others may hold them open for a moment, too. */
+/** Atomic file writes and removal, also on systems where another process may briefly hold the file open. */
 import { linkSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { errorCodeOf } from "./outcome.ts";
 

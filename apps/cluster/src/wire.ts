@@ -1,4 +1,4 @@
-/** Puts the gateway together: an observer of the metadata log, the engine over it, HTTP with the console. The only file that knows them all. */
+/** Wires the gateway: an observer of the metadata log, the engine on top of it, the HTTP API and the console. */
 import { randomBytes } from "node:crypto";
 import { openLogger } from "@vitrine/app-broker/logger";
 import { Broker, type Clock, type Logger, type Scheduler } from "@vitrine/broker";
@@ -84,8 +84,7 @@ export async function openGateway({ start, processControl, onFatal }: GatewayPar
     processControl: processControl !== null,
     minutes: new KeptMinutes({
       file: start.chartsFile,
-      onFault: (error) =>
-        logger("warn", `the figures for the charts cannot be kept in ${start.chartsFile}: ${String(error)}`),
+      onFault: (error) => logger("warn", `cannot save chart data to ${start.chartsFile}: ${String(error)}`),
     }),
     errors: broker.errors,
   });
@@ -182,7 +181,7 @@ function healthOf(broker: Broker): HealthCheck[] {
     {
       name: "quorum",
       ok: hasQuorum,
-      detail: hasQuorum ? "a majority of the controllers answers" : "no majority of the controllers can be heard",
+      detail: hasQuorum ? "a majority of the controllers is reachable" : "a majority of the controllers is unreachable",
     },
   ];
 }

@@ -10,7 +10,10 @@ export interface ClientOptions {
   readonly connectTimeoutMs?: number;
 }
 
-/** One connection to a Kafka listener, for tests and tools: typed requests in, promises out. No retries, no metadata. */
+/**
+ * One connection to a Kafka listener, for tests and tools. Sends typed requests and returns promises, without retries
+ * or metadata.
+ */
 export class ClientConnection {
   readonly #channel: RequestChannel;
   readonly #clientId: string;
@@ -56,7 +59,7 @@ export class ClientConnection {
     const frame = encodeRequest({ apiKey, apiVersion, correlationId: 0, clientId: this.#clientId }, body);
     return new Promise((resolve, reject) => {
       const onResponse = (answer: object | null) => {
-        if (answer === null) reject(new Error("the connection ended before the answer"));
+        if (answer === null) reject(new Error("the connection closed before the response arrived"));
         else resolve(answer as ResponseOf<K>);
       };
       const expectsResponse = !(apiKey === 0 && (body as RequestOf<0>).acks === 0);

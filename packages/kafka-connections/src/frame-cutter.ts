@@ -1,17 +1,17 @@
 import { copyInto } from "@vitrine/protocol/copy-into";
 
-/** The stream is no sequence of frames: the connection cannot go on. */
+/** The stream is not a valid sequence of frames; the connection must be closed. */
 export class FrameError extends Error {
   override readonly name: string = "FrameError";
 }
 
-/** The stated length is beyond the bound. */
+/** The declared frame length exceeds the limit. */
 export class FrameTooLarge extends FrameError {
   override readonly name = "FrameTooLarge";
   readonly sizeBytes: number;
 
   constructor(sizeBytes: number, maxBytes: number) {
-    super(`a frame of ${sizeBytes} bytes: the most allowed here is ${maxBytes}`);
+    super(`a frame of ${sizeBytes} bytes, which exceeds the limit of ${maxBytes}`);
     this.sizeBytes = sizeBytes;
   }
 }
@@ -38,9 +38,9 @@ export type FrameAdmission = (sizeBytes: number, key: number) => boolean;
 const alwaysAdmitted: FrameAdmission = () => true;
 
 /**
- * Cuts a stream of chunks into frames: int32 length, then that many bytes. A frame is copied once, into memory of its own, so that chunks can be read
- * into one buffer again and again; where that memory is the log's, batches in it need no further copy. A stated length alone takes no memory beyond
- * 1 MiB, which stays untouched.
+ * Splits a stream of chunks into frames: an int32 length, then that many bytes. Each frame is copied once, so the read
+ * buffer can be reused; if the copy is in the log's memory, its batches need no further copy. A declared length alone
+ * allocates at most 1 MiB, which stays untouched.
  */
 export class FrameCutter {
   readonly #memory: FrameMemory;
@@ -173,7 +173,7 @@ function readHead(bytes: Uint8Array, at: number): { length: number; key: number 
 }
 
 function checkLength(length: number, maxBytes: number): number {
-  if (length < 0) throw new FrameError(`a frame states a length of ${length} bytes`);
+  if (length < 0) throw new FrameError(`a frame declares a length of ${length} bytes`);
   if (length > maxBytes) throw new FrameTooLarge(length, maxBytes);
   return length;
 }

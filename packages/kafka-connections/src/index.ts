@@ -1,4 +1,4 @@
-/** Connections to Kafka's protocol on TCP: frames, requests without waiting for each other, lanes, and the way to every node of a cluster. */
+/** Outgoing Kafka protocol connections: framing, request pipelining, lanes, and a network of all nodes of a cluster. */
 export { ClientConnection, type ClientOptions } from "./client-connection.ts";
 export { FrameCutter, FrameError, type FrameMemory, FrameTooLarge } from "./frame-cutter.ts";
 export type { Logger } from "./logger.ts";

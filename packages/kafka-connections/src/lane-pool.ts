@@ -6,7 +6,10 @@ export interface PoolLimits {
   readonly queuedMax: number;
 }
 
-/** Connections for requests that wait at the peer: the answers of one connection come in order, so each request has one to itself until it is answered. */
+/**
+ * A connection pool for requests that wait on the peer. Responses on one connection arrive in order, so each such
+ * request gets its own connection until its response arrives.
+ */
 export class LanePool {
   readonly #limits: PoolLimits;
   readonly #newLane: (onAnswered: () => void) => PeerLane;

@@ -1,4 +1,4 @@
-/** Sentences for people about connections; the shape of the broker's journal. */
+/** The logger for connection events; it has the same shape as the broker's logger. */
 export type Logger = (
   level: "debug" | "info" | "warn" | "error",
   message: string,

@@ -38,7 +38,7 @@ export interface LaneLimits {
 /** A connection that was silent for so long while a request timed out is given up: TCP alone would wait for a quarter of an hour. */
 const SILENCE_MS = 10_000;
 
-/** The requests of one lane: they share one connection, which is opened when the first one comes. */
+/** A lane: requests that share one connection, which opens with the first request. */
 export class PeerLane {
   channel: RequestChannel | null = null;
   /** The one before, which may still have to answer something. */
@@ -87,7 +87,7 @@ export class PeerLane {
     if (before !== null && !before.hasEnded && !isWorn) return;
     this.channel = this.#open(this);
     if (!isWorn) return;
-    this.#worn?.end("nothing came for the whole time of another session");
+    this.#worn?.end("no response for the duration of another session");
     this.#worn = before;
     before.retire();
   }
@@ -116,7 +116,7 @@ export class PeerLane {
     // While this side is isolated, the other side must not be told.
     if (!wasSent || channel === null || channel.isSilent) return;
     const silentMs = performance.now() - channel.lastHeardMs;
-    if (silentMs >= Math.max(SILENCE_MS, call.timeoutMs)) channel.end("silent for too long");
+    if (silentMs >= Math.max(SILENCE_MS, call.timeoutMs)) channel.end("timed out waiting for a response");
   }
 
   silence(): void {

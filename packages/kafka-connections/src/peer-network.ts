@@ -51,7 +51,9 @@ const LOG_MEMORY_FROM_BYTES = 1024;
 /** An answer to a fetch brings one batch in any case, whatever size its topic allows. Memory follows what has come, not what is announced. */
 const FRAME_BYTES_MAX = 1024 * MIB;
 
-/** Broker to broker over TCP. Lanes, pools and reconnecting are in peer-node.ts; this is the list of peers. */
+/**
+ * The broker-to-broker network over TCP. This file holds the peer list; peer-node.ts has lanes, pools and reconnection.
+ */
 export class TcpPeerNetwork implements PeerNetwork {
   readonly #settings: PeerNodeSettings;
   readonly #advertised: Advertised;
@@ -141,7 +143,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     if (!isServed(this.#advertised, apiKey, apiVersion)) {
       this.#settings.logger(
         "error",
-        `${apiName(apiKey)} version ${apiVersion} was not sent: the other side does not serve it`,
+        `${apiName(apiKey)} version ${apiVersion} was not sent: the remote node does not support it`,
       );
       return null;
     }

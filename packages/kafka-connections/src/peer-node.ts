@@ -38,7 +38,7 @@ const FOLLOW_CONNECTIONS_MAX = 16;
 const UNOPENED_RETRIES = 4;
 const UNOPENED_DELAY_MS = 15;
 
-/** One peer: its lanes, and what is known of its process. */
+/** One peer: its lanes and its connection state. */
 export class PeerNode {
   readonly endpoint: PeerEndpoint;
   readonly #settings: PeerNodeSettings;
@@ -108,7 +108,7 @@ export class PeerNode {
     const knew = this.#state === "connected";
     this.#dropChannels();
     this.#state = "unknown";
-    if (knew) this.#onLost("the network was cut");
+    if (knew) this.#onLost("this node was isolated");
   }
 
   close(): void {
@@ -197,7 +197,7 @@ export class PeerNode {
   // ---- what is known of the process -----------------------------------------------------------------------------------------------
 
   #onConnected(): void {
-    if (this.#told !== null) this.#settings.logger("info", `${this.#name()} answers again`);
+    if (this.#told !== null) this.#settings.logger("info", `${this.#name()} is reachable again`);
     this.#told = null;
     if (this.#state === "connected") return;
     this.#state = "connected";
@@ -206,7 +206,7 @@ export class PeerNode {
 
   #onLost(detail: string): void {
     if (this.#closed || this.#isolated) return;
-    this.#settings.logger("info", `the connection to ${this.#name()} broke: ${detail}`);
+    this.#settings.logger("info", `the connection to ${this.#name()} was lost: ${detail}`);
     this.#state = "lost";
     this.#emit("lost");
     // One try at once: a dead process refuses it, a broken connection does not. The probe's own connection may be about to break too.
@@ -235,18 +235,15 @@ export class PeerNode {
         this.#settings.logger(
           "error",
           this.#settings.software === null
-            ? `${this.#name()} does not believe this node: ${detail}. Both need the same cluster secret.`
-            : `${this.#name()} does not believe who we are: ${detail}`,
+            ? `authentication with ${this.#name()} failed: ${detail}. Both nodes need the same cluster secret.`
+            : `authentication with ${this.#name()} failed: ${detail}`,
         );
         return;
       case "unreachable":
       case "unopened":
         if (this.#told !== null) return;
         this.#told = "away";
-        this.#settings.logger(
-          "info",
-          `no connection to ${this.#name()}: ${detail}; it is tried again until it answers`,
-        );
+        this.#settings.logger("info", `cannot connect to ${this.#name()}: ${detail}; retrying until it is reachable`);
         return;
       case "ended":
         return;

@@ -71,7 +71,7 @@ const INTRODUCTION = 3;
 const SESSION_SHARE = 0.85;
 const READ_BUFFER = Buffer.allocUnsafeSlow(256 * 1024);
 
-/** One outgoing connection: authenticates, sends requests without waiting for each other, matches the answers. */
+/** One outgoing connection: authenticates, pipelines requests and matches responses to them. */
 export class RequestChannel {
   readonly #options: ChannelOptions;
   readonly #socket: Socket;
@@ -176,12 +176,12 @@ export class RequestChannel {
   }
 
   /** Closes it; what is in flight fails. */
-  end(detail = "closed by this side"): void {
+  end(detail = "closed locally"): void {
     this.#fail("ended", detail);
   }
 
   #endRetired(): void {
-    if (this.#isRetired && this.#inFlight.size === 0) this.end("its session was about to end");
+    if (this.#isRetired && this.#inFlight.size === 0) this.end("its SASL session was about to expire");
   }
 
   #onConnect(): void {
@@ -209,14 +209,18 @@ export class RequestChannel {
       const { errorCode, mechanisms } = handshake as SaslHandshakeResponse;
       const client = saslClient(auth);
       if (errorCode === 0) this.#say(client, client.begin());
-      else this.#fail("auth", `the other side does not offer ${mechanism}, but ${mechanisms.join(", ") || "nothing"}`);
+      else
+        this.#fail(
+          "auth",
+          `the broker does not support SASL mechanism ${mechanism}; it supports ${mechanisms.join(", ") || "none"}`,
+        );
     });
   }
 
   #say(client: SaslClient, authBytes: Uint8Array): void {
     this.#call(ApiKey.SaslAuthenticate, 2, newSaslAuthenticateRequest({ authBytes }), (answer) => {
       const { errorCode, errorMessage, authBytes: told, sessionLifetimeMs } = answer as SaslAuthenticateResponse;
-      if (errorCode !== 0) return this.#fail("auth", errorMessage ?? "user and password were not believed");
+      if (errorCode !== 0) return this.#fail("auth", errorMessage ?? "invalid username or password");
       if (sessionLifetimeMs > 0) this.#worksUntilMs = performance.now() + sessionLifetimeMs * SESSION_SHARE;
       try {
         const next = client.next(told);

@@ -1,4 +1,4 @@
-/** The client's half of SASL as Kafka has it: PLAIN (RFC 4616) and SCRAM (RFC 5802, RFC 7677). */
+/** The client side of Kafka's SASL mechanisms: PLAIN (RFC 4616) and SCRAM (RFC 5802, RFC 7677). */
 import { createHash, createHmac, pbkdf2Sync, randomBytes, timingSafeEqual } from "node:crypto";
 
 export const SASL_MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] as const;
@@ -19,7 +19,7 @@ export interface SaslClient {
   next(challenge: Uint8Array): Uint8Array | null;
 }
 
-/** The other side does not keep to the mechanism, or does not know the password either. */
+/** The server violated the mechanism's protocol or failed to prove that it knows the password. */
 export class SaslError extends Error {
   override readonly name = "SaslError";
 }
@@ -69,9 +69,10 @@ class ScramClient implements SaslClient {
     const nonce = fields.get("r") ?? "";
     const salt = fields.get("s") ?? "";
     const iterations = Number(fields.get("i"));
-    if (!nonce.startsWith(this.#nonce) || nonce === this.#nonce) throw new SaslError("the broker's nonce is not ours");
+    if (!nonce.startsWith(this.#nonce) || nonce === this.#nonce)
+      throw new SaslError("the broker's nonce does not start with the client's nonce");
     if (!Number.isInteger(iterations) || iterations < 1 || iterations > ITERATIONS_MAX)
-      throw new SaslError(`the broker asks for ${fields.get("i") ?? "no"} iterations`);
+      throw new SaslError(`the broker sent an invalid SCRAM iteration count: ${fields.get("i") ?? "none"}`);
     const length = this.#hash === "sha256" ? 32 : 64;
     const salted = pbkdf2Sync(this.#secret, Buffer.from(salt, "base64"), iterations, length, this.#hash);
     const hmac = (key: Uint8Array, data: string) => createHmac(this.#hash, key).update(data).digest();
@@ -91,7 +92,7 @@ class ScramClient implements SaslClient {
     if (error !== undefined) throw new SaslError(error);
     const told = Buffer.from(fields.get("v") ?? "", "base64");
     if (told.length !== expected.length || !timingSafeEqual(told, expected))
-      throw new SaslError("the broker does not know the password either: it is not who it says");
+      throw new SaslError("the broker's SCRAM signature is invalid, so its identity cannot be verified");
     return null;
   }
 }

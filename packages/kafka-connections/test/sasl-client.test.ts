@@ -23,8 +23,8 @@ describe("SCRAM", () => {
   });
 
   test.each([
-    ["another signature", "v=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", /not who it says/],
-    ["none", "x", /not who it says/],
+    ["another signature", "v=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", /signature is invalid/],
+    ["none", "x", /signature is invalid/],
     ["a refusal", "e=invalid-proof", /invalid-proof/],
   ])("does not believe a server with %s", (_what, last, reason) => {
     const client = begin();
@@ -35,7 +35,7 @@ describe("SCRAM", () => {
   test.each([
     ["without our nonce", "r=other,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096", /nonce/],
     ["with nothing added to it", `r=${NONCE},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096`, /nonce/],
-    ["with work without end", `r=${NONCE}x,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=2000000000`, /iterations/],
+    ["with work without end", `r=${NONCE}x,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=2000000000`, /iteration count/],
   ])("refuses a first answer %s", (_what, first, reason) => {
     expect(() => begin().next(bytes(first))).toThrow(reason);
   });

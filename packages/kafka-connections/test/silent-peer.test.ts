@@ -44,7 +44,7 @@ test("a peer that accepts and says nothing is told of once, however often it is 
     network.setEndpoints([{ nodeId: 1, host: "127.0.0.1", port }]);
     for (let tries = 0; tries < 3; tries++) expect(await ask()).toMatchObject({ ok: false });
     await expect.poll(() => sockets.length).toBe(3);
-    expect(told).toEqual([expect.stringMatching(/^no connection to node 1 at /)]);
+    expect(told).toEqual([expect.stringMatching(/^cannot connect to node 1 at /)]);
     isFrozen = false;
     // On a busy machine the handshake may miss the short connect timeout, so retry until it succeeds.
     await expect
@@ -52,7 +52,7 @@ test("a peer that accepts and says nothing is told of once, however often it is 
         void ask();
         return told.slice(1);
       })
-      .toEqual([`node 1 at 127.0.0.1:${port} answers again`]);
+      .toEqual([`node 1 at 127.0.0.1:${port} is reachable again`]);
   } finally {
     network.close();
     for (const socket of sockets) socket.destroy();

@@ -1,6 +1,6 @@
 /**
- * Connections on their way in. One after the other, as Kafka's acceptor takes them: each waits for its turn and for room, and those behind it wait
- * with it, unread. All sockets of a listener together are bounded by its limit of connections, those that wait here among them.
+ * The accept queue. As in Kafka's acceptor, connections are admitted one at a time: each waits for the rate limit and
+ * for a free slot, and later ones wait behind it unread. Queued sockets count towards the listener's connection limit.
  */
 import type { Socket } from "node:net";
 import type { Admission } from "./types.ts";

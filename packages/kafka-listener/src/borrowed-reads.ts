@@ -1,8 +1,8 @@
 /**
- * Reads of many sockets through one buffer. Node takes a buffer for reading (`onread`) only when a socket is made, and its servers make sockets
- * without one; so an accepted connection is put into a socket of our own. That touches two fields of Node that are not documented (`_handle`,
- * `_server`); where they are not as expected the socket stays as it is, and every read has memory of its own. Measured: a third of the processor
- * time of reading, and no garbage.
+ * Reads many sockets through one buffer. Node accepts a read buffer (`onread`) only when a socket is constructed, and
+ * its servers construct sockets without one, so each accepted connection is moved into a new socket. This uses two
+ * undocumented fields (`_handle`, `_server`); if they are not as expected, the socket is left unchanged and each read
+ * allocates. Measured: a third of the CPU time for reads, and no garbage.
  */
 import { Socket, type SocketConstructorOpts } from "node:net";
 

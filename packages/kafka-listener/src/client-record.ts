@@ -1,7 +1,7 @@
 import { ApiKey, apiName, type ApiVersionsRequest, type RequestNumbers } from "@vitrine/protocol";
 import { type ConnectedClient, shortText } from "./connected-client.ts";
 
-/** What is known of the client at the other end of one connection. */
+/** Details of the client on one connection. */
 export class ClientRecord {
   readonly #connectedSinceMs = Date.now();
   #lastRequestMs: number | null = null;

@@ -1,4 +1,6 @@
-/** Who is connected, for the console and the metrics: filled from request headers and ApiVersions, bounded whatever a client sends. */
+/**
+ * Connected clients, for the console and metrics. Filled from request headers and ApiVersions; every field is bounded.
+ */
 import type { Socket } from "node:net";
 import { ANONYMOUS, principalText } from "@vitrine/core";
 
@@ -43,7 +45,7 @@ export function shortText(text: string): string {
   return text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX)}…` : text;
 }
 
-/** Clients that were refused and are gone. One that comes again and again is one row with a count. */
+/** Recently rejected clients. Repeated rejections of one client share a row with a count. */
 export class RefusedClients {
   /** Least recently refused first. */
   readonly #byReason = new Map<string, ConnectedClient>();

@@ -51,7 +51,7 @@ export interface ConnectionSettings {
 const REFUSAL_DELAY_MS = 100;
 const LEAVE_TIMEOUT_MS = 1_000;
 
-/** One accepted connection: frames in, answers out in the same order, bounded on both sides. */
+/** One accepted connection: reads request frames and writes responses in the same order, with bounded buffers. */
 export class Connection implements Receiver {
   readonly id: string;
   readonly remote: string;
@@ -91,7 +91,7 @@ export class Connection implements Receiver {
       flushed: () => {
         if (!this.#ending) this.run();
       },
-      ended: () => this.#end("had a request without an answer"),
+      ended: () => this.#end("sent a request that has no valid response"),
     });
     this.#sasl = sasl;
     this.id = id;
@@ -115,7 +115,10 @@ export class Connection implements Receiver {
     );
     socket.on("close", () => this.#onClosed());
     if (sasl !== null)
-      this.#authTimer = setTimeout(() => this.#end("gave no cluster secret in time"), settings.limits.authTimeoutMs);
+      this.#authTimer = setTimeout(
+        () => this.#end("did not send the cluster secret in time"),
+        settings.limits.authTimeoutMs,
+      );
     socket.resume();
   }
 
@@ -146,10 +149,10 @@ export class Connection implements Receiver {
       if (error instanceof FrameTooLarge)
         this.#refuse(otherProtocol(error.sizeBytes) ?? `sent ${error.message}${this.#boundSetting()}`);
       else if (error instanceof FrameError || error instanceof ProtocolError)
-        this.#refuse(`sent what is no request: ${error.message}`, "info");
+        this.#refuse(`sent an invalid request: ${error.message}`, "info");
       else {
         // Where it stands in its stream is not known any more.
-        this.#refuse("sent what this side failed at");
+        this.#refuse("sent a request that caused an internal error");
         throw error;
       }
     }
@@ -176,7 +179,7 @@ export class Connection implements Receiver {
 
   /** It ends for the sake of others; the console shows why. */
   refuseToKeep(reason: string): void {
-    this.#refuse(`is closed: ${reason}`, "info");
+    this.#refuse(`was disconnected: ${reason}`, "info");
   }
 
   /** What is known of the client. */
@@ -214,12 +217,12 @@ export class Connection implements Receiver {
   }
 
   giveUp(): void {
-    this.#refuse("stopped in the middle of a large request while others waited for its memory");
+    this.#refuse("stalled during a large request while other connections were waiting for memory");
   }
 
   #mayReceive(sizeBytes: number, apiKey: number): boolean {
     const { advertised, incoming } = this.#settings;
-    if (!advertised.has(apiKey)) throw new FrameError(`${sizeBytes} bytes that begin with no known API key`);
+    if (!advertised.has(apiKey)) throw new FrameError(`${sizeBytes} bytes that start with an unknown API key`);
     this.#hasAsked = true;
     return incoming.take(this, sizeBytes);
   }
@@ -262,7 +265,8 @@ export class Connection implements Receiver {
     if (!isServed(advertised, apiKey, apiVersion)) {
       if (apiKey !== ApiKey.ApiVersions || !advertised.has(apiKey)) {
         this.#refuse(
-          `sent ${apiName(apiKey)} version ${apiVersion}, which this listener does not serve${hintFor(apiKey, apiVersion)}`,
+          `sent ${apiName(apiKey)} version ${apiVersion}, which this listener does not support` +
+            hintFor(apiKey, apiVersion),
         );
         return;
       }
@@ -297,7 +301,7 @@ export class Connection implements Receiver {
         ? sasl.handshake(body as SaslHandshakeRequest)
         : sasl.authenticate(body as SaslAuthenticateRequest);
     if (step.outcome === "refused") {
-      this.#logger("warn", "was refused: it does not know the cluster secret");
+      this.#logger("warn", "was rejected: wrong cluster secret");
       this.#ending = true;
       setTimeout(() => {
         reply(step.body);
@@ -322,7 +326,10 @@ export class Connection implements Receiver {
         slot.frame = encodeResponseParts(apiKey, apiVersion, correlationId, body);
       } catch (error) {
         if (!(error instanceof ProtocolError)) throw error;
-        this.#logger("error", `gets no answer to ${apiName(apiKey)} v${apiVersion}: ${error.message}`);
+        this.#logger(
+          "error",
+          `was disconnected: cannot encode the ${apiName(apiKey)} v${apiVersion} response: ${error.message}`,
+        );
         slot.close = true;
       }
     }
@@ -350,7 +357,7 @@ export class Connection implements Receiver {
   #end(reason: string, level: "info" | "warn" = "info"): void {
     if (this.#closed || this.#silent || this.#ending) return;
     this.#ending = true;
-    this.#logger(level, `is closed: it ${reason}`);
+    this.#logger(level, `was disconnected: it ${reason}`);
     this.#leave();
   }
 
@@ -364,7 +371,7 @@ export class Connection implements Receiver {
     // A connection that is not read is silent for our sake.
     if (this.#muteTimer !== null || this.#cutter.isWaiting)
       this.#socket.setTimeout(this.#settings.limits.idleTimeoutMs);
-    else if (this.#outgoing.count === 0) this.#end(`was silent for ${this.#settings.limits.idleTimeoutMs} ms`);
+    else if (this.#outgoing.count === 0) this.#end(`was idle for ${this.#settings.limits.idleTimeoutMs} ms`);
   }
 
   #onClosed(): void {
@@ -385,6 +392,6 @@ export class Connection implements Receiver {
 /** What a person can do about it, where the reason is a known one. */
 function hintFor(apiKey: number, apiVersion: number): string {
   if (apiKey === ApiKey.Produce && apiVersion < 3)
-    return ": it writes the record formats of before Kafka 0.11; use a client of 0.11 or newer";
+    return ": it uses a record format older than Kafka 0.11; upgrade the client to 0.11 or later";
   return "";
 }

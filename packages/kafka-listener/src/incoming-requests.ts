@@ -5,7 +5,7 @@ import type { ListenerLimits } from "./types.ts";
 const ORDINARY_BYTES_MAX = 1024 * 1024;
 const TICK_MS = 1_000;
 
-/** The memory that a listener's requests take while they come in: ordinary ones never wait for large ones. */
+/** Memory for a listener's incoming requests. Large requests have their own pool, so they never delay ordinary ones. */
 export class IncomingRequests {
   readonly #ordinary: ReceivingMemory;
   readonly #large: ReceivingMemory;

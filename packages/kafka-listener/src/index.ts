@@ -1,4 +1,4 @@
-/** Kafka's protocol on TCP: the listeners of a broker. */
+/** A broker's TCP listeners for the Kafka protocol. */
 export type { ConnectedClient } from "./connected-client.ts";
 export { listen, type Listener, type ListenerOptions } from "./listener.ts";
 export { DEFAULT_LIMITS, type ListenerLimits, type ReplyBody, type RequestHandler } from "./types.ts";

@@ -127,7 +127,7 @@ export function listen(options: ListenerOptions): Promise<Listener> {
             lastId += 1;
             const client = refusedArrival(`${listener}-${lastId}`, socket, reason);
             refused.add(client);
-            logger("info", `the client at ${client.remote} is closed: it ${reason}`);
+            logger("info", `the client at ${client.remote} was disconnected: it ${reason}`);
           },
         });
   /** After `max.connections` was lowered: whoever was quiet longest goes. */
@@ -136,7 +136,7 @@ export function listen(options: ListenerOptions): Promise<Listener> {
     if (excess === 0) return;
     const quietFirst = [...connections].toSorted((a, b) => a.client.lastHeardMs - b.client.lastHeardMs);
     for (const connection of quietFirst.slice(0, excess))
-      connection.refuseToKeep("there are too many (max.connections)");
+      connection.refuseToKeep("too many connections (max.connections)");
   };
   const stopWatching = admission?.onChange(endExcess);
   const server = createServer(
@@ -145,7 +145,7 @@ export function listen(options: ListenerOptions): Promise<Listener> {
   );
   server.maxConnections = limits.connectionsMax;
   server.on("drop", () =>
-    logger("warn", `a connection was refused: the ${listener} listener has its ${limits.connectionsMax} already`),
+    logger("warn", `a connection was refused: the ${listener} listener is at its limit of ${limits.connectionsMax}`),
   );
 
   return new Promise((resolve, reject) => {

@@ -11,7 +11,7 @@ export interface OutgoingHost {
   ended(): void;
 }
 
-/** The answers of one connection, in the order of its requests. All of a turn leave in one write. */
+/** The responses of one connection, in request order. All responses of a turn are sent in one write. */
 export class Outgoing {
   readonly #socket: Socket;
   readonly #host: OutgoingHost;

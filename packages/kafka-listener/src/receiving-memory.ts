@@ -1,8 +1,9 @@
 /**
- * Memory for requests that are longer than one read while they come in. Each takes its whole size before it is read on: whoever was let begin can end,
- * so requests that are half there never wait for each other. The others wait unread, and TCP holds their senders back.
+ * Memory for incoming requests that span several reads. A request reserves its full size before reading continues, so
+ * partly received requests never wait for each other. Requests without a reservation stay unread, and TCP applies
+ * backpressure.
  *
- * A sender that has memory and sends next to nothing is given up, but only while others wait.
+ * A sender that holds memory and stalls is disconnected, but only while others are waiting.
  */
 export interface Receiver {
   /** Bytes that have come so far; null while it is this side that does not read. */

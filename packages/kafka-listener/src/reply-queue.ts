@@ -1,4 +1,4 @@
-/** One request's place in the order of answers. */
+/** One request's position in the response order. */
 export interface Slot {
   readonly frameBytes: number;
   readonly isFetch: boolean;
@@ -11,7 +11,7 @@ export interface Slot {
 
 const NO_FRAME: readonly Uint8Array[] = [];
 
-/** Requests are handled together and answered in the order in which they came: Kafka's clients match answers by position. */
+/** Requests are handled concurrently, but responses are sent in request order, as Kafka clients require. */
 export class ReplyQueue {
   readonly #slots: Slot[] = [];
   /** Bytes of the requests that are not answered. */

@@ -12,7 +12,7 @@ export interface SaslStep {
   readonly outcome: "more" | "done" | "refused";
 }
 
-/** The listener's half: SaslHandshake, then SaslAuthenticate. */
+/** The server side of SASL: SaslHandshake, then SaslAuthenticate. */
 export class SaslServer {
   readonly #secret: Buffer;
   #chosen = false;
@@ -34,13 +34,13 @@ export class SaslServer {
   }
 
   authenticate(request: SaslAuthenticateRequest): SaslStep {
-    if (!this.#chosen) return refuse("ILLEGAL_SASL_STATE", "SaslHandshake comes first");
+    if (!this.#chosen) return refuse("ILLEGAL_SASL_STATE", "SaslHandshake must be sent first");
     const parts = Buffer.from(request.authBytes).toString("utf8").split("\0");
     const [, user, password] = parts;
     // Digests have one length, so the time of the comparison says nothing about the secret.
     const known = timingSafeEqual(digest(password ?? ""), this.#secret);
     if (parts.length !== 3 || user === undefined || user === "" || !known)
-      return refuse("SASL_AUTHENTICATION_FAILED", "the cluster secret is not this cluster's");
+      return refuse("SASL_AUTHENTICATION_FAILED", "wrong cluster secret");
     this.user = user;
     return { body: newSaslAuthenticateResponse(), outcome: "done" };
   }

@@ -1,4 +1,6 @@
-/** The two keys that are kept of a salted password (RFC 5802, section 3): enough to check a proof, not enough to make one. */
+/**
+ * The two stored keys of a salted password (RFC 5802, section 3). They can verify a client's proof but not create one.
+ */
 import { createHash, createHmac } from "node:crypto";
 
 /** Kafka's numbers of the mechanisms. */
@@ -13,7 +15,7 @@ export function scramKeys(
   saltedPassword: Uint8Array,
 ): { readonly storedKey: Uint8Array; readonly serverKey: Uint8Array } {
   const hash = HASHES.get(mechanism);
-  if (hash === undefined) throw new TypeError(`there is no SCRAM mechanism ${mechanism}`);
+  if (hash === undefined) throw new TypeError(`unknown SCRAM mechanism ${mechanism}`);
   const hmac = (text: string) => createHmac(hash, saltedPassword).update(text).digest();
   const storedKey = createHash(hash).update(hmac("Client Key")).digest();
   return { storedKey: new Uint8Array(storedKey), serverKey: new Uint8Array(hmac("Server Key")) };

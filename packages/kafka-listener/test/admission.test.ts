@@ -1,4 +1,4 @@
-/** Connections that wait or are refused at the door, with the broker's own quotas and real sockets. */
+/** Connections that are queued or refused, with the broker's own quotas and real sockets. */
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";

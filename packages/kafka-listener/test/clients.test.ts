@@ -94,9 +94,9 @@ test("a client that was refused stays to be seen, with the reason in words", asy
   await refusedBy(listener, renumbered(999, 0));
   await refusedBy(listener, Buffer.from("7fffffff", "hex"));
   expect(listener.clients().map(({ refusal }) => refusal)).toEqual([
-    "sent Produce version 2, which this listener does not serve: it writes the record formats of before Kafka 0.11; use a client of 0.11 or newer",
-    "sent key 999 version 0, which this listener does not serve",
-    "sent a frame of 2147483647 bytes: the most allowed here is 104857600 (socket.request.max.bytes)",
+    "sent Produce version 2, which this listener does not support: it uses a record format older than Kafka 0.11; upgrade the client to 0.11 or later",
+    "sent key 999 version 0, which this listener does not support",
+    "sent a frame of 2147483647 bytes, which exceeds the limit of 104857600 (socket.request.max.bytes)",
   ]);
   expect(listener.clients().every(({ closedMs }) => closedMs !== null)).toBe(true);
 });
@@ -109,8 +109,8 @@ test("B72 who speaks TLS or HTTP is told so, not that it is too large", async ()
   await refusedBy(listener, Buffer.from("GET /topics HTTP/1.1\r\n\r\n"));
   await refusedBy(listener, Buffer.from("PUT /topics/t HTTP/1.1\r\n\r\n"));
   expect(listener.clients().map(({ refusal, refusals }) => [refusal, refusals])).toEqual([
-    ["speaks TLS, which this listener does not: set security.protocol=PLAINTEXT", 2],
-    [expect.stringMatching(/^speaks HTTP to the port of Kafka's protocol/), 2],
+    ["sent a TLS handshake to a plaintext listener: set security.protocol=PLAINTEXT", 2],
+    [expect.stringMatching(/^sent an HTTP request to a Kafka port/), 2],
   ]);
 });
 

@@ -1,4 +1,6 @@
-/** Requests of megabytes on real sockets: they are taken whole, share bounded memory, and are in nobody's way. */
+/**
+ * Multi-megabyte requests on real sockets: they arrive intact, share bounded memory, and do not delay other requests.
+ */
 import { ApiKey, encodeRequest, newProduceResponse, type ProduceRequest } from "@vitrine/protocol";
 import { afterEach, expect, test } from "vitest";
 import { Inbox, Opened, produce } from "./support.ts";
@@ -67,10 +69,10 @@ test("B72 what is too large is said with its size and the setting; what begins w
   const { port } = await opened.listen({ handler: new Inbox() });
   (await opened.raw(port)).write(Buffer.from("0640000100000009", "hex"));
   await opened.expectLogged(
-    /^the client at 127\.0\.0\.1:\d+ is closed: it sent a frame of 104857601 bytes: .*socket\.request\.max\.bytes/,
+    /^the client at 127\.0\.0\.1:\d+ was disconnected: it sent a frame of 104857601 bytes, .*socket\.request\.max\.bytes/,
   );
   const junk = Buffer.alloc(100_000, "x");
   junk.writeInt32BE(90 * MIB);
   (await opened.raw(port)).write(junk);
-  await opened.expectLogged(/sent what is no request: .* no known API key/);
+  await opened.expectLogged(/sent an invalid request: .* an unknown API key/);
 });

@@ -105,7 +105,7 @@ describe("requests and answers", () => {
     seen[1]!.reply("close");
     seen[0]!.reply(cluster("first"));
     expect(await first).toMatchObject({ clusterId: "first" });
-    expect(await refused).toContain("ended");
+    expect(await refused).toContain("closed");
   });
 
   test("the handler learns where a request comes from", async () => {
@@ -150,7 +150,7 @@ describe("versions", () => {
     frame.writeInt16BE(apiVersion, 6);
     socket.write(frame);
     await once(socket, "close");
-    expect(await opened.expectLogged(/does not serve/)).toContain(`version ${apiVersion}`);
+    expect(await opened.expectLogged(/does not support/)).toContain(`version ${apiVersion}`);
     expect(handler.seen).toHaveLength(0);
   });
 
@@ -177,7 +177,7 @@ test("a SASL request on a listener that asks for none is the handler's to answer
 
 describe("bytes that lie, and sides that do not listen", () => {
   test.each([
-    ["a frame above the bound", Buffer.from("7fffffff", "hex"), /the most allowed here/],
+    ["a frame above the bound", Buffer.from("7fffffff", "hex"), /exceeds the limit/],
     ["a negative length", Buffer.from("ffffffff00", "hex"), /length of -1/],
     ["a frame without a header", Buffer.from("0000000200ff", "hex"), /bytes are needed/],
     ["a body that is none", Buffer.from("0000000a" + "00030009" + "00000001" + "ffff", "hex"), /Metadata request v9/],
@@ -352,6 +352,6 @@ describe("bytes that lie, and sides that do not listen", () => {
     const { port } = await opened.listen({ handler: new Inbox(), limits: { idleTimeoutMs: 20 } });
     const socket = await opened.raw(port);
     await once(socket, "close");
-    await opened.expectLogged(/was silent for 20 ms/);
+    await opened.expectLogged(/was idle for 20 ms/);
   });
 });

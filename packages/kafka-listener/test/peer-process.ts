@@ -1,4 +1,6 @@
-/** A peer in a process of its own, for tests that freeze and kill it. Prints its port; ends when its standard input does. */
+/**
+ * A peer in its own process, for tests that freeze and kill it. Prints its port and exits when standard input closes.
+ */
 import { newDescribeClusterResponse } from "@vitrine/protocol";
 import { listen } from "../src/index.ts";
 

@@ -45,8 +45,8 @@ describe("the cluster secret", () => {
       logger: (_level, message) => logger.push(message),
     });
     expect(await askPeer(net, 2)).toEqual({ ok: false, reason: "not-sent" });
-    await opened.expectLogged(/does not know the cluster secret/);
-    expect(logger.join()).toContain("Both need the same cluster secret");
+    await opened.expectLogged(/wrong cluster secret/);
+    expect(logger.join()).toContain("Both nodes need the same cluster secret");
     expect(handler.seen).toHaveLength(0);
   });
 
@@ -64,7 +64,7 @@ describe("the cluster secret", () => {
     const socket = await opened.raw(port);
     socket.write(Buffer.from("00100000", "hex"));
     await once(socket, "close");
-    await opened.expectLogged(/the most allowed here is 524288/);
+    await opened.expectLogged(/exceeds the limit of 524288/);
   });
 
   test("a mechanism other than PLAIN gets error 33 with the list", async () => {
@@ -139,7 +139,7 @@ describe("requests to peers", () => {
     expect(await next).toMatchObject({ ok: true, body: { clusterId: "next" } });
   });
 
-  test("a node nobody has named, and a version the other side does not serve, are not sent", async () => {
+  test("a node nobody has named, and a version the other side does not support, are not sent", async () => {
     const { port } = await peer();
     const { network: net } = network(port, { advertised: CLIENT_ADVERTISED });
     expect(await askPeer(net, 9)).toEqual({ ok: false, reason: "not-sent" });

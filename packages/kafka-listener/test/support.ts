@@ -18,7 +18,7 @@ export interface Seen {
   readonly reply: (body: ReplyBody, muteMs?: number) => void;
 }
 
-/** A handler that hands its requests to the test. */
+/** A handler that passes its requests to the test. */
 export class Inbox {
   readonly seen: Seen[] = [];
   #onSeen: (() => void)[] = [];
@@ -53,7 +53,7 @@ export function produce(acks: number, bytes = 10) {
   return newProduceRequest({ acks, topicData: [{ name: "t", topicId, partitionData }] });
 }
 
-/** Everything a test opened, to be closed behind it. */
+/** Resources that a test opened, closed after the test. */
 export class Opened {
   readonly #closers: (() => unknown)[] = [];
   readonly logger: string[] = [];
@@ -107,7 +107,7 @@ export class Opened {
   }
 }
 
-/** The events of a network in order, and the way to wait for them. */
+/** Records a network's events in order, and lets a test wait for them. */
 export class Events {
   readonly all: string[] = [];
   #onEvent: (() => void)[] = [];

@@ -1,4 +1,4 @@
-/** Entry of a thread that checks batches. */
+/** Entry point of a batch validation thread. */
 import { parentPort } from "node:worker_threads";
 import { type ProduceCheck, validateProduceBatch } from "@vitrine/protocol/produce-check";
 import { type AnsweredCheck, type AskedCheck, unchecked } from "./messages.ts";

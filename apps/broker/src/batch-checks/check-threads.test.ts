@@ -71,7 +71,7 @@ describe("B60 checks in other threads", () => {
       expect((await checked(batch(values.slice(0, 2)), { schemas })).ok).toBe(true);
       expect(await checked(batch(values.slice(0, 3)), { schemas })).toMatchObject({
         error: "INVALID_RECORD",
-        recordErrors: [{ batchIndex: 2, message: expect.stringContaining("schema 8") as string }],
+        recordErrors: [{ batchIndex: 2, message: expect.stringContaining("schema ID 8") as string }],
       });
       expect(await checked(batch(values), { schemas })).toMatchObject({ recordErrors: [{ batchIndex: 3 }] });
       expect((await checked(batch(values))).ok).toBe(true);
@@ -91,7 +91,7 @@ describe("B60 checks in other threads", () => {
     const nonsense = { type: "no codec" } as unknown as NonNullable<ProduceRules["compression"]>;
     const answers = await Promise.all([checked(sent), checked(sent, { compression: nonsense }), checked(sent)]);
     expect(answers.map((answer) => (answer.ok ? "ok" : answer.error))).toEqual(["ok", "UNKNOWN_SERVER_ERROR", "ok"]);
-    expect(logger).toEqual([expect.stringMatching(/could not be checked, and was not taken/)]);
+    expect(logger).toEqual([expect.stringMatching(/could not be validated and was not written/)]);
   });
 
   test("B68 once closed nobody is answered", async () => {

@@ -1,4 +1,7 @@
-/** The broker's `BatchChecks` over threads: unpacking a batch takes up to hundreds of milliseconds, and a turn must not. */
+/**
+ * The broker's `BatchChecks`, run in threads: decompressing a batch can take hundreds of milliseconds, which is too
+ * long for a turn.
+ */
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import type { BatchChecks, Logger } from "@vitrine/broker";
@@ -33,7 +36,7 @@ export interface CheckThreadsOptions {
   readonly schemaRefusal: (rules: SchemaRules, ids: SchemaIds) => Promise<ProduceCheck | null>;
 }
 
-/** Threads are started when there is something for them: most nodes need none. */
+/** Threads start on demand; most nodes never need one. */
 export class CheckThreads implements BatchChecks {
   /** A message there and back takes about as much processor time as unpacking this much. */
   readonly leastBytes = 1024;
@@ -50,7 +53,7 @@ export class CheckThreads implements BatchChecks {
     if (this.#closed) return;
     const shared = this.#shared(records);
     const { buffer: memory, byteOffset: at, length } = shared;
-    invariant(memory instanceof SharedArrayBuffer, "what the store allocates is shared memory");
+    invariant(memory instanceof SharedArrayBuffer, "the store allocates shared memory");
     const thread = this.#leastBusy();
     const id = ++this.#lastId;
     thread.pending.set(id, { records: shared, rules, onChecked });
@@ -85,11 +88,11 @@ export class CheckThreads implements BatchChecks {
     const worker = new Worker(new URL("./check-thread.ts", import.meta.url), { name: "vitrine checks" });
     const thread: CheckThread = { worker, pending: new Map(), unsent: [] };
     this.#threads.add(thread);
-    let why = "the thread that does it ended";
+    let why = "the validation thread exited";
     worker.on("message", (answers: readonly AnsweredCheck[]) => {
       for (const answer of answers) this.#hear(thread, answer);
     });
-    worker.on("error", (error) => (why = `the thread that does it ended: ${String(error)}`));
+    worker.on("error", (error) => (why = `the validation thread exited: ${String(error)}`));
     worker.on("exit", () => {
       this.#threads.delete(thread);
       for (const id of thread.pending.keys()) this.#answer(thread, id, unchecked(why));
@@ -121,6 +124,6 @@ export class CheckThreads implements BatchChecks {
 
 function kept(bytes: Uint8Array): ProduceCheck {
   const facts = readBatchFacts(bytes);
-  invariant(!isBatchError(facts), "a checked batch is no batch");
+  invariant(!isBatchError(facts), "a validated batch cannot be parsed");
   return { ok: true, bytes, facts, decodedRecords: 0 };
 }

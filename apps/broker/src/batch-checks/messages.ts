@@ -19,6 +19,6 @@ export interface AnsweredCheck {
 
 /** Of a batch about which nothing is known, so that it must not be taken. */
 export function unchecked(why: string): ProduceCheck {
-  const message = `the batch could not be checked, and was not taken: ${why}`;
+  const message = `the batch could not be validated and was not written: ${why}`;
   return { ok: false, error: "UNKNOWN_SERVER_ERROR", message, recordErrors: [] };
 }

@@ -1,6 +1,6 @@
 /**
- * Whether the schemas that records name are those of their topic (B88). An id that is not known yet may have been registered a moment ago: then the
- * registry's topic is read on, once for all that ask meanwhile. None of this happens within a turn.
+ * Checks that the schema IDs in records belong to their topic's subjects (B88). An unknown ID may have just been
+ * registered, so the registry's topic is read to its end, once for all waiting requests. This runs outside the turn.
  */
 import type { ProduceCheck } from "@vitrine/protocol";
 import type { SchemaIds, SchemaRules } from "@vitrine/protocol/produce-check";
@@ -32,7 +32,7 @@ export async function schemaRefusal(
         topic,
         missing.map((id) => ({
           batchIndex: ids.get(id)!,
-          message: `its ${what} names the schema ${id}, which subject ${subject} does not have`,
+          message: `its ${what} uses schema ID ${id}, which is not registered under subject ${subject}`,
         })),
       );
   }
@@ -44,7 +44,7 @@ function refused(topic: string, recordErrors: SchemaIds["problems"]): ProduceChe
   return {
     ok: false,
     error: "INVALID_RECORD",
-    message: `${topic} takes only records with a schema of its own; record ${batchIndex}: ${message}`,
+    message: `${topic} accepts only records with a schema registered for it; record ${batchIndex}: ${message}`,
     recordErrors,
   };
 }
