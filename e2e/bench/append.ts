@@ -1,4 +1,4 @@
-/** What the storage thread takes: rows of 16 KB, 64 KB and 1 MB into one partition, fsync on. The loop itself lives beside the store. */
+/** Storage throughput: rows of 16 KB, 64 KB and 1 MB into one partition, with fsync. The loop is in log-sqlite. */
 import { runCommand } from "../run-command.ts";
 import { median } from "./percentiles.ts";
 import { type Bench, type BenchRow, rounded } from "./result.ts";
@@ -17,7 +17,7 @@ interface AppendLine {
 
 export const append: Bench = {
   name: "append",
-  title: "Appending to the store",
+  title: "Storage appends",
   async run(options) {
     const repeats = options.repeat ?? REPEATS;
     const lines: AppendLine[] = [];
@@ -38,8 +38,8 @@ export const append: Bench = {
     }
     return {
       method:
-        `packages/log-sqlite/bench/append.ts: closed loop with at most 32 MB on their way into one partition, fsync and group commit; ` +
-        `medians of ${repeats} runs of ${SECONDS_PER_ROW} s each. CPU seconds are those of the process, storage thread included; latency is that of a commit.`,
+        "The storage layer alone, without a broker: a closed loop into one partition with at most 32 MB in flight and " +
+        `group commit. Medians of ${repeats} runs of ${SECONDS_PER_ROW} s.`,
       cpuSeconds: {
         brokers: null,
         gateway: null,

@@ -1,4 +1,4 @@
-/** What HTTP costs over an Apache Kafka that Vitrine is attached to, beside a C client that speaks to the same brokers directly. */
+/** HTTP throughput and latency over an attached Apache Kafka, compared with a C client that connects directly. */
 import { Readable } from "node:stream";
 import { request } from "undici";
 import { attachTo } from "../fixtures/attached.ts";
@@ -106,14 +106,15 @@ export const attach: Bench = {
         figures: {
           "HTTP ms": of((round) => round[ours]),
           "direct ms": of((round) => round[theirs]),
-          "more ms": of((round) => round[ours] - round[theirs]),
+          "added ms": of((round) => round[ours] - round[theirs]),
         },
       });
       return {
         method:
-          `Records of ${RECORD_BYTES} bytes, one partition with three replicas, acks=all, ${RECORDS.toLocaleString("en-US")} a round, in turn; medians of ${rounds.length} rounds after ${WARM_UP_ROUNDS} that do not count. Direct: ` +
-          `rdkafka_performance. HTTP: NDJSON in ${STREAMS} streams to and one stream from \`vitrine attach\`. Latency: 6 partitions, ${RATE.toLocaleString("en-US")} records/s of one client, from when a record is due (HTTP, one stream) ` +
-          "or given to the client (direct, linger 1 ms) to its acknowledgement. All share the machine.",
+          `NDJSON through \`vitrine attach\` (${STREAMS} write streams, one read stream) against \`rdkafka_performance\` ` +
+          `connected directly. Each round has ${RECORDS.toLocaleString("en-US")} records of ${RECORD_BYTES} bytes in one partition. ` +
+          `Medians of ${rounds.length} rounds after ${WARM_UP_ROUNDS} warm-up rounds. Latency: one client, 6 partitions, ` +
+          `${RATE.toLocaleString("en-US")} records/s; the direct client has linger.ms=1.`,
         cpuSeconds: {
           brokers: null,
           gateway: rounded((cpuSecondsOf(attached.process.pid!) ?? 0) - gatewayBefore),
@@ -123,8 +124,8 @@ export const attach: Bench = {
           throughput("write", "httpWrite", "directWrite"),
           throughput("read values as lines", "linesRead", "directRead"),
           throughput("read records as SSE", "sseRead", "directRead"),
-          latency("latency of a write, p50", "httpP50", "directP50"),
-          latency("latency of a write, p99", "httpP99", "directP99"),
+          latency("write latency, p50", "httpP50", "directP50"),
+          latency("write latency, p99", "httpP99", "directP99"),
         ],
       };
     } finally {
@@ -157,7 +158,7 @@ async function writeOverHttp(url: string, topic: string): Promise<number> {
   );
   for (const { statusCode, body: answer } of answers) {
     const text = await answer.text();
-    if (statusCode >= 300) throw new Error(`a stream was answered with ${statusCode}: ${text.slice(0, 500)}`);
+    if (statusCode >= 300) throw new Error(`a stream request returned ${statusCode}: ${text.slice(0, 500)}`);
   }
   return (RECORDS * 1_000) / (performance.now() - startedMs);
 }

@@ -1,4 +1,4 @@
-/** Rows that PostgreSQL is given, told by its replication, through a topic into a table of SQLite. */
+/** The CDC pipeline: PostgreSQL inserts, through a topic, into a SQLite table. */
 import { join } from "node:path";
 import { documentedConfigurations } from "@vitrine/connectors/documented";
 import SqliteFile from "better-sqlite3";

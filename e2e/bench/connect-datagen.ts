@@ -1,4 +1,4 @@
-/** Made-up orders through a topic into a file, as fast as it goes. */
+/** The Datagen pipeline: generated orders, through a topic, into a file, at full speed. */
 import { createReadStream, statSync } from "node:fs";
 import { join } from "node:path";
 import { waitFor } from "../fixtures/cluster.ts";

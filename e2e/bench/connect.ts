@@ -1,4 +1,4 @@
-/** Connectors from end to end, each through a topic: made-up records into a file, and changes of PostgreSQL into SQLite. */
+/** End-to-end connector throughput: Datagen to a file, and PostgreSQL CDC to SQLite. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -47,18 +47,18 @@ interface Pipeline {
 
 export const connect: Bench = {
   name: "connect",
-  title: "Kafka Connect from end to end",
+  title: "Kafka Connect",
   shapes: ["datagen-file", "postgres-sqlite"],
   async run(options) {
     const postgres = findProgram("postgres");
-    if (!postgres.ok) options.say(`  without changes of PostgreSQL: ${postgres.reason}`);
+    if (!postgres.ok) options.say(`  skipping PostgreSQL CDC: ${postgres.reason}`);
     const pipelines: Pipeline[] = [
       { shape: "datagen-file", title: "Datagen → topic → file", run: datagenToFile },
       ...(postgres.ok
         ? [
             {
               shape: "postgres-sqlite",
-              title: "changes of PostgreSQL → topic → SQLite",
+              title: "PostgreSQL CDC → topic → SQLite",
               run: (room: PipelineRoom) => changesToSqlite(room, postgres.path),
             },
           ]
@@ -75,10 +75,10 @@ export const connect: Bench = {
       }
     return {
       method:
-        "One worker, a topic of three partitions with a replica on every broker, acks=all and fsync; source and sink run at the same time with one task each, and " +
-        "all share the machine. Datagen: `orders` as JSON, as fast as it goes; from the making of a record until the last line is in the file. PostgreSQL: inserts, a " +
-        "thousand rows to a transaction; from the first insert until SQLite has all rows. The clock begins when both ends are warm. CPU seconds: of the worker with its " +
-        `tasks, and of the brokers. Every record is looked for afterwards.${postgres.ok ? "" : ` Without PostgreSQL: ${postgres.reason}.`}`,
+        "One worker runs the source and the sink, with one task each, over a JSON topic with three partitions and a " +
+        "replica on every broker. PostgreSQL commits 1,000 inserts per transaction. Time runs from the first record " +
+        "after warm-up until the target has the last one; then every record is verified." +
+        `${postgres.ok ? "" : ` Without PostgreSQL: ${postgres.reason}.`}`,
       cpuSeconds: addCpu(cpu),
       rows,
     };
@@ -115,10 +115,10 @@ function rowOf(title: string, rounds: readonly Round[]): BenchRow {
     shape: title,
     figures: {
       "records/s": rounded(median(rounds.map(({ perSecond }) => perSecond))),
-      "worker's CPU-s per million": perMillion(({ connectCpuS }) => connectCpuS),
-      "brokers' CPU-s per million": perMillion(({ cpu }) => cpu.brokers),
+      "worker CPU-s per million": perMillion(({ connectCpuS }) => connectCpuS),
+      "broker CPU-s per million": perMillion(({ cpu }) => cpu.brokers),
       lost: sum(({ lost }) => lost),
-      doubled: sum(({ doubled }) => doubled),
+      duplicated: sum(({ doubled }) => doubled),
       records: sum(({ records }) => records),
     },
   };

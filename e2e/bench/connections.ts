@@ -1,4 +1,4 @@
-/** What Kafka connections cost: some that only stand there, and some that wait for records as a consumer at the end of its partition does. */
+/** The cost of Kafka connections: idle ones, and consumers that wait for records at the end of a partition. */
 import { ApiKey, encodeRequest, newApiVersionsRequest, newFetchRequest } from "@vitrine/protocol";
 import { newFetchRequestFetchPartition, newFetchRequestFetchTopic } from "@vitrine/protocol";
 import { startCluster } from "../fixtures/cluster.ts";
@@ -27,8 +27,8 @@ export const connections: Bench = {
     const waiting = await measure("waiting", options);
     return {
       method:
-        "Connections to three brokers alike. Idle: one ApiVersions, then nothing. Waiting: a Fetch of one partition at its end, " +
-        `\`fetch.max.wait.ms\` ${FETCH_WAIT_MS} as is the default, and the next as soon as it is answered; nothing is written to that topic. ${CURVE_METHOD}`,
+        "Connections are spread over three brokers. An idle connection sends one ApiVersions request. A waiting " +
+        `consumer repeats a Fetch on an idle partition with \`fetch.max.wait.ms\` ${FETCH_WAIT_MS}. ${CURVE_METHOD}`,
       cpuSeconds: addCpu([idle.cpuSeconds, waiting.cpuSeconds]),
       rows: [...idle.rows, ...waiting.rows.slice(1)],
     };
@@ -59,7 +59,7 @@ async function measure(kind: Kind, options: BenchOptions): Promise<Measured> {
       cluster,
       {
         points: POINTS,
-        what: kind === "idle" ? "idle connections" : "consumers that wait",
+        what: kind === "idle" ? "idle connections" : "waiting consumers",
         async growTo(count) {
           while (open.length < count) {
             const more = Math.min(AT_ONCE, count - open.length);

@@ -1,4 +1,4 @@
-/** What the console costs whoever looks: how long the browser works for it, how smooth it is, how soon a change is seen. */
+/** The console's cost in a browser: main-thread time, frame times, and the delay until a change is visible. */
 import { type Browser, type Page, chromium } from "@playwright/test";
 import { findChromium } from "../chromium.ts";
 import { startCluster, type RunningCluster, waitFor } from "../fixtures/cluster.ts";
@@ -47,9 +47,9 @@ export const consoleCost: Bench = {
     }
     return {
       method:
-        "A headless Chromium that draws without a graphics card, on the same machine as the cluster of three brokers. Main thread: processor time of the page's main thread in a second, over " +
-        `${WATCHED_SECONDS} s. Frames: the time between two. Change: from the acknowledgement of a record until the page shows the new end of its partition, ${CHANGES} times. JavaScript: compressed, ` +
-        "what the first visit loads before it shows anything. Interactive: from the beginning of that visit until the verdict over the cluster is there; the main thread's part is processor time, the rest waits for the machine.",
+        `Headless Chromium without a GPU. Main-thread CPU time and frame intervals are measured over ${WATCHED_SECONDS} s. ` +
+        `Change: from a record's acknowledgement until the page shows the new end offset, ${CHANGES} samples. ` +
+        "Interactive: from navigation until the health status shows. JavaScript is the compressed size.",
       cpuSeconds: addCpu(cpu),
       rows,
     };
@@ -70,13 +70,13 @@ export const consoleMemory: Bench = {
           options.say(`  after ${minute} min: ${rounded((await cost.heapMegabytes()) - before)} MB more`);
         }
         const grown = (await cost.heapMegabytes()) - before;
-        return [{ shape: `topic of ${BUSY.partitions} partitions`, figures: { "heap grows by MB": rounded(grown) } }];
+        return [{ shape: `topic of ${BUSY.partitions} partitions`, figures: { "heap growth MB": rounded(grown) } }];
       } finally {
         stop();
       }
     });
     return {
-      method: `${BUSY.recordsPerSecond} records a second; the heap of the page without garbage, after ${MINUTES} minutes and at their beginning.`,
+      method: `Growth of the page's heap, after garbage collection, over ${MINUTES} minutes at ${BUSY.recordsPerSecond} records/s.`,
       cpuSeconds,
       rows,
     };
@@ -123,7 +123,7 @@ async function firstLoad({ cluster, page }: Stage): Promise<readonly BenchRow[]>
   const figures = {
     "JavaScript kB": rounded((await firstLoadBytes(page)) / 1_000),
     "interactive ms": rounded(interactive),
-    "of these main thread ms": rounded(work),
+    "main thread until interactive ms": rounded(work),
   };
   return [{ shape: "first visit", figures }];
 }
@@ -176,5 +176,5 @@ async function change({ cluster, page, open }: Stage): Promise<readonly BenchRow
     "change p50 ms": rounded(quantile(waits, 0.5)),
     "change p99 ms": rounded(quantile(waits, 0.99)),
   };
-  return [{ shape: "a record is written", figures }];
+  return [{ shape: "one record written", figures }];
 }

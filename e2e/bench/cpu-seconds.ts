@@ -30,7 +30,7 @@ export function secondsIn(stat: string): number {
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
 
-/** Adds up what a set of processes used while they were watched, also when they come and go. */
+/** Sums the CPU time of a set of processes, including those that start or exit during the measurement. */
 export class CpuMeter {
   readonly #before = new Map<number, number>();
   #spent = 0;

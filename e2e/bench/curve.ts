@@ -1,4 +1,4 @@
-/** What one more of something costs a cluster, and what the writes of others notice of it: measured at several numbers of them. */
+/** Measures the cost of each additional client, and its effect on other writers, at several client counts. */
 import type { RunningCluster } from "../fixtures/cluster.ts";
 import { gatewayPid, ownMemoryBytes } from "../fixtures/process-memory.ts";
 import { createTopic } from "../fixtures/topics.ts";
@@ -15,8 +15,8 @@ const WRITTEN_TOPIC = "written";
 const KIB = 1024;
 
 export const CURVE_METHOD =
-  `At each number, after ${REST_MS / 1000} s of rest, ${SECONDS} s with an open loop of ${WRITES_PER_SECOND} writes/s of ${VALUE_BYTES} bytes to another topic over HTTP (replication 3, acks=all, fsync), ` +
-  "counted from the time a write was due. CPU and memory of each one: what the processes use more than with none, divided by their number; memory without pages of files. Client, gateway and brokers share the machine.";
+  `Each step rests for ${REST_MS / 1000} s, then measures ${SECONDS} s of ${WRITES_PER_SECOND} HTTP writes/s of ${VALUE_BYTES} bytes to another ` +
+  "topic. The cost of each is the increase over the first row, divided by the count, without file-backed memory.";
 
 export interface Curve {
   /** Ascending; the first is what the others are compared with. */
@@ -84,14 +84,14 @@ function rowOf(point: Point, first: Point, what: string): BenchRow {
     figures: {
       "write p50 ms": rounded(load.latencyMs(50)),
       "p99 ms": rounded(load.latencyMs(99)),
-      "not written": load.refused.length + load.dropped,
+      "failed writes": load.refused.length + load.dropped,
       ...point.more,
-      "brokers' CPU %": rounded(((cpu.brokers ?? Number.NaN) * 100) / SECONDS),
-      "gateway's CPU %": rounded(((cpu.gateway ?? Number.NaN) * 100) / SECONDS),
-      "brokers' CPU µs/s of each": usEach(({ brokers }) => brokers),
-      "gateway's CPU µs/s of each": usEach(({ gateway }) => gateway),
-      "brokers' KiB of each": each((point.brokerBytes - first.brokerBytes) / KIB),
-      "gateway's KiB of each": each((point.gatewayBytes - first.gatewayBytes) / KIB),
+      "broker CPU %": rounded(((cpu.brokers ?? Number.NaN) * 100) / SECONDS),
+      "gateway CPU %": rounded(((cpu.gateway ?? Number.NaN) * 100) / SECONDS),
+      "broker CPU µs/s each": usEach(({ brokers }) => brokers),
+      "gateway CPU µs/s each": usEach(({ gateway }) => gateway),
+      "broker KiB each": each((point.brokerBytes - first.brokerBytes) / KIB),
+      "gateway KiB each": each((point.gatewayBytes - first.gatewayBytes) / KIB),
     },
   };
 }

@@ -1,6 +1,6 @@
 /**
- * The leader of a partition is killed (SIGKILL) while an open loop writes to it with acks=all. Every second time the victim is the active
- * controller as well. Unavailability is the longest time between two acknowledgements; what was acknowledged is read back and judged.
+ * Kills a partition's leader (SIGKILL) while an open loop writes with acks=all. Every second victim is also the active
+ * controller. Unavailability is the longest gap between acknowledgements; acknowledged records are read back.
  */
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { createTopic, describeTopic } from "../fixtures/topics.ts";
@@ -35,22 +35,22 @@ export const failover: Bench = {
     const combined = await killMany(options, { args: [], kills: wanted });
     const separate = await killMany(options, { args: ["--controllers", "3"], kills: Math.ceil(wanted / 4) });
     const rows = [
-      rowOf("all kills, brokers are the controllers", combined.kills),
+      rowOf("combined brokers and controllers, all kills", combined.kills),
       rowOf(
-        "of these: victim not the active controller",
+        "victim is not the active controller",
         combined.kills.filter((kill) => !kill.controller),
       ),
       rowOf(
-        "of these: victim is the active controller",
+        "victim is the active controller",
         combined.kills.filter((kill) => kill.controller),
       ),
-      rowOf("controllers in processes of their own", separate.kills),
+      rowOf("separate controllers", separate.kills),
     ];
     return {
       method:
-        `Three brokers; a topic of one partition with three replicas whose first one is the victim; open loop of ${RATE_PER_SECOND} requests/s of one record ` +
-        `(${VALUE_BYTES} bytes, acks=all, fsync) through the gateway, so a gap is resolved to ${1000 / RATE_PER_SECOND} ms; then SIGKILL by process control. Gap: longest time between two ` +
-        "acknowledgements of that partition. Outcome unknown: not confirmed within ten seconds, or not answered at all. Wrong: acknowledged records that are lost, moved, doubled or out of order when read back.",
+        `A partition's leader gets SIGKILL during ${RATE_PER_SECOND} HTTP writes/s of ${VALUE_BYTES} bytes, so the resolution is ` +
+        `${1000 / RATE_PER_SECOND} ms. Gap: the longest time between two acknowledgements. Outcome unknown: no confirmation ` +
+        "within 10 s. Wrong: acknowledged records that are lost, moved, duplicated or reordered when read back.",
       cpuSeconds: addCpu([combined.cpu, separate.cpu]),
       rows: rows.filter((row) => row.figures["kills"] !== 0),
     };
@@ -72,7 +72,7 @@ async function killMany(
     kills.push(kill);
     options.say(
       `  kill ${i + 1} of ${phase.kills}${kill.controller ? " (also the active controller)" : ""}: gap ${Math.round(kill.gapMs)} ms, ${kill.acknowledged} acknowledged, ` +
-        `${kill.refused} refused, ${kill.unknown} of unknown outcome, ${kill.wrong.length} wrong`,
+        `${kill.refused} rejected, ${kill.unknown} of unknown outcome, ${kill.wrong.length} wrong`,
     );
     for (const sentence of kill.wrong.slice(0, 5)) options.say(`    ${sentence}`);
   }
@@ -106,20 +106,20 @@ async function killOnce(cluster: RunningCluster, { topic, victim, controller, cp
     await waitFor(() => load.acknowledged.length >= STEADY, { what: "the first acknowledgements" });
     cpu.brokers.settle(await pidOf(cluster, victim));
     const reply = await cluster.control(`/brokers/${victim}/kill`);
-    if (reply.status !== 200) throw new Error(`kill answered ${reply.status}: ${await reply.text()}`);
+    if (reply.status !== 200) throw new Error(`kill returned ${reply.status}: ${await reply.text()}`);
     await waitFor(async () => (await describeTopic(cluster, topic)).partitions[0]!.leader !== victim, {
       what: "a new leader",
       everyMs: 50,
     });
     const since = load.acknowledged.length;
-    await waitFor(() => load.acknowledged.length >= since + 2 * STEADY, { what: "writes to go on" });
+    await waitFor(() => load.acknowledged.length >= since + 2 * STEADY, { what: "writes to resume" });
   } finally {
     report = await load.stop();
   }
   const unknown = report.refused.filter((item) => item.problem.side_effects !== "none").length;
   const wrong = judge(report, 0, await readAll(cluster, topic, 0));
   const back = await cluster.control(`/brokers/${victim}/restart`);
-  if (back.status !== 200) throw new Error(`restart answered ${back.status}: ${await back.text()}`);
+  if (back.status !== 200) throw new Error(`restart returned ${back.status}: ${await back.text()}`);
   cpu.brokers.watch(await pidOf(cluster, victim), true);
   await waitFor(async () => (await describeTopic(cluster, topic)).partitions[0]!.isr.length === 3, {
     what: "the victim to be in sync again",
@@ -151,7 +151,7 @@ function rowOf(shape: string, kills: readonly Kill[]): BenchRow {
       "p99 gap ms": rounded(quantile(gaps, 0.99)),
       "longest gap ms": rounded(Math.max(0, ...gaps)),
       acknowledged: sum((kill) => kill.acknowledged),
-      refused: sum((kill) => kill.refused),
+      rejected: sum((kill) => kill.refused),
       "outcome unknown": sum((kill) => kill.unknown),
       wrong: sum((kill) => kill.wrong.length),
     },

@@ -1,4 +1,4 @@
-/** What consumer groups cost that have one member each, which beats and commits as often as Kafka's consumers do. */
+/** The cost of consumer groups with one member each, which heartbeats and commits at Kafka's default intervals. */
 import { randomUUID } from "node:crypto";
 import {
   ApiKey,
@@ -47,8 +47,8 @@ export const groups: Bench = {
         options,
       );
       const method =
-        "Groups of the consumer protocol with one member and one partition each, on a connection of its own; a heartbeat and a commit every " +
-        `${EVERY_MS / 1000} s, as are the defaults. ${CURVE_METHOD}`;
+        "Each group uses the consumer protocol and has one member, one partition and its own connection, with a " +
+        `heartbeat and a commit every ${EVERY_MS / 1000} s. ${CURVE_METHOD}`;
       return { ...measured, method };
     } finally {
       for (const { end } of members) end();
@@ -74,7 +74,7 @@ async function join(cluster: RunningCluster, groupId: string): Promise<Member> {
     topicPartitions: [],
   });
   const { errorCode, memberEpoch } = await ask(address, ApiKey.ConsumerGroupHeartbeat, 1, hello);
-  if (errorCode !== 0) throw new Error(`nobody could join ${groupId}: error ${errorCode}`);
+  if (errorCode !== 0) throw new Error(`joining ${groupId} failed with error ${errorCode}`);
   const head = (apiKey: number, apiVersion: number) => ({ apiKey, apiVersion, correlationId: 1, clientId: CLIENT_ID });
   const beat = encodeRequest(
     head(ApiKey.ConsumerGroupHeartbeat, 1),

@@ -1,4 +1,7 @@
-/** How long ten members of a consumer group need to share 900 new partitions out: real clients with `group.protocol=consumer`. `--peer kafka`: Apache Kafka afterwards. */
+/**
+ * The time ten Java consumers with `group.protocol=consumer` need to be assigned 900 new partitions. `--peer kafka`
+ * also measures Apache Kafka.
+ */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { JAVA_FLAGS, javaProgram } from "../clients/available.ts";
@@ -22,7 +25,7 @@ interface Growth {
 
 export const growingGroup: Bench = {
   name: "growing-group",
-  title: "A consumer group whose topic grows",
+  title: "Rebalance after adding partitions",
   shapes: ["new-partitions"],
   async run(options) {
     const program = javaProgram("GrowingGroup.java");
@@ -39,9 +42,9 @@ export const growingGroup: Bench = {
     else if (peer !== null) options.say(`  without Apache Kafka: ${peer.reason}`);
     return {
       method:
-        `${MEMBERS} consumers of the Java client ${KAFKA_VERSION} with \`group.protocol=consumer\` in one process read a topic of ${PARTITIONS} partitions; after two seconds of rest it gets ${NEW_PARTITIONS} more. ` +
-        "Counted from the order for them: to its answer, and to the moment when each partition belongs to a member whose listener was told. Defaults everywhere, three brokers, replication 3. " +
-        `Medians of ${rounds} rounds with a topic and a group of their own, after ${WARM_UP_ROUNDS} that do not count.`,
+        `${MEMBERS} Java ${KAFKA_VERSION} consumers with \`group.protocol=consumer\` read a topic of ${PARTITIONS} partitions, and ` +
+        `${NEW_PARTITIONS} are added. Time runs from the request to its response (created) and until every partition has an ` +
+        `owner (assigned). Medians of ${rounds} rounds after ${WARM_UP_ROUNDS} warm-up rounds.`,
       cpuSeconds: { brokers: ours.cpuSeconds, gateway: null, client: null },
       rows,
     };
@@ -62,10 +65,10 @@ async function measure(target: Target, classPath: string, rounds: number, option
     const counted = growths.slice(WARM_UP_ROUNDS);
     const shared = counted.map(({ sharedMs }) => sharedMs);
     const figures = {
-      "shared after median ms": rounded(median(shared)),
+      "assigned median ms": rounded(median(shared)),
       "min ms": Math.min(...shared),
       "max ms": Math.max(...shared),
-      "created after median ms": rounded(median(counted.map(({ createdMs }) => createdMs))),
+      "created median ms": rounded(median(counted.map(({ createdMs }) => createdMs))),
       rounds: counted.length,
     };
     return { cpuSeconds: cpu.total(), row: { shape: target.name, figures } };

@@ -9,8 +9,8 @@ export interface HttpAnswer {
 }
 
 /**
- * Sends the same HTTP request over one connection, one after the other. A whole HTTP client takes up to twice the processor time for it, which
- * the server would miss on the same cores.
+ * Repeats one HTTP request over one connection. A full HTTP client needs up to twice the CPU time, which it would take
+ * from the server on the same cores.
  */
 export class HttpWriter {
   readonly #socket: Socket;

@@ -1,4 +1,4 @@
-/** One run of `rdkafka_performance`, and what it printed. */
+/** Runs `rdkafka_performance` once and parses its output. */
 import { createReadStream, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

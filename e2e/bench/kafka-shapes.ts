@@ -1,4 +1,4 @@
-/** The loads of `pnpm bench kafka`, `kafka-packed` and `kafka-transactions`: what `rdkafka_performance` is told, against how many brokers, and what is measured. */
+/** The workloads of `pnpm bench kafka`, `kafka-packed` and `kafka-transactions`. */
 
 export interface Shape {
   /** For `--only`. */
@@ -148,7 +148,7 @@ export const PLAIN: readonly Shape[] = [
 export const IN_TRANSACTIONS: readonly Shape[] = [
   {
     name: "transactions",
-    title: "transactions of 100 records, RF 3, 6 partitions, one after the other",
+    title: "sequential transactions of 100 records, RF 3, 6 partitions",
     kind: "transactions",
     brokers: 3,
     partitions: 6,

@@ -1,4 +1,4 @@
-/** What is measured: a cluster of ours, or Apache Kafka beside it. */
+/** The cluster under test: Vitrine or Apache Kafka. */
 import { Kafka, logLevel } from "kafkajs";
 import { untilKnown } from "../clients/ask.ts";
 import { startCluster } from "../fixtures/cluster.ts";

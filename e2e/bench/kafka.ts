@@ -1,7 +1,6 @@
 /**
- * An unmodified C client, librdkafka's `rdkafka_performance`, against our brokers, and with `--peer kafka` in alternation against Apache Kafka
- * on the same machine: rates, records per CPU second of the brokers, tails. Beside each result stands what the client does alone, against the
- * mock broker inside it.
+ * Runs librdkafka's `rdkafka_performance` against Vitrine and, with `--peer kafka`, alternately against Apache Kafka on
+ * the same machine. Also measures the client against its built-in mock broker, which shows the client's own limit.
  */
 import { residentBytes } from "../fixtures/process-memory.ts";
 import { performanceTool } from "../native/performance-tool.ts";
@@ -47,9 +46,9 @@ interface Spent {
   readonly threads: Map<string, ThreadLoad>;
 }
 
-export const kafka = benchOf("kafka", "Kafka's protocol, an unmodified C client", PLAIN);
-export const kafkaCompressed = benchOf("kafka-packed", "Kafka's protocol, packed batches", COMPRESSED);
-export const kafkaTransactions = benchOf("kafka-transactions", "Kafka's protocol, transactions", IN_TRANSACTIONS);
+export const kafka = benchOf("kafka", "Kafka protocol", PLAIN);
+export const kafkaCompressed = benchOf("kafka-packed", "Kafka protocol, compressed batches", COMPRESSED);
+export const kafkaTransactions = benchOf("kafka-transactions", "Kafka protocol, transactions", IN_TRANSACTIONS);
 
 function benchOf(name: string, title: string, shapes: readonly Shape[]): Bench {
   return { name, title, shapes: shapes.map((shape) => shape.name), run: (options) => run(shapes, options) };
@@ -76,7 +75,7 @@ async function run(all: readonly Shape[], options: BenchOptions): Promise<Measur
     const decoded = await targets.all[0]!.decodedRecords();
     if (decoded !== null) spent.decoded = (spent.decoded ?? 0) + decoded;
   }
-  const decoded = spent.decoded === null ? "" : ` Records that the brokers had to write anew: ${spent.decoded}.`;
+  const decoded = spent.decoded === null ? "" : ` Records that the brokers re-encoded: ${spent.decoded}.`;
   return {
     method: method(tool.version, options) + decoded,
     cpuSeconds: {
@@ -96,15 +95,9 @@ const NOTHING: CpuSeconds = { brokers: null, gateway: null, client: null };
 
 function method(version: string, options: BenchOptions): string {
   const rounds = options.repeat ?? ROUNDS;
-  const peer =
-    options.peer === null
-      ? ""
-      : ` Apache Kafka runs beside it with 1 GB of heap per broker and G1, warmed up, ${options.peer === "kafka" ? "with its own default of leaving the fsync to the page cache" : "with `flush.messages=1`, an fsync for each batch, as Vitrine has it"}; rounds alternate, and a ratio is the median of the ratios of neighbours, with the smallest and the largest.`;
-  return (
-    `\`rdkafka_performance\` of librdkafka ${version}, records of ${RECORD_BYTES} bytes, plaintext on loopback, brokers and client on the same cores; fsync before each acknowledgement. ` +
-    `Medians of ${rounds} rounds with a topic of its own each, after a round that does not count. *Client alone*: the same load against the mock broker inside the client. ` +
-    `CPU seconds are those of the broker processes (user and system); memory is the resident size of the largest broker after a round. Latency counts from produce() to the acknowledgement, and of transactions, which the Java client writes, from their beginning to the answer to their commit.${peer}`
-  );
+  const load = `librdkafka ${version}, records of ${RECORD_BYTES} bytes, medians of ${rounds} rounds.`;
+  if (options.peer === null) return load;
+  return `${load} Apache Kafka ${options.peer === "kafka" ? "does not fsync" : "fsyncs every batch"}.`;
 }
 
 /** Ours, and the peer where one is asked for and can run here. */

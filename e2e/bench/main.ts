@@ -1,8 +1,8 @@
 /**
- * `pnpm bench [name ...] [--json] [--write] [--repeat N]`: measures and prints one JSON object per benchmark; without a name, all of them.
- * `pnpm bench kafka [--only SHAPE,...] [--pairs N] [--peer kafka|kafka-fsync]`: chosen shapes; in alternation with Apache Kafka. --pairs is --repeat.
- * --json: nothing but JSON on standard output, one line each. --write: keeps the results in e2e/bench/results.ndjson and rewrites the tables of
- * apps/docs/benchmarks.md from them.
+ * `pnpm bench [name ...]` runs the named benchmarks, or all, and prints one JSON object for each. `--json` prints only
+ * JSON, one line each. `--write` stores the results in results.ndjson and regenerates the tables of benchmarks.md and
+ * the README. `--only` selects workloads, `--peer` alternates with Apache Kafka, and `--pairs` is an alias of
+ * `--repeat`.
  */
 import { parseArgs } from "node:util";
 import { append } from "./append.ts";
@@ -65,20 +65,23 @@ const repeatText = values.repeat ?? values.pairs;
 const repeat = repeatText === undefined ? null : Number(repeatText);
 const only = values.only?.split(",") ?? null;
 const peer = PEERS.find((name) => name === values.peer) ?? null;
-const wrong = whyRefused();
+const wrong = usageError();
 if (values.help || wrong !== null) {
   console.error(wrong === null ? USAGE : `${wrong}\n${USAGE}`);
   process.exit(values.help ? 0 : 2);
 }
 
-function whyRefused(): string | null {
+function usageError(): string | null {
   const unknown = positionals.filter((name) => !BENCHES.some((bench) => bench.name === name));
   if (unknown.length > 0) return `unknown benchmark ${unknown.join(", ")}`;
-  if (repeat !== null && !(Number.isSafeInteger(repeat) && repeat > 0)) return `${repeatText} is no number of rounds`;
+  if (repeat !== null && !(Number.isSafeInteger(repeat) && repeat > 0))
+    return `--repeat must be a positive integer, not ${repeatText}`;
   const strange = only?.filter((name) => !SHAPES.includes(name)) ?? [];
   if (strange.length > 0) return `unknown shape ${strange.join(", ")}`;
-  if (values.peer !== undefined && peer === null)
-    return `unknown peer ${values.peer}: there are ${PEERS.join(" and ")}`;
+  if (values.peer !== undefined && peer === null) return `unknown peer ${values.peer}; use ${PEERS.join(" or ")}`;
+  const writesSummary = values.write && (positionals.length === 0 || positionals.includes(kafka.name));
+  if (writesSummary && (peer !== "kafka" || only !== null))
+    return "--write of the kafka benchmark needs --peer kafka and no --only, because the summary compares its workloads";
   return null;
 }
 

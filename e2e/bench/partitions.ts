@@ -1,7 +1,4 @@
-/**
- * What partitions cost in which nothing happens: a curve over their number. Idle brokers, small writes to another topic while they are made and
- * afterwards, memory, a restart of everything, and the death of a broker that led a third of them.
- */
+/** The cost of idle partitions: CPU, memory, write latency on another topic, a restart and a broker kill. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -38,9 +35,9 @@ export const partitions: Bench = {
     }
     return {
       method:
-        `Three brokers, replication 3; topics of up to ${PER_TOPIC_MAX.toLocaleString("en-US")} partitions to which nobody writes, each made by one request. One writer sends small records through the gateway to another topic ` +
-        `(acks=all, fsync), one after the other: the longest of these writes while the partitions are made; then ${WRITES} of them. Idle: CPU of the three brokers over ${IDLE_MS / 1_000} s. Memory: all processes together, pages that they share ` +
-        "counted once. Restart: of everything, to the first acknowledged record. Written again: from SIGKILL of a broker to the acknowledgement of a record for one of the partitions that it led.",
+        `Idle topics of up to ${PER_TOPIC_MAX.toLocaleString("en-US")} partitions each. One client writes to another topic over HTTP, during ` +
+        `their creation and ${WRITES} times afterwards. Idle CPU is that of the brokers over ${IDLE_MS / 1_000} s. Failover runs from ` +
+        "SIGKILL of a broker, and restart from the start command, until the next acknowledged write.",
       cpuSeconds: addCpu(cpu),
       rows,
     };
@@ -57,11 +54,11 @@ async function measure(count: number, options: BenchOptions): Promise<{ row: Ben
       await createTopic(cluster, PROBE);
       await write(cluster, WRITES);
       const { madeMs, longestWriteMs } = await make(cluster, count);
-      say("ms until they were made and all was quiet", madeMs);
+      say("ms until they were created and the brokers were idle", madeMs);
       const idleCores = await coresOver(cluster, IDLE_MS);
       say("cores when idle", idleCores);
       const writesMs = await write(cluster, WRITES);
-      say("ms for half of the writes", quantile(writesMs, 0.5));
+      say("ms median write latency", quantile(writesMs, 0.5));
       const memoryMib = clusterMemoryMib(cluster.ready.pid);
       const cpu = meter.result();
       await cluster.stop();
@@ -82,9 +79,9 @@ async function measure(count: number, options: BenchOptions): Promise<{ row: Ben
         "write p50 ms": rounded(quantile(writesMs, 0.5)),
         "write p99 ms": rounded(quantile(writesMs, 0.99)),
         "memory MiB": Math.round(memoryMib),
-        "made after ms": rounded(madeMs),
-        "longest write meanwhile ms": rounded(longestWriteMs),
-        "written again after a kill ms": rounded(againMs),
+        "creation ms": rounded(madeMs),
+        "longest write during creation ms": rounded(longestWriteMs),
+        "failover ms": rounded(againMs),
         "restart ms": rounded(restartMs),
       };
       return { row: { shape: `${count.toLocaleString("en-US")} partitions`, figures }, cpu };
@@ -150,7 +147,7 @@ async function kill(cluster: RunningCluster): Promise<number> {
   const last = (await describeTopic(cluster, topicName(0))).partitions.at(-1)!;
   const startedAtMs = performance.now();
   const reply = await cluster.control(`/brokers/${last.leader}/kill`);
-  if (reply.status !== 200) throw new Error(`kill answered ${reply.status}: ${await reply.text()}`);
+  if (reply.status !== 200) throw new Error(`kill returned ${reply.status}: ${await reply.text()}`);
   // What was on its way to the broker when it died has no answer; a client sends it again.
   const write = () =>
     produce(cluster, topicName(0), "after the kill", `partition=${last.partition}&acks=all&timeout=60s`);

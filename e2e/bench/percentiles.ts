@@ -1,4 +1,4 @@
-/** Of few values (repeats): the middle one, or the mean of the middle two. NaN of none. */
+/** The median of a few values; NaN if there are none. */
 export function median(values: readonly number[]): number {
   return quantile(values, 0.5);
 }

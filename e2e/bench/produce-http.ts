@@ -1,6 +1,6 @@
 /**
- * Producing over HTTP through the gateway into three brokers: replication 3, min.insync.replicas 2, acks=all, fsync before each
- * acknowledgement. One record per request, alone and from many at once, NDJSON of 100 records per request, one long NDJSON stream per connection.
+ * HTTP produce throughput and latency through the gateway into three brokers, with acks=all and fsync: single records,
+ * NDJSON batches and NDJSON streams.
  */
 import { Readable } from "node:stream";
 import { Pool } from "undici";
@@ -33,7 +33,7 @@ interface Shape {
 
 const SHAPES: readonly Shape[] = [
   {
-    name: "1 record per request, one after the other",
+    name: "1 record per request, sequential",
     connections: 1,
     recordsPerRequest: 1,
     path: "/topics/bench/values?acks=all&timeout=10s",
@@ -90,10 +90,9 @@ export const produceHttp: Bench = {
 };
 
 const METHOD =
-  `Closed loop over keep-alive connections to the gateway; values of ${VALUE_BYTES} bytes, no key, ${PARTITIONS} partitions, replication 3, acks=all, ` +
-  `fsync. Medians of ${REPEATS} rounds of ${SECONDS} s after a warm-up; latency there is service time. The open loop sends at ${OPEN_LOOP_SHARE * 100} % of the measured ` +
-  "rate and counts latency from the time a request was due. Client, gateway and brokers share the machine: the row of a server that keeps nothing says how much HTTP takes " +
-  "by itself, with the same client and Node's own HTTP server.";
+  `Keep-alive connections to the gateway write values of ${VALUE_BYTES} bytes to ${PARTITIONS} partitions. Medians of ${REPEATS} ` +
+  `rounds of ${SECONDS} s. The open loop runs at ${OPEN_LOOP_SHARE * 100} % of the closed-loop rate. The no-op server is ` +
+  "Node's own HTTP server, and shows the cost of HTTP and the client.";
 
 interface Round {
   readonly recordsPerSecond: number;
@@ -147,7 +146,7 @@ async function plainRow(shape: Shape): Promise<BenchRow> {
   await closedLoop(server.url, shape, WARM_UP_SECONDS);
   const { recordsPerSecond, p50Ms, p99Ms, failed } = await closedLoop(server.url, shape, SECONDS);
   return {
-    shape: `${shape.name}, to a server that keeps nothing`,
+    shape: `${shape.name}, no-op server`,
     figures: {
       connections: shape.connections,
       "records/s": rounded(recordsPerSecond),

@@ -3,7 +3,7 @@ import { connect, type Socket } from "node:net";
 /** Kafka's frames begin with their length; then come an answer's correlation id and the rest, which nobody looks at here. */
 const LENGTH_BYTES = 4;
 
-/** A connection that sends the same request again with each answer, or after a while. Costs the client next to nothing: answers are counted, not read. */
+/** A connection that repeats one request. Responses are counted, not parsed, so the client uses almost no CPU. */
 export class RepeatedRequest {
   answers = 0;
   readonly #socket: Socket;

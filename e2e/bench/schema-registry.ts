@@ -1,4 +1,4 @@
-/** What many schemas cost: how soon a registry that has just been started answers, and how long one question takes then. */
+/** Schema Registry start-up time and lookup latency with many schemas. */
 import { Kafka } from "kafkajs";
 import { Pool } from "undici";
 import { type Attached, attachTo } from "../fixtures/attached.ts";
@@ -23,7 +23,7 @@ interface Round {
 
 export const schemaRegistry: Bench = {
   name: "schema-registry",
-  title: "The Schema Registry with many schemas",
+  title: "Schema Registry",
   async run(options) {
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
     const cpu = watchCpu(cluster);
@@ -32,9 +32,9 @@ export const schemaRegistry: Bench = {
     rows.push(await measure(cluster, SCHEMAS, options));
     return {
       method:
-        `Schemas of Avro in ${SCHEMAS / VERSIONS} subjects with ${VERSIONS} versions each, written into \`${TOPIC}\` as a copy of another registry's topic brings them. First answer: from the first call ` +
-        `to a registry whose process has not begun to its list of subjects; medians of ${options.repeat ?? ROUNDS} processes. Then ${QUESTIONS} questions one after the other over one connection: a schema by its id, ` +
-        "and the latest version of a subject, for which the registry asks the topic whether something is new.",
+        `Avro schemas in ${SCHEMAS / VERSIONS} subjects with ${VERSIONS} versions each are preloaded into \`${TOPIC}\`. The first response ` +
+        `includes starting the registry process (median of ${options.repeat ?? ROUNDS}). Then ${QUESTIONS} sequential lookups run over one ` +
+        "connection; a lookup of the latest version first checks the topic for changes.",
       cpuSeconds: cpu.result(),
       rows,
     };
@@ -57,7 +57,7 @@ async function measure(cluster: RunningCluster, schemas: number, options: BenchO
   const figure = (values: readonly number[], at: number) =>
     values.length === 0 ? null : rounded(quantile(values, at));
   const figures = {
-    "first answer ms": rounded(median(rounds.map(({ firstAnswerMs }) => firstAnswerMs))),
+    "first response ms": rounded(median(rounds.map(({ firstAnswerMs }) => firstAnswerMs))),
     "by id p50 ms": figure(byId, 0.5),
     "by id p99 ms": figure(byId, 0.99),
     "latest version p50 ms": figure(latest, 0.5),
@@ -73,7 +73,7 @@ async function askRegistry({ schemaRegistry: url }: Attached, schemas: number): 
     const beganMs = performance.now();
     const { statusCode, body } = await pool.request({ method: "GET", path });
     const text = await body.text();
-    if (statusCode !== 200) throw new Error(`GET ${path} was answered with ${statusCode}: ${text.slice(0, 500)}`);
+    if (statusCode !== 200) throw new Error(`GET ${path} returned ${statusCode}: ${text.slice(0, 500)}`);
     return performance.now() - beganMs;
   };
   try {

@@ -1,4 +1,4 @@
-/** From the start of the command to the first acknowledged record of a topic that is made for it: one broker and three, and Apache Kafka beside them. */
+/** The time from the start command to the first acknowledged record, for Vitrine and Apache Kafka. */
 import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -57,10 +57,10 @@ export const startUp: Bench = {
     }
     return {
       method:
-        `Spawn of \`node vitrine.js up\`, as built from this checkout, to the answer 201 of a produce with acks=all to a new topic; all shapes in turn, ${repeats} times. Ephemeral: one process, page cache; ` +
-        "else fsync, with a supervisor and a gateway. Memory: resident, all processes together, pages that they share counted once. Compile caches are warm. " +
+        `From process start to the first acknowledged record of a new topic, ${repeats} starts each, with warm compile ` +
+        "caches. The ephemeral cluster is one process without fsync. " +
         (jars.ok
-          ? `Apache Kafka ${KAFKA_VERSION}: spawn of the brokers (heap 512 MB), whose storage was formatted before, to the acknowledgement of a produce with acks=all through kafkajs; page cache.`
+          ? `Apache Kafka ${KAFKA_VERSION} has a 512 MB heap and preformatted storage.`
           : `Without Apache Kafka: ${jars.reason}.`),
       cpuSeconds: addCpu([...starts].flatMap(([name, all]) => (isKafka(name) ? [] : all.map((one) => one.cpu)))),
       rows: [...starts].map(([name, all]) => rowOf(name, all)),
@@ -104,8 +104,7 @@ async function startVitrine(args: readonly string[], topic: string): Promise<Sta
     const readyMs = performance.now() - startedAtMs;
     const reply = await fetch(`${ready.gateway}/topics/${topic}/values?acks=all`, { method: "POST", body: "first" });
     const acknowledgedMs = performance.now() - startedAtMs;
-    if (reply.status !== 201)
-      throw new Error(`the first record was answered with ${reply.status}: ${await reply.text()}`);
+    if (reply.status !== 201) throw new Error(`the first write returned ${reply.status}: ${await reply.text()}`);
     const pids = [ready.pid, ...childrenOf(ready.pid).map(({ pid }) => pid)];
     return { readyMs, acknowledgedMs, memoryMib: memoryOf(pids), cpu: cpuOf(ready) };
   } finally {
@@ -169,7 +168,7 @@ function rowOf(shape: string, starts: readonly Start[]): BenchRow {
       "min ms": rounded(Math.min(...ms)),
       "max ms": rounded(Math.max(...ms)),
       "ready median ms": rounded(median(starts.map((one) => one.readyMs))),
-      "broker CPU-s each start":
+      "broker CPU-s per start":
         starts[0]?.cpu.brokers === null ? null : rounded(median(starts.map((one) => one.cpu.brokers ?? 0))),
       "memory MiB": Number.isNaN(memoryMib) ? null : Math.round(memoryMib),
       starts: starts.length,

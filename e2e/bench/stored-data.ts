@@ -1,4 +1,4 @@
-/** How soon a broker serves again that has much on its disk: after an orderly stop, and after it was killed while records came in. */
+/** Restart time with much stored data, after a clean shutdown and after SIGKILL during writes. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ const TOPIC = "stored";
 
 export const storedData: Bench = {
   name: "stored-data",
-  title: "A restart with much on disk",
+  title: "Restart with stored data",
   shapes: GIGABYTES.map((gigabytes) => `${gigabytes}gb`),
   async run(options) {
     const rows: BenchRow[] = [];
@@ -44,8 +44,8 @@ export const storedData: Bench = {
     }
     return {
       method:
-        `One broker, ${PARTITIONS} partitions, values of ${VALUE_BYTES} bytes, fsync. From the start of the command until everything serves, and until a new record is acknowledged; medians of ${options.repeat ?? STARTS} starts. ` +
-        "Killed: the same after SIGKILL of the broker while records came in. Memory: all processes together after a start, pages that they share counted once.",
+        `One broker with ${PARTITIONS} partitions of ${VALUE_BYTES}-byte values, after a clean shutdown and after SIGKILL during writes. ` +
+        `Time runs from the start command until it is ready, and until a write is acknowledged. Medians of ${options.repeat ?? STARTS} starts.`,
       cpuSeconds: addCpu(cpu),
       rows,
     };
@@ -114,7 +114,7 @@ async function killWhileWriting(dataDir: string): Promise<void> {
   try {
     await produce(cluster, TOPIC, "while others write", "acks=all&timeout=60s");
     const reply = await cluster.control("/brokers/1/kill");
-    if (reply.status !== 200) throw new Error(`kill answered ${reply.status}: ${await reply.text()}`);
+    if (reply.status !== 200) throw new Error(`kill returned ${reply.status}: ${await reply.text()}`);
   } finally {
     await cluster.stop();
   }
@@ -138,7 +138,7 @@ async function write(cluster: RunningCluster, bytes: number): Promise<void> {
           body: Readable.from(body()),
         });
         const text = await answer.text();
-        if (statusCode !== 200) throw new Error(`writing was answered with ${statusCode}: ${text.slice(0, 300)}`);
+        if (statusCode !== 200) throw new Error(`a write returned ${statusCode}: ${text.slice(0, 300)}`);
       }),
     );
   } finally {

@@ -1,7 +1,4 @@
-/**
- * One long NDJSON stream that sends records when they are due, whatever the receipts do; latency counts from then to a record's receipt. The rate of
- * one client, as `rdkafka_performance -r` keeps it.
- */
+/** One NDJSON stream that sends records at a fixed rate. Latency runs from a record's scheduled time to its receipt. */
 import { type IncomingMessage, request } from "node:http";
 import { createInterface } from "node:readline";
 import { build, type Histogram } from "hdr-histogram-js";

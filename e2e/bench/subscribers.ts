@@ -1,4 +1,4 @@
-/** What live readers cost, and how soon they all have a new record: WebSockets with a subscription, and SSE streams. */
+/** The cost and delivery latency of WebSocket and SSE subscribers. */
 import { request } from "node:http";
 import { build } from "hdr-histogram-js";
 import { LiveClient } from "../fixtures/live-client.ts";
@@ -33,8 +33,8 @@ export const subscribers: Bench = {
     for (const kind of KINDS) measured.push(await measure(kind, options));
     return {
       method:
-        "Each subscriber reads one topic of one partition over a connection of its own, a quarter of them at the gateway and at each broker; one record a second is written there. Delivery: from " +
-        `before that record is sent to its arrival, over all subscribers. ${CURVE_METHOD}`,
+        "Each subscriber has its own connection, spread evenly over the gateway and the brokers, and follows a partition " +
+        `that gets one record per second. Delivery runs from send to arrival. ${CURVE_METHOD}`,
       cpuSeconds: addCpu(measured.map(({ cpuSeconds }) => cpuSeconds)),
       rows: measured.flatMap(({ rows }, at) => (at === 0 ? rows : rows.slice(1))),
     };
@@ -101,7 +101,7 @@ function overSse(base: string, onText: (text: string) => void): Promise<Close> {
   return new Promise((resolve, reject) => {
     const url = new URL(`/topics/${TOPIC}/records`, base);
     const asked = request(url, { agent: false, headers: { accept: "text/event-stream" } }, (answer) => {
-      if (answer.statusCode !== 200) return reject(new Error(`a subscriber was answered with ${answer.statusCode}`));
+      if (answer.statusCode !== 200) return reject(new Error(`a subscription request returned ${answer.statusCode}`));
       answer.on("data", (chunk: Buffer) => onText(chunk.toString()));
       answer.on("error", () => {});
       resolve(() => asked.destroy());

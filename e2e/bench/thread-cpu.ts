@@ -1,21 +1,20 @@
-/** What our brokers' threads need the processor for during a load. */
+/** The CPU time of each broker thread during a workload. */
 import { readdirSync, readFileSync } from "node:fs";
 import { secondsIn } from "./cpu-seconds.ts";
 import { type BenchRow, rounded } from "./result.ts";
 
 /** Title of the table that `threadRows` gives. */
-export const THREADS_TITLE =
-  "What Vitrine's brokers needed the processor for, by thread: milliseconds for each 1,000 records. Reading has no stages, so this is what holds it.";
+export const THREADS_TITLE = "Broker CPU time by thread, in milliseconds per 1,000 records.";
 
 /** Names as the system has them, which cuts them off, and what the thread does. */
 const THREADS = [
   ["MainThread", "main thread: sockets, requests, replication"],
   ["vitrine storage", "storage thread: commits"],
-  ["vitrine reader", "readers: what is not in memory"],
+  ["vitrine reader", "readers: reads from disk"],
   ["vitrine checkpo", "checkpoints"],
-  ["vitrine checks", "checks of packed batches"],
-  ["vitrine cleaner", "compaction and the index of keys"],
-  ["V8Worker", "compiler and garbage"],
+  ["vitrine checks", "validation of compressed batches"],
+  ["vitrine cleaner", "compaction and key index"],
+  ["V8Worker", "compiler and garbage collector"],
 ] as const;
 const OTHERS = "others";
 

@@ -1,4 +1,4 @@
-/** A load written in transactions, by the Java client (clients/TransactionLoad.java): `rdkafka_performance` knows none. */
+/** Produces transactions with the Java client (clients/TransactionLoad.java), because `rdkafka_performance` cannot. */
 import { build } from "hdr-histogram-js";
 import { JAVA_FLAGS, javaProgram } from "../clients/available.ts";
 import { runCommand } from "../run-command.ts";

@@ -1,9 +1,9 @@
-/** Where writes spent their time during a load, from `vitrine_write_stage_seconds` of all brokers. */
+/** Write latency by stage during a workload, from `vitrine_write_stage_seconds` of all brokers. */
 import { type BenchRow, rounded } from "./result.ts";
 
 /** Title of the table that `stageRows` gives. */
 export const STAGES_TITLE =
-  "Where Vitrine's writes spent this time: milliseconds, the median and the 99th percentile, by the stages of [`vitrine_write_stage_seconds`](operations.md#metrics). What the client adds, with its linger and its sockets, is not in them.";
+  "Write latency by stage of `vitrine_write_stage_seconds`: median / p99 in milliseconds, excluding the client.";
 
 /** Writes of one stage that took at most so many seconds, by that bound; since the brokers began. */
 export type StageCounts = ReadonlyMap<string, ReadonlyMap<number, number>>;

@@ -22,9 +22,9 @@ test("the tables of compatibility.md are those of the code (node e2e/docs/compat
 
 test("the figures of benchmarks.md are those of e2e/bench/results.ndjson (pnpm bench --write writes both)", () => {
   const page = readFileSync(BENCHMARKS, "utf8");
-  const shown = Array.from(page.matchAll(/^\[begin-([\w-]+)\]: # "generated"\n\n\|/gm), ([, name = ""]) => name);
+  const shown = Array.from(page.matchAll(/^\[begin-([\w-]+)\]: # "generated"\n\n\S/gm), ([, name = ""]) => name);
   expect(shown.length).toBeGreaterThan(5);
-  expect(new Set(readResults().map((result) => result.name))).toEqual(new Set(shown));
+  expect(new Set(["summary", "runs", ...readResults().map((result) => result.name)])).toEqual(new Set(shown));
   expect(page).toBe(renderPage(page, readResults()));
   const readme = readFileSync(README_FILE, "utf8");
   expect(readme).toBe(renderReadme(readme, readResults()));
