@@ -56,13 +56,13 @@ test("kill the leader from the page while acks=all writers run: the page shows i
   await only("broker");
   await expect(events.filter({ hasText: `Broker ${victim} is fenced` }).first()).toBeVisible();
   await only("process");
-  await expect(events.filter({ hasText: new RegExp(`process of node ${victim} is down`) }).first()).toBeVisible();
+  await expect(events.filter({ hasText: new RegExp(`Node ${victim} is down`) }).first()).toBeVisible();
   await only("leader");
   await page.getByTestId("event-filter-topic").fill("broken");
   const led0 = `Broker ${after.leader} leads broken-0 instead of broker ${victim}, epoch ${after.leader_epoch}`;
   await expect(events.filter({ hasText: led0 }).first()).toBeVisible();
   await only("isr");
-  const fellOut = new RegExp(`broker ${victim} fell out of the in-sync replicas of broken-`, "i");
+  const fellOut = new RegExp(`broker ${victim} left the in-sync replicas of broken-`, "i");
   await expect(events.filter({ hasText: fellOut }).first()).toBeVisible();
 
   await page.getByTestId("nav-brokers").click();

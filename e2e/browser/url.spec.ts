@@ -61,7 +61,7 @@ test("figures on Overview, Topics and Brokers are those of an independent read",
   await expect(page.getByTestId("indicator-controller")).toContainText(String(overview.controller));
   await expect(page.getByTestId("verdict-text")).toContainText(
     `all ${overview.brokers} brokers are online, ${overview.partitions} partitions are fully replicated`,
-    // "All is well" stands before it, unless a group of another test lags.
+    // "Healthy" precedes it, unless a group of another test lags.
     { ignoreCase: true },
   );
   await page.getByTestId("nav-topics").click();

@@ -189,7 +189,7 @@ test("reset by dialog: refused in words while somebody reads, then a dry run, th
     await expect(page.getByTestId(`group-partition-again-${p}-committed`)).toHaveText(text);
   await expect(page.getByTestId("group-verdict")).toHaveAttribute("data-level", /warning|critical/);
   await page.getByTestId("nav-overview").click();
-  await expect(page.getByTestId("worst-group-text")).toContainText("12 records wait on 2 partitions");
+  await expect(page.getByTestId("worst-group-text")).toContainText("lag of 12 records on 2 partitions");
   await page.getByTestId("worst-group-link").click();
 
   await page.getByTestId("delete-group").click();

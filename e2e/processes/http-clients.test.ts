@@ -27,7 +27,7 @@ test("a transaction that was left open: where it began, how far readers wait, an
   for (const question of ["records/0", "records?offset=1"])
     expect(await callJson(cluster, "GET", `/topics/left-open/partitions/0/${question}`)).toMatchObject({
       status: 416,
-      body: { detail: expect.stringContaining("waits for a transaction that is open") as string },
+      body: { detail: expect.stringContaining("is blocked by an open transaction") as string },
     });
   const live = await cluster.json<{ rows: unknown[][] }>("/v1/live?view=transactions");
   expect(live.rows.map(([id]) => id)).toEqual(["described"]);

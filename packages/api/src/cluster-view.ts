@@ -1,7 +1,8 @@
 /**
- * The one reducer that builds a live view from its frames, in the console, in clients and in tests: fold `snap`, `delta`, `event` and `gap`
- * in order and the rows equal those of a fresh `snap`. It reads no clock and does no I/O. Rows are replaced in place, one version each,
- * so that a selector compares a number and nothing is copied per tick.
+ * The reducer that builds a live view from its frames, shared by the console, clients and tests. Folding `snap`,
+ * `delta`, `event` and `gap` frames in order yields the same rows as a fresh `snap`. It reads no clock and does no I/O.
+ * Rows are replaced in place and each has a version, so a selector only compares a number and nothing is copied per
+ * tick.
  */
 import { groupColumns } from "./group-rows.ts";
 import { reorderRow, type Row, sameRow } from "./columns.ts";

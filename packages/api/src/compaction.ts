@@ -1,4 +1,4 @@
-/** How far compaction is: what a broker tells of the partitions of a topic that it leads, and what these come to together. */
+/** Compaction progress: the figures a broker reports for the partitions it leads, and their totals per topic. */
 import { columns, type Row } from "./columns.ts";
 import type { Compaction } from "./rest/topics.ts";
 

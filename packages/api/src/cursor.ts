@@ -1,10 +1,10 @@
 /**
- * Cursors of records: where to read on, per partition, with the leader epoch that vouches for the position (KIP-320) and the topic that it is
- * in, for one that is deleted and created again has other records at the same offsets.
+ * Record cursors. A cursor holds the next offset to read for each partition, the leader epoch that validates it
+ * (KIP-320), and the topic id, because a recreated topic has different records at the same offsets.
  *
- * Text form `0:1042@7,1:998@7~dW5kX2`: partition, offset and epoch, joined by commas, then `~` and the beginning of the topic's id. An id speaks
- * for its part and for those before it that have none, so texts that were joined by commas stay right. People may leave out epochs and the id.
- * The same text is JSON `next`, SSE `id:`, `?cursor=` and WS `next`.
+ * The text form is `0:1042@7,1:998@7~dW5kX2`: comma-separated partition, offset and epoch, then `~` and a prefix of the
+ * topic id. An id applies to its own part and to preceding parts without one, so cursors can be joined with commas.
+ * Epochs and the id are optional. JSON `next`, SSE `id:`, `?cursor=` and WebSocket `next` all use this form.
  */
 export interface Position {
   readonly offset: number;

@@ -1,4 +1,4 @@
-/** What `value_format=schema` adds to a record, over REST and in frames. */
+/** The fields that `value_format=schema` adds to a record, in REST responses and in frames. */
 import Type from "typebox";
 
 const schemaOf = (part: string) =>
@@ -9,19 +9,19 @@ const schemaOf = (part: string) =>
         type: Type.String(),
         subject: Type.String(),
         version: Type.Integer(),
-        name: Type.Union([Type.String(), Type.Null()], { description: "the record's or Protobuf message's full name" }),
+        name: Type.Union([Type.String(), Type.Null()], { description: "full name of the record or Protobuf message" }),
       },
-      { description: `with value_format=schema: the schema that the ${part} was decoded with` },
+      { description: `with value_format=schema: the schema used to decode the ${part}` },
     ),
   );
 
 const faultOf = (part: string) =>
-  Type.Optional(Type.String({ description: `why a ${part} that names a schema could not be decoded` }));
+  Type.Optional(Type.String({ description: `why a ${part} with a schema id could not be decoded` }));
 
 export const DECODED_VALUE = { schema: schemaOf("value"), schema_fault: faultOf("value") };
 
 export const DECODED_KEY = {
-  json: Type.Optional(Type.Unknown({ description: "with value_format=schema: the key as its schema decodes it" })),
+  json: Type.Optional(Type.Unknown({ description: "with value_format=schema: the decoded key" })),
   schema: schemaOf("key"),
   fault: faultOf("key"),
 };

@@ -159,7 +159,7 @@ function describeLeader(e: LeaderEvent): string {
 function describeIsr(e: IsrEvent): string {
   const partition = `${e.topic}-${e.p}`;
   const parts: string[] = [];
-  if (e.removed.length > 0) parts.push(`${brokers(e.removed)} fell out of`);
+  if (e.removed.length > 0) parts.push(`${brokers(e.removed)} left`);
   if (e.added.length > 0) parts.push(`${brokers(e.added)} joined`);
   const what = parts.length > 0 ? parts.join(", ") : "a change in";
   return `${capital(what)} the in-sync replicas of ${partition}: ${e.isr.length} of ${e.replicas.length} in sync`;
@@ -170,13 +170,13 @@ function describeBroker(e: BrokerEvent): string {
     case "registered":
       return `Broker ${e.broker} registered, broker epoch ${e.epoch}`;
     case "restarted":
-      return `Broker ${e.broker} started again, broker epoch ${e.epoch}`;
+      return `Broker ${e.broker} restarted, broker epoch ${e.epoch}`;
     case "fenced":
-      return `Broker ${e.broker} is fenced: it leads nothing until its heartbeats return`;
+      return `Broker ${e.broker} is fenced: it cannot lead partitions until its heartbeats resume`;
     case "unfenced":
       return `Broker ${e.broker} is online`;
     case "shutting-down":
-      return `Broker ${e.broker} hands over its partitions before it stops`;
+      return `Broker ${e.broker} is in controlled shutdown and is transferring its partitions`;
     case "unregistered":
       return `Broker ${e.broker} was removed from the cluster`;
     default:
@@ -185,8 +185,7 @@ function describeBroker(e: BrokerEvent): string {
 }
 
 function describeController(e: ControllerEvent): string {
-  if (!e.has_quorum)
-    return "The controllers have no quorum: no election, no change of metadata until a majority is back";
+  if (!e.has_quorum) return "Controller quorum lost: no elections or metadata changes until a majority is available";
   if (e.controller < 0) return "No active controller is known";
   const before = e.from >= 0 && e.from !== e.controller ? ` instead of node ${e.from}` : "";
   return `Node ${e.controller} is the active controller${before}, epoch ${e.epoch}`;
@@ -208,26 +207,26 @@ function describeAdmin(e: AdminEvent): string {
     case "topic-deleted":
       return `Topic ${e.topic} was deleted`;
     case "partitions-added":
-      return `Topic ${e.topic} grew to ${partitions}`;
+      return `Topic ${e.topic} was expanded to ${partitions}`;
     case "replicas-changed":
-      return `Replicas of topic ${e.topic} were moved`;
+      return `Replicas of topic ${e.topic} were reassigned`;
     default:
       return unreachable(e.action);
   }
 }
 
 function describeProcess(e: ProcessEvent): string {
-  const process = `The process of node ${e.node}`;
+  const process = `Node ${e.node}`;
   const pid = e.pid === null ? "" : ` (pid ${e.pid})`;
   const reason = e.reason === null ? "" : `: ${e.reason}`;
   switch (e.state) {
     case "online":
-      if (e.from === "frozen") return `${process} runs again${pid}`;
+      if (e.from === "frozen") return `${process} resumed${pid}`;
       return e.from === "isolated" ? `Node ${e.node} is back on the network${pid}` : `${process} is up${pid}`;
     case "fenced":
-      return `${process} runs${pid}, fenced`;
+      return `${process} is running${pid} but fenced`;
     case "starting":
-      return `${process} starts${pid}`;
+      return `${process} is starting${pid}`;
     case "stopping":
       return `${process} is stopping${pid}`;
     case "stopped":
@@ -237,7 +236,7 @@ function describeProcess(e: ProcessEvent): string {
     case "frozen":
       return `${process} is frozen${pid}`;
     case "isolated":
-      return `Node ${e.node} is cut off from its peers${pid}`;
+      return `Node ${e.node} is isolated from its peers${pid}`;
     default:
       return unreachable(e.state);
   }
@@ -253,7 +252,7 @@ function describeGroup(e: GroupEvent): string {
     case "member-left":
       return `${who} left group ${e.group}, ${members} now${reason}`;
     case "coordinator":
-      return `Broker ${e.coordinator} coordinates group ${e.group} now${reason}`;
+      return `Broker ${e.coordinator} is now the coordinator of group ${e.group}${reason}`;
     case "deleted":
       return `Group ${e.group} was deleted${reason}`;
     case "state":
@@ -266,19 +265,19 @@ function describeGroup(e: GroupEvent): string {
 function describeGroupState(e: GroupEvent, members: string, reason: string): string {
   switch (e.state) {
     case "PreparingRebalance":
-      return `Group ${e.group} rebalances: ${members}${reason}`;
+      return `Group ${e.group} is rebalancing: ${members}${reason}`;
     case "CompletingRebalance":
-      return `Group ${e.group} has generation ${e.generation} with ${members} and waits for its assignment`;
+      return `Group ${e.group} is in generation ${e.generation} with ${members} and is waiting for its assignment`;
     case "Assigning":
-      return `Group ${e.group} is to share its partitions anew: ${members}${reason}`;
+      return `Group ${e.group} is computing a new assignment: ${members}${reason}`;
     case "Reconciling":
-      return `Group ${e.group} moves to epoch ${e.generation} with ${members}`;
+      return `Group ${e.group} is reconciling to epoch ${e.generation} with ${members}`;
     case "Stable":
       return `Group ${e.group} is stable in generation ${e.generation} with ${members}`;
     case "Empty":
-      return `Group ${e.group} has no members any more${reason}`;
+      return `Group ${e.group} is empty${reason}`;
     case "Dead":
-      return `Group ${e.group} is gone${reason}`;
+      return `Group ${e.group} no longer exists${reason}`;
     default:
       return unreachable(e.state);
   }

@@ -1,4 +1,4 @@
-/** Rows of the views `groups` and `group:ID`, and the `info` of the latter. null = not known (yet). */
+/** Rows of the `groups` and `group:ID` views, and the `info` of `group:ID`. Null means not known yet. */
 import { columns } from "./columns.ts";
 import type { GroupVerdictKind } from "./group-verdict.ts";
 import type { VerdictLevel } from "./verdict.ts";

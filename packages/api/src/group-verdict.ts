@@ -1,4 +1,4 @@
-/** What a group's lag means, in a word and a sentence: its worst partition decides (V7 to V9). */
+/** A consumer group's health status and its message, determined by the group's worst partition (V7 to V9). */
 import { unreachable } from "@vitrine/core";
 import { isRebalancing, type GroupState } from "./group-rows.ts";
 import type { PartitionJudgement } from "./partition-verdict.ts";
@@ -62,20 +62,20 @@ export function judgeGroup(look: GroupLook): GroupJudgement {
   const worst = WORST_FIRST.find((kind) => look.partitions.some((partition) => partition.verdict === kind));
   const drainS = worst === "draining" ? drainOf(look) : null;
   if (look.coordinator < 0) {
-    return of("unknown", "warning", "Its coordinator cannot be reached: what is shown is the last known", drainS);
+    return of("unknown", "warning", "Coordinator unreachable: showing the last known state", drainS);
   }
   if (isRebalancing(look.state)) {
     const since = look.stateSinceMs === null ? "" : ` for ${durationText(look.nowMs - look.stateSinceMs)}`;
     return of(
       "rebalancing",
       "ok",
-      `Rebalancing${since}: partitions change hands among ${members(look.members)}`,
+      `Rebalancing${since}: partitions are being reassigned among ${members(look.members)}`,
       drainS,
     );
   }
   if (worst === undefined) return of("idle", "ok", noPartitions(look), null);
   if (worst === "stalled" && look.commitMs === null)
-    return of("unknown", "ok", "It has never committed: only its members know how far they are", null);
+    return of("unknown", "ok", "No committed offsets: only the group's members know their positions", null);
   return of(worst, levelOf(worst, look), sentence(worst, look, drainS), drainS);
 }
 
@@ -105,29 +105,29 @@ function sentence(kind: GroupVerdictKind, look: GroupLook, drainS: number | null
   const which = look.partitions.filter((partition) => partition.verdict === kind);
   const where = which.length === 1 ? which[0]!.name : `${which.length} partitions`;
   const count = which.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
-  const waiting = `${records(count)} ${count === 1 ? "waits" : "wait"} on ${where}`;
+  const waiting = `lag of ${records(count)} on ${where}`;
   switch (kind) {
     case "stopped": {
-      const last = look.commitMs === null ? "" : `, the last commit is ${durationText(look.nowMs - look.commitMs)} old`;
-      const unread = which.length === 1 ? "no member has it" : "no member has them";
-      return `Stopped: ${waiting}, and ${look.members === 0 ? "there is no member to read" : unread}${last}`;
+      const last = look.commitMs === null ? "" : `; last commit ${durationText(look.nowMs - look.commitMs)} ago`;
+      const unread = which.length === 1 ? "no member is assigned to it" : "no member is assigned to them";
+      return `Stopped: ${waiting}, and ${look.members === 0 ? "the group has no members" : unread}${last}`;
     }
     case "stalled":
-      return `Stalled: ${waiting}, where no member commits anything`;
+      return `Stalled: ${waiting}, and no offsets are being committed there`;
     case "rewound":
-      return `Rewound: the committed offset of ${where} went back; ${waiting}`;
+      return `Rewound: the committed offset of ${where} moved backwards; ${waiting}`;
     case "growing":
-      return `Falling behind: records come faster than they are committed; ${waiting}`;
+      return `Falling behind: records arrive faster than they are committed; ${waiting}`;
     case "behind":
-      return `Behind, and the lag neither shrinks nor grows: ${waiting}`;
+      return `Behind: steady ${waiting}`;
     case "draining":
-      return `Draining: ${waiting}${drainS === null ? "" : `, about ${durationText(drainS * 1_000)} to go`}`;
+      return `Draining: ${waiting}${drainS === null ? "" : `, about ${durationText(drainS * 1_000)} remaining`}`;
     case "caught_up":
-      return look.lag === 0 ? "Caught up: nothing waits" : `Keeping up: ${records(look.lag ?? 0)} on the way`;
+      return look.lag === 0 ? "Caught up: no lag" : `Keeping up: lag of ${records(look.lag ?? 0)}`;
     case "idle":
-      return "Nobody reads, and nothing waits";
+      return "Idle: no consumers and no lag";
     case "unknown":
-      return `Not seen for long enough to judge: ${waiting}`;
+      return `Not enough data yet: ${waiting}`;
     case "rebalancing":
       return `Rebalancing: ${waiting}`;
     default:
@@ -137,7 +137,7 @@ function sentence(kind: GroupVerdictKind, look: GroupLook, drainS: number | null
 
 function noPartitions(look: GroupLook): string {
   if (look.members === 0) return "No members and no committed offsets";
-  return `${look.members === 1 ? "Its member has" : "Its members have"} no partitions yet`;
+  return "No partitions assigned yet";
 }
 
 /** Partitions drain side by side: the slowest one decides. */

@@ -1,4 +1,7 @@
-/** What an operator writes to put Vitrine behind a name and a path of his own, read the same by every command and configuration file. */
+/**
+ * Parses the host names, origins and path prefix under which an operator exposes Vitrine. All commands and
+ * configuration files use these parsers.
+ */
 
 /** A name by which this server may be called: a host name or an address, without scheme, port or path. null: it is none. */
 export function readHostName(text: string): string | null {

@@ -1,4 +1,4 @@
-/** The lab: scenarios that break this very cluster so that one can learn from it, and what is told while one runs. */
+/** The lab's failure scenarios, which run against the live cluster, and the progress lines that a run reports. */
 import type { PreflightSeverity } from "./preflight.ts";
 import type { Problem } from "./problem.ts";
 import type { ProcessAction } from "./rest/process-control.ts";
@@ -106,17 +106,17 @@ export interface LabReply {
 const COUNT_LABELS: Readonly<Record<LabCount, string>> = {
   sent: "sent",
   acknowledged: "acknowledged",
-  refused: "refused",
-  unanswered: "without answer",
+  refused: "rejected",
+  unanswered: "no response",
   found: "found",
   lost: "lost",
-  doubled: "doubled",
+  doubled: "duplicated",
   read: "read",
-  read_again: "read again",
-  thrown_out: "thrown out",
+  read_again: "reprocessed",
+  thrown_out: "evicted",
   rebalances: "rebalances",
-  taken_away: "partitions taken away",
-  standstill_ms: "standstill",
+  taken_away: "partitions revoked",
+  standstill_ms: "paused",
   longest_wait_ms: "longest wait",
 };
 
@@ -138,12 +138,13 @@ export function labCell({ counts }: LabClient, count: LabCount): string {
 export const LAB_SCENARIOS: readonly LabScenario[] = [
   {
     name: "acks",
-    title: "A leader dies: acks=0, 1 and all",
-    question: "Which records are gone when the leader of a partition dies, and which are there twice?",
+    title: "Leader failure: acks=0, 1 and all",
+    question: "When a partition leader fails, which records are lost and which are duplicated?",
     expect: [
-      "acks=0 loses what was on its way, and the producer is not told.",
-      "acks=1 loses what only the dead leader had, although it was acknowledged.",
-      "acks=all loses nothing that was acknowledged. An answer that is lost makes it send again, which doubles records, unless the producer is idempotent.",
+      "acks=0 loses in-flight records, and the producer gets no error.",
+      "acks=1 loses acknowledged records that only the failed leader had.",
+      "acks=all loses no acknowledged records. A lost response causes a retry, which duplicates records unless " +
+        "the producer is idempotent.",
     ],
     brokers: 3,
     verbs: ["isolate", "kill"],
@@ -152,12 +153,12 @@ export const LAB_SCENARIOS: readonly LabScenario[] = [
   },
   {
     name: "min-insync",
-    title: "min.insync.replicas and a dead broker",
-    question: "One of three brokers is dead. Who may still write?",
+    title: "min.insync.replicas and a failed broker",
+    question: "One of three brokers is down. Which producers can still write?",
     expect: [
-      "With min.insync.replicas=2 nothing happens: two replicas are left.",
-      "With 3, acks=all is refused with NOT_ENOUGH_REPLICAS and nothing is written.",
-      "With 3, acks=1 is acknowledged, but nobody can read it until the third replica is back.",
+      "With min.insync.replicas=2, writes continue: two replicas remain.",
+      "With 3, acks=all writes are rejected with NOT_ENOUGH_REPLICAS and nothing is written.",
+      "With 3, acks=1 writes are acknowledged, but consumers cannot read them until the third replica returns.",
     ],
     brokers: 3,
     verbs: ["kill"],
@@ -167,11 +168,11 @@ export const LAB_SCENARIOS: readonly LabScenario[] = [
   {
     name: "frozen-follower",
     title: "A frozen follower",
-    question: "A follower stops without a word. How long does the leader wait for it?",
+    question: "A follower stops responding. How long does the leader wait for it?",
     expect: [
-      "acks=all waits: the high watermark stands until the follower is out of the in-sync replicas.",
-      "After the session timeout the controller takes it out, and writes go on with two replicas.",
-      "When it wakes, it catches up and is in sync again.",
+      "acks=all writes block: the high watermark cannot advance until the follower leaves the ISR.",
+      "After the session timeout, the controller removes it from the ISR and writes continue with two replicas.",
+      "When the follower resumes, it catches up and rejoins the ISR.",
     ],
     brokers: 3,
     verbs: ["freeze"],
@@ -180,12 +181,12 @@ export const LAB_SCENARIOS: readonly LabScenario[] = [
   },
   {
     name: "split",
-    title: "A split",
-    question: "The leader is cut off from the other brokers, and some clients are on its side. What do they see?",
+    title: "A network partition",
+    question: "The leader is isolated from the other brokers, but some clients can still reach it. What do they see?",
     expect: [
-      "The others elect a new leader in the next epoch. For a while there are two who believe that they lead.",
-      "acks=1 is acknowledged by the old leader, and gone when it comes back.",
-      "acks=all is never acknowledged there: nobody copies what the old leader takes.",
+      "A new leader is elected with the next epoch. For a while, two brokers act as the leader.",
+      "The old leader acknowledges acks=1 writes, which are lost when it rejoins.",
+      "The old leader never acknowledges acks=all writes, because no follower replicates them.",
     ],
     brokers: 3,
     verbs: ["isolate"],
@@ -195,11 +196,11 @@ export const LAB_SCENARIOS: readonly LabScenario[] = [
   {
     name: "full-disk",
     title: "A full disk",
-    question: "The disk of the leader is full. What becomes of writes and reads?",
+    question: "The leader's disk is full. What happens to writes and reads?",
     expect: [
-      "Writes are refused with KAFKA_STORAGE_ERROR, before anything is written.",
-      "Reads go on.",
-      "With room again writes are taken, and nothing that was acknowledged is lost.",
+      "Writes are rejected with KAFKA_STORAGE_ERROR before anything is written.",
+      "Reads continue.",
+      "Once space is available, writes resume, and no acknowledged records are lost.",
     ],
     brokers: 1,
     verbs: [],
@@ -209,10 +210,11 @@ export const LAB_SCENARIOS: readonly LabScenario[] = [
   {
     name: "zombie-producer",
     title: "A zombie producer",
-    question: "A producer hangs, another takes over its work, and then the first one wakes up. Is the work done twice?",
+    question: "A producer hangs, a replacement takes over, and then the first one resumes. Is the work done twice?",
     expect: [
-      "Without transactions both are believed, and every order is there twice.",
-      "With a transactional.id the replacement fences the first one: its open transaction is aborted, and all that it says later is refused.",
+      "Without transactions, the broker accepts both producers' writes, and every order is duplicated.",
+      "With a transactional.id, the replacement fences the first producer: its open transaction is aborted and " +
+        "its later requests are rejected.",
     ],
     brokers: 1,
     verbs: [],
@@ -222,11 +224,11 @@ export const LAB_SCENARIOS: readonly LabScenario[] = [
   {
     name: "slow-consumer",
     title: "A slow consumer and max.poll.interval.ms",
-    question: "A consumer takes longer for what a poll gave it than it may. What happens to its work?",
+    question: "A consumer takes too long to process the records from one poll. What happens to its work?",
     expect: [
-      "It is thrown out of the group while it works, and its partitions go to the other member.",
-      "It cannot commit what it did, so that is read again.",
-      "With fewer records in a poll (max.poll.records) it stays, as slow as it is.",
+      "It is evicted from the group while processing, and its partitions move to the other member.",
+      "It cannot commit its offsets, so the records are processed again.",
+      "With fewer records per poll (max.poll.records), it stays in the group at the same speed.",
     ],
     brokers: 1,
     verbs: [],
@@ -236,10 +238,10 @@ export const LAB_SCENARIOS: readonly LabScenario[] = [
   {
     name: "rebalance-storm",
     title: "A rebalance storm, with both protocols",
-    question: "The members of a group are restarted one after the other. How long does nobody read?",
+    question: "A group's members are restarted one at a time. How long does consumption pause?",
     expect: [
-      "With the classic protocol and an eager assignor all members put down all partitions each time.",
-      "With the consumer protocol (KIP-848) only those partitions stop that change hands.",
+      "With the classic protocol and an eager assignor, every rebalance revokes all partitions from all members.",
+      "With the consumer protocol (KIP-848), only the partitions that move are paused.",
     ],
     brokers: 1,
     verbs: [],

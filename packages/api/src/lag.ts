@@ -1,6 +1,7 @@
 /**
- * What lag is, for every reader: groups, tails, replicas. It is told by REST, frames, views, metrics, verdicts and the console, and counted in
- * offsets, as Kafka does. A group whose remaining offsets hold only transaction markers has none (`CommittedTimes`).
+ * The definition of lag for groups, tails and replicas, used by REST, frames, views, metrics, health status and the
+ * console. As in Kafka, lag is counted in offsets. A group whose remaining offsets hold only transaction markers has no
+ * lag (`CommittedTimes`).
  */
 
 /** Ends of a partition as its leader says them; null: not known. */

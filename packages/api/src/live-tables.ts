@@ -51,8 +51,9 @@ interface Table {
 const TOMBSTONES_MAX = 10_000;
 
 /**
- * Keyed rows, updated in place, with one version for all: every real change takes the next number. Writers set rows as often as they like;
- * readers ask for the changes since the version they hold. Nothing is copied per tick, and a reader costs one number.
+ * Keyed rows that are updated in place and share one version counter, which every actual change increments. Writers may
+ * set rows at any rate; readers request the changes since the version they hold. Nothing is copied per tick, and the
+ * only state per reader is that version.
  */
 export class LiveTables {
   #version = 0;

@@ -1,4 +1,7 @@
-/** Rows of `node` that only brokers send and only gateways read: what a broker knows of the groups it coordinates, before lag is computed. */
+/**
+ * Rows of the `node` view that brokers send to gateways: the state of the groups a broker coordinates, before lag is
+ * computed.
+ */
 import { columns } from "./columns.ts";
 import type { GroupState } from "./group-rows.ts";
 

@@ -1,6 +1,7 @@
 /**
- * How a group does on one partition, by how committed offset and end moved over the last minute (V1 to V6). Commits come in steps, every five seconds from
- * most consumers, so the lag of a healthy one rises and falls like a saw: what counts is how long ago the end was where the group is now, and averages.
+ * A group's health status on one partition, based on how the committed and end offsets moved in the last minute (V1 to
+ * V6). Most consumers commit every five seconds, so a healthy consumer's lag is a sawtooth. The status therefore
+ * depends on averages and on how long ago the end offset was at the group's current position.
  */
 import type { GroupVerdictKind } from "./group-verdict.ts";
 

@@ -37,7 +37,7 @@ test("restarting a process that is down takes nothing away, whoever else is down
   const report = preflight(input({ verb: "restart", node: 1, nodes: combined([1, 2, 3], [1, 3]), controllerId: -1 }));
   expect(report).toMatchObject({ severity: "none", confirm: false, moves: [], leaderless: [], below_min_isr: [] });
   expect(report.quorum).toMatchObject({ lost: false, alive_before: 1, alive_after: 2 });
-  expect(report.verdict).toBe("Restarting broker 1 brings it back: it catches up and joins its in-sync sets.");
+  expect(report.verdict).toBe("Restarting broker 1 brings it back: it catches up and rejoins the ISRs.");
   // One that runs is away for a while.
   expect(preflight(input({ verb: "restart" })).moves).toHaveLength(1);
 });
@@ -124,7 +124,7 @@ test("min.insync.replicas counts at most the replicas there are, and partitions 
 });
 
 test("freeze says that the others notice only by silence; unfreeze and rejoin move nothing", () => {
-  expect(preflight(input({ verb: "freeze" })).sentences.at(-1)).toContain("session times out");
+  expect(preflight(input({ verb: "freeze" })).sentences.at(-1)).toContain("after the session timeout");
   for (const verb of ["unfreeze", "rejoin"] as const)
     expect(preflight(input({ verb }))).toMatchObject({
       severity: "none",

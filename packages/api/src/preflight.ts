@@ -1,6 +1,6 @@
 /**
- * What an act on a process will move, decided before it happens: a pure function of the topics, the processes and the voters.
- * Used by `?dry_run=1`, by the console's dialog and by the tests; it reads nothing and changes nothing.
+ * Predicts the effect of a process action. It is a pure function of the topics, processes and voters, used by
+ * `?dry_run=1`, the console's confirmation dialog and the tests.
  */
 import type { NodeId, PartitionIndex } from "@vitrine/core";
 import type { ProcessAction } from "./rest/process-control.ts";
@@ -233,15 +233,16 @@ function sentencesOf(input: PreflightInput, found: Findings): string[] {
   const { quorum, moves, leaderless, below_min_isr: below } = found;
   if (quorum.lost) {
     rest.push(
-      `Only ${quorum.alive_after} of ${quorum.voters.length} controllers would be left, ${quorum.majority} are needed: no leader can be elected, no topic created, no in-sync set shrunk until one returns.`,
+      `Only ${quorum.alive_after} of ${quorum.voters.length} controllers would remain and ${quorum.majority} are ` +
+        "required. Leader elections, topic creation and ISR changes stop until one returns.",
     );
     rest.push(
       quorum.saved_by_controllers
-        ? "Controllers in processes of their own (vitrine up --controllers 3) would have kept the quorum."
-        : "The controllers run in processes of their own; start one of them again first.",
+        ? "Dedicated controller processes (vitrine up --controllers 3) would keep the quorum."
+        : "This cluster has dedicated controller processes; restart one of them first.",
     );
   } else if (quorum.controller_moves) {
-    rest.push(`It is the active controller: another of the ${quorum.alive_after} living controllers takes over.`);
+    rest.push(`This node is the active controller; one of the ${quorum.alive_after} remaining controllers takes over.`);
   }
   const moving = moves.filter((move) => move.to !== -1);
   if (moving.length > 0)
@@ -253,16 +254,16 @@ function sentencesOf(input: PreflightInput, found: Findings): string[] {
   if (below.length > 0)
     rest.push(
       quorum.lost
-        ? `${count(below.length, "partition")} would time out writes with acks=all: ${listed(below, nameOf)}.`
-        : `${count(below.length, "partition")} would refuse writes with acks=all: ${listed(below, (loss) => `${nameOf(loss)} (ISR [${loss.isr.join(",")}], min.insync.replicas ${loss.min_insync_replicas})`)}.`,
+        ? `Writes with acks=all would time out on ${count(below.length, "partition")}: ${listed(below, nameOf)}.`
+        : `${count(below.length, "partition")} would reject writes with acks=all: ${listed(below, (loss) => `${nameOf(loss)} (ISR [${loss.isr.join(",")}], min.insync.replicas ${loss.min_insync_replicas})`)}.`,
     );
   if ((input.verb === "freeze" || input.verb === "isolate") && moves.length > 0 && !quorum.lost)
-    rest.push("The others notice only by its silence, so leaders move when its session times out.");
+    rest.push("The failure is detected only by missed heartbeats, so leaders move after the session timeout.");
   return [headline(act, bringsBack(input), found), ...rest];
 }
 
 function headline(act: string, returns: boolean, found: Findings): string {
-  if (returns) return `${act} brings it back: it catches up and joins its in-sync sets.`;
+  if (returns) return `${act} brings it back: it catches up and rejoins the ISRs.`;
   if (found.quorum.lost) return `${act} loses the controller quorum.`;
   if (found.leaderless.length > 0)
     return `${act} leaves ${count(found.leaderless.length, "partition")} without a leader.`;
@@ -271,7 +272,7 @@ function headline(act: string, returns: boolean, found: Findings): string {
   if (found.moves.length > 0)
     return `${act} moves ${count(found.moves.length, "leader")}; all partitions stay writable.`;
   if (found.quorum.controller_moves) return `${act} moves the active controller; all partitions stay writable.`;
-  return `${act} moves no leader; all partitions stay as they are.`;
+  return `${act} moves no leaders; no partitions are affected.`;
 }
 
 function count(n: number, noun: string): string {

@@ -53,6 +53,6 @@ test("an offset behind an open transaction is said to wait for it, not to be mis
   const bounds = { topic: "orders", partition: 0, logStart: 10, end: 20, highWatermark: 25 };
   const waits = offsetOutOfRange({ ...bounds, offset: 24 });
   expect(waits).toMatchObject({ status: 416, end: 20 });
-  expect(waits.detail).toContain("waits for a transaction that is open");
+  expect(waits.detail).toContain("is blocked by an open transaction");
   expect(offsetOutOfRange({ ...bounds, offset: 25 }).detail).toContain("does not exist yet");
 });

@@ -1,6 +1,6 @@
 /**
- * Problem documents (RFC 9457) with Kafka's code: the one form in which HTTP, SSE and WebSocket tell a person or a program what went wrong.
- * Titles, statuses and `side_effects` are decided here; the text in `detail` says what happened, to what, and what to do.
+ * Problem documents (RFC 9457) with Kafka error codes: the error format of HTTP, SSE and WebSocket. This module
+ * determines titles, statuses and `side_effects`. The `detail` text states what failed, the value, and the fix.
  */
 import { errorInfo } from "@vitrine/core";
 import type { ErrorName } from "@vitrine/core";
@@ -66,7 +66,7 @@ const TITLES: Partial<Record<ErrorName, string>> = {
   NOT_ENOUGH_REPLICAS_AFTER_APPEND: "Not enough in-sync replicas after the append",
   UNKNOWN_TOPIC_OR_PARTITION: "Unknown topic or partition",
   INVALID_TOPIC_EXCEPTION: "Invalid topic",
-  NETWORK_EXCEPTION: "The answer was lost",
+  NETWORK_EXCEPTION: "Response lost",
   REQUEST_TIMED_OUT: "Timed out",
 };
 
@@ -150,17 +150,17 @@ export function offsetOutOfRange(bounds: OffsetBounds): Problem {
   if (!below && offset < highWatermark)
     return kafkaProblem(
       "OFFSET_OUT_OF_RANGE",
-      `${place} waits for a transaction that is open: committed records are known up to offset ${end}`,
+      `${place} is blocked by an open transaction: the last stable offset is ${end}`,
       {
         status: 416,
-        hint: "read with isolation=uncommitted, or wait for the transaction; GET /transactions?open=1 names it",
+        hint: "read with isolation=uncommitted, or wait for the transaction to end; GET /transactions?open=1 lists it",
         partition,
         log_start: logStart,
         end,
       },
     );
   const detail = below
-    ? `${place} is gone: the log starts at ${logStart}`
+    ? `${place} is no longer available: the log starts at ${logStart}`
     : `${place} does not exist yet: the log ends at ${end}`;
   return kafkaProblem("OFFSET_OUT_OF_RANGE", detail, {
     status: below ? 410 : 416,

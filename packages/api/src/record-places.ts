@@ -1,6 +1,6 @@
 /**
- * Single records of a topic, named by where they are. Text form `0:17,0:20-24,2:9`: partition and offset, or the first and the last offset of a run.
- * People and programs write it into `?records=`.
+ * Identifies individual records of a topic by partition and offset, as in `?records=`. The text form is
+ * `0:17,0:20-24,2:9`: a partition with an offset or an inclusive offset range.
  */
 export interface OffsetRun {
   readonly from: number;

@@ -1,4 +1,4 @@
-/** Rows of the view `transactions`, and its `info`: open transactions, and the partitions whose readers wait for them. */
+/** Rows and `info` of the `transactions` view: open transactions, and the partitions where they block consumers. */
 import { columns } from "./columns.ts";
 
 /** A row of `transactions`: a transactional id with a transaction that is open, or being ended. Its key is the id. */

@@ -111,18 +111,21 @@ function sentence(input: VerdictInput, nodes: readonly Row[], troubled: readonly
   const { health } = input;
   if (!input.quorum.has) return noQuorum(input, nodes).text;
   if (health.offline > 0) {
-    return `${partitionsAre(health.offline, "without a working leader")}${why}: no reads or writes there until one returns`;
+    return `${partitionsAre(health.offline, "offline")}${why}: reads and writes there fail until a leader is available`;
   }
   if (health.belowMinIsr > 0) {
-    return `Writes with acks=all are refused on ${partitions(health.belowMinIsr)}: fewer in-sync replicas than min.insync.replicas${why}`;
+    return (
+      `Writes with acks=all are rejected on ${partitions(health.belowMinIsr)}: fewer in-sync replicas than ` +
+      `min.insync.replicas${why}`
+    );
   }
   if (health.underReplicated > 0) return `Writable; ${partitionsAre(health.underReplicated, "under-replicated")}${why}`;
   if (troubled.length > 0) return `Writable; ${list(troubled.map((node) => nodeText(node, input.nowMs)))}`;
   const brokers = nodes.filter((node) => nodeColumns.get(node, "roles").includes("broker")).length;
-  if (brokers === 0) return "No broker is known yet";
+  if (brokers === 0) return "No brokers are known yet";
   const online = brokers === 1 ? "the broker is online" : `all ${brokers} brokers are online`;
-  if (health.partitions === 0) return `All is well: ${online}, no topics yet`;
-  return `All is well: ${online}, ${partitionsAre(health.partitions, "fully replicated")}`;
+  if (health.partitions === 0) return `Healthy: ${online}, no topics yet`;
+  return `Healthy: ${online}, ${partitionsAre(health.partitions, "fully replicated")}`;
 }
 
 /** " because broker 2 has been down for 41 s", or "" when nothing explains it. */
@@ -151,13 +154,15 @@ function noQuorum(input: VerdictInput, nodes: readonly Row[]): VerdictCause {
   return {
     kind: "no-quorum",
     level: "critical",
-    text: `No controller quorum${who}: no elections and no changes; reads go on where a leader lives, writes with acks=all time out where an in-sync replica is gone`,
+    text:
+      `No controller quorum${who}: no elections or metadata changes; reads continue on partitions with a live ` +
+      "leader, and writes with acks=all time out if an in-sync replica is down",
     link: "/quorum",
   };
 }
 
 function offlineCause(health: ClusterHealth): VerdictCause {
-  const text = `${partitionsAre(health.offline, "without a working leader")}`;
+  const text = partitionsAre(health.offline, "offline");
   return { kind: "offline", level: "critical", text, link: topicLink(health.offline, health.firstOffline) };
 }
 

@@ -1,4 +1,4 @@
-/** What frames to and from the client share: ids, cursors, credits, filters. */
+/** Fields shared by client and server frames: ids, cursors, credits and filters. */
 import Type from "typebox";
 import type { Static } from "typebox";
 
@@ -10,7 +10,8 @@ export type SubId = Static<typeof SubId>;
 const CursorText = Type.String({
   maxLength: 65_536,
   description:
-    "0:1042@7,1:998@7~dW5kX2 (partition:offset@leaderEpoch, then ~ and the beginning of the topic's id), earliest, latest, -N, or a time in ISO 8601",
+    "0:1042@7,1:998@7~dW5kX2 (partition:offset@leaderEpoch, then ~ and a prefix of the topic id), earliest, " +
+    "latest, -N, or an ISO 8601 time",
 });
 export const From = Type.Union([CursorText, Type.Record(Type.String(), CursorText)]);
 
@@ -25,19 +26,20 @@ export const RecordFilter = Type.Object(
     key_prefix: Type.Optional(Type.String()),
     header: Type.Optional(Type.Object({ name: Type.String(), value: Type.String() }, strict)),
   },
-  { ...strict, description: "All that are given must match. A hint that saves bandwidth, not security." },
+  { ...strict, description: "All given conditions must match. Filters save bandwidth; they are not access control." },
 );
 
 export const ValueFormat = Type.Literal("schema", {
   description:
-    "keys and values that name a schema are decoded: v is then JSON, the key comes as k_json, and a filter also matches the decoded key",
+    "decode keys and values that have a schema id: v is then JSON, the key is sent as k_json, and filters also " +
+    "match the decoded key",
 });
 
 export const Cursors = Type.Union([Type.String(), Type.Record(Type.String(), Type.String())], {
-  description: "a cursor; with several topics an object, topic to cursor",
+  description: "a cursor; with several topics, an object of cursors by topic",
 });
 
 export const TopicIds = Type.Record(Type.String(), Type.String(), {
   description:
-    "topic to id. A cursor that you keep notices a topic that was deleted and created again when ~ and the id stand behind it",
+    "topic ids by name. Append ~ and the id to a stored cursor to detect that the topic was deleted and recreated",
 });

@@ -1,6 +1,7 @@
 /**
- * Frames of a record subscription that is a member of a consumer group: the process that holds the socket is the member on the client's
- * behalf. Partitions come with `assigned` and go with `revoking` (finish, then `ack`) and `revoked`; what was processed is told by `ack`.
+ * Frames of a record subscription in a consumer group. The process that holds the socket acts as the group member for
+ * the client. `assigned` grants partitions; `revoking` (finish, then `ack`) and `revoked` remove them. The client
+ * reports processed records with `ack`.
  */
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -18,7 +19,8 @@ export const SubGroupFrame = Type.Object(
         minLength: 1,
         maxLength: 249,
         description:
-          "a name that stays (group.instance.id): who comes back with it within the session gets the same partitions, without a rebalance",
+          "static member name (group.instance.id): a client that reconnects with it within the session timeout gets " +
+          "the same partitions without a rebalance",
       }),
     ),
     assignor: Type.Optional(AssignorSchema),
@@ -29,7 +31,8 @@ export const SubGroupFrame = Type.Object(
       Type.Integer({
         minimum: 0,
         maximum: 600_000,
-        description: "how long the member stays after the socket closed, so that a page can come back; default 10000",
+        description:
+          "how long the member stays in the group after the socket closes, so a page can reconnect; default 10000",
       }),
     ),
     filter: Type.Optional(RecordFilter),
@@ -48,17 +51,18 @@ export const AckFrame = Type.Object(
     t: Type.Literal("ack"),
     id: SubId,
     next: Type.Optional(From),
-    commit: Type.Optional(Type.Boolean({ description: "false: processed, but not to be committed; default true" })),
+    commit: Type.Optional(Type.Boolean({ description: "false: mark as processed without committing; default true" })),
   },
   {
     ...strict,
     description:
-      "Everything before `next` was processed (a cursor; with several topics an object, topic to cursor). Without next: all that was sent. It also ends the wait of a revoking.",
+      "Acknowledges all records before `next` (a cursor; with several topics, an object of cursors by topic), or " +
+      "all records sent if `next` is omitted. Also completes a pending `revoking`.",
   },
 );
 export type AckFrame = Static<typeof AckFrame>;
 
-const Partitions = Type.Record(Type.String(), Type.Array(Type.Integer()), { description: "topic to partitions" });
+const Partitions = Type.Record(Type.String(), Type.Array(Type.Integer()), { description: "partitions by topic" });
 
 export const AssignedFrame = Type.Object(
   {
@@ -68,10 +72,10 @@ export const AssignedFrame = Type.Object(
     member_id: Type.String(),
     generation: Type.Integer(),
     partitions: Partitions,
-    start: Type.Record(Type.String(), Type.String(), { description: "topic to the cursor where reading begins" }),
+    start: Type.Record(Type.String(), Type.String(), { description: "start cursor by topic" }),
     topic_ids: Type.Optional(TopicIds),
   },
-  { description: "All partitions that the subscription has now. Sent after each rebalance, also when nothing moved." },
+  { description: "The subscription's full current assignment. Sent after every rebalance, even if it is unchanged." },
 );
 export type AssignedFrame = Static<typeof AssignedFrame>;
 
@@ -81,9 +85,9 @@ export const RevokingFrame = Type.Object(
     id: SubId,
     partitions: Partitions,
     generation: Type.Integer(),
-    deadline_ms: Type.Integer({ description: "time left to finish and to ack, in milliseconds" }),
+    deadline_ms: Type.Integer({ description: "time left to finish processing and send ack, in milliseconds" }),
   },
-  { description: "These partitions are about to go: finish what was sent of them, then ack." },
+  { description: "These partitions are about to be revoked: finish processing their records, then send ack." },
 );
 export type RevokingFrame = Static<typeof RevokingFrame>;
 
@@ -93,7 +97,8 @@ export const RevokedFrame = Type.Object({
   partitions: Partitions,
   generation: Type.Integer(),
   reason: Type.Union([Type.Literal("rebalance"), Type.Literal("lost")], {
-    description: "lost: the group went on without this member, so what was not acked in time may be read twice",
+    description:
+      "lost: the group rebalanced without this member, so records not acknowledged in time may be delivered twice",
   }),
 });
 export type RevokedFrame = Static<typeof RevokedFrame>;

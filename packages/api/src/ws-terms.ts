@@ -1,4 +1,6 @@
-/** What both ends of `/v1/ws` agree on beside the frames. Apart from their schemas, which a page has no use for and would have to load. */
+/**
+ * Protocol constants of `/v1/ws`. They are separate from the frame schemas so that a page does not have to load those.
+ */
 
 export const WS_SUBPROTOCOL = "vitrine.v1+json";
 

@@ -1,6 +1,7 @@
 /**
- * The frames of `/v1/ws`, subprotocol `vitrine.v1+json`, as schemas: the server checks what comes in by them, AsyncAPI is generated from them,
- * clients take their types from them. Frames to the client are described, not checked. Text frames carry one object or an array of them.
+ * Schemas of the `/v1/ws` frames (subprotocol `vitrine.v1+json`). They validate incoming frames, generate the AsyncAPI
+ * document and provide the client's types. Outgoing frames are described but not validated. A text frame carries one
+ * object or an array of objects.
  */
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -16,16 +17,16 @@ export { SubId } from "./ws-fields.ts";
 export const HelloFrame = Type.Object(
   {
     t: Type.Literal("hello"),
-    client: Type.Optional(Type.String({ maxLength: 256, description: "name and version of the program, for the log" })),
+    client: Type.Optional(Type.String({ maxLength: 256, description: "client name and version, for the server log" })),
     auth: Type.Optional(Type.Object({ bearer: Type.Optional(Type.String({ maxLength: 4096 })) }, strict)),
     resume: Type.Optional(
       Type.String({
         maxLength: 64,
-        description: "session of an earlier welcome: its group members go on with this one",
+        description: "session id from an earlier welcome; its group members move to this connection",
       }),
     ),
   },
-  { ...strict, description: "First frame, within 10 s; nothing else is legal before welcome." },
+  { ...strict, description: "Must be the first frame, sent within 10 s. No other frame is allowed before welcome." },
 );
 
 export const SubRecordsFrame = Type.Object(
@@ -38,7 +39,7 @@ export const SubRecordsFrame = Type.Object(
     filter: Type.Optional(RecordFilter),
     mode: Type.Optional(Type.Union([Type.Literal("all"), Type.Literal("sample")])),
     max_rate: Type.Optional(
-      Type.Integer({ minimum: 1, maximum: 100_000, description: "records a second with mode sample" }),
+      Type.Integer({ minimum: 1, maximum: 100_000, description: "records per second in sample mode" }),
     ),
     isolation: Type.Optional(Type.Union([Type.Literal("committed"), Type.Literal("uncommitted")])),
     credit: Type.Optional(Type.Union([Credit, Type.Literal("auto")])),
@@ -46,19 +47,22 @@ export const SubRecordsFrame = Type.Object(
       Type.Integer({
         minimum: 0,
         maximum: 5_000,
-        description: "how long records may be gathered into one frame; default 20",
+        description: "how long records may be batched into one frame; default 20",
       }),
     ),
     preview: Type.Optional(
       Type.Integer({
         minimum: 16,
         maximum: 1_048_576,
-        description: "bytes of a value to send; longer ones are cut and marked",
+        description: "maximum bytes to send per value; longer values are truncated and marked",
       }),
     ),
     value_format: Type.Optional(ValueFormat),
   },
-  { ...strict, description: "Subscribes to records: every one, in order per partition, with credits and a cursor." },
+  {
+    ...strict,
+    description: "Subscribes to all records, in order per partition, with credit-based flow control and a cursor.",
+  },
 );
 
 export const SubViewFrame = Type.Object(
@@ -69,7 +73,7 @@ export const SubViewFrame = Type.Object(
     hz: Type.Optional(Type.Number({ minimum: 0.1, maximum: 60 })),
     from: Type.Optional(Type.String({ maxLength: 100, description: "event cursor to resume from" })),
   },
-  { ...strict, description: "Subscribes to a live view: state, latest wins, no credits." },
+  { ...strict, description: "Subscribes to a live view. Only the latest state is sent, and no credits are needed." },
 );
 
 export const CreditFrame = Type.Object(
@@ -79,21 +83,21 @@ export const CreditFrame = Type.Object(
     records: Type.Optional(Type.Integer({ minimum: 0 })),
     bytes: Type.Optional(Type.Integer({ minimum: 0 })),
   },
-  { ...strict, description: "Added to the window of a record subscription, after the records were processed." },
+  { ...strict, description: "Adds credit to a record subscription's window. Send it after processing the records." },
 );
 
 export const SeekFrame = Type.Object(
   { t: Type.Literal("seek"), id: SubId, from: From, gen: Type.Integer({ minimum: 0 }) },
-  { ...strict, description: "Reads on elsewhere; records sent after it carry gen." },
+  { ...strict, description: "Moves the subscription to another position. Records sent afterwards carry gen." },
 );
 
 export const PauseFrame = Type.Object(
   { t: Type.Literal("pause"), id: Type.Optional(SubId) },
-  { ...strict, description: "Without id: all views." },
+  { ...strict, description: "Applies to all views if id is omitted." },
 );
 export const ResumeFrame = Type.Object(
   { t: Type.Literal("resume"), id: Type.Optional(SubId) },
-  { ...strict, description: "Without id: all views; each gets one snap." },
+  { ...strict, description: "Applies to all views if id is omitted. Each view then sends one snap." },
 );
 export const UnsubFrame = Type.Object({ t: Type.Literal("unsub"), id: SubId }, strict);
 export const PongFrame = Type.Object({ t: Type.Literal("pong"), ts: Type.Optional(Type.Number()) }, strict);
@@ -175,11 +179,13 @@ export const WireRecord = Type.Object({
   k_schema_fault: DECODED_KEY.fault,
   h: Type.Optional(Type.Array(Type.Array(Type.Union([Type.String(), Type.Null()])))),
   v: Type.Unknown({
-    description: "JSON as it was produced (parse losslessly), text or base64 as enc says; null with tomb",
+    description: "JSON as produced (parse it losslessly), or text or base64 as given by enc; null if tomb is set",
   }),
   enc: Type.Optional(Type.Union([Type.Literal("text"), Type.Literal("base64")], { description: "absent: v is JSON" })),
-  tomb: Type.Optional(Type.Boolean({ description: "a record without a value" })),
-  size: Type.Optional(Type.Integer({ description: "bytes of the whole value, where v is cut to the preview" })),
+  tomb: Type.Optional(Type.Boolean({ description: "a tombstone: the record has a null value" })),
+  size: Type.Optional(
+    Type.Integer({ description: "size of the full value in bytes, if v is truncated to the preview" }),
+  ),
   ...DECODED_VALUE,
 });
 export type WireRecord = Static<typeof WireRecord>;
@@ -187,10 +193,10 @@ export type WireRecord = Static<typeof WireRecord>;
 export const RecordsFrame = Type.Object({
   t: Type.Literal("records"),
   id: SubId,
-  topic: Type.Optional(Type.String({ description: "only where the subscription has several topics" })),
+  topic: Type.Optional(Type.String({ description: "only if the subscription has several topics" })),
   p: PartitionSchema,
   r: Type.Array(WireRecord),
-  next: Type.String({ description: "position after these records in this partition; merge it into your vector" }),
+  next: Type.String({ description: "position after these records in this partition; merge it into your cursor" }),
   hw: OffsetSchema,
   lag: Type.Integer(),
   gen: Type.Optional(Type.Integer()),
@@ -219,7 +225,7 @@ export const SnapFrame = Type.Object({
   id: Type.Optional(SubId),
   seq: Type.Integer(),
   ts: Type.Number(),
-  next: Type.String({ description: "event cursor: the state holds every event up to it" }),
+  next: Type.String({ description: "event cursor: the state reflects every event up to it" }),
   cols: Type.Array(Type.String()),
   rows: Type.Array(RowSchema),
   info: Type.Optional(Type.Unknown()),
@@ -230,9 +236,9 @@ export const DeltaFrame = Type.Object({
   id: Type.Optional(SubId),
   seq: Type.Integer(),
   ts: Type.Number(),
-  rows: Type.Array(RowSchema, { description: "changed rows only, whole" }),
+  rows: Type.Array(RowSchema, { description: "changed rows only, each in full" }),
   gone: Type.Optional(Type.Array(Type.String(), { description: "keys of removed rows" })),
-  info: Type.Optional(Type.Unknown({ description: "the whole info, where it changed" })),
+  info: Type.Optional(Type.Unknown({ description: "the complete info, if it changed" })),
 });
 
 export const EventFrame = Type.Object({
@@ -255,7 +261,7 @@ export const GapFrame = Type.Object({
   from: Type.Optional(OffsetSchema),
   to: Type.Optional(OffsetSchema),
   next: Type.Optional(Type.String()),
-  topic_id: Type.Optional(Type.String({ description: "with topic_recreated: of the topic that has the name now" })),
+  topic_id: Type.Optional(Type.String({ description: "with topic_recreated: id of the current topic with this name" })),
   gen: Type.Optional(Type.Integer()),
   reason: Type.Union(
     (
@@ -267,7 +273,9 @@ export const GapFrame = Type.Object({
 export const ClockFrame = Type.Object({
   t: Type.Literal("clock"),
   ts: Type.Number(),
-  ages: Type.Record(Type.String(), Type.Number(), { description: "milliseconds since each node was last heard of" }),
+  ages: Type.Record(Type.String(), Type.Number(), {
+    description: "milliseconds since the last contact with each node",
+  }),
 });
 export const PingFrame = Type.Object({ t: Type.Literal("ping"), ts: Type.Number() });
 export const ErrorFrame = Type.Object({ t: Type.Literal("error"), id: Type.Optional(SubId), problem: ProblemSchema });

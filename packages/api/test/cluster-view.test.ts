@@ -156,11 +156,11 @@ test.each<[LiveEvent, string]>([
       added: [],
       removed: [3],
     },
-    "Broker 3 fell out of the in-sync replicas of orders-0: 1 of 3 in sync",
+    "Broker 3 left the in-sync replicas of orders-0: 1 of 3 in sync",
   ],
   [
     { type: "broker", broker: 2, change: "fenced", epoch: 9, state: "fenced" },
-    "Broker 2 is fenced: it leads nothing until its heartbeats return",
+    "Broker 2 is fenced: it cannot lead partitions until its heartbeats resume",
   ],
   [
     { type: "controller", controller: 3, from: 1, epoch: 4, has_quorum: true },
@@ -176,7 +176,7 @@ test.each<[LiveEvent, string]>([
   ],
   [
     { type: "process", node: 2, state: "down", since: 5, from: "online", pid: null, reason: "signal SIGKILL" },
-    "The process of node 2 is down: signal SIGKILL",
+    "Node 2 is down: signal SIGKILL",
   ],
 ])("%o is told in a sentence", (e, text) => {
   expect(describeEvent(e)).toBe(text);

@@ -78,7 +78,7 @@ test("the worst partition decides, and the sentence names it", () => {
   expect(judgeGroup({ ...look, partitions, lag: 7 })).toEqual({
     verdict: "stalled",
     level: "critical",
-    text: "Stalled: 7 records wait on orders/1, where no member commits anything",
+    text: "Stalled: lag of 7 records on orders/1, and no offsets are being committed there",
     drainS: null,
   });
 });
@@ -95,16 +95,14 @@ test("V10 who has never committed keeps its place elsewhere, and is not called s
 test("a draining group says how long it takes", () => {
   const partitions = [partition("orders/0", 200, [0, 400], [100, 300], [200, 200])];
   const judged = judgeGroup({ ...look, partitions, lag: 200 });
-  expect(judged.text).toBe("Draining: 200 records wait on orders/0, about 20 s to go");
+  expect(judged.text).toBe("Draining: lag of 200 records on orders/0, about 20 s remaining");
   expect(judged.drainS).toBe(20);
 });
 
 test("a stopped group says since when nobody committed", () => {
   const stopped = { name: "orders/0", lag: 1, ...judgePartition(samples([5, 1], [5, 1]), "nobody") };
   const judged = judgeGroup({ ...look, state: "Empty", members: 0, partitions: [stopped], lag: 1 });
-  expect(judged.text).toBe(
-    "Stopped: 1 record waits on orders/0, and there is no member to read, the last commit is 5 min old",
-  );
+  expect(judged.text).toBe("Stopped: lag of 1 record on orders/0, and the group has no members; last commit 5 min ago");
 });
 
 test("a partition that no member has is a warning in a group that reads others, and comes after one that stands still", () => {
@@ -113,7 +111,7 @@ test("a partition that no member has is a warning in a group that reads others, 
   expect(judgeGroup({ ...look, partitions, lag: 6 })).toMatchObject({
     verdict: "stopped",
     level: "warning",
-    text: "Stopped: 6 records wait on 2 partitions, and no member has them, the last commit is 5 min old",
+    text: "Stopped: lag of 6 records on 2 partitions, and no member is assigned to them; last commit 5 min ago",
   });
   expect(judgeGroup({ ...look, partitions: [...partitions, stalled("orders/2", 7)], lag: 13 })).toMatchObject({
     verdict: "stalled",
@@ -124,7 +122,7 @@ test("a partition that no member has is a warning in a group that reads others, 
 test("a rebalance and a lost coordinator come before the lag", () => {
   const partitions = [partition("orders/1", 7, [5, 7], [5, 7])];
   expect(judgeGroup({ ...look, state: "PreparingRebalance", stateSinceMs: 296_000, partitions, lag: 7 }).text).toBe(
-    "Rebalancing for 4 s: partitions change hands among 2 members",
+    "Rebalancing for 4 s: partitions are being reassigned among 2 members",
   );
   expect(judgeGroup({ ...look, coordinator: -1, partitions, lag: 7 })).toMatchObject({
     verdict: "unknown",

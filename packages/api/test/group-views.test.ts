@@ -103,9 +103,9 @@ test.each([
   ],
   [
     event({ change: "coordinator", coordinator: 2, reason: "broker 1 is gone" }),
-    "Broker 2 coordinates group billing now: broker 1 is gone",
+    "Broker 2 is now the coordinator of group billing: broker 1 is gone",
   ],
-  [event({ state: "PreparingRebalance" }), "Group billing rebalances: 2 members"],
+  [event({ state: "PreparingRebalance" }), "Group billing is rebalancing: 2 members"],
   [event({}), "Group billing is stable in generation 3 with 2 members"],
 ])("an event is one sentence", (e, text) => {
   expect(describeEvent(e)).toBe(text);

@@ -121,17 +121,20 @@ test.each([
 ])("FL6 %s needs the key %s", (text, key) => expect(requiredKey(text)).toBe(key));
 
 test.each([
-  ["value.total >", "what value.total is compared with is missing (at 13)"],
-  ["total > 5", "total is no field: key, value, headers, partition, offset, or value.name, headers.name (at 0)"],
-  ["> 5", "a field or a text is missing before > (at 0)"],
-  ["(alice", "a bracket is not closed (at 0)"],
-  ["alice)", "nothing can follow here: ) (at 5)"],
-  ['"alice', "a quotation mark is missing (at 0)"],
-  ["and alice", "a field or a text is missing before and (at 0)"],
-  ["alice and or bob", "a field or a text is missing before or (at 10)"],
-  ["alice or", "something is missing at the end (at 8)"],
-  ["(".repeat(60), "brackets are nested too deeply (at 60)"],
-  ["x".repeat(2_001), "a filter has at most 2000 characters (at 2000)"],
+  ["value.total >", "expected a value to compare value.total with (at 13)"],
+  [
+    "total > 5",
+    'unknown field "total"; try value.total, headers.NAME, or one of: key, value, headers, partition, offset (at 0)',
+  ],
+  ["> 5", "expected a field or search text before > (at 0)"],
+  ["(alice", "missing closing parenthesis (at 0)"],
+  ["alice)", "unexpected ) (at 5)"],
+  ['"alice', "missing closing quotation mark (at 0)"],
+  ["and alice", "expected a field or search text before and (at 0)"],
+  ["alice and or bob", "expected a field or search text before or (at 10)"],
+  ["alice or", "unexpected end of filter (at 8)"],
+  ["(".repeat(60), "parentheses are nested too deeply (at 60)"],
+  ["x".repeat(2_001), "a filter can have at most 2000 characters (at 2000)"],
 ])("FL5 %s", (text, fault) => expect(finds(text)).toBe(fault));
 
 test("FL2 &&, || and ! mean and, or and not in every combination, with or without spaces", () => {
@@ -186,9 +189,9 @@ test.each([
   ["value.name not contains bob", "value.name needs a comparison"],
   ['value.name.startsWith("A")', "value.name.startsWith needs a comparison"],
   ["value.a = 1, value.b = 2", "1, ends with a separator"],
-  ["key = && alice", "what key is compared with is missing"],
-  ["&& alice", "a field or a text is missing before &&"],
-  ["alice ||", "something is missing at the end"],
+  ["key = && alice", "expected a value to compare key with"],
+  ["&& alice", "expected a field or search text before &&"],
+  ["alice ||", "unexpected end of filter"],
 ])("FL5 %s is rejected instead of matching nothing", (text, fault) => expect(finds(text)).toContain(fault));
 
 test.each([

@@ -87,7 +87,7 @@ describe("the verdict", () => {
     const said = judge([node(1), node(2), node(3)], [partition(0, 1, [1, 2, 3])]);
     expect(said).toEqual({
       level: "ok",
-      text: "All is well: all 3 brokers are online, 1 partition is fully replicated",
+      text: "Healthy: all 3 brokers are online, 1 partition is fully replicated",
       causes: [],
     });
   });
@@ -115,14 +115,14 @@ describe("the verdict", () => {
     expect(judge(nodes.toReversed(), [partition(0, 1, [1])]).text).toBe(said.text);
     expect(said.level).toBe("critical");
     expect(said.text).toBe(
-      "Writes with acks=all are refused on 1 partition: fewer in-sync replicas than min.insync.replicas because broker 2 has been frozen for 41 s and broker 3 has been down for 41 s",
+      "Writes with acks=all are rejected on 1 partition: fewer in-sync replicas than min.insync.replicas because broker 2 has been frozen for 41 s and broker 3 has been down for 41 s",
     );
     expect(said.causes[0]).toMatchObject({ kind: "below-min-isr", link: "/topics/orders" });
   });
 
   test("no leader is left", () => {
     const said = judge([node(1), node(2, { state: "down" }), node(3)], [partition(0, -1, [2])]);
-    expect(said.text).toMatch(/^1 partition is without a working leader because broker 2 has been down for 41 s/);
+    expect(said.text).toMatch(/^1 partition is offline because broker 2 has been down for 41 s/);
     expect(said.level).toBe("critical");
   });
 

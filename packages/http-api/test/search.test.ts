@@ -65,7 +65,7 @@ test("a search finds in the whole topic, the newest first, and goes on where its
   expect((await search(`filter=alice&${range}`)).found).toEqual([242, 142]);
   expect((await search("filter=key+%3D+k0+and+value.n+%3C+30&partitions=0")).found).toEqual([21, 0]);
   expect((await ask("GET", "/topics/orders/search?filter=total+%3E+5")).json).toMatchObject({
-    errors: [{ pointer: "?filter", detail: expect.stringContaining("total is no field") }],
+    errors: [{ pointer: "?filter", detail: expect.stringContaining('unknown field "total"') }],
   });
 });
 

@@ -1,6 +1,6 @@
-/** Numbers as they are written in JSON, compared to their last digit. */
+/** Exact comparison of JSON numbers of any precision. */
 
-/** A number of JSON with more digits than a double keeps. */
+/** A JSON number with more digits than a double can hold. */
 export class LongNumber {
   readonly text: string;
 

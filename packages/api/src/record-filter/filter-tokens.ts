@@ -1,4 +1,4 @@
-/** The words of a record filter, with the place where each begins. */
+/** The tokens of a record filter, each with its start position. */
 export type FilterToken =
   | { readonly kind: "open" | "close"; readonly at: number; readonly text: string }
   | { readonly kind: "logic"; readonly at: number; readonly text: "&&" | "||" | "!" }
@@ -62,7 +62,7 @@ export function tokenizeFilter(text: string): readonly FilterToken[] | FilterFau
       at++;
     } else if (letter === '"' || letter === "'") {
       const quoted = readQuoted(text, at);
-      if (quoted === null) return { ok: false, at, detail: "a quotation mark is missing" };
+      if (quoted === null) return { ok: false, at, detail: "missing closing quotation mark" };
       words.push({ kind: "word", at, text: quoted.text, isQuoted: true });
       at = quoted.end;
     } else {

@@ -1,6 +1,6 @@
 /**
- * Which records are looked for, in words that people type (FL1 to FL5): `alice`, `"two words"`, `value.total > 100 and not headers.region = eu`. Read once and
- * made into a function; it cannot loop, call or reach anything but the record.
+ * The record filter language (FL1 to FL5): `alice`, `"two words"`, `value.total > 100 and not headers.region = eu`. A
+ * filter is parsed once into a predicate, which cannot loop, call functions or access anything but the record.
  */
 import { compareDecimals, isDecimal, LongNumber } from "./decimal.ts";
 import { FILTER_FIELDS, type FilteredRecord, type FilterField, type FilterValue } from "./filtered-record.ts";
@@ -31,7 +31,7 @@ const FOREIGN_AFTER_NUMBER = /^(?:[-+*/%,;]+|xor)$/i;
 /** The filter, or what is wrong with it and where. An empty one lets everything pass. */
 export function parseRecordFilter(text: string): { readonly ok: true; readonly matches: RecordFilter } | FilterFault {
   if (text.length > FILTER_CHARS_MAX)
-    return { ok: false, at: FILTER_CHARS_MAX, detail: `a filter has at most ${FILTER_CHARS_MAX} characters` };
+    return { ok: false, at: FILTER_CHARS_MAX, detail: `a filter can have at most ${FILTER_CHARS_MAX} characters` };
   const words = tokenizeFilter(text);
   return "ok" in words ? words : new FilterParser(words, text.length).parse();
 }
@@ -52,7 +52,7 @@ class FilterParser {
     if (this.#words.length === 0) return { ok: true, matches: () => true };
     const matches = this.#any();
     const left = this.#words[this.#next];
-    if (left !== undefined) this.#wrong(`nothing can follow here: ${left.text}`, left.at);
+    if (left !== undefined) this.#wrong(`unexpected ${left.text}`, left.at);
     return this.#fault ?? { ok: true, matches };
   }
 
@@ -80,16 +80,16 @@ class FilterParser {
       return (record) => !term(record);
     }
     const word = this.#words[this.#next];
-    if (word === undefined) return this.#wrong("something is missing at the end", this.#end);
+    if (word === undefined) return this.#wrong("unexpected end of filter", this.#end);
     this.#next++;
     if (word.kind === "open") {
       const inner = this.#nested(() => this.#any());
       if (this.#words[this.#next]?.kind === "close") this.#next++;
-      else this.#wrong("a bracket is not closed", word.at);
+      else this.#wrong("missing closing parenthesis", word.at);
       return inner;
     }
     if (word.kind !== "word" || logicOf(word) !== null)
-      return this.#wrong(`a field or a text is missing before ${word.text}`, word.at);
+      return this.#wrong(`expected a field or search text before ${word.text}`, word.at);
     const comparison = word.isQuoted ? null : this.#takeComparison();
     if (comparison === null) {
       if (!word.isQuoted) this.#checkText(word);
@@ -129,7 +129,7 @@ class FilterParser {
   }
 
   #nested(read: () => RecordFilter): RecordFilter {
-    if (++this.#depth > DEPTH_MAX) return this.#wrong("brackets are nested too deeply", this.#end);
+    if (++this.#depth > DEPTH_MAX) return this.#wrong("parentheses are nested too deeply", this.#end);
     const filter = read();
     this.#depth--;
     return filter;
@@ -149,11 +149,14 @@ class FilterParser {
   #comparison(word: FilterToken, comparison: Comparison): RecordFilter {
     const place = parsePath(word.text);
     if (place === null)
-      return this.#wrong(`${word.text} is no field: ${FILTER_FIELDS.join(", ")}, or value.name, headers.name`, word.at);
+      return this.#wrong(
+        `unknown field "${word.text}"; try value.${word.text}, headers.NAME, or one of: ${FILTER_FIELDS.join(", ")}`,
+        word.at,
+      );
     const { field, path } = place;
     if (comparison === "exists") return (record) => (record.at(field, path) ?? null) !== null;
     const operand = this.#words[this.#next];
-    if (operand?.kind !== "word") return this.#wrong(`what ${word.text} is compared with is missing`, this.#end);
+    if (operand?.kind !== "word") return this.#wrong(`expected a value to compare ${word.text} with`, this.#end);
     this.#next++;
     if (!operand.isQuoted && !TEXT_OPERATORS.some((known) => known === comparison)) this.#checkOperand(operand);
     const test = testOf(comparison, operand);

@@ -1,4 +1,4 @@
-/** Bodies of /actions: who did what to the cluster. */
+/** Bodies of /actions, the audit log. */
 import { ACTION_TYPES } from "@vitrine/core";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -7,25 +7,27 @@ import { PageSchema } from "./common.ts";
 const TextOrNull = Type.Union([Type.String(), Type.Null()]);
 
 export const ActionChangeRow = Type.Object({
-  of: Type.String({ description: "what kind of thing: topic, cluster, broker, group, user, quota, process ..." }),
+  of: Type.String({ description: "resource type: topic, cluster, broker, group, user, quota, process ..." }),
   name: Type.String(),
-  field: Type.String({ description: "the setting, or what else of it changed" }),
-  before: Type.Union([Type.String(), Type.Null()], { description: "null: there was none; of a setting: its default" }),
+  field: Type.String({ description: "the setting or other property that changed" }),
+  before: Type.Union([Type.String(), Type.Null()], {
+    description: "null: no previous value, or the default for a setting",
+  }),
   after: TextOrNull,
-  is_cut: Type.Boolean({ description: "the values are secret, or too long to be kept whole" }),
+  is_cut: Type.Boolean({ description: "the values are secret, or too long to store in full" }),
 });
 export type ActionChangeRow = Static<typeof ActionChangeRow>;
 
 export const ActionRow = Type.Object({
-  id: Type.Integer({ description: "grows with time" }),
+  id: Type.Integer({ description: "increases over time" }),
   time_ms: Type.Integer({ description: "milliseconds since 1970" }),
   action: Type.String({ description: ACTION_TYPES.join(", ") }),
   principal: Type.String(),
   via: Type.String({ description: "kafka, http or console" }),
   address: TextOrNull,
-  software: Type.Union([Type.String(), Type.Null()], { description: "what the client says it is" }),
+  software: Type.Union([Type.String(), Type.Null()], { description: "software name reported by the client" }),
   changes: Type.Array(ActionChangeRow),
-  more: Type.Integer({ description: "changes of this action beyond those that are kept" }),
+  more: Type.Integer({ description: "number of further changes in this action that were not stored" }),
 });
 export type ActionRow = Static<typeof ActionRow>;
 export const ActionList = PageSchema(ActionRow);

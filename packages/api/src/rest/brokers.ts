@@ -13,12 +13,12 @@ export const BrokerSummary = Type.Object({
   kafka: Type.String({ description: "host:port for Kafka clients" }),
   http: Type.Union([Type.String(), Type.Null()]),
   rack: Type.Union([Type.String(), Type.Null()]),
-  controller: Type.Boolean({ description: "the active controller" }),
-  leaders: Type.Integer({ description: "partitions it leads" }),
+  controller: Type.Boolean({ description: "whether this is the active controller" }),
+  leaders: Type.Integer({ description: "number of partitions it leads" }),
   replicas: Type.Integer(),
-  not_in_sync: Type.Integer({ description: "its replicas that are not in the ISR" }),
+  not_in_sync: Type.Integer({ description: "number of its replicas that are not in the ISR" }),
   heard_ms_ago: Type.Union([Type.Integer(), Type.Null()]),
-  process: Type.Union([ProcessRow, Type.Null()], { description: "only where this server owns the processes" }),
+  process: Type.Union([ProcessRow, Type.Null()], { description: "null unless this server manages the processes" }),
 });
 export type BrokerSummary = Static<typeof BrokerSummary>;
 export const BrokerList = PageSchema(BrokerSummary);
@@ -38,12 +38,13 @@ export type LabelClusterBody = Static<typeof LabelClusterBody>;
 
 export const ClusterReply = Type.Object({
   cluster_id: Type.String(),
-  name: Type.Union([Type.String(), Type.Null()], { description: "what people call it; null: nothing yet" }),
+  name: Type.Union([Type.String(), Type.Null()], { description: "display name; null if not set" }),
   colour: TextOrNull,
   controller: NodeIdSchema,
   quorum: Type.Union([Type.Boolean(), Type.Null()], {
     description:
-      "a majority of the controllers can be heard, as far as this node can know; null only with at: unknown for that time",
+      "whether a majority of the controllers is reachable, as far as this node knows; null only with `at`, if " +
+      "unknown for that time",
   }),
   metadata: Type.Object({ offset: OffsetSchema, epoch: Type.Integer() }),
   brokers: Type.Integer(),

@@ -1,4 +1,4 @@
-/** Body of /clusters: what one server serves side by side. */
+/** Body of /clusters: the clusters that one server serves. */
 import Type from "typebox";
 import type { Static } from "typebox";
 import { PageSchema } from "./common.ts";
@@ -6,14 +6,14 @@ import { PageSchema } from "./common.ts";
 const TextOrNull = Type.Union([Type.String(), Type.Null()]);
 
 export const ServedCluster = Type.Object({
-  name: Type.String({ description: "what people call it" }),
+  name: Type.String({ description: "display name" }),
   colour: TextOrNull,
-  path: Type.String({ description: "below it this server has the cluster's API, views and console" }),
-  cluster_id: Type.Union([Type.String(), Type.Null()], { description: "null while it has never answered" }),
-  attached: Type.Boolean({ description: "it is an Apache Kafka that runs elsewhere" }),
+  path: Type.String({ description: "path prefix of the cluster's API, views and console on this server" }),
+  cluster_id: Type.Union([Type.String(), Type.Null()], { description: "null until the cluster first responds" }),
+  attached: Type.Boolean({ description: "whether this is an external Apache Kafka cluster" }),
   state: Type.Union([Type.Literal("up"), Type.Literal("down")]),
   down_since_ms: Type.Union([Type.Integer(), Type.Null()], { description: "milliseconds since 1970" }),
-  reason: Type.Union([Type.String(), Type.Null()], { description: "why it is down" }),
+  reason: Type.Union([Type.String(), Type.Null()], { description: "why the cluster is down" }),
   brokers: Type.Integer(),
   brokers_active: Type.Integer(),
 });

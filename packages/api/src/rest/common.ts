@@ -12,10 +12,10 @@ export const PartitionSchema = Type.Integer({ minimum: 0, maximum: 2_147_483_647
 /** Every error answer (RFC 9457), content type application/problem+json. */
 export const ProblemSchema = Type.Object(
   {
-    type: Type.String({ description: "what kind of problem; stable" }),
+    type: Type.String({ description: "stable identifier of the problem type" }),
     title: Type.String(),
     status: Type.Integer(),
-    detail: Type.String({ description: "what happened, to what, and what to do" }),
+    detail: Type.String({ description: "what failed and how to fix it" }),
     instance: Type.Optional(Type.String()),
     kafka_code: Type.Optional(Type.Integer()),
     kafka_error: Type.Optional(Type.String()),

@@ -1,4 +1,7 @@
-/** Bodies of /groups/{group}/members: join, poll, commit, leave. The process that answers is the member on the caller's behalf. */
+/**
+ * Bodies of /groups/{group}/members: join, poll, commit and leave. The responding process acts as the group member for
+ * the caller.
+ */
 import Type from "typebox";
 import type { Static } from "typebox";
 import { OffsetSchema, PartitionSchema } from "./common.ts";
@@ -12,19 +15,19 @@ export const AssignorSchema = Type.Union(
   ASSIGNORS.map((name) => Type.Literal(name)),
   {
     description:
-      "offered alone; by default all of them are, so that the group can be shared with any client; range is preferred",
+      "offer only this assignor; by default all are offered, with range preferred, so any client can share the group",
   },
 );
 
 export const GroupIdSchema = Type.String({ minLength: 1, maxLength: 249 });
 
 export const CommitModeSchema = Type.Union([Type.Literal("manual"), Type.Literal("delivered")], {
-  description: "manual: only what is committed by hand. delivered: with each poll, what the poll before delivered",
+  description: "manual: commit only on request. delivered: each poll commits the records of the previous poll",
 });
 export type CommitMode = Static<typeof CommitModeSchema>;
 
 export const StartSchema = Type.Union([Type.Literal("earliest"), Type.Literal("latest")], {
-  description: "where a partition without a committed offset begins; default earliest",
+  description: "where to start in a partition without a committed offset; default earliest",
 });
 
 const Milliseconds = (minimum: number, maximum: number, description: string) =>
@@ -38,7 +41,8 @@ export const JoinGroupBody = Type.Object(
       Type.String({
         pattern: "^[A-Za-z0-9._-]{1,200}$",
         description:
-          "a name of your own: it is the member's group.instance.id, so coming back with it gets the same partitions. Without it the reply has one",
+          "member name, used as group.instance.id: rejoining with the same name gets the same partitions. " +
+          "Generated if omitted",
       }),
     ),
     assignor: Type.Optional(AssignorSchema),
@@ -47,12 +51,12 @@ export const JoinGroupBody = Type.Object(
     session_timeout_ms: Milliseconds(
       6_000,
       1_800_000,
-      "how long the group waits for a member whose process died; default 45000",
+      "how long the group waits for a member whose process has died; default 45000",
     ),
     max_poll_interval_ms: Milliseconds(
       1_000,
       86_400_000,
-      "without a poll for this long the member leaves; default 300000",
+      "the member leaves the group after this long without a poll; default 300000",
     ),
   },
   { additionalProperties: false },
@@ -65,13 +69,13 @@ export type MemberState = Static<typeof MemberState>;
 
 export const MemberReply = Type.Object({
   group: Type.String(),
-  member: Type.String({ description: "its name in the paths below /groups/{group}/members" }),
-  member_id: Type.String({ description: "as the coordinator knows it; empty while it joins" }),
+  member: Type.String({ description: "the member's name in paths under /groups/{group}/members" }),
+  member_id: Type.String({ description: "member id assigned by the coordinator; empty while joining" }),
   state: MemberState,
   generation: Type.Integer(),
   protocol: Type.Union([Type.String(), Type.Null()]),
   assignment: PartitionsByTopic,
-  served_by: Type.String({ description: "the process that is the member: poll there" }),
+  served_by: Type.String({ description: "the process that hosts the member; send polls there" }),
   records: Type.String({ description: "path to poll" }),
 });
 export type MemberReply = Static<typeof MemberReply>;
@@ -81,11 +85,11 @@ export const MemberRecordsReply = Type.Object({
   state: MemberState,
   generation: Type.Integer(),
   assignment: PartitionsByTopic,
-  rebalanced: Type.Boolean({ description: "the assignment is another than in the reply before" }),
+  rebalanced: Type.Boolean({ description: "whether the assignment changed since the previous response" }),
   next: Type.Record(Type.String(), Type.Record(Type.String(), OffsetSchema), {
-    description: "positions after these records: what commit {} commits",
+    description: "positions after these records; a commit with the body {} commits them",
   }),
-  lag: Type.Integer({ description: "records of its partitions that it was not given yet" }),
+  lag: Type.Integer({ description: "records in the member's partitions that have not been delivered yet" }),
 });
 export type MemberRecordsReply = Static<typeof MemberRecordsReply>;
 

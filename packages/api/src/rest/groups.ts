@@ -10,11 +10,12 @@ export const GroupSummary = Type.Object({
   group: Type.String(),
   state: Type.String({
     description:
-      "Empty, PreparingRebalance, CompletingRebalance, Stable or Dead; of type consumer: Empty, Assigning, Reconciling or Stable",
+      "Empty, PreparingRebalance, CompletingRebalance, Stable or Dead; for groups of type consumer: Empty, " +
+      "Assigning, Reconciling or Stable",
   }),
   type: Type.String({ description: "classic or consumer" }),
   protocol_type: Type.String({ description: "consumer for consumers; empty for a group that only has offsets" }),
-  protocol: Nullable(Type.String({ description: "the assignor in force" })),
+  protocol: Nullable(Type.String({ description: "the assignor in use" })),
   members: Type.Integer(),
   coordinator: NodeIdSchema,
 });
@@ -34,17 +35,19 @@ export const GroupMember = Type.Object({
   instance_id: Nullable(Type.String({ description: "group.instance.id of a static member" })),
   client_id: Type.String(),
   host: Type.String(),
-  topics: Type.Array(Type.String(), { description: "what it subscribes to by name" }),
+  topics: Type.Array(Type.String(), { description: "topics subscribed to by name" }),
   topic_regex: Type.Optional(
     Type.String({
-      description: "the regular expression (RE2) by which it subscribes, in a group of the consumer protocol",
+      description: "subscription pattern (RE2), in a group that uses the consumer protocol",
     }),
   ),
-  assigned: partitionsByTopic("what it has now: topic to partitions"),
-  target: partitionsByTopic("what it is to have; in a classic group the same as assigned"),
-  revoking: partitionsByTopic("what it has and still has to give up, so that others get it"),
+  assigned: partitionsByTopic("current assignment: partitions by topic"),
+  target: partitionsByTopic("target assignment; equal to assigned in a classic group"),
+  revoking: partitionsByTopic("partitions that the member must still release to other members"),
   /** Only for members that this interface holds for a caller. */
-  served_by: Type.Optional(Type.String({ description: "the process that is this member on a caller's behalf" })),
+  served_by: Type.Optional(
+    Type.String({ description: "the process that hosts this member for an HTTP or WebSocket client" }),
+  ),
 });
 export type GroupMember = Static<typeof GroupMember>;
 
@@ -56,7 +59,7 @@ export const GroupDetail = Type.Object({
   protocol: Nullable(Type.String()),
   coordinator: NodeIdSchema,
   members: Type.Array(GroupMember),
-  lag: Nullable(Type.Integer({ description: "records behind, all partitions together; see /groups/{group}/lag" })),
+  lag: Nullable(Type.Integer({ description: "total consumer lag in records; see /groups/{group}/lag" })),
 });
 export type GroupDetail = Static<typeof GroupDetail>;
 
@@ -68,12 +71,12 @@ export const PartitionLag = Type.Object({
   lag: Nullable(
     Type.Integer({
       description:
-        "records that wait: from the committed offset, or the start of the log where that is later, to the end",
+        "consumer lag in records: from the committed offset, or the log start offset if later, to the end offset",
     }),
   ),
   lag_seconds: Nullable(
     Type.Number({
-      description: "age of the first record that waits; 0: nothing waits; null: it cannot be read",
+      description: "age of the oldest unconsumed record; 0: no lag; null: the record cannot be read",
     }),
   ),
   member_id: Nullable(Type.String()),
@@ -86,11 +89,11 @@ export const GroupLagReply = Type.Object({
   group: Type.String(),
   state: Type.String(),
   lag: Nullable(Type.Integer()),
-  lag_seconds: Nullable(Type.Number({ description: "of the partition whose record waits longest" })),
+  lag_seconds: Nullable(Type.Number({ description: "the largest time lag of any partition" })),
   worst: Nullable(
     Type.Object(
       { topic: Type.String(), partition: PartitionSchema, lag: Type.Integer() },
-      { description: "most records behind" },
+      { description: "the partition with the largest lag" },
     ),
   ),
   partitions: Type.Array(PartitionLag),
@@ -146,20 +149,21 @@ export const ResetOffsetsBody = Type.Object(
         OffsetSchema,
         Type.String({
           description:
-            "earliest, latest, an offset, a time in ISO 8601 (2026-11-20T09:00:00Z), or a duration back from now (15m, 2h, PT15M)",
+            "earliest, latest, an offset, an ISO 8601 time (2026-11-20T09:00:00Z), or a duration before now " +
+            "(15m, 2h, PT15M)",
         }),
       ]),
     ),
     shift: Type.Optional(
       Type.Integer({
-        description: "records forward, or back where negative, from the committed offset; instead of to",
+        description: "number of records to move from the committed offset, backwards if negative; alternative to `to`",
       }),
     ),
     topics: Type.Optional(
-      Type.Array(Type.String(), { description: "only these; default: all that the group has committed" }),
+      Type.Array(Type.String(), { description: "reset only these topics; default: all topics with committed offsets" }),
     ),
     partitions: Type.Optional(
-      Type.Record(Type.String(), Type.Array(PartitionSchema), { description: "only these: topic to partitions" }),
+      Type.Record(Type.String(), Type.Array(PartitionSchema), { description: "reset only these partitions, by topic" }),
     ),
   },
   { additionalProperties: false },
@@ -173,14 +177,16 @@ export const ResetOffset = Type.Object({
   after: OffsetSchema,
   log_start: OffsetSchema,
   end: OffsetSchema,
-  clamped: Type.Boolean({ description: "what was asked for lies outside the log, so its nearest end was taken" }),
+  clamped: Type.Boolean({ description: "the requested offset is outside the log, so the nearest end was used" }),
 });
 export type ResetOffset = Static<typeof ResetOffset>;
 
 export const ResetOffsetsReply = Type.Object({
   group: Type.String(),
   dry_run: Type.Boolean(),
-  etag: Type.String({ description: "of the committed offsets after this; of a dry run: those that it was planned on" }),
+  etag: Type.String({
+    description: "ETag of the committed offsets after the reset; for a dry run, of the offsets the plan is based on",
+  }),
   partitions: Type.Array(ResetOffset),
 });
 export type ResetOffsetsReply = Static<typeof ResetOffsetsReply>;

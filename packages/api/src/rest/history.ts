@@ -5,30 +5,30 @@ import type { LiveEvent } from "../events.ts";
 import { OffsetSchema } from "./common.ts";
 
 const Moment = Type.Object({
-  at: Type.Integer({ minimum: 0, description: "position in the metadata log, for ?at=" }),
+  at: Type.Integer({ minimum: 0, description: "metadata log offset, for ?at=" }),
   ts: Type.Integer({ description: "milliseconds since 1970" }),
 });
 
 export const HistoryReply = Type.Object({
-  first: Type.Union([Moment, Type.Null()], { description: "what lies before is not known any more" }),
+  first: Type.Union([Moment, Type.Null()], { description: "start of the retained history" }),
   last: Type.Union([Moment, Type.Null()]),
   data: Type.Array(
     Type.Object({
       ...Moment.properties,
-      changes: Type.Integer({ description: "also those that `events` leaves out" }),
+      changes: Type.Integer({ description: "number of changes, including those omitted from `events`" }),
       events: Type.Array(Type.Object({ text: Type.String(), e: Type.Object({}, { additionalProperties: true }) })),
     }),
     { description: "oldest first" },
   ),
   quorum_losses: Type.Array(
     Type.Object({
-      at: Type.Integer({ minimum: 0, description: "end of the committed metadata log meanwhile" }),
+      at: Type.Integer({ minimum: 0, description: "end of the committed metadata log during this period" }),
       from: Type.Integer({ description: "milliseconds since 1970" }),
-      to: Type.Union([Type.Integer(), Type.Null()], { description: "null: it still lasts" }),
+      to: Type.Union([Type.Integer(), Type.Null()], { description: "null: still ongoing" }),
     }),
-    { description: "periods among these steps in which this process could reach no controller quorum, oldest first" },
+    { description: "periods within these steps when this process could not reach a controller quorum, oldest first" },
   ),
-  next: Type.Union([OffsetSchema, Type.Null()], { description: "`before` of the steps before these" }),
+  next: Type.Union([OffsetSchema, Type.Null()], { description: "pass as `before` to get the preceding steps" }),
 });
 
 export interface HistoryStep extends Static<typeof Moment> {

@@ -1,4 +1,4 @@
-/** Verbs on the processes of a cluster, the rows that show their state, and the answers of the routes that run them. */
+/** Process actions, process state rows, and the responses of the process control routes. */
 import Type from "typebox";
 import type { Static } from "typebox";
 
@@ -38,17 +38,19 @@ export const ProcessRow = Type.Object({
   roles: Type.Array(Type.Union([Type.Literal("broker"), Type.Literal("controller")])),
   pid: Type.Union([Type.Integer(), Type.Null()]),
   state: ProcessState,
-  since_ms: Type.Integer({ description: "wall clock at which this state began, milliseconds since 1970" }),
+  since_ms: Type.Integer({ description: "when the process entered this state, in milliseconds since 1970" }),
   exit: Type.Union([
     Type.Object({
       code: Type.Union([Type.Integer(), Type.Null()]),
       signal: Type.Union([Type.String(), Type.Null()]),
-      reason: Type.String({ description: "asked, killed, crashed, or the last line of its log" }),
+      reason: Type.String({ description: "why the process ended: on request, killed, crashed, or its last log line" }),
     }),
     Type.Null(),
   ]),
-  verbs: Type.Array(ProcessActionSchema, { description: "verbs that mean something in this state" }),
-  unsupported: Type.Record(Type.String(), Type.String(), { description: "verb to why this platform cannot" }),
+  verbs: Type.Array(ProcessActionSchema, { description: "actions available in this state" }),
+  unsupported: Type.Record(Type.String(), Type.String(), {
+    description: "actions that this platform does not support, each with the reason",
+  }),
 });
 export type ProcessRow = Static<typeof ProcessRow>;
 

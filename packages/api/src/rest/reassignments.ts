@@ -1,4 +1,4 @@
-/** Bodies of /reassignments and /elections: which brokers hold a partition, and which of them leads it. */
+/** Bodies of /reassignments and /elections: replica placement and partition leadership. */
 import Type from "typebox";
 import type { Static } from "typebox";
 import { NodeIdSchema, PartitionSchema } from "./common.ts";
@@ -12,16 +12,14 @@ export const ReassignablePartition = Type.Object(
   {
     topic: TopicName,
     partition: PartitionSchema,
-    replicas: Type.Optional(
-      Type.Array(BrokerId, { description: "brokers that are to hold it, the preferred leader first" }),
-    ),
+    replicas: Type.Optional(Type.Array(BrokerId, { description: "target replicas, preferred leader first" })),
     before: Type.Optional(
       Type.Array(BrokerId, {
-        description: "brokers that hold it now; where others do by then, nothing is moved (409)",
+        description: "expected current replicas; if they differ, nothing is moved (409)",
       }),
     ),
-    bytes: Type.Optional(Type.Union([Bytes, Type.Null()], { description: "as a plan says it; not read" })),
-    log_dirs: Type.Optional(Type.Array(Type.String(), { description: "as Kafka's tools write them; not read" })),
+    bytes: Type.Optional(Type.Union([Bytes, Type.Null()], { description: "copied from a plan; ignored" })),
+    log_dirs: Type.Optional(Type.Array(Type.String(), { description: "written by Kafka's tools; ignored" })),
   },
   { additionalProperties: false },
 );
@@ -31,31 +29,33 @@ export type ReassignablePartition = Static<typeof ReassignablePartition>;
 export const ReassignBody = Type.Object(
   {
     topics: Type.Optional(
-      Type.Array(TopicName, { minItems: 1, description: "whose partitions; without it those of every topic" }),
+      Type.Array(TopicName, { minItems: 1, description: "topics to reassign; default: all topics" }),
     ),
     partitions: Type.Optional(
       Type.Array(ReassignablePartition, {
         minItems: 1,
-        description:
-          "single partitions; with `replicas` they get just these, as in a reassignment file of Kafka's tools",
+        description: "individual partitions; `replicas` sets their exact replicas, as in a Kafka reassignment file",
       }),
     ),
-    empty: Type.Optional(Type.Array(BrokerId, { minItems: 1, description: "brokers that are to hold none of them" })),
-    replication: Type.Optional(
-      Type.Integer({ minimum: 1, maximum: 32_767, description: "replicas of each partition" }),
+    empty: Type.Optional(
+      Type.Array(BrokerId, { minItems: 1, description: "brokers to drain of the selected partitions" }),
     ),
+    replication: Type.Optional(Type.Integer({ minimum: 1, maximum: 32_767, description: "target replication factor" })),
     fewer_replicas: Type.Optional(
-      Type.Boolean({ description: "where too few brokers are left, a partition gets fewer replicas; else it is 422" }),
+      Type.Boolean({
+        description: "reduce the replication factor if too few brokers remain; otherwise the request fails with 422",
+      }),
     ),
-    spread: Type.Optional(Type.Boolean({ description: "every broker carries and leads as much as the others" })),
+    spread: Type.Optional(Type.Boolean({ description: "balance replicas and leaders evenly across brokers" })),
     throttle: Type.Optional(
       Type.Union([Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), Type.Null()], {
         description:
-          "bytes per second that a broker gives and takes for all replicas on their way, until they have arrived; null: no bound any more",
+          "replication throttle in bytes per second, sent and received per broker, for all moving replicas until they " +
+          "are in sync; null removes the throttle",
       }),
     ),
-    version: Type.Optional(Type.Literal(1, { description: "of Kafka's reassignment files" })),
-    effect: Type.Optional(Type.Unknown({ description: "as a plan says it; not read" })),
+    version: Type.Optional(Type.Literal(1, { description: "version of Kafka's reassignment file format" })),
+    effect: Type.Optional(Type.Unknown({ description: "copied from a plan; ignored" })),
   },
   { additionalProperties: false },
 );
@@ -64,14 +64,14 @@ export type ReassignBody = Static<typeof ReassignBody>;
 export const BrokerShare = Type.Object({
   broker: BrokerId,
   rack: Type.Union([Type.String(), Type.Null()]),
-  active: Type.Boolean({ description: "it serves: it is neither fenced nor shutting down" }),
+  active: Type.Boolean({ description: "the broker is neither fenced nor shutting down" }),
   replicas_before: Type.Integer(),
   replicas_after: Type.Integer(),
-  preferred_before: Type.Integer({ description: "partitions whose preferred leader it is" }),
+  preferred_before: Type.Integer({ description: "number of partitions for which it is the preferred leader" }),
   preferred_after: Type.Integer(),
-  bytes_before: Type.Union([Bytes, Type.Null()], { description: "null: the broker does not answer" }),
+  bytes_before: Type.Union([Bytes, Type.Null()], { description: "null: the broker is not responding" }),
   bytes_after: Type.Union([Bytes, Type.Null()]),
-  bytes_free: Type.Union([Bytes, Type.Null()], { description: "on its disk, now" }),
+  bytes_free: Type.Union([Bytes, Type.Null()], { description: "current free disk space" }),
 });
 export type BrokerShare = Static<typeof BrokerShare>;
 
@@ -92,9 +92,9 @@ export const ReassignmentRisk = Type.Object({
 export type ReassignmentRisk = Static<typeof ReassignmentRisk>;
 
 export const ReassignmentEffect = Type.Object({
-  text: Type.String({ description: "what it does, in a sentence" }),
-  bytes: Type.Integer({ description: "copied between brokers, as far as sizes are known" }),
-  replicas: Type.Integer({ description: "replicas that are copied" }),
+  text: Type.String({ description: "one-sentence summary of the effect" }),
+  bytes: Type.Integer({ description: "bytes to copy between brokers, counting known sizes only" }),
+  replicas: Type.Integer({ description: "number of replicas to copy" }),
   brokers: Type.Array(BrokerShare),
   risks: Type.Array(ReassignmentRisk),
 });
@@ -105,43 +105,43 @@ const PlannedPartition = Type.Object({
   partition: PartitionSchema,
   replicas: Type.Array(BrokerId),
   before: Type.Array(BrokerId),
-  bytes: Type.Union([Bytes, Type.Null()], { description: "copied for it; null: its leader does not say" }),
+  bytes: Type.Union([Bytes, Type.Null()], { description: "bytes to copy; null: the leader did not report a size" }),
 });
 export type PlannedPartition = Static<typeof PlannedPartition>;
 
 /** A plan. Kafka's tools take it for a reassignment file, and `POST /reassignments` takes it back as its body. */
 export const ReassignmentPlan = Type.Object({
   version: Type.Literal(1),
-  partitions: Type.Array(PlannedPartition, { description: "only those that change" }),
+  partitions: Type.Array(PlannedPartition, { description: "only the partitions that change" }),
   effect: ReassignmentEffect,
 });
 export type ReassignmentPlan = Static<typeof ReassignmentPlan>;
 
 const LeftToCopy = {
-  bytes_left: Type.Union([Bytes, Type.Null()], { description: "null: a broker does not answer" }),
-  bytes_per_second: Type.Union([Bytes, Type.Null()], { description: "null until it was asked for twice" }),
+  bytes_left: Type.Union([Bytes, Type.Null()], { description: "null: a broker is not responding" }),
+  bytes_per_second: Type.Union([Bytes, Type.Null()], { description: "null until progress has been requested twice" }),
   seconds_left: Type.Union([Type.Integer(), Type.Null()]),
 };
 
 export const PartitionUnderWay = Type.Object({
   topic: Type.String(),
   partition: PartitionSchema,
-  replicas: Type.Array(BrokerId, { description: "those it will have" }),
+  replicas: Type.Array(BrokerId, { description: "target replicas" }),
   adding: Type.Array(BrokerId),
   removing: Type.Array(BrokerId),
-  bytes: Type.Union([Bytes, Type.Null()], { description: "all that is copied for it" }),
+  bytes: Type.Union([Bytes, Type.Null()], { description: "total bytes to copy" }),
   ...LeftToCopy,
 });
 export type PartitionUnderWay = Static<typeof PartitionUnderWay>;
 
 /** Answer of `GET /reassignments`. */
 export const ReassignmentsUnderWay = Type.Object({
-  partitions: Type.Integer({ description: "how many are under way" }),
+  partitions: Type.Integer({ description: "number of reassignments in progress" }),
   ...LeftToCopy,
   throttled_topics: Type.Array(Type.String(), {
-    description: "topics with replicas that are held back; DELETE /reassignments ends that as well",
+    description: "topics with throttled replicas; DELETE /reassignments also removes the throttle",
   }),
-  data: Type.Array(PartitionUnderWay, { description: "the first thousand" }),
+  data: Type.Array(PartitionUnderWay, { description: "the first 1,000 partitions" }),
 });
 export type ReassignmentsUnderWay = Static<typeof ReassignmentsUnderWay>;
 
@@ -149,7 +149,7 @@ const PartitionName = Type.Object({ topic: Type.String(), partition: PartitionSc
 
 /** Answer of `DELETE /reassignments`. */
 export const CancelledReassignments = Type.Object({
-  cancelled: Type.Array(PartitionName, { description: "they keep the replicas that they had" }),
+  cancelled: Type.Array(PartitionName, { description: "these partitions keep their original replicas" }),
 });
 export type CancelledReassignments = Static<typeof CancelledReassignments>;
 
@@ -162,9 +162,9 @@ const LeaderChange = Type.Object({
 
 /** Answer of `POST /elections`. */
 export const ElectionReply = Type.Object({
-  elected: Type.Array(LeaderChange, { description: "partitions that their preferred leader leads again" }),
+  elected: Type.Array(LeaderChange, { description: "partitions whose leadership moved back to the preferred leader" }),
   unavailable: Type.Array(LeaderChange, {
-    description: "partitions whose preferred leader is out of sync or does not serve; the others lead on",
+    description: "partitions whose preferred leader is out of sync or inactive; their current leaders stay",
   }),
 });
 export type ElectionReply = Static<typeof ElectionReply>;

@@ -1,4 +1,7 @@
-/** Bodies of /values and /records: produce replies, envelopes, read replies. Values themselves are never parsed: they are spliced as text. */
+/**
+ * Bodies of /values and /records: produce responses, envelopes and read responses. Record values are spliced in as text
+ * and never parsed.
+ */
 import Type from "typebox";
 import type { Static } from "typebox";
 import { DECODED_KEY, DECODED_VALUE } from "../decoded-fields.ts";
@@ -18,7 +21,8 @@ export const RecordEnvelope = Type.Object(
     key: Type.Optional(
       Type.Unknown({
         description:
-          "a string is its UTF-8 bytes; other JSON is its text; with key_schema, any JSON is encoded; null or absent: no key",
+          "a string is stored as UTF-8, other JSON as its text; with key_schema, any JSON is encoded; null or " +
+          "absent: no key",
       }),
     ),
     key_b64: Type.Optional(Type.String()),
@@ -29,10 +33,10 @@ export const RecordEnvelope = Type.Object(
     timestamp: Type.Optional(
       Type.Union([Type.Integer({ minimum: 0 }), Type.String({ description: "milliseconds since 1970, or ISO 8601" })]),
     ),
-    value: Type.Optional(Type.Unknown({ description: "any JSON, stored as the text that was sent" })),
+    value: Type.Optional(Type.Unknown({ description: "any JSON, stored exactly as sent" })),
     value_text: Type.Optional(Type.String()),
     value_b64: Type.Optional(Type.String()),
-    tombstone: Type.Optional(Type.Boolean({ description: "true: a record without a value, which deletes its key" })),
+    tombstone: Type.Optional(Type.Boolean({ description: "true: a record with a null value, which deletes its key" })),
   },
   { additionalProperties: false },
 );
@@ -64,7 +68,9 @@ export const ProduceReply = Type.Object({
   topic: Type.String(),
   offsets: Type.Array(ProducedRange),
   duplicate: Type.Optional(
-    Type.Boolean({ description: "the request had been taken before; nothing was written, and these are its offsets" }),
+    Type.Boolean({
+      description: "the request duplicates an earlier one; nothing was written, and these are the original offsets",
+    }),
   ),
 });
 export type ProduceReply = Static<typeof ProduceReply>;
@@ -74,24 +80,25 @@ export const ReceiptLine = Type.Object(
   {
     n: Type.Optional(
       Type.Integer({
-        description: "number of the record in the body, from 0; absent in the last line of a body that was cut off",
+        description: "zero-based index of the record in the body; absent in the last line for a truncated body",
       }),
     ),
     partition: Type.Optional(PartitionSchema),
     offset: Type.Optional(OffsetSchema),
-    error: Type.Optional({ ...ProblemSchema, description: "why it was not written" }),
-    last_n: Type.Optional(Type.Integer({ description: "the line stands for records up to this one" })),
+    error: Type.Optional({ ...ProblemSchema, description: "why the record was not written" }),
+    last_n: Type.Optional(Type.Integer({ description: "index of the last record that this line covers" })),
     last_offset: Type.Optional(OffsetSchema),
     records: Type.Optional(
       Type.Integer({
         description:
-          "how many the line stands for, where it is more than one; in the last line of a body that was cut off: all",
+          "number of records this line covers, if more than one; in the last line for a truncated body, the total",
       }),
     ),
-    taken: Type.Optional(Type.Integer({ description: "only in a last line: records written" })),
+    taken: Type.Optional(Type.Integer({ description: "last line only: number of records written" })),
     hint: Type.Optional(
       Type.String({
-        description: "in the last line of a body that was read whole and is most likely not what was meant",
+        description:
+          "last line only: a warning that the body was read completely but is probably not what was intended",
       }),
     ),
   },
@@ -104,7 +111,7 @@ export const ReadRecord = Type.Object({
   partition: PartitionSchema,
   offset: OffsetSchema,
   timestamp: Type.Integer(),
-  key: Type.Optional(Type.Union([Type.String(), Type.Null()], { description: "absent where it is no text" })),
+  key: Type.Optional(Type.Union([Type.String(), Type.Null()], { description: "absent if the key is not text" })),
   key_b64: Type.Optional(Type.String()),
   key_json: DECODED_KEY.json,
   key_schema: DECODED_KEY.schema,
@@ -120,12 +127,12 @@ export type ReadRecord = Static<typeof ReadRecord>;
 /** Offsets that a search has looked at, and what came of it. */
 export const SearchFigures = Type.Object({
   looked: Type.Integer(),
-  total: Type.Integer({ description: "offsets that there are to look at" }),
+  total: Type.Integer({ description: "number of offsets to search" }),
   found: Type.Integer(),
-  skipped: Type.Integer({ description: "offsets where a batch cannot be read" }),
-  indexed: Type.Integer({ description: "offsets for which an index of keys knew whether the key is there" }),
+  skipped: Type.Integer({ description: "offsets skipped because a batch is unreadable" }),
+  indexed: Type.Integer({ description: "offsets covered by a key index lookup" }),
   undecoded: Type.Optional(
-    Type.Integer({ description: "records whose fields the filter did not see, because decoding ran out of time" }),
+    Type.Integer({ description: "records whose fields the filter could not check because decoding timed out" }),
   ),
 });
 
@@ -133,7 +140,7 @@ export const ReadReply = Type.Object({
   records: Type.Array(ReadRecord),
   next: Type.String({
     description:
-      "cursor of the next read: partition:offset@leaderEpoch, joined by commas, then ~ and the beginning of the topic's id",
+      "cursor for the next read: comma-separated partition:offset@leaderEpoch, then ~ and a prefix of the topic id",
   }),
   up_to_date: Type.Boolean(),
   search: Type.Optional(SearchFigures),
@@ -149,7 +156,8 @@ export const ReadReply = Type.Object({
       }),
       {
         description:
-          "the cursor is of an earlier topic of that name, deleted since: reading began at the first record of this one",
+          "the cursor belongs to a deleted topic of the same name; reading started at the first record of the " +
+          "current topic",
       },
     ),
   ),
@@ -165,6 +173,6 @@ export type DeleteRecordsReply = Static<typeof DeleteRecordsReply>;
 
 export const EmptyTopicReply = Type.Object({
   topic: Type.String(),
-  log_start: Type.Record(Type.String(), OffsetSchema, { description: "partition to where its log begins now" }),
+  log_start: Type.Record(Type.String(), OffsetSchema, { description: "new log start offset by partition" }),
 });
 export type EmptyTopicReply = Static<typeof EmptyTopicReply>;

@@ -9,7 +9,7 @@ const Fault = Type.Object({ fault: Type.String() });
 const Base64 = Type.String({ pattern: "^[A-Za-z0-9+/]*={0,2}$", description: "base64" });
 const Part = Type.Optional(
   Type.Union([Type.Literal("key"), Type.Literal("value")], {
-    description: "what the items are, which selects the topic's subject; default value",
+    description: "whether the items are keys or values, which selects the topic's subject; default value",
   }),
 );
 
@@ -20,7 +20,7 @@ export const DecodeBody = Type.Object(
     schema_headers: Type.Optional(
       Type.Array(Type.Union([Base64, Type.Null()]), {
         ...bounded,
-        description: "for each item, its record's header __key_schema_id or __value_schema_id",
+        description: "for each item, the record's __key_schema_id or __value_schema_id header",
       }),
     ),
   },
@@ -58,12 +58,12 @@ export const EncodeBody = Type.Object(
           schema: Type.String({ maxLength: 300, description: "an id, SUBJECT:VERSION, or latest, as in `?schema=`" }),
           message: Type.Optional(
             Type.Union([Type.String({ maxLength: 1_000 }), Type.Null()], {
-              description: "Protobuf: the message's full name; default the first of the file",
+              description: "Protobuf: the message's full name; default: the first message in the file",
             }),
           ),
           text: Type.String({ description: "JSON text" }),
           in_header: Type.Optional(
-            Type.Boolean({ description: "name the schema in `schema_header`, not in a prefix" }),
+            Type.Boolean({ description: "return the schema id in `schema_header` instead of a prefix" }),
           ),
         },
         closed,

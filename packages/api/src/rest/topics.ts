@@ -15,7 +15,7 @@ const SettingValue = Type.Union([
   Type.Boolean(),
 ]);
 
-const COUNT = { minimum: -1, description: "from 1; -1, or nothing: as the cluster has it for new topics" };
+const COUNT = { minimum: -1, description: "1 or more; -1 or absent: the cluster default" };
 
 /** Body of `PUT /topics/{topic}`; an empty body takes every default. */
 export const CreateTopicBody = Type.Object(
@@ -24,7 +24,8 @@ export const CreateTopicBody = Type.Object(
     replication: Type.Optional(Type.Integer({ ...COUNT, maximum: 32_767 })),
     assignments: Type.Optional(
       Type.Record(Type.String({ pattern: "^[0-9]+$" }), Type.Array(NodeIdSchema, { minItems: 1 }), {
-        description: "partition to broker ids, the first is the preferred leader; excludes partitions and replication",
+        description:
+          "broker ids by partition, preferred leader first; cannot be combined with partitions or replication",
       }),
     ),
     config: Type.Optional(Type.Record(Type.String(), SettingValue)),
@@ -47,7 +48,7 @@ export type PatchConfigBody = Static<typeof PatchConfigBody>;
 /** What other settings of retention would delete at once, as the leaders count it. */
 export const WouldDelete = Type.Object({
   records: Type.Integer(),
-  bytes: Type.Union([Type.Integer(), Type.Null()], { description: "null: a leader could not count them" }),
+  bytes: Type.Union([Type.Integer(), Type.Null()], { description: "null: a leader could not count the records" }),
   partitions: Type.Array(
     Type.Object({
       partition: PartitionSchema,
@@ -55,9 +56,9 @@ export const WouldDelete = Type.Object({
       would_start: OffsetSchema,
       bytes: Type.Union([Type.Integer(), Type.Null()]),
     }),
-    { description: "those that would lose records" },
+    { description: "partitions that would lose records" },
   ),
-  unavailable: Type.Array(PartitionSchema, { description: "partitions whose leaders do not say" }),
+  unavailable: Type.Array(PartitionSchema, { description: "partitions whose leaders did not report" }),
 });
 export type WouldDelete = Static<typeof WouldDelete>;
 
@@ -65,7 +66,7 @@ export type WouldDelete = Static<typeof WouldDelete>;
 export const WouldChangeConfig = Type.Object({
   topic: Type.String(),
   would_change: Type.Record(Type.String(), Type.Union([SettingText, Type.Null()])),
-  would_delete: Type.Union([WouldDelete, Type.Null()], { description: "null: no setting of retention is among them" }),
+  would_delete: Type.Union([WouldDelete, Type.Null()], { description: "null: no retention setting is being changed" }),
 });
 export type WouldChangeConfig = Static<typeof WouldChangeConfig>;
 
@@ -91,26 +92,26 @@ export const PartitionDetail = Type.Object({
   isr: Type.Array(NodeIdSchema),
   elr: Type.Array(NodeIdSchema),
   log_start: Type.Union([OffsetSchema, Type.Null()]),
-  high_watermark: Type.Union([OffsetSchema, Type.Null()], { description: "null while the leader does not answer" }),
+  high_watermark: Type.Union([OffsetSchema, Type.Null()], { description: "null while the leader is not responding" }),
 });
 export type PartitionDetail = Static<typeof PartitionDetail>;
 
 /** Of the partitions whose leaders are heard; what was done counts since these brokers began. */
 export const Compaction = Type.Object({
   partitions: Type.Integer({
-    description: "partitions that these figures are of: a broker alone knows those it leads",
+    description: "partitions covered by these figures; a broker reports only those it leads",
   }),
-  clean_bytes: Type.Integer({ description: "compacted before" }),
-  dirty_bytes: Type.Integer({ description: "written since; the next compaction takes it" }),
-  dirty_ratio: Type.Number({ description: "dirty_bytes of both" }),
+  clean_bytes: Type.Integer({ description: "bytes already compacted" }),
+  dirty_bytes: Type.Integer({ description: "bytes written since the last compaction" }),
+  dirty_ratio: Type.Number({ description: "dirty_bytes as a fraction of clean and dirty bytes" }),
   due_ratio: Type.Number({
     description: "min.cleanable.dirty.ratio: a partition with a larger dirty_ratio is compacted",
   }),
   last_run_ms: Type.Union([Type.Integer(), Type.Null()], {
-    description: "wall clock at the end of the last compaction, milliseconds since 1970",
+    description: "when the last compaction ended, in milliseconds since 1970",
   }),
-  won_bytes: Type.Integer({ description: "taken away by compaction" }),
-  uncleanable: Type.Integer({ description: "partitions that cannot be compacted, because a batch is damaged" }),
+  won_bytes: Type.Integer({ description: "removed by compaction" }),
+  uncleanable: Type.Integer({ description: "partitions that cannot be compacted because a batch is corrupt" }),
 });
 export type Compaction = Static<typeof Compaction>;
 
@@ -120,9 +121,9 @@ export const TopicDetail = Type.Object({
   internal: Type.Boolean(),
   replication: Type.Integer(),
   partitions: Type.Array(PartitionDetail),
-  config: Type.Record(Type.String(), Type.String(), { description: "only what is set on the topic" }),
+  config: Type.Record(Type.String(), Type.String(), { description: "topic-level overrides only" }),
   compaction: Type.Union([Compaction, Type.Null()], {
-    description: "null: it is not compacted, or no broker has looked at it yet",
+    description: "null: the topic is not compacted, or no broker has checked it yet",
   }),
 });
 export type TopicDetail = Static<typeof TopicDetail>;
@@ -130,18 +131,21 @@ export type TopicDetail = Static<typeof TopicDetail>;
 const LeaderEpoch = Type.Object({
   epoch: Type.Integer(),
   start_offset: Type.Union([OffsetSchema, Type.Null()], {
-    description: "its first record; null: it began with the log",
+    description: "first offset of the epoch; null: the epoch starts at the beginning of the log",
   }),
-  end_offset: Type.Integer({ minimum: 0, description: "where the next one began; of the newest the end of the log" }),
+  end_offset: Type.Integer({
+    minimum: 0,
+    description: "first offset of the next epoch; for the newest epoch, the log end offset",
+  }),
 });
 
 /** Which leader epochs the records of a partition were written in. */
 export const LeaderEpochs = Type.Object({
   partition: PartitionSchema,
   leader: NodeIdSchema,
-  leader_epoch: Type.Integer({ description: "of now; without a record of its own it is not among `epochs`" }),
+  leader_epoch: Type.Integer({ description: "current leader epoch; not listed in `epochs` until it has a record" }),
   epochs: Type.Union([Type.Array(LeaderEpoch), Type.Null()], {
-    description: "newest first; null while the leader does not answer",
+    description: "newest first; null while the leader is not responding",
   }),
 });
 export type LeaderEpochs = Static<typeof LeaderEpochs>;

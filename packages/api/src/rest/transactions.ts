@@ -13,14 +13,18 @@ export const TransactionPosition = Type.Object({
   topic: Type.String(),
   partition: PartitionSchema,
   first_offset: Nullable(
-    Type.Integer({ minimum: 0, description: "its first record there; null: it has written none, or none is known" }),
+    Type.Integer({
+      minimum: 0,
+      description: "offset of the transaction's first record in this partition; null: none written or none known",
+    }),
   ),
   high_watermark: Nullable(OffsetSchema),
   held_back: Nullable(
     Type.Integer({
       minimum: 0,
       description:
-        "offsets from its first record to the high watermark, which readers of committed records do not get before it ends; null: the leader did not answer",
+        "offsets from the transaction's first record to the high watermark, hidden from read_committed consumers " +
+        "until it ends; null: the leader did not respond",
     }),
   ),
 });
@@ -32,16 +36,19 @@ export const Transaction = Type.Object({
   producer_id: Type.Integer(),
   producer_epoch: Nullable(Type.Integer()),
   coordinator: NodeIdSchema,
-  timeout_ms: Nullable(Type.Integer({ description: "transaction.timeout.ms: open for longer, it is aborted" })),
+  timeout_ms: Nullable(
+    Type.Integer({ description: "transaction.timeout.ms: a transaction that stays open longer is aborted" }),
+  ),
   since_ms: Nullable(
     Type.Integer({
-      description:
-        "wall clock at which its last transaction was begun, milliseconds since 1970; null: this producer has begun none",
+      description: "when the last transaction began, in milliseconds since 1970; null: this producer has not begun one",
     }),
   ),
-  open_ms: Nullable(Type.Integer({ minimum: 0, description: "how long it has been open; null: none is" })),
+  open_ms: Nullable(
+    Type.Integer({ minimum: 0, description: "how long the transaction has been open; null: none is open" }),
+  ),
   partitions: PartitionsByTopic,
-  positions: Type.Optional(Type.Array(TransactionPosition, { description: "of an open one, by partition" })),
+  positions: Type.Optional(Type.Array(TransactionPosition, { description: "partitions of the open transaction" })),
 });
 export type Transaction = Static<typeof Transaction>;
 export const TransactionList = PageSchema(Transaction);
@@ -51,10 +58,10 @@ export type TransactionList = Static<typeof TransactionList>;
 export const AbortTransactionReply = Type.Object({
   transactional_id: Type.String(),
   dry_run: Type.Boolean(),
-  state: Type.String({ description: "before the abort" }),
-  verdict: Type.String({ description: "what it does, in a sentence" }),
+  state: Type.String({ description: "state before the abort" }),
+  verdict: Type.String({ description: "one-sentence summary of the effect" }),
   producer_id: Type.Integer(),
-  producer_epoch: Type.Integer({ description: "that is fenced" }),
+  producer_epoch: Type.Integer({ description: "the producer epoch that is fenced" }),
   partitions: PartitionsByTopic,
 });
 export type AbortTransactionReply = Static<typeof AbortTransactionReply>;
@@ -65,16 +72,22 @@ export const PartitionProducer = Type.Object({
   producer_epoch: Type.Integer(),
   last_sequence: Nullable(Type.Integer()),
   last_timestamp: Nullable(Type.Integer()),
-  coordinator_epoch: Nullable(Type.Integer({ description: "of the last marker; null: none came yet" })),
-  first_offset: Nullable(Type.Integer({ description: "where its open transaction began; null: none is open here" })),
+  coordinator_epoch: Nullable(
+    Type.Integer({ description: "coordinator epoch of the last marker; null: no marker yet" }),
+  ),
+  first_offset: Nullable(
+    Type.Integer({ description: "first offset of the open transaction; null: none is open in this partition" }),
+  ),
   transactional_id: Nullable(
     Type.String({
       description:
-        "whose transaction it is, by the word of its coordinator; null: none is open, or no coordinator knows it",
+        "transactional id reported by the coordinator; null: no transaction is open, or no coordinator knows it",
     }),
   ),
   hanging: Type.Boolean({
-    description: "a transaction is open here that no coordinator knows: nobody will end it, POST .../abort does",
+    description:
+      "a hanging transaction: it is open in this partition but unknown to every coordinator, so only " +
+      "POST .../abort ends it",
   }),
 });
 export type PartitionProducer = Static<typeof PartitionProducer>;
@@ -89,7 +102,7 @@ export const AbortHangingReply = Type.Object({
   producer_epoch: Type.Integer(),
   first_offset: OffsetSchema,
   dry_run: Type.Boolean(),
-  verdict: Type.String({ description: "what it does, in a sentence" }),
+  verdict: Type.String({ description: "one-sentence summary of the effect" }),
 });
 export type AbortHangingReply = Static<typeof AbortHangingReply>;
 
@@ -104,6 +117,6 @@ export const RunTransactionReply = Type.Object({
       last_offset: OffsetSchema,
     }),
   ),
-  offsets: Type.Record(Type.String(), OffsetsByTopic, { description: "by group, as they were sent" }),
+  offsets: Type.Record(Type.String(), OffsetsByTopic, { description: "offsets by group, as sent" }),
 });
 export type RunTransactionReply = Static<typeof RunTransactionReply>;

@@ -356,7 +356,7 @@ describe("the view of groups", () => {
     commit_ts: 1,
     level: "ok",
     verdict: "caught_up",
-    verdict_text: "Caught up: nothing waits",
+    verdict_text: "Caught up: no lag",
     drain_s: null,
   };
   test("an event shows a rebalance before the next frame, and a deleted group disappears", () => {
@@ -388,8 +388,8 @@ test("a bar shows who is behind, not what came a moment ago", () => {
 });
 
 test.each([
-  ["Stopped: 1,530 records wait on 3 partitions, and there is no member to read", "Stopped"],
-  ["Behind, and the lag neither shrinks nor grows: 5 records wait on orders/0", "Behind"],
+  ["Stopped: lag of 1,530 records on 3 partitions, and the group has no members", "Stopped"],
+  ["Behind: steady lag of 5 records on orders/0", "Behind"],
   ["No members and no committed offsets", "No members and no committed offsets"],
 ])("lists say the word of a verdict: %s", (verdict, word) => {
   expect(shortVerdict(verdict)).toBe(word);

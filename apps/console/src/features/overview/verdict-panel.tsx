@@ -18,7 +18,7 @@ export function VerdictPanel() {
   const isAllWell = worst === null || worst.level === "ok";
   const text = isAllWell
     ? info.verdict.text
-    : info.verdict.text.replace(/^All is well: ./, (begin) => begin.slice(-1).toUpperCase());
+    : info.verdict.text.replace(/^Healthy: ./, (begin) => begin.slice(-1).toUpperCase());
   return (
     <VerdictFrame label="Verdict" level={level} text={text} testId="verdict">
       {causes.length > 0 && (
