@@ -78,9 +78,6 @@ catalogs:
     '@types/better-sqlite3':
       specifier: 9.6.0
       version: 9.6.0
-    '@types/node':
-      specifier: 24.19.5
-      version: 24.19.5
     '@types/pg':
       specifier: 8.23.1
       version: 8.23.1
@@ -138,9 +135,6 @@ catalogs:
     kafkajs:
       specifier: 2.2.4
       version: 2.2.4
-    knip:
-      specifier: 6.44.2
-      version: 6.44.2
     lucide-react:
       specifier: 1.73.0
       version: 1.73.0
@@ -159,21 +153,9 @@ catalogs:
     mqtt-packet:
       specifier: 10.0.0
       version: 10.0.0
-    node:
-      specifier: 24.21.0
-      version: 24.21.0
     node-rdkafka:
       specifier: 3.6.1
       version: 3.6.1
-    oxfmt:
-      specifier: 0.78.0
-      version: 0.78.0
-    oxlint:
-      specifier: 1.94.0
-      version: 1.94.0
-    oxlint-tsgolint:
-      specifier: 7.0.2007
-      version: 7.0.2007
     pbf:
       specifier: 5.2.1
       version: 5.2.1
@@ -219,18 +201,12 @@ catalogs:
     typebox:
       specifier: 1.4.3
       version: 1.4.3
-    typescript:
-      specifier: 7.0.2
-      version: 7.0.2
     undici:
       specifier: 8.12.4
       version: 8.12.4
     vite:
       specifier: 8.3.8
       version: 8.3.8
-    vitest:
-      specifier: 5.1.0
-      version: 5.1.0
     ws:
       specifier: 8.23.0
       version: 8.23.0
@@ -252,33 +228,55 @@ overrides:
 importers:
 
   .:
+    dependencies:
+      '@node-rs/crc32':
+        specifier: 1.10.8
+        version: 1.10.8
+      '@node-rs/xxhash':
+        specifier: 1.7.8
+        version: 1.7.8
+      better-sqlite3:
+        specifier: 13.2.0
+        version: 13.2.0
+      lz4-napi:
+        specifier: 2.10.0
+        version: 2.10.0
+      re2js:
+        specifier: 2.10.0
+        version: 2.10.0
+      react:
+        specifier: '>=18'
+        version: 19.3.1
+      snappy:
+        specifier: 7.4.3
+        version: 7.4.3
     devDependencies:
       '@types/node':
-        specifier: 'catalog:'
+        specifier: 24.19.5
         version: 24.19.5
       fast-check:
-        specifier: 'catalog:'
+        specifier: 4.10.2
         version: 4.10.2
       knip:
-        specifier: 'catalog:'
+        specifier: 6.44.2
         version: 6.44.2
       node:
-        specifier: 'catalog:'
+        specifier: 24.21.0
         version: 24.21.0
       oxfmt:
-        specifier: 'catalog:'
+        specifier: 0.78.0
         version: 0.78.0
       oxlint:
-        specifier: 'catalog:'
+        specifier: 1.94.0
         version: 1.94.0(oxlint-tsgolint@7.0.2007)
       oxlint-tsgolint:
-        specifier: 'catalog:'
+        specifier: 7.0.2007
         version: 7.0.2007
       typescript:
-        specifier: 'catalog:'
+        specifier: 7.0.2
         version: 7.0.2
       vitest:
-        specifier: 'catalog:'
+        specifier: 5.1.0
         version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@24.19.5)(vite@8.3.8(@types/node@24.19.5)(jiti@2.7.0)(yaml@2.9.1))
 
   apps/broker:
@@ -454,25 +452,6 @@ importers:
         version: 8.3.8(@types/node@24.19.5)(jiti@2.7.0)(yaml@2.9.1)
 
   apps/vitrine:
-    dependencies:
-      '@node-rs/crc32':
-        specifier: 'catalog:'
-        version: 1.10.8
-      '@node-rs/xxhash':
-        specifier: 'catalog:'
-        version: 1.7.8
-      better-sqlite3:
-        specifier: 'catalog:'
-        version: 13.2.0
-      lz4-napi:
-        specifier: 'catalog:'
-        version: 2.10.0
-      re2js:
-        specifier: 'catalog:'
-        version: 2.10.0
-      snappy:
-        specifier: 'catalog:'
-        version: 7.4.3
     devDependencies:
       rolldown:
         specifier: 'catalog:'

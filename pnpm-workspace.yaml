@@ -1,5 +1,6 @@
 packages: ["packages/*", "apps/*", "e2e"]
-# Every version lives here; packages say "catalog:".
+# Workspace packages take their versions from here with "catalog:". The root package.json pins its own, because npm
+# reads it when it installs from the git URL.
 catalog:
   "@aws-sdk/client-s3": 3.1194.0
   "@axe-core/playwright": 4.14.0
@@ -45,18 +46,13 @@ catalog:
   hyparquet: 1.31.5
   hyparquet-writer: 0.17.0
   kafkajs: 2.2.4
-  knip: 6.44.2
   lucide-react: 1.73.0
   lz4-napi: 2.10.0
   marked: 18.2.1
   minisearch: 7.2.0
   mqtt: 5.17.0
   mqtt-packet: 10.0.0
-  node: 24.21.0
   node-rdkafka: 3.6.1
-  oxfmt: 0.78.0
-  oxlint: 1.94.0
-  oxlint-tsgolint: 7.0.2007
   pbf: 5.2.1
   pg: 8.23.1
   pino: 10.4.0
@@ -79,7 +75,7 @@ catalog:
   ws: 8.23.0
   yaml: 2.9.1
   zustand: 5.1.0
-# Key management of clouds, which nobody tests, would be most of an installation.
+# The cloud key management SDKs are unused and would be most of the installation.
 overrides:
   "@confluentinc/schemaregistry>@aws-sdk/client-kms": "-"
   "@confluentinc/schemaregistry>@aws-sdk/credential-providers": "-"
@@ -93,15 +89,15 @@ allowBuilds:
   "@confluentinc/kafka-javascript": false
   # Only its sources are used: the load generator of the benchmarks is built from them.
   node-rdkafka: false
-  # A postinstall script that only looks at versions.
+  # A postinstall script that only checks versions.
   protobufjs: false
-# `npx -y pnpm@12 start` and `test` set everything up by themselves.
+# `npx -y pnpm@12 start` and `test` install dependencies automatically.
 verifyDepsBeforeRun: install
-# Packages run in the Node of the catalog, whichever one runs the package manager.
+# Scripts run under the `node` dev dependency, regardless of the Node that runs the package manager.
 nodeVersion: 24.21.0
 minimumReleaseAge: 1440
 blockExoticSubdeps: true
-# Instructions for coding agents that packages bring are not used; undecided, each first start would ask about them.
+# Coding agent instructions shipped by packages are not used. Without this setting, the first install prompts for them.
 permissions:
   "@tanstack/react-router":
     skills: false

@@ -1,0 +1,41 @@
+/** Builds the `dist` directory of the package `vitrine`: programs, library entries, types, console, manual, examples. */
+import { execFileSync } from "node:child_process";
+import { cpSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
+import { build } from "./build.ts";
+import { buildForRequire } from "./build-for-require.ts";
+import { emitDeclarations } from "./declarations.ts";
+import { ROOT } from "./root.ts";
+import { thirdPartyNotices } from "./third-party.ts";
+
+/** The source of each library entry, by the name of its built file. The root `package.json` exports them. */
+const LIBRARY_ENTRIES = {
+  index: "apps/vitrine/src/index.ts",
+  browser: "packages/live-client/src/browser.ts",
+  react: "packages/live-client/src/react.ts",
+  "own-connectors": "packages/connect/src/own-connectors.ts",
+};
+
+/** Empties `outDir` first. Reports progress on standard error. */
+export async function buildPackage(outDir: string): Promise<void> {
+  process.stderr.write("building the programs ...\n");
+  const files = await build(outDir, null);
+  for (const [name, source] of Object.entries(LIBRARY_ENTRIES)) await buildForRequire(outDir, name, source);
+  emitDeclarations(Object.values(LIBRARY_ENTRIES), join(outDir, "types"));
+  process.stderr.write("building the console ...\n");
+  buildConsole(join(outDir, "console"));
+  for (const name of ["docs", "examples"]) cpSync(join(ROOT, "apps", name), join(outDir, name), { recursive: true });
+  writeFileSync(join(outDir, "THIRD-PARTY-NOTICES.txt"), thirdPartyNotices(files));
+}
+
+function buildConsole(outDir: string): void {
+  const home = join(ROOT, "apps/console");
+  const vite = join(dirname(createRequire(join(home, "package.json")).resolve("vite/package.json")), "bin/vite.js");
+  execFileSync(process.execPath, [vite, "build", "--outDir", outDir, "--emptyOutDir", "--logLevel", "error"], {
+    cwd: home,
+    // Vite would otherwise bundle React's development build under a test runner's NODE_ENV.
+    env: { ...process.env, NODE_ENV: "production" },
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+}
