@@ -1,10 +1,18 @@
 #!/usr/bin/env node
-/** What `npx vitrine` runs. Nothing else is imported before Node is known to be new enough to load it. */
-import { nodeTooOld } from "./node-version.ts";
+/** The entry point of `npx vitrine`. It imports the command only under a Node that can load it. */
+import { isSupportedNode } from "./runtime/choose-node.ts";
+import { followLauncher } from "./runtime/follow-launcher.ts";
 
-const tooOld = nodeTooOld();
-if (tooOld !== null) {
-  process.stderr.write(`vitrine: ${tooOld}\n`);
-  process.exit(1);
+if (isSupportedNode(process.versions.node)) {
+  followLauncher();
+  await import("../../cluster/src/main.ts");
+} else {
+  const { findSupportedNode } = await import("./runtime/newer-node.ts");
+  const { relaunch } = await import("./runtime/relaunch.ts");
+  try {
+    relaunch(await findSupportedNode(), process.argv[1]!);
+  } catch (error) {
+    process.stderr.write(`vitrine: ${error instanceof Error ? error.message : String(error)}\n`);
+    process.exitCode = 1;
+  }
 }
-await import("../../cluster/src/main.ts");

@@ -1,48 +1,56 @@
-/** `import { startVitrine } from "vitrine"`: a Kafka for tests, gone when they are. */
+/** `import { startVitrine } from "vitrine"`: a temporary Kafka cluster for tests. Must load on Node 20. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
-import { type Outcome, refused } from "../../cluster/src/outcome.ts";
+import { errorMessageOf, type Outcome, refused } from "../../cluster/src/outcome.ts";
 import { type ReadyEvent, untilReady } from "../../cluster/src/up-events.ts";
-import { nodeTooOld } from "./node-version.ts";
+import { findSupportedNode } from "./runtime/newer-node.ts";
 
 export interface VitrineOptions {
-  /** Broker processes; 1 is quickest, 3 replicate. Default 1. */
+  /** Number of brokers. One starts fastest; use three for replication. Default: 1. */
   readonly brokers?: number;
-  /** Kafka's broker settings by their names, for example `{ "num.partitions": "3" }`. */
+  /** Broker settings by their Kafka names, for example `{ "num.partitions": "3" }`. */
   readonly settings?: Readonly<Record<string, string>>;
-  /** How long the start may take before it is given up; default 30,000. */
+  /** Start-up timeout, excluding the one-time download of a newer Node on Node 20. Default: 30,000. */
   readonly startTimeoutMs?: number;
 }
 
 export interface RunningVitrine extends AsyncDisposable {
-  /** What a Kafka client takes as its bootstrap servers: `127.0.0.1:40123`, more of them with commas between. */
+  /** The value for `bootstrap.servers`: comma-separated addresses such as `127.0.0.1:40123`. */
   readonly bootstrapServers: string;
-  /** HTTP, WebSocket and the console. */
+  /** Base URL of the HTTP API, the WebSocket API and the console. */
   readonly url: string;
-  /** Confluent's REST API for schemas; empty where its port could not be had. */
+  /** Base URL of the Schema Registry REST API; empty if its port was unavailable. */
   readonly schemaRegistryUrl: string;
-  /** Kafka Connect's REST API; empty where its port could not be had. */
+  /** Base URL of the Kafka Connect REST API; empty if its port was unavailable. */
   readonly connectUrl: string;
-  /** Takes away all topics, records and groups: a fresh cluster for the next test, at once. */
+  /** Deletes all topics, records and consumer groups without restarting the cluster. */
   reset(): Promise<void>;
-  /** Ends the cluster and removes its data. Doing it again does nothing. */
+  /** Stops the cluster and deletes its data. Further calls have no effect. */
   stop(): Promise<void>;
 }
 
 const START_TIMEOUT_MS = 30_000;
 const STOP_TIMEOUT_MS = 10_000;
 
+/** Shared by all clusters of this process, so that the notice about a newer Node appears once. */
+let supportedNode: Promise<string> | undefined;
+
 /**
- * Starts a cluster with data in a temporary directory, on free ports of this machine. It ends with `stop()`, at the end of an `await using`
- * block, or with this process, however that ends. Rejects with what the cluster said when it does not start.
+ * Starts a cluster on free local ports, with its data in a temporary directory. The cluster stops on `stop()`, at the
+ * end of an `await using` block, or when this process exits or is killed. If it cannot start, the promise rejects with
+ * the cluster's error message.
+ *
+ * On Node 20 the cluster runs under Node 24, which is downloaded once. `VITRINE_NODE=off` disables this.
  */
 export async function startVitrine(options: VitrineOptions = {}): Promise<RunningVitrine> {
-  const tooOld = nodeTooOld();
-  if (tooOld !== null) throw new Error(`Vitrine did not start: ${tooOld}`);
+  const node = await (supportedNode ??= findSupportedNode()).catch((error: unknown) => {
+    supportedNode = undefined;
+    throw new Error(`Vitrine did not start: ${errorMessageOf(error)}`);
+  });
   const { brokers = 1, settings = {}, startTimeoutMs = START_TIMEOUT_MS } = options;
   const args = ["up", "--ephemeral", "--brokers", String(brokers), "--port", "0", "--json"];
-  const child = spawn(process.execPath, [join(import.meta.dirname, "vitrine.js"), ...args], {
-    // The channel carries nothing; that it breaks tells the cluster that this process has gone.
+  const child = spawn(node, [join(import.meta.dirname, "vitrine.js"), ...args], {
+    // The IPC channel carries no messages. The cluster stops when it closes, which happens when this process exits.
     stdio: ["ignore", "pipe", "pipe", "ipc"],
     env: { ...process.env, ...asEnvironment(settings) },
   });
@@ -56,7 +64,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
   };
   try {
     const ready = await readyWithin(child, startTimeoutMs);
-    // A test runner that has finished must not wait for a cluster that nobody stopped.
+    // A test runner that has finished must not wait for a cluster that is still running.
     for (const handle of [child, child.channel, child.stdout, child.stderr]) (handle as { unref?(): void })?.unref?.();
     return {
       bootstrapServers: ready.brokers.map(({ kafka }) => kafka).join(","),
@@ -73,7 +81,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
   }
 }
 
-/** As Kafka's containers take settings: `num.partitions` is VITRINE_SET_NUM_PARTITIONS. */
+/** Follows the convention of Kafka's container images: `num.partitions` becomes VITRINE_SET_NUM_PARTITIONS. */
 function asEnvironment(settings: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(settings).map(([name, value]) => [
@@ -84,11 +92,14 @@ function asEnvironment(settings: Readonly<Record<string, string>>): Record<strin
 }
 
 async function readyWithin(child: ChildProcess, timeoutMs: number): Promise<ReadyEvent> {
-  const late = Promise.withResolvers<Outcome<ReadyEvent>>();
-  const timer = setTimeout(() => late.resolve(refused(`it was not ready after ${timeoutMs} ms`)), timeoutMs);
+  let timer: NodeJS.Timeout | undefined;
+  const timedOut = new Promise<Outcome<ReadyEvent>>((resolve) => {
+    const message = `the cluster was not ready after ${timeoutMs} ms; increase startTimeoutMs`;
+    timer = setTimeout(() => resolve(refused(message)), timeoutMs);
+  });
   const ready = await Promise.race([
     untilReady(child, (sentence) => process.emitWarning(`Vitrine: ${sentence}`)),
-    late.promise,
+    timedOut,
   ]);
   clearTimeout(timer);
   if (!ready.ok) throw new Error(`Vitrine did not start: ${ready.sentence}`);

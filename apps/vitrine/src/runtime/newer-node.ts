@@ -1,0 +1,47 @@
+/** Finds the Node that runs the cluster when the current one is too old. */
+import { existsSync } from "node:fs";
+import { dirname } from "node:path";
+import { errorMessageOf } from "../../../cluster/src/outcome.ts";
+import { chooseNode, isSupportedNode, NODE_MAJOR_MIN } from "./choose-node.ts";
+import { cachedNodePath, DOWNLOADED_VERSION, downloadNode, versionOfNode } from "./download-node.ts";
+
+const TOO_OLD = `Node ${process.versions.node} is too old`;
+const HOW_TO_FIX = `Install Node ${NODE_MAJOR_MIN} or newer (https://nodejs.org), or set VITRINE_NODE to the path of one.`;
+
+/** Resolves with the path of a supported Node. If that is not the current one, prints one line on standard error. */
+export async function findSupportedNode(): Promise<string> {
+  const choice = chooseNode(process.versions.node, process.env["VITRINE_NODE"]);
+  switch (choice.kind) {
+    case "current":
+      return process.execPath;
+    case "off":
+      throw new Error(`${TOO_OLD}, and VITRINE_NODE disables the download of a newer one. ${HOW_TO_FIX}`);
+    case "path":
+      return configuredNode(choice.path);
+    case "download":
+      return downloadedNode();
+  }
+}
+
+async function configuredNode(path: string): Promise<string> {
+  const version = await versionOfNode(path).catch((error: unknown) => {
+    throw new Error(`VITRINE_NODE=${path} cannot be run: ${errorMessageOf(error).trim()}. ${HOW_TO_FIX}`);
+  });
+  if (!isSupportedNode(version)) throw new Error(`VITRINE_NODE=${path} reports version ${version}. ${HOW_TO_FIX}`);
+  process.stderr.write(`vitrine: ${TOO_OLD}; using Node ${version} from VITRINE_NODE.\n`);
+  return path;
+}
+
+async function downloadedNode(): Promise<string> {
+  const path = cachedNodePath();
+  const isCached = existsSync(path);
+  const download = isCached ? "" : `, downloading it once to ${dirname(path)}`;
+  process.stderr.write(
+    `vitrine: ${TOO_OLD}; using Node ${DOWNLOADED_VERSION} from npm${download} (opt out: VITRINE_NODE=off).\n`,
+  );
+  if (isCached) return path;
+  await downloadNode(path).catch((error: unknown) => {
+    throw new Error(`downloading Node ${DOWNLOADED_VERSION} failed: ${errorMessageOf(error).trim()}\n${HOW_TO_FIX}`);
+  });
+  return path;
+}
