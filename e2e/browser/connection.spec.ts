@@ -30,7 +30,7 @@ test("the socket is cut: a banner within 2 s with the age, then by itself live a
   // Two seconds on the page's clock, then one check that does not wait.
   await page.clock.runFor(2_000);
   expect(await page.getByTestId("connection-banner").isVisible()).toBe(true);
-  await expect(page.getByTestId("connection-banner")).toContainText(/What you see is \d+ s old/);
+  await expect(page.getByTestId("connection-banner")).toContainText(/The data shown is \d+ s old/);
   await expect(page.getByTestId("data-age")).not.toHaveAttribute("data-state", "live");
   for (let i = 0; i < 5; i++) await produce(cluster, "cut", `during-${i}`);
 
@@ -66,7 +66,7 @@ test("the gateway is away: a page that was never open says so, those before it s
   for (const route of open) await route.close({ code: 1011 });
   await expect(page.getByTestId("connection-banner")).toBeVisible();
   await page.getByTestId("topic-unopened").click();
-  await expect(page.getByTestId("page-absent")).toContainText("The gateway did not send this page");
+  await expect(page.getByTestId("page-absent")).toContainText("Cannot load this page");
   await page.goBack();
   await expect(page.getByTestId("topic-unopened")).toBeVisible();
   await page.goForward();
@@ -98,7 +98,7 @@ test("the broker that leads what the page shows is gone: the page goes on, with 
   await ui.open("/brokers");
   expect((await cluster.control(`/brokers/${leader}/kill`)).status).toBe(200);
   await expect(page.getByTestId(`broker-${leader}-state`)).toHaveText("down");
-  await expect(page.getByTestId(`broker-${leader}-heard`)).toContainText(/heard ([2-9]|\d\d)\.?\d* s ago/);
+  await expect(page.getByTestId(`broker-${leader}-heard`)).toContainText(/last seen ([2-9]|\d\d)\.?\d* s ago/);
   await ui.live();
   expect((await cluster.control(`/brokers/${leader}/restart`)).status).toBe(200);
   await expect(page.getByTestId(`broker-${leader}-state`)).toHaveText("online", { timeout: 15_000 });

@@ -120,7 +120,7 @@ test("in the timeline a kill is a few lines, which unfold, and stand still under
   await ui.open("/events");
   await expect(page.getByTestId("event-row").filter({ hasText: "Topic many was created" })).toBeVisible();
   // Those of earlier tests stand below.
-  const all = page.getByTestId("event-row").filter({ hasText: /partitions moved from broker 2: led by/ });
+  const all = page.getByTestId("event-row").filter({ hasText: /partitions moved from broker 2: now led by/ });
   const earlier = await all.count();
   expect((await cluster.control("/brokers/2/kill")).status).toBe(200);
   await expect(all).toHaveCount(earlier + 1);

@@ -60,7 +60,7 @@ test("when a topic is deleted and created again while its records are shown, a n
   await cluster.fetch("/topics/remade", { method: "DELETE" });
   await createTopic(cluster, "remade");
   await produce(cluster, "remade", "new");
-  await expect(page.getByTestId("tail-gaps")).toContainText("the topic was deleted and created again");
+  await expect(page.getByTestId("tail-gaps")).toContainText("the topic was deleted and recreated");
   await expect(rows).toHaveCount(1);
   await expect(rows).toContainText(["new"]);
 });
@@ -177,7 +177,7 @@ test("the whole value is copied, also where the page holds only its beginning", 
   const copied = () => page.evaluate<string>("navigator.clipboard.readText()");
   for (const [row, whole] of [value, bytes.toString("base64")].entries()) {
     await page.getByTestId("tail-row").nth(row).click();
-    await page.getByRole("button", { name: "Copy the value" }).click();
+    await page.getByRole("button", { name: "Copy value" }).click();
     await expect(page.getByRole("button", { name: "Copied" })).toBeVisible();
     expect(await copied()).toBe(whole);
     await page.keyboard.press("Escape");
@@ -305,7 +305,7 @@ test("a value that is no text is read as hex, gzip or MessagePack", async ({ ui 
   await page.getByTestId("record-reading").selectOption("messagepack");
   await expect(value).toHaveText(/"a": 1,\s+"b": true/);
   await page.getByTestId("record-reading").selectOption("numbers");
-  await expect(page.getByTestId("record-reading-fault")).toContainText("these are 7");
+  await expect(page.getByTestId("record-reading-fault")).toContainText("this value has 7");
 });
 
 test("from a record to its neighbours, and changed into another topic: the way out of a dead-letter topic", async ({

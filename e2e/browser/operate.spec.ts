@@ -1,7 +1,7 @@
 import { expect, test } from "../fixtures/browser-cluster.ts";
 import { createTopic, json, produce, topicNames } from "../fixtures/topics.ts";
 
-test("topics are picked by mouse and keyboard, changed and deleted together, and the log of actions says so", async ({
+test("topics are picked by mouse and keyboard, changed and deleted together, and the audit log says so", async ({
   ui,
 }) => {
   const { page, cluster } = ui;
@@ -45,7 +45,7 @@ test("a shorter retention says what it deletes before it is saved, and the old v
   await cluster.fetch("/topics/kept/records", json("POST", old));
   await produce(cluster, "kept", "young");
   await ui.open("/topics/kept?tab=config");
-  await expect(page.getByTestId("leading-retention.ms-words")).toHaveText("Records are never deleted for their age.");
+  await expect(page.getByTestId("leading-retention.ms-words")).toHaveText("Records are retained without a time limit.");
   await page.getByTestId("leading-retention.ms-edit").click();
   await page.getByTestId("config-value").fill("7d");
   await expect(page.getByTestId("retention-loss")).toHaveAttribute("data-records", "3");
@@ -56,7 +56,7 @@ test("a shorter retention says what it deletes before it is saved, and the old v
   await page.getByTestId("action-put-back").click();
   await expect(page.getByTestId("config-value")).toHaveValue("-1");
   await page.getByTestId("config-save").click();
-  await expect(page.getByTestId("leading-retention.ms-words")).toHaveText("Records are never deleted for their age.");
+  await expect(page.getByTestId("leading-retention.ms-words")).toHaveText("Records are retained without a time limit.");
 });
 
 test("the name and colour of the cluster are everybody's, on every page and in the tab", async ({ ui }) => {

@@ -41,7 +41,7 @@ test("versions stand side by side, the next one is checked before it is register
   await page.getByTestId("tail-search").click();
   await expect(page.getByTestId("tail-row")).toContainText(['{"id":"seven"}']);
   await page.getByTestId("tail-row").click();
-  await expect(page.getByTestId("record-schema")).toHaveText(/^Read as Order: shop-value, version 3, id \d+$/);
+  await expect(page.getByTestId("record-schema")).toHaveText(/^Decoded as Order: shop-value, version 3, ID \d+$/);
   await expect(page.getByTestId("record-value")).toContainText('"seven"');
   await ui.open("/topics/shop?tab=messages&record=0:1");
   await expect(page.getByTestId("record-schema-fault")).toContainText("the schema 99");

@@ -18,12 +18,12 @@ test("a search looks through the whole topic, by text and by condition, and is a
   await expect(page.getByTestId("tail-empty")).toContainText("Search all");
   await page.keyboard.press("Enter");
   const status = page.getByTestId("search-status");
-  await expect(status).toHaveText("1 record found in all 20,000");
+  await expect(status).toHaveText("1 record found (all 20,000 scanned)");
   await page.getByTestId("tail-row").click();
   await expect(page.getByTestId("record-key")).toHaveText("k77");
   await page.getByTestId("record-same-key").click();
   await expect(page.getByTestId("tail-filter")).toHaveValue('key = "k77"');
-  await expect(status).toHaveText(/^1 record found in all 20,000(?:, by the index of keys)?$/);
+  await expect(status).toHaveText(/^1 record found \(all 20,000 scanned(?:, using the key index)?\)$/);
 
   await page.getByTestId("tail-filter").fill("value.n >");
   await page.keyboard.press("Enter");
@@ -36,7 +36,7 @@ test("a search looks through the whole topic, by text and by condition, and is a
   await page.getByTestId("tail-search").click();
   await expect(status).toContainText("500 records found");
   await page.getByTestId("search-more").click();
-  await expect(status).toHaveText("600 records found in all 20,000");
+  await expect(status).toHaveText("600 records found (all 20,000 scanned)");
   await page.reload();
   await expect(status).toContainText("500 records found");
   await page.getByTestId("search-close").click();
@@ -117,7 +117,7 @@ test("a time range merges partitions by timestamp, and its search and replay hol
   await expect(count).toHaveText("500 records");
   await expect(rows).toContainText(['"n":100,', '"n":101,', '"n":102,', '"n":103,']);
   await page.getByTestId("tail-more").click();
-  await expect(page.getByTestId("tail-status")).toHaveText("range read");
+  await expect(page.getByTestId("tail-status")).toHaveText("end of range");
   await expect(count).toHaveText("600 records");
 
   // Typed, but not applied with Go.

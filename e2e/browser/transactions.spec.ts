@@ -6,7 +6,7 @@ test("a transaction left open shows whom it holds back; aborted, it lets readers
   const { page, cluster } = ui;
   await createTopic(cluster, "tills", { partitions: 2 });
   await ui.open("/transactions");
-  await expect(page.getByTestId("no-transactions")).toContainText("No coordinator has an open transaction");
+  await expect(page.getByTestId("no-transactions")).toContainText("No open transactions");
   const open = await openTransaction(cluster, { id: "till-1", topic: "tills" });
   for (const value of ["b", "c"]) await produce(cluster, "tills", value, "partition=0");
 

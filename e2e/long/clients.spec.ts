@@ -89,7 +89,7 @@ test("a client that tells its software is shown with name and version; the other
   // Name and version as ApiVersions carries them (KIP-511).
   await expect(rows.first()).toContainText(/platformatic-kafka \d+\.\d+\.\d+/);
   await page.getByTestId("client-search").fill("silent");
-  await expect(rows.first()).toContainText("does not say");
+  await expect(rows.first()).toContainText("not reported");
   // What comes over HTTP comes through the gateway, which says what it is, too.
   expect((await cluster.fetch("/groups")).status).toBe(200);
   await page.getByTestId("client-search").fill("vitrine-http");
@@ -134,7 +134,7 @@ test("what a client measures itself stands in plain words beside its connection"
   const latency = gauge("org.apache.kafka.consumer.node.request.latency.avg", 12.5);
   const push = newPushTelemetryRequest({ clientInstanceId, subscriptionId, metrics: latency });
   expect((await client.request(ApiKey.PushTelemetry, 0, push)).errorCode).toBe(0);
-  await expect(page.getByTestId("client-metrics")).toContainText("Time until a broker answers, on average");
+  await expect(page.getByTestId("client-metrics")).toContainText("Request latency, average");
   await expect(page.getByTestId("client-metrics")).toContainText("12.5 ms");
   client.close();
 });

@@ -32,7 +32,7 @@ test.describe("one console over two clusters", () => {
     await expect(page).toHaveTitle(/prod/);
     await page.getByTestId("create-topic").first().click();
     const dialog = page.getByTestId("create-topic-dialog");
-    await expect(dialog.getByTestId("in-cluster")).toHaveText("In the cluster prod");
+    await expect(dialog.getByTestId("in-cluster")).toHaveText("Cluster: prod");
     await dialog.getByTestId("create-topic-name").fill("made-there");
     await dialog.getByTestId("create-topic-submit").click();
     await expect(page.getByTestId("page-title")).toContainText("made-there");

@@ -17,7 +17,7 @@ test("a connector is made by its form, paused with its states before and after, 
   const { page, cluster } = ui;
   writeFileSync(join(files, "in.txt"), '{"id":1}\nno json\n{"id":2}\n');
   await ui.open("/connectors");
-  await expect(page.getByTestId("no-connectors")).toContainText("There is no connector yet", SOON);
+  await expect(page.getByTestId("no-connectors")).toContainText("No connectors yet", SOON);
 
   await page.getByTestId("create-connector").click();
   await page.getByTestId("connector-name").fill("lines");
@@ -58,7 +58,7 @@ test("a connector is made by its form, paused with its states before and after, 
   await expect(page.getByTestId("connector-state")).toHaveText("Paused", SOON);
   await expect(page.getByTestId("connector-archive-state")).toHaveText("Paused", SOON);
   // Nobody reads, so no task knows what waits; the group does.
-  await expect(page.getByTestId("connector-task-0")).not.toContainText("to go", SOON);
+  await expect(page.getByTestId("connector-task-0")).not.toContainText(", lag ", SOON);
   await page.getByTestId("connector-group").click();
   await expect(page.getByTestId("group-name")).toHaveText("connect-archive");
 });

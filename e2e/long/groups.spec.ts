@@ -195,7 +195,7 @@ test("reset by dialog: refused in words while somebody reads, then a dry run, th
   await page.getByTestId("delete-group").click();
   await page.getByTestId("delete-group-typed").fill("rereader");
   await page.getByTestId("delete-group-confirm").click();
-  await expect(page.getByTestId("page-title")).toHaveText("Groups");
+  await expect(page.getByTestId("page-title")).toHaveText("Consumer groups");
   await expect(page.getByTestId("group-rereader")).toBeHidden();
   expect((await admin.listGroups()).groups.map(({ groupId }) => groupId)).not.toContain("rereader");
   await admin.disconnect();
@@ -236,7 +236,7 @@ test("the topic tells who reads it and how far behind; a group that is not there
   await expect(page.getByTestId("group-search")).toHaveValue("read-by-two");
   await expect(rows.first()).toContainText("even");
   await ui.open("/groups/not-there");
-  await expect(page.getByTestId("no-group")).toContainText("There is no group not-there");
+  await expect(page.getByTestId("no-group")).toContainText("Group not-there does not exist");
 });
 
 test("in a group of the consumer protocol one sees what each member has, is to get and still has to give up", async ({
@@ -256,9 +256,9 @@ test("in a group of the consumer protocol one sees what each member has, is to g
   await expect(async () => {
     second = await beat({ memberId: "second", memberEpoch: second.memberEpoch });
     const revoking = member("first").getByTestId("group-member-revoking");
-    await expect(revoking).toHaveText(/give up moving \d, \d$/, { timeout: 500 });
+    await expect(revoking).toHaveText(/revoking moving \d, \d$/, { timeout: 500 });
   }).toPass({ timeout: 10_000 });
-  await expect(member("second").getByTestId("group-member-awaited")).toHaveText(/get moving \d, \d$/);
+  await expect(member("second").getByTestId("group-member-awaited")).toHaveText(/waiting for moving \d, \d$/);
   await expect(page.locator("[data-testid^=ownership-moving-][data-next='2']")).toHaveCount(2);
 
   // The first says what it has kept, and the second gets the others with its next heartbeat.

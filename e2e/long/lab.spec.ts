@@ -5,14 +5,14 @@ test("a scenario of the lab: what it will do, the story as it goes, what was cou
 }) => {
   const { page } = ui;
   await ui.open("/lab?scenario=zombie-producer");
-  await expect(page.getByTestId("lab-scenario")).toContainText("stops no process");
+  await expect(page.getByTestId("lab-scenario")).toContainText("stops no processes");
   await page.getByTestId("lab-play").click();
   await expect(page.getByTestId("lab-steps")).toContainText("Half way it hangs", { timeout: 20_000 });
   await expect(page.getByTestId("lab-beats").locator("svg")).toHaveCount(4);
   // It belongs to the page, not to what is shown of it.
   await page.getByTestId("nav-topics").click();
   await page.getByTestId("nav-lab").click();
-  await expect(page.getByTestId("lab-healthy")).toHaveText("The cluster is whole", { timeout: 30_000 });
+  await expect(page.getByTestId("lab-healthy")).toHaveText("Cluster recovered", { timeout: 30_000 });
   const doubled = (way: string) => page.getByTestId(`lab-count-Its-replacement-${way}-doubled`);
   await expect(doubled("without-transactions")).toHaveText("40");
   await expect(doubled("with-a-transactional-id")).toHaveText("0");

@@ -24,7 +24,7 @@ test("on the live map crowns move after a kill, and one line says how many, how 
 
   await ui.act(`broker-${victim}`, "kill");
   await expect(page.getByTestId(`map-broker-${victim}-leads`)).toHaveText("0");
-  const said = new RegExp(`: ${moved} leaders? moved (in [\\d,.]+ m?s|at once), high watermarks held; acks=1`);
+  const said = new RegExp(`: ${moved} leaders? moved (in [\\d,.]+ m?s|immediately), high watermarks held; acks=1`);
   await expect(page.getByTestId("live-map-departure")).toHaveText(said);
   const after = await leaders();
   for (const broker of [1, 2, 3])

@@ -68,7 +68,7 @@ test("kill the active controller, then a second: a new leader with the next epoc
   for (const id of [first, next.controller])
     expect((await cluster.control(`/controllers/${id}/restart`)).status).toBe(200);
   await page.getByTestId("nav-quorum").click();
-  await expect(page.getByTestId("quorum-state")).toHaveText("has a majority", { timeout: 15_000 });
+  await expect(page.getByTestId("quorum-state")).toHaveText("available", { timeout: 15_000 });
   const report = await load.stop();
   expect(report.refused).toEqual([]);
   for (let partition = 0; partition < 3; partition++)

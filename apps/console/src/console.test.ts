@@ -36,14 +36,14 @@ describe("the curl line", () => {
 describe("the form for a topic", () => {
   const known = { brokers: 3, topics: new Set(["orders", "a.b"]) };
   test.each([
-    [{ name: "" }, "name", "needs a name"],
+    [{ name: "" }, "name", "Enter a topic name"],
     [{ name: "or ders" }, "name", "other than ASCII letters"],
     [{ name: "orders" }, "name", "already"],
-    [{ name: "a_b" }, "name", "only in dots and underscores"],
+    [{ name: "a_b" }, "name", "do not distinguish dots from underscores"],
     [{ name: "x".repeat(250) }, "name", "longest allowed is 249"],
-    [{ name: "x", replication: "4" }, "replication", "There are 3 brokers"],
+    [{ name: "x", replication: "4" }, "replication", "the number of brokers (3)"],
     [{ name: "x", partitions: "0" }, "partitions", "from 1"],
-    [{ name: "x", replication: "2", minIsr: "3" }, "minIsr", "always be refused"],
+    [{ name: "x", replication: "2", minIsr: "3" }, "minIsr", "always be rejected"],
     [{ name: "x", retention: "soon" }, "retention", "duration"],
   ] as const)("%j has a fault in %s", (change, field, words) =>
     expect(checkNewTopic({ ...blankTopic, ...change }, known)[field]).toContain(words),
@@ -63,8 +63,10 @@ describe("process control", () => {
     expect(whyNot("kill", { state: "down", processControl: true, mayControl: true })).toContain("Restart");
     expect(whyNot("restart", { state: "down", processControl: true, mayControl: true })).toBeNull();
     expect(whyNot("stop", { state: "frozen", processControl: true, mayControl: true })).toContain("Unfreeze");
-    expect(whyNot("kill", { state: "online", processControl: false, mayControl: false })).toContain("does not own");
-    expect(whyNot("kill", { state: "online", processControl: true, mayControl: false })).toContain("guest");
+    expect(whyNot("kill", { state: "online", processControl: false, mayControl: false })).toContain("does not manage");
+    expect(whyNot("kill", { state: "online", processControl: true, mayControl: false })).toContain(
+      "Sign in to control brokers",
+    );
   });
   test("freeze and unfreeze, isolate and rejoin take turns", () => {
     expect(actionsShown("online")).toContain("freeze");
@@ -205,8 +207,8 @@ test("what a death does to many partitions is one line, where its last event sto
   const later = moved(90_000, 0, 2);
   const rows = foldEvents([...many, later]);
   expect(rows.map((row) => ("events" in row ? row.text : row))).toEqual([
-    "6 partitions moved from broker 3: led by brokers 1, 2 now within 100 ms",
-    "Broker 3 fell out of the in-sync replicas of 6 partitions within 100 ms",
+    "6 partitions moved from broker 3: now led by brokers 1, 2 within 100 ms",
+    "Broker 3 left the ISR of 6 partitions within 100 ms",
     later,
   ]);
 });

@@ -29,7 +29,9 @@ export default function ClusterChoice({ clusters }: { clusters: readonly ServedC
                 <State cluster={cluster} />
               </span>
             </span>
-            {isHere(cluster) && <Check aria-label="shown now" size={16} className="mt-0.5 shrink-0 text-accent" />}
+            {isHere(cluster) && (
+              <Check aria-label="current cluster" size={16} className="mt-0.5 shrink-0 text-accent" />
+            )}
           </a>
         </li>
       ))}
@@ -43,7 +45,7 @@ function State({ cluster }: { cluster: ServedCluster }) {
   if (state === "up")
     return `${attached ? "Apache Kafka" : "Vitrine"}, ${brokers_active} of ${brokers} ${brokers === 1 ? "broker" : "brokers"}`;
   const since = down_since_ms === null ? "" : ` for ${formatDuration(Math.max(0, nowMs - down_since_ms))}`;
-  return `Down${since}: ${reason ?? "no broker serves"}`;
+  return `Down${since}: ${reason ?? "no broker is available"}`;
 }
 
 function ColourMark({ colour }: { colour: string | null }) {

@@ -14,7 +14,7 @@ export function ClusterSwitch({ children }: { children: ReactNode }) {
     <Radix.Root open={isOpen} onOpenChange={setOpen}>
       <Radix.Trigger
         data-testid="cluster-switch"
-        title="Go to another cluster"
+        title="Switch cluster"
         className="-ml-1 flex h-8 min-w-0 items-center gap-1.5 rounded-md border border-line px-2 hover:bg-hover"
       >
         {children}
@@ -26,9 +26,7 @@ export function ClusterSwitch({ children }: { children: ReactNode }) {
           aria-describedby={undefined}
           className="fixed top-12 left-2 z-40 flex max-h-[80vh] w-[min(24rem,calc(100vw-1rem))] flex-col overflow-y-auto rounded-xl border border-line bg-surface p-2 shadow-[var(--shadow-lg)]"
         >
-          <Radix.Title className="px-2.5 pt-1 pb-2 text-xs font-medium text-ink-3">
-            Clusters of this gateway
-          </Radix.Title>
+          <Radix.Title className="px-2.5 pt-1 pb-2 text-xs font-medium text-ink-3">Clusters</Radix.Title>
           <Suspense fallback={null}>
             <ClusterChoice clusters={clusters} />
           </Suspense>

@@ -78,7 +78,7 @@ describe("time", () => {
   ])("%s ms last %s", (value, text) => expect(formatDuration(value)).toBe(text));
   test("a young age shows tenths", () => expect([formatAge(240), formatAge(12_000)]).toEqual(["0.2 s", "12 s"]));
   test.each([
-    [-1, "for ever"],
+    [-1, "forever"],
     [604_800_000, "7 d"],
     [5_400_000, "1.5 h"],
     [500, "500 ms"],
@@ -95,7 +95,7 @@ describe("quantities as people type them", () => {
     ["3 days", 259_200_000],
     ["1 d 12 h", 129_600_000],
     ["86400000", null],
-    ["for ever", -1],
+    ["forever", -1],
     ["-1", -1],
     ["soon", null],
     ["", null],
@@ -142,7 +142,8 @@ describe("moments as people type them", () => {
     expect(describeMoment(parseMoment("yesterday 9:00", at)!, at)).toBe(
       "2026-11-20 09:00:00 Europe/Berlin, 1 d 1 h ago",
     ));
-  test("a number alone asks for its unit", () => expect(durationFault("30")).toBe("30 of what: ms, s, min, h or d?"));
+  test("a number alone asks for its unit", () =>
+    expect(durationFault("30")).toBe("Add a unit to 30: ms, s, min, h or d."));
 });
 
 describe("prettyJson", () => {

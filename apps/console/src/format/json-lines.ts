@@ -1,4 +1,4 @@
-/** One line of indented JSON, as it is shown. */
+/** One displayed line of indented JSON. */
 export interface JsonLine {
   readonly text: string;
   /** Line that closes what this one opens; null: it opens nothing. */

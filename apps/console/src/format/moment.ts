@@ -1,4 +1,4 @@
-/** Moments as people type them, in the zone in which the console shows them. */
+/** Parses typed times, in the console's display time zone. */
 import { parseDuration } from "./quantities.ts";
 import { formatDateTime, formatDuration, type TimeZoneChoice } from "./time.ts";
 

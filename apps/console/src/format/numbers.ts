@@ -1,4 +1,7 @@
-/** Numbers for people: separators always, N/A as a dash (never a false zero). Formatters are made once: they are slow to build. */
+/**
+ * Number formatting: always with separators, and a dash instead of 0 for unknown values. Formatters are created once
+ * because they are slow to construct.
+ */
 
 const integers = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 const oneDigit = new Intl.NumberFormat("en-US", { maximumFractionDigits: 1, minimumFractionDigits: 1 });
@@ -55,6 +58,6 @@ export function plural(count: number, one: string, many = `${one}s`): string {
 
 /** How much of a list passes its filter: "3 topics" where all of it does, else "1 of 3 topics". null: the list has not come yet, which is not "0 topics". */
 export function shownOf(shown: number, total: number | null, one: string): string {
-  if (total === null) return "Not known yet";
+  if (total === null) return "Loading";
   return shown === total ? plural(total, one) : `${formatInteger(shown)} of ${plural(total, one)}`;
 }

@@ -1,4 +1,4 @@
-/** Partitions as people write and read them: `0–99, 103`. */
+/** Parses and formats partition lists such as `0–99, 103`. */
 
 const partitionsMax = 10_000; // of one topic; a slip of the finger makes no more
 

@@ -1,6 +1,6 @@
 /**
- * Indents JSON text without parsing it: tokens are copied as they are, so no digit of a number and no escape of a string
- * changes. Text that is not JSON comes out with odd breaks, never with other characters.
+ * Indents JSON without parsing it. Tokens are copied verbatim, so numbers and string escapes never change. Invalid JSON
+ * may get odd line breaks, but keeps its characters.
  */
 export function prettyJson(text: string): string {
   const out: string[] = [];

@@ -1,4 +1,4 @@
-/** Every unit by the words that people use for it. */
+/** Accepted spellings of each duration unit. */
 const durationUnits: readonly (readonly [ms: number, words: string])[] = [
   [1, "ms msec millisecond milliseconds"],
   [1_000, "s sec secs second seconds"],
@@ -32,8 +32,8 @@ export function parseDuration(text: string): number | null {
 export function durationFault(text: string): string {
   const amount = text.trim();
   return /^\d+(\.\d+)?$/.test(amount)
-    ? `${amount} of what: ms, s, min, h or d?`
-    : "A duration such as 7d, 36 h, 3 days or 90s.";
+    ? `Add a unit to ${amount}: ms, s, min, h or d.`
+    : "Enter a duration such as 7d, 36 h, 3 days or 90s.";
 }
 
 const sizeUnits = new Map(

@@ -18,7 +18,7 @@ test.each(["hex", "base64", "text"] as const)(
   async (reading) => {
     const { text, fault } = await readBytes(new Uint8Array(1_000_000).fill(0x61), reading);
     expect(text).toHaveLength(262_144);
-    expect(fault).toContain("There is more");
+    expect(fault).toContain("The output is truncated");
   },
 );
 
@@ -26,7 +26,7 @@ test("a number is what Kafka's serializers wrote", async () => {
   expect((await readBytes(bytes([0xff, 0xff, 0xff, 0xfe]), "numbers")).text).toContain("integer -2");
   const long = bytes([0x7f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff]);
   expect((await readBytes(long, "numbers")).text).toContain("9223372036854775807");
-  expect((await readBytes(bytes([1, 2, 3]), "numbers")).fault).toContain("these are 3");
+  expect((await readBytes(bytes([1, 2, 3]), "numbers")).fault).toContain("this value has 3");
 });
 
 test("gzip is recognized, unpacked, and never into more than a page can hold", async () => {
@@ -35,8 +35,8 @@ test("gzip is recognized, unpacked, and never into more than a page can hold", a
   expect(await readBytes(compressed, "gzip")).toEqual({ text: '{"total":7}', fault: null });
   const bomb = await readBytes(bytes(gzipSync(Buffer.alloc(50_000_000, "a"))), "gzip");
   expect(bomb.text).toHaveLength(262_144);
-  expect(bomb.fault).toContain("There is more");
-  expect((await readBytes(bytes([1, 2, 3]), "gzip")).fault).toContain("not gzip");
+  expect(bomb.fault).toContain("The output is truncated");
+  expect((await readBytes(bytes([1, 2, 3]), "gzip")).fault).toContain("not valid gzip");
 });
 
 test("MessagePack keeps the digits of large numbers, and says why where it is none", async () => {
@@ -46,5 +46,5 @@ test("MessagePack keeps the digits of large numbers, and says why where it is no
     small: 5,
     raw: "AQ==",
   });
-  expect((await readBytes(bytes([0xc1]), "messagepack")).fault).toContain("not one MessagePack value");
+  expect((await readBytes(bytes([0xc1]), "messagepack")).fault).toContain("not a single MessagePack value");
 });

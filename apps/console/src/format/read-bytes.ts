@@ -1,4 +1,4 @@
-/** What bytes say, read in one of the ways that people store things in. */
+/** Renders binary values as hex, base64, text, numbers, gzip or MessagePack. */
 import { decode, ExtData } from "@msgpack/msgpack";
 
 export type BytesReading = "hex" | "base64" | "text" | "numbers" | "gzip" | "messagepack";
@@ -22,7 +22,7 @@ export function likelyReading(bytes: Uint8Array): BytesReading {
 export async function readBytes(bytes: Uint8Array<ArrayBuffer>, reading: BytesReading): Promise<BytesText> {
   const { text, fault } = await readAs(bytes, reading);
   if (text.length <= textMax) return { text, fault };
-  return { text: text.slice(0, textMax), fault: "There is more; this is the beginning." };
+  return { text: text.slice(0, textMax), fault: "The output is truncated." };
 }
 
 async function readAs(bytes: Uint8Array<ArrayBuffer>, reading: BytesReading): Promise<BytesText> {
@@ -77,7 +77,7 @@ function numbers(bytes: Uint8Array<ArrayBuffer>): BytesText {
     case 8:
       return whole(`long    ${view.getBigInt64(0)}\ndouble  ${view.getFloat64(0)}`);
     default:
-      return { text: "", fault: `A number has 2, 4 or 8 bytes; these are ${bytes.length}.` };
+      return { text: "", fault: `A number has 2, 4 or 8 bytes; this value has ${bytes.length}.` };
   }
 }
 
@@ -91,7 +91,10 @@ async function decompress(bytes: Uint8Array<ArrayBuffer>): Promise<BytesText> {
     }
     return whole(text);
   } catch {
-    return { text, fault: text === "" ? "These bytes are not gzip." : "It breaks off here." };
+    return {
+      text,
+      fault: text === "" ? "The value is not valid gzip." : "The gzip data is truncated or corrupt after this point.",
+    };
   }
 }
 
@@ -101,7 +104,7 @@ function messagePack(bytes: Uint8Array): BytesText {
   } catch (error) {
     return {
       text: "",
-      fault: `These bytes are not one MessagePack value: ${error instanceof Error ? error.message : "unreadable"}.`,
+      fault: `The value is not a single MessagePack value: ${error instanceof Error ? error.message : "unreadable"}.`,
     };
   }
 }

@@ -25,64 +25,63 @@ const isDeleting = ({ cleanup }: TopicFacts) => cleanup.includes("delete");
 export const leadingSettings: readonly LeadingSetting[] = [
   {
     name: "retention.ms",
-    label: "Keep records for",
-    example: "7d, 12 h, for ever",
+    label: "Retention time",
+    example: "7d, 12 h, forever",
     words: (value, topic) =>
       !isDeleting(topic)
-        ? "Counts only where the topic is cleaned up by age."
+        ? "Applies only if the cleanup policy includes delete."
         : Number(value) < 0
-          ? "Records are never deleted for their age."
+          ? "Records are retained without a time limit."
           : `Records are deleted ${formatRetention(Number(value))} after they were written.`,
   },
   {
     name: "retention.bytes",
-    label: "Keep at most",
+    label: "Retention size",
     example: "10GB, 500MB, -1 for no limit",
     words: (value, topic) =>
       !isDeleting(topic)
-        ? "Counts only where the topic is cleaned up by age and size."
+        ? "Applies only if the cleanup policy includes delete."
         : Number(value) < 0
-          ? "Records are never deleted for their size."
-          : `Each partition keeps its newest ${formatBytes(Number(value))}; older records are deleted.`,
+          ? "Records are retained without a size limit."
+          : `Each partition retains its newest ${formatBytes(Number(value))}; older records are deleted.`,
   },
   {
     name: "cleanup.policy",
-    label: "Clean up by",
+    label: "Cleanup policy",
     choices: [
-      ["delete", "age and size"],
-      ["compact", "key: the last record of each stays"],
+      ["delete", "by retention time and size"],
+      ["compact", "retain the latest record per key"],
       ["compact,delete", "both"],
     ],
     words: (value) =>
       value === "delete"
-        ? "Old records are deleted, whatever their key."
+        ? "Old records are deleted regardless of their key."
         : value === "compact"
-          ? "The last record of each key stays for ever; older ones of the same key go."
-          : "The last record of each key stays, until it is too old itself.",
+          ? "The latest record of each key is retained forever; older records with the same key are removed."
+          : "The latest record of each key is retained until it exceeds the retention limits.",
   },
   {
     name: "min.insync.replicas",
-    label: "Replicas that must have a record",
+    label: "Min in-sync replicas",
     example: "2",
     words: (value, { rf }) => {
       const of = rf === null ? plural(Number(value), "replica") : `${value} of ${plural(rf, "replica")}`;
       if (rf !== null && Number(value) > rf)
-        return `More than the ${plural(rf, "replica")} there are: acks=all is always refused.`;
-      return `acks=all is answered when ${of} ${value === "1" ? "has" : "have"} the record, and refused while fewer are in sync.`;
+        return `Exceeds the replication factor of ${rf}: writes with acks=all are always rejected.`;
+      return `Writes with acks=all are rejected unless at least ${of} ${value === "1" ? "is" : "are"} in sync.`;
     },
   },
   {
     name: "max.message.bytes",
-    label: "Largest batch",
+    label: "Max message size",
     example: "1MB",
-    words: (value) =>
-      `A batch of records has up to ${formatBytes(Number(value))}, as it is sent; larger ones are refused.`,
+    words: (value) => `Record batches larger than ${formatBytes(Number(value))}, as sent, are rejected.`,
   },
   {
     name: "compression.type",
     label: "Compression",
     choices: [
-      ["producer", "as the producer sent it"],
+      ["producer", "keep the producer's codec"],
       ["uncompressed", "none"],
       ["gzip", "gzip"],
       ["snappy", "snappy"],
@@ -91,10 +90,10 @@ export const leadingSettings: readonly LeadingSetting[] = [
     ],
     words: (value) =>
       value === "producer"
-        ? "Records are kept as producers compressed them."
+        ? "Records are stored with the producer's compression."
         : value === "uncompressed"
-          ? "Records are kept uncompressed, whatever producers send."
-          : `Records are kept as ${value}, whatever producers send.`,
+          ? "Records are stored uncompressed, regardless of the producer's codec."
+          : `Records are stored with ${value}, regardless of the producer's codec.`,
   },
 ];
 
@@ -116,5 +115,5 @@ export function settingValue(name: string, typed: string): string {
 export function settingFault(name: string, typed: string): string | null {
   if (/^-?\d+$/.test(settingValue(name, typed))) return null;
   if (name.endsWith(".ms")) return durationFault(typed);
-  return name.endsWith(".bytes") ? "A size such as 1GB, 512kB or 1048588." : null;
+  return name.endsWith(".bytes") ? "Enter a size such as 1GB, 512kB or 1048588." : null;
 }

@@ -1,4 +1,4 @@
-/** Times and durations for people. The zone is a preference: UTC, the browser's, or any IANA name. */
+/** Formats times and durations. The time zone is a preference: UTC, the browser's, or any IANA name. */
 
 export type TimeZoneChoice = "UTC" | "local" | (string & {});
 
@@ -73,7 +73,7 @@ export function formatLagSeconds(seconds: number | null | undefined): string {
 /** A retention setting: -1 is for ever. */
 export function formatRetention(retentionMs: number | null | undefined): string {
   if (retentionMs === null || retentionMs === undefined) return "\u2013";
-  if (retentionMs < 0) return "for ever";
+  if (retentionMs < 0) return "forever";
   const units: [number, string][] = [
     [86_400_000, "d"],
     [3_600_000, "h"],

@@ -1,4 +1,4 @@
-/** The stretch of offsets that replica lanes show, `[from, to)`. */
+/** The offset range that replica bars show, `[from, to)`. */
 export interface LaneWindow {
   readonly from: number;
   readonly to: number;

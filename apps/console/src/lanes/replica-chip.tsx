@@ -29,7 +29,7 @@ const styles: Record<ReplicaState, string> = {
 
 /** What the metadata still says of a replica that is offline. */
 function stillOf({ isLeader, inIsr }: ReplicaLook): string {
-  return isLeader ? ", and no other leader is elected yet" : inIsr ? ", still in the ISR" : "";
+  return isLeader ? ", no new leader elected yet" : inIsr ? ", still in the ISR" : "";
 }
 
 /** A replica: solid with a crown leads, outlined with a tick is in the ISR, dashed with its lag catches up, hatched with a cross is offline. */

@@ -1,4 +1,7 @@
-/** Server time minus our wall clock, from the newest frame: ages of server timestamps must not depend on this machine's clock. */
+/**
+ * Server time minus browser time, from the latest frame. Ages of server timestamps must not depend on the browser's
+ * clock.
+ */
 let skewMs = 0;
 
 /** Called with the server's time whenever a frame carries it. */

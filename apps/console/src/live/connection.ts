@@ -1,6 +1,7 @@
 /**
- * The console's one line to the cluster, outside React. Frames are queued as they come and folded into the store together, once per
- * 100 ms at most, inside an animation frame; while the view is paused the queue waits. A hidden tab asks the server to pause.
+ * The console's single connection to the gateway, outside React. Incoming frames are queued and applied to the store in
+ * batches, at most every 100 ms, inside an animation frame. The queue is not drained while the view is paused. A hidden
+ * tab asks the server to pause.
  */
 import type { Problem } from "@vitrine/api";
 import { LiveSocket } from "@vitrine/live-client";
@@ -236,11 +237,14 @@ export function describeGap({
     case "retention":
       return `${range}: deleted by retention before they could be read.`;
     case "truncated":
-      return `Partition ${partition}: the log was cut back to offset ${to.toLocaleString("en-US")} after an election; what was shown from there on is not in it any more.`;
+      return (
+        `Partition ${partition}: the log was truncated to offset ${to.toLocaleString("en-US")} after a leader ` +
+        "election; records from that offset on no longer exist."
+      );
     case "topic_recreated":
-      return `Partition ${partition}: the topic was deleted and created again; what was shown is gone, and reading began anew.`;
+      return `Partition ${partition}: the topic was deleted and recreated; the old records are gone and reading restarted.`;
     case "sampled":
-      return `${range}: left out, because more arrive than a page can show.`;
+      return `${range}: skipped because records arrive faster than the page can show them.`;
     case "too_large":
       return `${range}: too large to be sent.`;
     default:

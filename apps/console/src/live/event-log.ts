@@ -4,7 +4,7 @@ import type { LiveEvent, ViewEvent } from "@vitrine/api";
 const capacity = 5_000;
 const slack = 500;
 
-/** The events of the cluster in order of arrival, each once; outside React, like the history rings. */
+/** Cluster events in arrival order, deduplicated. Stored outside React, like the metric history. */
 export class EventLog {
   #items: ViewEvent[] = [];
   #dropped = 0;

@@ -1,4 +1,4 @@
-/** The last values of one number, with their times, in fixed memory: when it is full the oldest value is overwritten. */
+/** A fixed-size ring buffer of one metric's timestamped values. When it is full, the oldest value is overwritten. */
 export class HistoryRing {
   readonly #times: Float64Array;
   readonly #values: Float64Array;
@@ -42,7 +42,7 @@ export class HistoryRing {
   }
 }
 
-/** Rings by name (`broker/1/in_bytes`), outside React and outside the store. */
+/** Ring buffers by series name (`broker/1/in_bytes`), outside React and the store. */
 export class History {
   readonly #rings = new Map<string, HistoryRing>();
   readonly #capacity: number;

@@ -1,4 +1,4 @@
-/** The moment that the pages show. It stands in the address as `?at=`, so that every view of the past has a link. */
+/** The point in time that the pages show. It is stored in the URL as `?at=`, so historical views can be linked. */
 import { useStore } from "zustand";
 import { createStore } from "zustand/vanilla";
 
@@ -25,7 +25,7 @@ export function useMoment(): Moment | null {
   return useStore(momentStore, ({ moment }) => moment);
 }
 
-export const pastReason = "This is the cluster as it was. Go back to now to change it.";
+export const pastReason = "This is a historical view. Go back to live to make changes.";
 
 /** Why nothing can be changed on this page; null: it shows the present. */
 export function usePastReason(): string | null {

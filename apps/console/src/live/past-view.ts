@@ -1,4 +1,4 @@
-/** A view as it was at a moment, in the frames of the live views, and which of its rows that moment changed. */
+/** Loads a view at an earlier time as a live-view snapshot, and finds the rows that changed at that time. */
 import { foldFrame, newClusterView, parseView, type SnapFrame, unknownColumns, viewCols } from "@vitrine/api";
 import { liveHttp } from "../rest/http.ts";
 import { explain } from "../rest/problem-error.ts";

@@ -4,7 +4,7 @@ import type { TailRecord } from "./tail-record.ts";
 const capacity = 5_000;
 const slack = 500; // trimming in batches keeps the cost per record constant
 
-/** The last 5,000 records of a tail, each once; older ones fall off and are counted. */
+/** The last 5,000 records of a live tail, deduplicated. Older records are dropped and counted. */
 export class TailRing {
   #items: TailRecord[] = [];
   readonly #byKey = new Map<string, TailRecord>();

@@ -32,9 +32,10 @@ const gapsKept = 20;
 const flushEveryMs = 250;
 
 /**
- * One open tail. History comes page by page, on request; once the end is reached it follows live, and credit is topped
- * up by itself after the records were taken. So it is from the start where the last records are asked for: many
- * partitions have more of them than a page. Lives outside React; components read `state` and are told of changes.
+ * One live tail. History is loaded page by page, on request. At the end of the log the session follows new records and
+ * replenishes its flow-control credit automatically. A session that starts near the end does so from the start, because
+ * the last records of many partitions can exceed one page. It lives outside React; components read `state` and
+ * subscribe to changes.
  */
 export class TailSession {
   readonly #ring = new TailRing();
@@ -82,7 +83,7 @@ export class TailSession {
     if (signal.aborted) return;
     const [last] = reports;
     if (last !== undefined && last.skipped > 0)
-      this.#note(`${last.skipped} offsets cannot be read: a batch there is damaged.`);
+      this.#note(`${last.skipped} offsets were skipped because of a corrupt batch.`);
     if (last?.state === "limit") this.#status = "full";
     else if (last?.state !== "done")
       this.#onPageFailed(last?.problem === undefined ? error : new ProblemError(last.problem));

@@ -14,33 +14,44 @@ import { Status } from "../ui/status.tsx";
 import type { Tone } from "../ui/status.tsx";
 
 const looks: Record<NodeState, { tone: Tone; icon: LucideIcon; label: string; means: string }> = {
-  online: { tone: "good", icon: CircleCheck, label: "online", means: "It serves." },
+  online: { tone: "good", icon: CircleCheck, label: "online", means: "The node is serving requests." },
   fenced: {
     tone: "warn",
     icon: ShieldAlert,
     label: "fenced",
-    means: "Its process runs, but the controller lets it lead nothing until its heartbeats return.",
+    means:
+      "The process is running, but the broker cannot lead partitions until the controller receives its heartbeats.",
   },
   starting: {
     tone: "accent",
     icon: LoaderCircle,
     label: "starting",
-    means: "Its process runs and has not registered yet.",
+    means: "The process is running but has not registered yet.",
   },
-  stopping: { tone: "warn", icon: CircleDashed, label: "stopping", means: "It hands its partitions over and ends." },
-  stopped: { tone: "quiet", icon: CirclePower, label: "stopped", means: "It ended in order. Restart brings it back." },
-  down: { tone: "bad", icon: CircleX, label: "down", means: "Its process is gone. Restart brings it back." },
+  stopping: {
+    tone: "warn",
+    icon: CircleDashed,
+    label: "stopping",
+    means: "Controlled shutdown: the broker is transferring partition leadership.",
+  },
+  stopped: {
+    tone: "quiet",
+    icon: CirclePower,
+    label: "stopped",
+    means: "The process shut down cleanly. Use Restart to start it.",
+  },
+  down: { tone: "bad", icon: CircleX, label: "down", means: "The process is not running. Use Restart to start it." },
   frozen: {
     tone: "note",
     icon: Snowflake,
     label: "frozen",
-    means: "Its process stands still (SIGSTOP). Unfreeze lets it go on.",
+    means: "The process is suspended (SIGSTOP). Use Unfreeze to resume it.",
   },
   isolated: {
     tone: "note",
     icon: Unplug,
     label: "isolated",
-    means: "Cut off from its peers; clients still reach it. Rejoin heals the cut.",
+    means: "Disconnected from the other nodes; clients can still reach it. Use Rejoin to reconnect it.",
   },
 };
 

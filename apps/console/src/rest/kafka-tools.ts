@@ -1,4 +1,7 @@
-/** The lines of Kafka's own tools that do what a dialog does. `servers`: what they are given as `--bootstrap-server`. */
+/**
+ * Builds the Kafka CLI commands that are equivalent to the console's dialogs. `servers` is the value of
+ * `--bootstrap-server`.
+ */
 
 /** Whose settings: `{ type: "topics", name: "orders" }`; brokers without a name are all of them. */
 interface Entity {

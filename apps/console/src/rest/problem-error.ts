@@ -8,10 +8,10 @@ export function problemText(problem: Problem): string {
   const faults = problem.errors ?? [];
   for (const fault of faults.slice(0, 3))
     if (!problem.detail.includes(fault.detail)) parts.push(`${fault.pointer}: ${fault.detail}`);
-  if (faults.length > 3) parts.push(`and ${plural(faults.length - 3, "more fault")}`);
+  if (faults.length > 3) parts.push(`and ${plural(faults.length - 3, "more error")}`);
   if (problem.hint !== undefined) parts.push(problem.hint);
-  if (problem.side_effects === "possible") parts.push("It may have been carried out all the same");
-  if (problem.side_effects === "applied") parts.push("It was carried out all the same");
+  if (problem.side_effects === "possible") parts.push("The change may still have been applied");
+  if (problem.side_effects === "applied") parts.push("The change was applied despite the error");
   return parts
     .map((part) => part.replace(/\.$/, ""))
     .join(". ")
@@ -21,5 +21,5 @@ export function problemText(problem: Problem): string {
 /** Title and text of anything that was thrown. */
 export function explain(error: unknown): { title: string; text: string } {
   if (error instanceof ProblemError) return { title: error.problem.title, text: problemText(error.problem) };
-  return { title: "No answer", text: error instanceof Error ? error.message : String(error) };
+  return { title: "Request failed", text: error instanceof Error ? error.message : String(error) };
 }

@@ -1,4 +1,4 @@
-/** The Schema Registry, through the gateway: its REST API is Confluent's. */
+/** Client for the Schema Registry's Confluent-compatible REST API, through the gateway. */
 import type { DecodeBody, DecodeReply, EncodeBody, EncodeReply, ReadRecord } from "@vitrine/api";
 import { memberSlices } from "@vitrine/live-client";
 import { http } from "./http.ts";

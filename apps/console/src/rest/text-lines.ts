@@ -1,4 +1,4 @@
-/** The lines of a body as they arrive, several at a time. A last one without its end is left out. */
+/** Yields the lines of a response body in batches as they arrive. An unterminated last line is dropped. */
 export async function* textLines(body: ReadableStream<Uint8Array<ArrayBuffer>>): AsyncGenerator<readonly string[]> {
   let rest = "";
   for await (const text of body.pipeThrough(new TextDecoderStream())) {

@@ -20,7 +20,7 @@ export function summariseEvents(events: readonly LiveEvent[]): string | null {
     parts.push(
       `${plural(elections.length, "leader election")}${leaderless > 0 ? `, ${leaderless} without a leader` : ""}`,
     );
-  if (shrunk > 0) parts.push(`${plural(shrunk, "in-sync set")} shrank`);
-  if (grown > 0) parts.push(`${plural(grown, "in-sync set")} grew`);
+  if (shrunk > 0) parts.push(`${plural(shrunk, "ISR")} shrank`);
+  if (grown > 0) parts.push(`${plural(grown, "ISR")} expanded`);
   return parts.length === 0 ? null : `${parts.slice(-6).join(". ")}.`;
 }

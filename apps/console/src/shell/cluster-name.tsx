@@ -13,7 +13,7 @@ export function InCluster() {
         style={{ background: colourShades[colour ?? "grey"].token }}
       />
       <span>
-        In the cluster <strong className="font-semibold text-ink">{name}</strong>
+        Cluster: <strong className="font-semibold text-ink">{name}</strong>
       </span>
     </p>
   );

@@ -34,18 +34,18 @@ export function ConnectionBanner() {
       <CloudOff aria-hidden size={16} className="shrink-0 text-warn" />
       {link.state === "refused" ? (
         <span className="min-w-0 flex-1">
-          <strong className="font-semibold">The gateway refused this page.</strong> {link.detail} Open the URL that{" "}
-          <code className="mono">vitrine up</code> printed; its ticket makes a new session.
+          <strong className="font-semibold">The gateway rejected the connection.</strong> {link.detail} To sign in, open
+          the link that <code className="mono">vitrine up</code> printed.
         </span>
       ) : (
         <span className="min-w-0 flex-1">
-          <strong className="font-semibold">The connection to the gateway is lost.</strong>{" "}
-          {age === null ? "Nothing has been received yet." : `What you see is ${formatDuration(age)} old.`} Trying again
-          by itself.
+          <strong className="font-semibold">Connection to the gateway lost.</strong>{" "}
+          {age === null ? "No data has been received yet." : `The data shown is ${formatDuration(age)} old.`}{" "}
+          Reconnecting automatically.
         </span>
       )}
       <Button size="small" onClick={() => connection.retryNow()} data-testid="connection-retry">
-        Try now
+        Retry now
       </Button>
     </div>
   );

@@ -39,50 +39,52 @@ interface Place {
     | "/c/$id/lab"
     | "/c/$id/actions"
     | "/c/$id/settings";
+  /** Part of the link's test id. */
+  readonly name: string;
   readonly label: string;
   readonly icon: LucideIcon;
-  /** Second key of the chord that goes there: `g` then this. */
+  /** The keyboard shortcut is `g`, then this key. */
   readonly chord: string;
   readonly exact?: boolean;
 }
 
-/** The places of the console, in the order of the navigation; the palette and the chords use the same list. */
+/** The console's pages in navigation order. The command palette and the shortcuts use the same list. */
 export const places: readonly { readonly group: string; readonly items: readonly Place[] }[] = [
   {
-    group: "See",
+    group: "Monitor",
     items: [
-      { to: "/c/$id", label: "Overview", icon: Gauge, chord: "o", exact: true },
-      { to: "/c/$id/live", label: "Live map", icon: MapIcon, chord: "m" },
-      { to: "/c/$id/events", label: "Events", icon: Activity, chord: "e" },
+      { to: "/c/$id", name: "overview", label: "Overview", icon: Gauge, chord: "o", exact: true },
+      { to: "/c/$id/live", name: "live-map", label: "Live map", icon: MapIcon, chord: "m" },
+      { to: "/c/$id/events", name: "events", label: "Events", icon: Activity, chord: "e" },
     ],
   },
   {
     group: "Data",
     items: [
-      { to: "/c/$id/topics", label: "Topics", icon: Boxes, chord: "t" },
-      { to: "/c/$id/groups", label: "Groups", icon: UsersRound, chord: "g" },
-      { to: "/c/$id/transactions", label: "Transactions", icon: ArrowLeftRight, chord: "x" },
-      { to: "/c/$id/connectors", label: "Connectors", icon: Plug, chord: "n" },
-      { to: "/c/$id/schemas", label: "Schemas", icon: FileCode2, chord: "s" },
+      { to: "/c/$id/topics", name: "topics", label: "Topics", icon: Boxes, chord: "t" },
+      { to: "/c/$id/groups", name: "groups", label: "Consumer groups", icon: UsersRound, chord: "g" },
+      { to: "/c/$id/transactions", name: "transactions", label: "Transactions", icon: ArrowLeftRight, chord: "x" },
+      { to: "/c/$id/connectors", name: "connectors", label: "Connectors", icon: Plug, chord: "n" },
+      { to: "/c/$id/schemas", name: "schemas", label: "Schemas", icon: FileCode2, chord: "s" },
     ],
   },
   {
     group: "Operate",
     items: [
-      { to: "/c/$id/brokers", label: "Brokers", icon: Server, chord: "b" },
-      { to: "/c/$id/reassignments", label: "Reassign", icon: Shuffle, chord: "r" },
-      { to: "/c/$id/quorum", label: "Quorum", icon: Vote, chord: "q" },
-      { to: "/c/$id/clients", label: "Clients", icon: Cable, chord: "c" },
-      { to: "/c/$id/lab", label: "Lab", icon: FlaskConical, chord: "l" },
-      { to: "/c/$id/actions", label: "Actions", icon: History, chord: "a" },
+      { to: "/c/$id/brokers", name: "brokers", label: "Brokers", icon: Server, chord: "b" },
+      { to: "/c/$id/reassignments", name: "reassign", label: "Reassign", icon: Shuffle, chord: "r" },
+      { to: "/c/$id/quorum", name: "quorum", label: "Quorum", icon: Vote, chord: "q" },
+      { to: "/c/$id/clients", name: "clients", label: "Clients", icon: Cable, chord: "c" },
+      { to: "/c/$id/lab", name: "lab", label: "Lab", icon: FlaskConical, chord: "l" },
+      { to: "/c/$id/actions", name: "actions", label: "Audit log", icon: History, chord: "a" },
     ],
   },
 ];
 
 /** Pages the gateway serves beside the console. */
-export const manuals: readonly { readonly href: string; readonly label: string; readonly icon: LucideIcon }[] = [
-  { href: `${root}/docs`, label: "Manual", icon: BookOpen },
-  { href: `${root}/docs/api`, label: "HTTP API", icon: Braces },
+export const manuals: readonly (Pick<Place, "name" | "label" | "icon"> & { readonly href: string })[] = [
+  { href: `${root}/docs`, name: "manual", label: "Manual", icon: BookOpen },
+  { href: `${root}/docs/api`, name: "http-api", label: "HTTP API", icon: Braces },
 ];
 
 const item =
@@ -97,14 +99,14 @@ export function Nav({ onNavigate }: { onNavigate?: () => void }) {
         <div key={place.group}>
           <h2 className="px-2.5 pb-1 text-2xs font-medium tracking-wide text-ink-3">{place.group}</h2>
           <ul className="flex flex-col gap-px">
-            {place.items.map(({ to, label, icon: Icon, exact }) => (
+            {place.items.map(({ to, name, label, icon: Icon, exact }) => (
               <li key={to}>
                 <Link
                   to={to}
                   params={{ id }}
                   activeOptions={{ exact: exact ?? false, includeSearch: false }}
                   className={item}
-                  data-testid={`nav-${label.toLowerCase().replace(" ", "-")}`}
+                  data-testid={`nav-${name}`}
                   {...(onNavigate ? { onClick: onNavigate } : {})}
                 >
                   <Icon aria-hidden size={16} strokeWidth={1.9} />
@@ -116,11 +118,11 @@ export function Nav({ onNavigate }: { onNavigate?: () => void }) {
         </div>
       ))}
       <div className="mt-auto">
-        <h2 className="px-2.5 pb-1 text-2xs font-medium tracking-wide text-ink-3">Read</h2>
+        <h2 className="px-2.5 pb-1 text-2xs font-medium tracking-wide text-ink-3">More</h2>
         <ul className="flex flex-col gap-px">
-          {manuals.map(({ href, label, icon: Icon }) => (
+          {manuals.map(({ href, name, label, icon: Icon }) => (
             <li key={href}>
-              <a href={href} className={item} data-testid={`nav-${label.toLowerCase().replace(" ", "-")}`}>
+              <a href={href} className={item} data-testid={`nav-${name}`}>
                 <Icon aria-hidden size={16} strokeWidth={1.9} />
                 {label}
               </a>

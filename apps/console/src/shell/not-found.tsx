@@ -7,15 +7,15 @@ export function NotFound() {
   return (
     <EmptyState
       icon={MapPinOff}
-      title="There is no such page"
+      title="Page not found"
       testId="not-found"
       action={
         <Link to="/" className="link text-sm font-medium">
-          To the overview
+          Go to the overview
         </Link>
       }
     >
-      The console has Overview, Events, Topics, Groups, Brokers, Quorum, Clients and Settings under{" "}
+      Check the address. Console pages such as Topics, Consumer groups and Brokers are under{" "}
       <code className="mono">/c/:cluster</code>.
     </EmptyState>
   );

@@ -31,7 +31,7 @@ export function PagePending() {
   return (
     <p role="status" className="flex items-center gap-3 py-4 text-ink-3" data-testid="page-pending">
       <LoaderCircle aria-hidden size={20} className="motion-safe:animate-spin" />
-      Waiting for the gateway to send this page.
+      Loading the page.
     </p>
   );
 }
@@ -48,11 +48,12 @@ function AbsentPage() {
   return (
     <EmptyState
       icon={CloudOff}
-      title="The gateway did not send this page"
+      title="Cannot load this page"
       testId="page-absent"
-      action={state === "open" && <Button onClick={() => void reloadIfServed()}>Load it again</Button>}
+      action={state === "open" && <Button onClick={() => void reloadIfServed()}>Reload</Button>}
     >
-      It opens by itself as soon as the gateway answers. Pages that were open before still show what was last known.
+      The page opens automatically when the gateway responds. Pages that you opened earlier still show their last known
+      data.
     </EmptyState>
   );
 }
@@ -62,9 +63,9 @@ export function PageFault({ error }: ErrorComponentProps) {
   return (
     <EmptyState
       icon={TriangleAlert}
-      title="This page failed"
+      title="This page crashed"
       testId="page-fault"
-      action={<Button onClick={() => void reloadIfServed()}>Load it again</Button>}
+      action={<Button onClick={() => void reloadIfServed()}>Reload</Button>}
     >
       {error instanceof Error ? error.message : String(error)}
     </EmptyState>

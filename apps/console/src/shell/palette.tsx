@@ -117,9 +117,7 @@ function PaletteBody({ onClose, onAct }: { onClose: () => void; onAct: (act: Pro
             {index === at && <CornerDownLeft aria-hidden size={14} className="text-ink-3" />}
           </li>
         ))}
-        {found.length === 0 && (
-          <li className="px-3 py-6 text-center text-sm text-ink-3">Nothing is called that here.</li>
-        )}
+        {found.length === 0 && <li className="px-3 py-6 text-center text-sm text-ink-3">No results.</li>}
       </ul>
     </>
   );
@@ -174,7 +172,7 @@ function usePlaces(): Command[] {
       },
       {
         id: "create-topic",
-        label: "Create a topic",
+        label: "Create topic",
         group: "command",
         run: () => void navigate({ to: "/c/$id/topics", params: { id }, search: { create: "1" } }),
       },
@@ -186,23 +184,23 @@ function usePlaces(): Command[] {
       },
       {
         id: "traffic",
-        label: "Make traffic, or stop it",
+        label: "Start or stop demo traffic",
         group: "command",
         run: () => (trafficStore.getState().running ? trafficMaker.stop() : void trafficMaker.start()),
       },
-      { id: "pause", label: "Pause or resume the view", group: "Space", run: () => connection.togglePause() },
+      { id: "pause", label: "Pause or resume live updates", group: "Space", run: () => connection.togglePause() },
       { id: "theme-light", label: "Theme: light", group: "command", run: () => setPreferences({ theme: "light" }) },
       { id: "theme-dark", label: "Theme: dark", group: "command", run: () => setPreferences({ theme: "dark" }) },
       {
         id: "theme-system",
-        label: "Theme: as the system",
+        label: "Theme: system",
         group: "command",
         run: () => setPreferences({ theme: "system" }),
       },
-      { id: "zone-utc", label: "Times in UTC", group: "command", run: () => setPreferences({ zone: "UTC" }) },
+      { id: "zone-utc", label: "Show times in UTC", group: "command", run: () => setPreferences({ zone: "UTC" }) },
       {
         id: "zone-local",
-        label: "Times in local time",
+        label: "Show times in local time",
         group: "command",
         run: () => setPreferences({ zone: "local" }),
       },
@@ -211,7 +209,7 @@ function usePlaces(): Command[] {
       if (!isHere(cluster))
         commands.push({
           id: `cluster-${cluster.path}`,
-          label: `Go to the cluster ${cluster.name}`,
+          label: `Switch to cluster ${cluster.name}`,
           group: "cluster",
           run: () => location.assign(samePlace(cluster, location.pathname)),
         });
@@ -227,7 +225,7 @@ function usePlaces(): Command[] {
     for (const key of brokerIds)
       commands.push({
         id: `empty-${key}`,
-        label: `Empty broker ${key}: move its partitions away`,
+        label: `Drain broker ${key}`,
         group: "command",
         run: () =>
           void navigate({ to: "/c/$id/reassignments", params: { id }, search: { goal: "empty", broker: key } }),

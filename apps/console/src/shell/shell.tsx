@@ -20,14 +20,14 @@ const PastBand = lazy(() => import("../features/past/past-band.tsx"));
 
 /** Pages of which the past knows nothing, and what is missing there. */
 const unkeptPages: ReadonlyMap<string, string> = new Map([
-  ["groups", "The groups"],
-  ["transactions", "The transactions"],
-  ["connectors", "The connectors"],
-  ["schemas", "The schemas"],
-  ["clients", "The clients"],
-  ["quorum", "The positions of the controllers"],
-  ["reassignments", "The plans for moves"],
-  ["lab", "The scenarios"],
+  ["groups", "consumer groups"],
+  ["transactions", "transactions"],
+  ["connectors", "connectors"],
+  ["schemas", "schemas"],
+  ["clients", "clients"],
+  ["quorum", "the controller quorum"],
+  ["reassignments", "reassignments"],
+  ["lab", "lab scenarios"],
 ]);
 
 /** The frame around every page. It holds the subscriptions that the whole console needs: cluster, topics, groups and events. */
@@ -54,7 +54,7 @@ export function Shell() {
         href="#main"
         className="fixed top-1 left-1 z-50 -translate-y-16 rounded-md bg-accent px-3 py-1.5 text-sm font-medium text-accent-ink focus:translate-y-0"
       >
-        Skip to the content
+        Skip to content
       </a>
       <TopBar onMenu={() => setMenuOpen(true)} onPalette={openPalette} />
       <div className="flex">
@@ -103,7 +103,7 @@ function useRightCluster(): void {
   useEffect(() => {
     if (real === undefined || real === id) return;
     toast.info(`This gateway serves cluster ${real}`, {
-      description: `The address named ${id}, which is not served here.`,
+      description: `The URL named cluster ${id}, which this gateway does not serve.`,
     });
     void navigate({ to: ".", params: { id: real }, search: true, replace: true });
   }, [real, id, navigate]);

@@ -8,11 +8,11 @@ import { places } from "./nav.tsx";
 /** What Settings lists. */
 export const shortcutList: readonly { keys: string; does: string }[] = [
   { keys: "Ctrl K / \u2318 K", does: "Search and commands" },
-  { keys: "Space", does: "Pause or resume the view" },
-  { keys: "/", does: "Jump to the search field of the page" },
+  { keys: "Space", does: "Pause or resume live updates" },
+  { keys: "/", does: "Focus the page's search field" },
   ...places.flatMap(({ items }) => items.map(({ label, chord }) => ({ keys: `g ${chord}`, does: `Go to ${label}` }))),
-  { keys: "\u2191 \u2193 Home End", does: "Move between the rows of a table; Enter opens" },
-  { keys: "Space, Shift \u2191 \u2193, Ctrl A", does: "Select rows, in lists of topics and records" },
+  { keys: "\u2191 \u2193 Home End", does: "Move between table rows; Enter opens a row" },
+  { keys: "Space, Shift \u2191 \u2193, Ctrl A", does: "Select topics or records" },
 ];
 
 const chordWindowMs = 1_200;

@@ -22,7 +22,7 @@ export function TopBar({ onMenu, onPalette }: { onMenu: () => void; onPalette: (
       <span className="lg:hidden">
         <Button
           tone="ghost"
-          aria-label="Open the navigation"
+          aria-label="Open navigation"
           icon={<Menu aria-hidden size={18} />}
           onClick={onMenu}
           data-testid="menu"
@@ -40,7 +40,7 @@ export function TopBar({ onMenu, onPalette }: { onMenu: () => void; onPalette: (
           className="hidden h-8 items-center gap-2 rounded-md border border-line bg-raised px-2.5 text-xs text-ink-3 hover:text-ink md:flex"
         >
           <Search aria-hidden size={14} />
-          <span className="sr-only xl:not-sr-only">Go to or do</span>
+          <span className="sr-only xl:not-sr-only">Search</span>
           <kbd className="rounded border border-line-strong px-1 text-2xs">{isMac() ? "\u2318K" : "Ctrl K"}</kbd>
         </button>
         <ZoneSwitch />
@@ -115,12 +115,12 @@ function DataAge() {
     <Hint
       text={
         state === "live"
-          ? "Time since the last frame from the cluster."
+          ? "Time since the last update from the cluster."
           : state === "past"
-            ? "These pages show the cluster as it was."
+            ? "The pages show the cluster at an earlier time."
             : state === "paused"
-              ? "The view stands still. The cluster does not."
-              : "No frame has come for a while: what you see is old."
+              ? "Live updates are paused. The cluster keeps running."
+              : "No recent updates: the data shown may be out of date."
       }
     >
       <span
@@ -181,7 +181,7 @@ function ZoneSwitch() {
 }
 
 const themes: Record<Theme, { icon: typeof Sun; next: Theme; label: string }> = {
-  system: { icon: Monitor, next: "light", label: "Theme: as the system" },
+  system: { icon: Monitor, next: "light", label: "Theme: system" },
   light: { icon: Sun, next: "dark", label: "Theme: light" },
   dark: { icon: Moon, next: "system", label: "Theme: dark" },
 };

@@ -17,9 +17,9 @@ export function TrafficChip() {
         to="/c/$id/topics/$topic"
         params={{ id, topic: trafficTopic }}
         className="link num max-md:sr-only"
-        title="This page writes to the topic and reads it as two groups, until it is stopped or closed."
+        title="This tab produces to the topic and consumes it with two groups until you stop the traffic or close the tab."
       >
-        {formatCompact(written)} written
+        {formatCompact(written)} produced
       </Link>
       <Button
         size="small"

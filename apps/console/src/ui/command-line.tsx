@@ -5,7 +5,7 @@ import { Button } from "./button.tsx";
 /** A command that does the same thing outside the console, with a button that copies it. */
 export function CommandLine({
   command,
-  label = "The same from a shell",
+  label = "Equivalent command",
   testId = "curl",
 }: {
   command: string;
@@ -53,7 +53,7 @@ export function CopyButton({
     setTimeout(() => setOutcome(null), 1_500);
   };
   const Icon = outcome === null ? Copy : outcome === "copied" ? Check : X;
-  const words = outcome === null ? label : outcome === "copied" ? "Copied" : "It could not be copied";
+  const words = outcome === null ? label : outcome === "copied" ? "Copied" : "Copy failed";
   return isLabelShown ? (
     <Button size="small" icon={<Icon aria-hidden size={13} />} onClick={() => void copy()} data-testid={testId}>
       {words}

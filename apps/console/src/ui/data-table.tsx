@@ -130,7 +130,7 @@ export function DataTable<T>(props: DataTableProps<T>) {
             <div role="columnheader" className="flex items-center">
               <PickBox
                 inTabOrder
-                label={`Select every ${picking.noun} shown`}
+                label={`Select all ${picking.noun}s shown`}
                 state={allState(keys, picking)}
                 onPick={() => picking.onPick(pickAll(picking, keys))}
                 testId={props.testId && `${props.testId}-pick-all`}
@@ -143,7 +143,7 @@ export function DataTable<T>(props: DataTableProps<T>) {
         </div>
       </div>
       {keys.length === 0 ? (
-        <div className="px-4 py-8 text-center text-sm text-ink-3">{props.empty ?? "Nothing here."}</div>
+        <div className="px-4 py-8 text-center text-sm text-ink-3">{props.empty ?? "No data."}</div>
       ) : items ? (
         <div role="rowgroup" style={{ height: virtualizer.getTotalSize(), position: "relative" }}>
           {items.map((item) => renderRow(keys[item.index] ?? "", item.index, item.start))}

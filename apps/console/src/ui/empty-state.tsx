@@ -31,7 +31,7 @@ export function EmptyState({
       {action}
       {command !== undefined && (
         <div className="mt-2 w-full text-left">
-          <CommandLine command={command} label="Fill it from a shell" testId={`${testId}-curl`} />
+          <CommandLine command={command} label="From the command line" testId={`${testId}-curl`} />
         </div>
       )}
     </div>

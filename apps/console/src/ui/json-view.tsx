@@ -37,7 +37,7 @@ export function JsonView({ text }: { text: string }) {
           <button
             type="button"
             aria-expanded={!isFolded}
-            aria-label={`Line ${at + 1}: ${isFolded ? "unfold" : "fold"}`}
+            aria-label={`Line ${at + 1}: ${isFolded ? "expand" : "collapse"}`}
             onClick={() => toggle(at)}
             className="absolute top-0.5 -left-1 size-4 rounded text-ink-3 hover:bg-hover hover:text-ink"
           >

@@ -36,7 +36,7 @@ export function PickedBar({
       <Button
         tone="ghost"
         size="small"
-        aria-label="Select none"
+        aria-label="Clear selection"
         icon={<X aria-hidden size={14} />}
         onClick={onNone}
         data-testid="picked-none"

@@ -1,4 +1,4 @@
-/** Rows that are picked to be acted on together. */
+/** The rows selected for a bulk action. */
 export interface Picking {
   readonly picked: ReadonlySet<string>;
   readonly onPick: (picked: ReadonlySet<string>) => void;

@@ -1,4 +1,4 @@
-/** A scale of time: seconds, minutes, hours and days, where tens and hundreds of seconds would read as 3 min 20 s. */
+/** Axis ticks for durations, at round numbers of seconds, minutes, hours and days (200 s would read as 3 min 20 s). */
 import { formatRetention } from "../format/time.ts";
 
 const steps = [1, 2, 5, 10, 20, 30].flatMap((step) => [step, step * 60]).toSorted((a, b) => a - b);

@@ -1,4 +1,4 @@
-/** "between 0 and 3,400": a line of a chart in words. */
+/** Summarizes a chart series for screen readers: "between 0 and 3,400". */
 export function summary(values: readonly number[], format: (value: number) => string): string {
   if (values.length === 0) return "No samples yet";
   let low = Number.POSITIVE_INFINITY;

@@ -13,7 +13,7 @@ export function ShellLines({
   return (
     <div className="flex flex-col gap-3">
       <CommandLine command={curl} testId={testId} />
-      {kafka !== undefined && <CommandLine command={kafka} label="With Kafka's own tool" testId={`${testId}-kafka`} />}
+      {kafka !== undefined && <CommandLine command={kafka} label="Kafka CLI" testId={`${testId}-kafka`} />}
     </div>
   );
 }

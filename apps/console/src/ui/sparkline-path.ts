@@ -1,4 +1,7 @@
-/** The `d` of a line through evenly spaced values; NaN leaves the last level. Empty when there is nothing to draw. */
+/**
+ * The SVG path of a line through evenly spaced values. NaN repeats the previous level. Empty if there is nothing to
+ * draw.
+ */
 export function sparklinePath(
   values: ArrayLike<number>,
   box: { width: number; height: number; floor?: number },

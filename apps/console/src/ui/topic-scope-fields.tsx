@@ -43,7 +43,7 @@ export function TopicScopeFields({
         )}
       </Field>
       {topic !== "" && (
-        <Field label="Partitions" error={error} help="Empty: all of the topic">
+        <Field label="Partitions" error={error} help="Leave empty for all partitions">
           {(aria) => (
             <input
               {...aria}

@@ -34,7 +34,8 @@ export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
   const [typed, setTyped] = useState("");
   const formId = `${testId}-form`;
   const reason =
-    blocked ?? (typed !== name ? `Type the name of the ${noun} first.` : act.isPending ? "It is under way." : null);
+    blocked ??
+    (typed !== name ? `Type the name of the ${noun} first.` : act.isPending ? "The request is in progress." : null);
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (reason === null) act.mutate();

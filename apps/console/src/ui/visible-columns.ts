@@ -1,6 +1,6 @@
 /**
- * Which columns fit into `widthPx`: those with the highest priority number leave first, the last of equals before the others. Where one wishes for more than
- * it needs, those that are wanted least leave for it.
+ * The columns that fit into `widthPx`. Columns with the highest priority number are hidden first, the rightmost among
+ * equals. Low-priority columns are also hidden to give other columns their preferred width.
  */
 export function visibleColumns<C extends ColumnRoom>(columns: readonly C[], widthPx: number): C[] {
   const needed = without(columns, { widthPx, roomOf: ({ min }) => min, leastPriority: 1 });

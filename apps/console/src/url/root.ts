@@ -1,4 +1,4 @@
-/** Path below which the gateway serves everything, `/kafka`; empty where it has the whole address. The server writes it into the page. */
+/** The gateway's path prefix, such as `/kafka`; empty if there is none. The server writes it into the page. */
 export const root = rootOf(globalThis.document?.querySelector('meta[name="vitrine-root"]')?.getAttribute("content"));
 
 /** The page's own origin and that path: what clients outside the page call. */

@@ -1,6 +1,6 @@
 /**
- * The state of a view as flat text in the query string: `?sort=-size&q=orders`. Only strings travel; each page reads
- * its own parameters and falls back to the default where a value is foreign, so an edited URL never breaks a page.
+ * View state as flat strings in the query string: `?sort=-size&q=orders`. Each page reads its own parameters and uses
+ * the default for an invalid value, so an edited URL never breaks a page.
  */
 export type Search = Record<string, string>;
 

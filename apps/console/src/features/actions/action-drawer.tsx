@@ -19,9 +19,9 @@ export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: 
   const id = useClusterId();
   const facts = [
     ["Time", formatDateTime(action.time_ms, zone)],
-    ["By", action.principal],
-    ["From", [action.address ?? "the cluster itself", `over ${via(action.via)}`].join(", ")],
-    ["Software", action.software ?? "it did not say"],
+    ["Principal", action.principal],
+    ["Source", [action.address ?? "internal", `via ${via(action.via)}`].join(", ")],
+    ["Software", action.software ?? "not reported"],
   ] as const;
   return (
     <Drawer open onClose={onClose} title={actionTitle(action)} testId="action-drawer">
@@ -54,7 +54,7 @@ export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: 
                 className="link shrink-0 font-medium"
                 data-testid="action-put-back"
               >
-                Put it back
+                Revert
               </Link>
             )}
           </li>
@@ -74,7 +74,9 @@ function AgainLines({ action }: { action: ActionRow }) {
     return (
       body && (
         <section key={topic} className="mt-5">
-          <h3 className="mb-2 text-sm font-medium">Make {topic} again as it was, without its records</h3>
+          <h3 className="mb-2 text-sm font-medium">
+            Recreate {topic} with the same configuration (records are not restored)
+          </h3>
           <ShellLines
             curl={curl({ method: "PUT", path: `/topics/${topic}`, json: body })}
             kafka={kafkaCreateTopic(servers, topic, body)}
@@ -86,6 +88,6 @@ function AgainLines({ action }: { action: ActionRow }) {
 }
 
 function via(word: string): string {
-  if (word === "kafka") return "Kafka's protocol";
+  if (word === "kafka") return "the Kafka protocol";
   return word === "console" ? "the console" : "HTTP";
 }

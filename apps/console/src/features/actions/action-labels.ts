@@ -7,17 +7,17 @@ export const actionLabels: ReadonlyMap<string, string> = new Map([
   ["delete-topics", "Topics deleted"],
   ["create-partitions", "Partitions added"],
   ["delete-records", "Records deleted"],
-  ["alter-configs", "Settings changed"],
-  ["alter-partition-reassignments", "Replicas moved"],
+  ["alter-configs", "Configs changed"],
+  ["alter-partition-reassignments", "Partitions reassigned"],
   ["elect-leaders", "Leaders elected"],
   ["alter-client-quotas", "Quotas changed"],
   ["alter-user-scram-credentials", "Credentials changed"],
   ["update-features", "Features changed"],
   ["unregister-broker", "Broker unregistered"],
   ["delete-groups", "Groups deleted"],
-  ["alter-group-offsets", "Offsets of a group moved"],
+  ["alter-group-offsets", "Group offsets changed"],
   ["abort-transaction", "Transactions aborted"],
-  ["control-process", "Processes controlled"],
+  ["control-process", "Process control"],
 ]);
 
 export function actionTitle({ action }: Pick<ActionRow, "action">): string {

@@ -40,13 +40,13 @@ export function ActionsPage() {
   const open = all.find((row) => String(row.id) === search["entry"]);
   return (
     <Page
-      title="Actions"
-      documentTitle="Actions"
+      title="Audit log"
+      documentTitle="Audit log"
       meta={
         <span data-testid="action-count">
           {log.data === undefined
             ? shownOf(0, null, "action")
-            : `${shownOf(shown.length, all.length, "action")}, the latest first`}
+            : `${shownOf(shown.length, all.length, "action")}, newest first`}
         </span>
       }
     >
@@ -58,15 +58,15 @@ export function ActionsPage() {
         }
       >
         <FilterSearch
-          label="Done to"
+          label="Resource"
           placeholder="Topic, group, broker"
           value={search["name"] ?? ""}
           onChange={(text) => change({ name: text })}
           testId="action-filter-name"
         />
         <FilterSelect
-          label="What was done"
-          all="Everything"
+          label="Action"
+          all="All actions"
           options={[...actionLabels]}
           value={type}
           onChange={(next) => change({ action: next })}
@@ -74,8 +74,8 @@ export function ActionsPage() {
         />
         <input
           type="search"
-          aria-label="Done by"
-          placeholder="Who, address, software"
+          aria-label="Principal, address or software"
+          placeholder="Principal, address, software"
           className="field w-52"
           value={search["by"] ?? ""}
           onChange={(event) => change({ by: event.target.value })}
@@ -91,11 +91,12 @@ export function ActionsPage() {
           >
             {log.isError
               ? explain(log.error).text
-              : "What is changed here, over HTTP or with Kafka's tools is written down with its values before and after."}
+              : "The audit log records every change made in the console, over HTTP or with Kafka's tools, " +
+                "with the old and new values."}
           </EmptyState>
         ) : (
           <DataTable
-            label="Actions"
+            label="Audit log"
             testId="action-table"
             columns={columns}
             keys={keys}
@@ -112,9 +113,9 @@ export function ActionsPage() {
 }
 
 function titleOf({ isError, isPending }: { isError: boolean; isPending: boolean }, total: number): string {
-  if (isError) return "The log of actions cannot be read";
-  if (isPending) return "Reading the log of actions";
-  return total === 0 ? "Nobody has changed anything yet" : "No action passes this filter";
+  if (isError) return "Cannot read the audit log";
+  if (isPending) return "Loading the audit log";
+  return total === 0 ? "No changes recorded yet" : "No actions match this filter";
 }
 
 function passes(row: ActionRow, { type, name, by }: { type: string; name: string; by: string }): boolean {
@@ -132,7 +133,7 @@ function TimeCell({ row }: { row: ActionRow }) {
 
 const columns: readonly Column<ActionRow>[] = [
   { id: "time", header: "Time", min: 64, cell: (row) => <TimeCell row={row} /> },
-  { id: "action", header: "What", min: 110, cell: actionTitle },
+  { id: "action", header: "Action", min: 110, cell: actionTitle },
   {
     id: "changes",
     header: "Change",
@@ -140,9 +141,16 @@ const columns: readonly Column<ActionRow>[] = [
     grow: 3,
     cell: (row) => <span title={actionSentence(row)}>{actionSentence(row)}</span>,
   },
-  { id: "by", header: "By", min: 110, grow: 0.5, priority: 2, cell: (row) => row.principal.replace(/^User:/, "") },
+  {
+    id: "by",
+    header: "Principal",
+    min: 110,
+    grow: 0.5,
+    priority: 2,
+    cell: (row) => row.principal.replace(/^User:/, ""),
+  },
   { id: "address", header: "Address", min: 100, grow: 0.4, priority: 3, cell: (row) => row.address ?? "" },
-  { id: "via", header: "Over", min: 60, priority: 4, cell: (row) => row.via },
+  { id: "via", header: "Via", min: 60, priority: 4, cell: (row) => row.via },
   {
     id: "software",
     header: "Software",

@@ -31,8 +31,8 @@ export function BrokersPage() {
           <span>
             {info.counts.brokers_online} of {plural(info.counts.brokers, "broker")} online
             {controllers.length > 0
-              ? `, ${plural(controllers.length, "controller")} in ${controllers.length === 1 ? "a process of its own" : "processes of their own"}`
-              : ", each of them a controller as well"}
+              ? `, ${plural(controllers.length, "dedicated controller")}`
+              : ", combined broker and controller roles"}
             <NotOnline />
           </span>
         )
@@ -40,8 +40,8 @@ export function BrokersPage() {
     >
       {keys.length === 0 ? (
         <Panel>
-          <EmptyState icon={Server} title="No broker is known yet" command={curl({ method: "GET", path: "/brokers" })}>
-            They appear as soon as the gateway hears of them.
+          <EmptyState icon={Server} title="No brokers yet" command={curl({ method: "GET", path: "/brokers" })}>
+            Brokers appear here as soon as they report to the gateway.
           </EmptyState>
         </Panel>
       ) : (

@@ -30,7 +30,7 @@ export function MovesTable({ moves, below }: { moves: readonly LeaderMove[]; bel
   return (
     <div className="overflow-hidden rounded-md border border-line">
       <DataTable
-        label="Partitions that change"
+        label="Affected partitions"
         testId="preflight-table"
         columns={columns}
         keys={keys}
@@ -44,11 +44,11 @@ export function MovesTable({ moves, below }: { moves: readonly LeaderMove[]; bel
 
 /** Enough members are left on paper where the ISR cannot shrink any more: then the leader waits for the dead one in vain. */
 function writesLost(loss: PartitionLoss, move: LeaderMove | null): string {
-  if (move !== null && move.to < 0) return "no leader to write to";
+  if (move !== null && move.to < 0) return "fails: no leader";
   const members = loss.isr.length;
   return members < loss.min_insync_replicas
-    ? `refused: ISR ${members}, needs ${loss.min_insync_replicas}`
-    : "times out: an in-sync replica is gone";
+    ? `rejected: ISR ${members}, needs ${loss.min_insync_replicas}`
+    : "times out: an in-sync replica is down";
 }
 
 const columns: readonly Column<Change>[] = [
@@ -66,12 +66,12 @@ const columns: readonly Column<Change>[] = [
     grow: 0.6,
     cell: ({ move }) =>
       move === null ? (
-        <span className="text-ink-3">stays</span>
+        <span className="text-ink-3">unchanged</span>
       ) : (
         <span className="inline-flex items-center gap-1.5 num">
           {move.from}
           <ArrowRight aria-label="to" size={12} className="text-ink-3" />
-          {move.to < 0 ? <span className="font-medium text-bad">nobody</span> : move.to}
+          {move.to < 0 ? <span className="font-medium text-bad">none</span> : move.to}
         </span>
       ),
   },
@@ -85,7 +85,7 @@ const columns: readonly Column<Change>[] = [
   },
   {
     id: "writes",
-    header: "acks=all afterwards",
+    header: "acks=all writes",
     min: 150,
     grow: 1,
     priority: 1,
@@ -93,7 +93,7 @@ const columns: readonly Column<Change>[] = [
       loss ? (
         <span className="text-bad">{writesLost(loss, move)}</span>
       ) : move !== null && move.to < 0 ? (
-        <span className="text-bad">no leader to write to</span>
+        <span className="text-bad">fails: no leader</span>
       ) : (
         <span className="text-ink-2">accepted</span>
       ),

@@ -77,7 +77,7 @@ export const NodeCard = memo(function NodeCard({
             className="link ml-auto text-xs font-medium"
             data-testid={`${name}-empty`}
           >
-            Empty this broker
+            Drain broker
           </Link>
         )}
         <NodeControls node={node} name={name} onAct={onAct} {...(node.replicas > 0 ? {} : { className: "ml-auto" })} />
@@ -117,7 +117,7 @@ export const NodeCard = memo(function NodeCard({
               <Rate
                 node={node}
                 series="commit_ms"
-                label="Commit with fsync"
+                label="Commit time (fsync)"
                 value={node.commit_ms === null ? unknown : `${node.commit_ms.toFixed(1)} ms`}
                 testId={`${name}-commit`}
                 colour="var(--g-purple)"
@@ -141,7 +141,7 @@ export const NodeCard = memo(function NodeCard({
             </>
           )}
           {!gone && node.rss !== null && (
-            <span>{`${formatBytes(node.rss)} memory${node.cpu === null ? "" : `, ${Math.round(node.cpu)} % of a core`}`}</span>
+            <span>{`${formatBytes(node.rss)} memory${node.cpu === null ? "" : `, ${Math.round(node.cpu)} % CPU`}`}</span>
           )}
           {!gone && node.connections !== null && <span>{plural(node.connections, "connection")}</span>}
           {!gone && node.uncommitted !== null && (
@@ -152,7 +152,7 @@ export const NodeCard = memo(function NodeCard({
               data-testid={`${name}-ports`}
             >{`Kafka ${node.kafka_port || unknown}, HTTP ${node.http_port || unknown}`}</span>
           )}
-          {node.peer_port > 0 && <span>{`peers ${node.peer_port}`}</span>}
+          {node.peer_port > 0 && <span>{`peer port ${node.peer_port}`}</span>}
           {node.rack !== null && <span>{`rack ${node.rack}`}</span>}
           {node.durability !== null && node.durability !== "fsync" && (
             <span className="font-medium text-warn">{`durability: ${node.durability}`}</span>
@@ -185,19 +185,19 @@ function edgeOf(state: NodeFields["state"]): string {
 function BrokerFacts({ node, name }: { node: NodeFields; name: string }) {
   return (
     <>
-      <Fact label="Broker epoch" testId={`${name}-epoch`} hint="Metadata offset of its registration">
+      <Fact label="Broker epoch" testId={`${name}-epoch`} hint="Metadata log offset of the broker's registration">
         {node.epoch < 0 ? unknown : formatInteger(node.epoch)}
       </Fact>
-      <Fact label="Leads" testId={`${name}-leaders`}>
+      <Fact label="Leaders" testId={`${name}-leaders`}>
         {formatInteger(node.leaders)}
       </Fact>
       <Fact label="Replicas" testId={`${name}-replicas`}>
         {formatInteger(node.replicas)}
       </Fact>
       <Fact
-        label="Under-replicated here"
+        label="Under-replicated"
         testId={`${name}-urp`}
-        hint="Partitions with a replica here that have a replica out of sync"
+        hint="Under-replicated partitions that have a replica on this broker"
       >
         <span className={node.urp > 0 ? "text-warn" : ""}>{formatInteger(node.urp)}</span>
       </Fact>
@@ -246,8 +246,8 @@ function Since({ since }: { since: number | null }) {
 function Heard({ node }: { node: number }) {
   const age = useNodeAge(node);
   return age === null ? (
-    <>not heard yet</>
+    <>not seen yet</>
   ) : (
-    <span className={age > 3_000 ? "font-medium text-bad" : ""}>heard {formatAge(age)} ago</span>
+    <span className={age > 3_000 ? "font-medium text-bad" : ""}>last seen {formatAge(age)} ago</span>
   );
 }

@@ -19,14 +19,14 @@ export const actionButtons: Record<ProcessAction, ActionButton> = {
     verb: "stop",
     label: "Stop",
     icon: CirclePower,
-    does: "SIGTERM: it hands its leaderships over, then ends.",
+    does: "SIGTERM: controlled shutdown. The node transfers partition leadership, then exits.",
     done: "is stopping",
   },
   kill: {
     verb: "kill",
     label: "Kill",
     icon: Skull,
-    does: "SIGKILL: the process is gone at once, as in a crash.",
+    does: "SIGKILL: the process exits immediately, as in a crash.",
     done: "was killed",
     danger: true,
   },
@@ -34,36 +34,36 @@ export const actionButtons: Record<ProcessAction, ActionButton> = {
     verb: "restart",
     label: "Restart",
     icon: RotateCcw,
-    does: "Starts it again; where it runs it is stopped in order first.",
-    done: "is starting again",
+    does: "Starts the process again. A running process gets a controlled shutdown first.",
+    done: "is restarting",
   },
   freeze: {
     verb: "freeze",
     label: "Freeze",
     icon: Snowflake,
-    does: "SIGSTOP: the process stands still and says nothing, connections stay open.",
+    does: "SIGSTOP: the process is suspended and stops responding. Its connections stay open.",
     done: "is frozen",
   },
   unfreeze: {
     verb: "unfreeze",
     label: "Unfreeze",
     icon: Play,
-    does: "SIGCONT: the process goes on where it stood.",
-    done: "runs again",
+    does: "SIGCONT: the suspended process resumes.",
+    done: "has resumed",
   },
   isolate: {
     verb: "isolate",
     label: "Isolate",
     icon: Unplug,
-    does: "Cuts it off from its peers; clients still reach it.",
-    done: "is cut off from its peers",
+    does: "Network partition: the node is disconnected from the other nodes. Clients can still reach it.",
+    done: "is isolated from the other nodes",
   },
   rejoin: {
     verb: "rejoin",
     label: "Rejoin",
     icon: Link2,
-    does: "Heals the cut: it reaches its peers again.",
-    done: "reaches its peers again",
+    does: "Ends the network partition: the node reconnects to the other nodes.",
+    done: "has rejoined the cluster",
   },
 };
 
@@ -88,14 +88,14 @@ export function whyNot(
   verb: ProcessAction,
   { state, processControl, mayControl }: { state: NodeState; processControl: boolean; mayControl: boolean },
 ): string | null {
-  if (!processControl) return "This gateway does not own the processes of this cluster, so it cannot act on them.";
+  if (!processControl) return "Process control is unavailable: this gateway does not manage the cluster's processes.";
   if (!mayControl)
-    return "Sign in to control brokers: you are a guest. The link printed at startup works once; POST /v1/tickets issues another.";
+    return "Sign in to control brokers. The link printed at startup works once; POST /v1/tickets issues another.";
   const gone = state === "down" || state === "stopped";
-  if (gone) return verb === "restart" ? null : "Its process does not run. Restart starts it again.";
-  if (state === "stopping" && verb !== "kill") return "It is stopping. Wait, or kill it.";
+  if (gone) return verb === "restart" ? null : "The process is not running. Use Restart to start it.";
+  if (state === "stopping" && verb !== "kill") return "The process is shutting down. Wait, or kill it.";
   if (state === "frozen" && (verb === "stop" || verb === "isolate"))
-    return "It is frozen and cannot obey. Unfreeze it first, or kill it.";
-  if (state === "isolated" && verb === "freeze") return "It is isolated. Rejoin it first.";
+    return "The process is frozen. Unfreeze it first, or kill it.";
+  if (state === "isolated" && verb === "freeze") return "The node is isolated. Use Rejoin first.";
   return null;
 }

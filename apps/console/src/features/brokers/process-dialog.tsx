@@ -50,11 +50,11 @@ export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () =
   const mustType = report.data?.confirm === true || report.isError;
   const typedWell = typed.trim() === String(node.id);
   const reason = report.isLoading
-    ? "The preflight is still being computed."
+    ? "The preflight check is still running."
     : mustType && !typedWell
       ? `Type ${node.id} to confirm.`
       : doIt.isPending
-        ? "It is being done."
+        ? "The request is in progress."
         : null;
 
   return (
@@ -70,7 +70,7 @@ export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () =
           {mustType && (
             <Field
               className="mr-auto flex min-w-0 flex-wrap items-center gap-x-2 gap-y-1"
-              label={`Writes or the quorum would be lost. Type ${node.id} to confirm:`}
+              label={`Writes would fail or the quorum would be lost. Type ${node.id} to confirm:`}
             >
               {(aria) => (
                 <input
@@ -103,24 +103,24 @@ export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () =
         {report.isLoading && (
           <p className="flex items-center gap-2 text-sm text-ink-2">
             <LoaderCircle aria-hidden size={16} className="motion-safe:animate-spin" />
-            Looking at what it would move.
+            Checking the impact.
           </p>
         )}
         {report.isError && (
           <div role="alert" className="rounded-md bg-bad-soft px-3 py-2 text-sm" data-testid="preflight-error">
-            <p className="font-medium text-bad">The preflight failed: {explain(report.error).title}</p>
+            <p className="font-medium text-bad">The preflight check failed: {explain(report.error).title}</p>
             <p className="mt-0.5 text-ink">{explain(report.error).text}</p>
           </div>
         )}
         {report.data && <Preflight report={report.data} />}
         {returns && (
           <p className="rounded-md bg-good-soft px-3 py-2.5 text-sm" data-testid="preflight-returns">
-            It starts again, registers, catches up with its leaders and joins its in-sync sets. Nothing moves away.
+            The node starts, registers, catches up with the leaders and rejoins the ISRs. No partitions move.
           </p>
         )}
         <CommandLine
           command={curl({ method: "POST", path: processPath(node, verb), token: true })}
-          label="The same from a shell; T holds the start-up token"
+          label="Equivalent command (T is the token printed at startup)"
         />
       </div>
     </Dialog>
@@ -166,19 +166,19 @@ function Preflight({ report }: { report: PreflightReport }) {
       </div>
       <dl className="grid grid-cols-2 gap-3 sm:grid-cols-4">
         <Count
-          label="Leaders that move"
+          label="Leader changes"
           testId="preflight-moves"
           value={report.moves.filter((move) => move.to >= 0).length}
         />
         <Count label="Left without a leader" testId="preflight-leaderless" value={report.leaderless.length} bad />
         <Count
-          label={quorum.lost ? "Writes that would time out" : "Would refuse acks=all"}
+          label={quorum.lost ? "Writes that would time out" : "Would reject acks=all"}
           testId="preflight-below-min-isr"
           value={report.below_min_isr.length}
           bad
         />
         <div>
-          <dt className="text-xs text-ink-3">Controllers left</dt>
+          <dt className="text-xs text-ink-3">Remaining controllers</dt>
           <dd className="mt-0.5">
             <Status tone={quorum.lost ? "bad" : "good"} testId="preflight-quorum">
               {`${quorum.alive_after} of ${quorum.voters.length}, ${quorum.majority} needed`}
@@ -191,8 +191,8 @@ function Preflight({ report }: { report: PreflightReport }) {
           className="rounded-md border border-line px-3 py-2 text-sm text-ink-2"
           data-testid="preflight-saved-by-controllers"
         >
-          <code className="mono text-ink">--controllers 3</code> would have saved the quorum: controllers then run in
-          processes of their own, and brokers can die without it.
+          <code className="mono text-ink">--controllers 3</code> would keep the quorum: controllers then run in
+          dedicated processes, so broker failures do not affect it.
         </p>
       )}
       <MovesTable moves={report.moves} below={report.below_min_isr} />

@@ -4,13 +4,13 @@ import { longestOf, type WriteLanes, writeLanes, type WriteSpan } from "./write-
 
 /** Waiting is fainter than work, in the colour of what is waited for. */
 const looks: Record<WriteSpan["part"], { readonly words: string; readonly colour: string }> = {
-  queue: { words: "waiting for this broker's processor", colour: "bg-g-muted" },
-  leader_commit_wait: { words: "waiting for this broker's disk", colour: "bg-g-purple/45" },
-  leader_commit: { words: "this broker's disk", colour: "bg-g-purple" },
-  leader_commit_told: { words: "from the disk back to the broker", colour: "bg-g-purple/45" },
-  fetch_wait: { words: "waiting for a follower to fetch it", colour: "bg-g-orange/45" },
-  replication: { words: "until a follower has it on its disk", colour: "bg-g-orange" },
-  answer: { words: "sending the answer", colour: "bg-g-muted" },
+  queue: { words: "request queue", colour: "bg-g-muted" },
+  leader_commit_wait: { words: "waiting for the leader's disk", colour: "bg-g-purple/45" },
+  leader_commit: { words: "leader disk write", colour: "bg-g-purple" },
+  leader_commit_told: { words: "disk write notification", colour: "bg-g-purple/45" },
+  fetch_wait: { words: "waiting for a follower fetch", colour: "bg-g-orange/45" },
+  replication: { words: "replication to a follower's disk", colour: "bg-g-orange" },
+  answer: { words: "sending the response", colour: "bg-g-muted" },
 };
 
 /** Where the writes that a broker leads spend their time: the mean of the last ten seconds, drawn as two lanes. It keeps its room while nobody writes. */
@@ -21,7 +21,7 @@ export function WritePath({ node, name }: { node: NodeFields; name: string }) {
   return (
     <div className="mt-3 border-t border-line pt-2.5 text-xs" data-testid={`${name}-write`}>
       <p className="flex min-h-5 flex-wrap items-baseline gap-x-2 text-ink-3">
-        {lanes === null ? "No write in the last ten seconds" : <InWords lanes={lanes} />}
+        {lanes === null ? "No writes in the last 10 seconds" : <InWords lanes={lanes} />}
       </p>
       <div className="mt-1.5 grid grid-cols-[auto_minmax(0,1fr)] items-center gap-x-2 gap-y-1 text-ink-3">
         <Lane label="Leader" spans={lanes?.leader ?? []} endMs={lanes?.endMs ?? 0} />
@@ -36,10 +36,10 @@ function InWords({ lanes }: { lanes: WriteLanes }) {
   return (
     <>
       <span>
-        A write takes <span className="text-sm font-medium text-ink num">{inMs(lanes.totalMs)}</span>
+        Mean write latency <span className="text-sm font-medium text-ink num">{inMs(lanes.totalMs)}</span>
       </span>
-      <span>{`longest part: ${looks[longest.part].words}, ${inMs(longest.ms)}`}</span>
-      <span className="ml-auto">faint: waiting</span>
+      <span>{`longest stage: ${looks[longest.part].words}, ${inMs(longest.ms)}`}</span>
+      <span className="ml-auto">light bars: waiting</span>
     </>
   );
 }
@@ -51,7 +51,7 @@ function Lane({ label, spans, endMs }: { label: string; spans: readonly WriteSpa
       <span>{label}</span>
       <span
         role="img"
-        aria-label={`${label}: ${spans.map((span) => titleOf(span)).join("; ") || "nothing"}`}
+        aria-label={`${label}: ${spans.map((span) => titleOf(span)).join("; ") || "no data"}`}
         className="relative block h-2.5 overflow-hidden rounded-sm bg-hover"
       >
         {spans.map((span) => (

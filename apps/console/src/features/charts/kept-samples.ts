@@ -1,4 +1,4 @@
-/** Figures that the gateway keeps, as samples that a chart can draw: where a step is missing there is a hole, not a line. */
+/** Converts the gateway's stored metrics to chart samples. A missing step becomes a gap in the line. */
 import type { HistoryStep, LiveEvent } from "@vitrine/api";
 import { topicOf } from "@vitrine/api";
 import type { ChartMark, Sample } from "../../ui/time-chart.tsx";

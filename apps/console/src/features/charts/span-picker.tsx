@@ -29,7 +29,7 @@ export function SpanPicker({ minutes }: { minutes: number | null }) {
   ];
   return (
     <fieldset className="flex w-fit gap-px rounded-md border border-line-strong bg-raised p-0.5">
-      <legend className="sr-only">Charts reach back</legend>
+      <legend className="sr-only">Time range</legend>
       {choices.map(([value, label]) => (
         <label
           key={value}

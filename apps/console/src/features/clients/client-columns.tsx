@@ -10,14 +10,14 @@ export const clientTestId = (id: string): string => `client-${id.replace("/", "-
 
 /** The name of a program and its version; what an older client does not say is said so. */
 export function softwareText({ software, software_version: version }: ClientFields): string {
-  return software === null ? "does not say" : version === null ? software : `${software} ${version}`;
+  return software === null ? "not reported" : version === null ? software : `${software} ${version}`;
 }
 
 /** The table of connections. At the narrowest a connection is its client id and whether it is refused. */
 export const clientTableColumns: readonly Column<ClientFields>[] = [
   {
     id: "client",
-    header: "Client id",
+    header: "Client ID",
     min: 100,
     grow: 1,
     sortable: true,
@@ -34,7 +34,7 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     grow: 1,
     priority: 1,
     sortable: true,
-    hint: "As the client told with ApiVersions (KIP-511)",
+    hint: "Reported by the client in ApiVersions (KIP-511)",
     cell: (client) => (
       <span
         title={softwareText(client)}
@@ -88,7 +88,7 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     align: "end",
     priority: 6,
     sortable: true,
-    hint: "Bytes per second that the broker receives from it",
+    hint: "Bytes per second received from the client",
     cell: (client) => formatByteRate(client.in_bytes),
   },
   {
@@ -98,7 +98,7 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     align: "end",
     priority: 6,
     sortable: true,
-    hint: "Bytes per second that the broker sends to it",
+    hint: "Bytes per second sent to the client",
     cell: (client) => formatByteRate(client.out_bytes),
   },
   {
@@ -118,10 +118,10 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
   },
   {
     id: "refusal",
-    header: "Refused",
+    header: "Rejected",
     min: 84,
     sortable: true,
-    hint: "Why its last request or connection was refused",
+    hint: "Why the client's last request or connection was rejected",
     cell: (client) =>
       client.refusal === null ? (
         <span className="text-ink-3">no</span>

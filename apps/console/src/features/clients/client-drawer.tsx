@@ -22,11 +22,11 @@ export function ClientDrawer({ wanted, onClose }: { wanted: string | null; onClo
       open
       onClose={onClose}
       testId="client-drawer"
-      title={client === null ? "This connection is gone" : client.client_id || "A client without an id"}
+      title={client === null ? "Connection closed" : client.client_id || "(no client ID)"}
     >
       {client === null ? (
         <p className="text-sm text-ink-2">
-          It was closed, or its broker is not heard. A client that connects again gets a connection of its own.
+          The connection was closed, or its broker is unreachable. A client that reconnects appears as a new connection.
         </p>
       ) : (
         <ClientFacts client={client} />
@@ -40,7 +40,7 @@ function ClientFacts({ client }: { client: ClientFields }) {
   const id = useClusterId();
   const now = serverNow();
   const facts: readonly (readonly [label: string, value: ReactNode])[] = [
-    ["Client id", client.client_id === "" ? "none" : client.client_id],
+    ["Client ID", client.client_id === "" ? "none" : client.client_id],
     ["Software", softwareText(client)],
     ["Address", client.remote],
     [
@@ -65,7 +65,7 @@ function ClientFacts({ client }: { client: ClientFields }) {
     <>
       {client.refusal !== null && (
         <p className="mb-4 rounded-md bg-bad-soft px-3 py-2.5 text-sm" data-testid="client-drawer-refusal">
-          <span className="font-medium text-bad">Refused: </span>
+          <span className="font-medium text-bad">Rejected: </span>
           {client.refusal}
         </p>
       )}

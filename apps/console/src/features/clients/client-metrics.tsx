@@ -32,18 +32,18 @@ export function ClientMetrics({ client }: { client: ClientFields }) {
   const others = told.filter(({ words }) => !words.isStandard);
   return (
     <section className="mt-6" data-testid="client-metrics">
-      <h3 className="text-sm font-medium">What it measures itself</h3>
+      <h3 className="text-sm font-medium">Client metrics</h3>
       {told.length === 0 ? (
         <HowToAsk />
       ) : (
         <p className="mt-1 text-sm text-ink-3">
-          Told {formatAge(Math.max(0, serverNow() - told[0]!.metric.pushed))} ago.
+          Reported {formatAge(Math.max(0, serverNow() - told[0]!.metric.pushed))} ago.
         </p>
       )}
       <MetricList told={told.filter(({ words }) => words.isStandard)} />
       {others.length > 0 && (
         <details className="mt-2">
-          <summary className="cursor-pointer py-1 text-sm text-ink-2">{plural(others.length, "more number")}</summary>
+          <summary className="cursor-pointer py-1 text-sm text-ink-2">{plural(others.length, "more metric")}</summary>
           <MetricList told={others} />
         </details>
       )}
@@ -75,11 +75,11 @@ function HowToAsk() {
   return (
     <>
       <p className="mt-1 mb-2 text-sm text-ink-2">
-        Nothing was told yet. Kafka&rsquo;s Java client and librdkafka tell their own numbers to a cluster that asks;
-        those that run already hear the question within five minutes.
+        No metrics reported yet. The Java client and librdkafka push their metrics once the cluster has a metrics
+        subscription (KIP-714). Running clients pick up a new subscription within five minutes.
       </p>
       <CommandLine
-        label="Ask all clients"
+        label="Subscribe to the metrics of all clients"
         command={`kafka-client-metrics.sh --bootstrap-server ${servers} --alter --name all --metrics '*' --interval 10000`}
         testId="client-metrics-ask"
       />

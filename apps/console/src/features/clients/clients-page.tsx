@@ -60,14 +60,14 @@ export function ClientsPage() {
         />
         <FilterSelect
           label="Broker"
-          all="Every broker"
+          all="All brokers"
           options={nodes.toSorted((a, b) => Number(a) - Number(b)).map((node) => [node, `Broker ${node}`])}
           value={broker === null ? "" : String(broker)}
           onChange={(node) => change({ broker: node })}
           testId="client-filter-broker"
         />
         <FilterSwitch
-          label="Only refused"
+          label="Rejected only"
           value={refused}
           onChange={(only) => change({ refused: only ? "1" : undefined })}
           testId="client-filter-refused"
@@ -77,17 +77,11 @@ export function ClientsPage() {
         {ids.length === 0 ? (
           <EmptyState
             icon={Cable}
-            title={
-              !ready
-                ? "Waiting for the brokers"
-                : total === 0
-                  ? "No client is connected"
-                  : "No client passes this filter"
-            }
+            title={!ready ? "Loading clients" : total === 0 ? "No clients connected" : "No clients match this filter"}
             command={`kafka-topics.sh --bootstrap-server ${servers} --list`}
           >
             {ready && total === 0
-              ? "Programs that speak Kafka's protocol appear here as soon as they connect; requests over HTTP do not count."
+              ? "Kafka clients appear here as soon as they connect. HTTP requests are not listed."
               : undefined}
           </EmptyState>
         ) : (
@@ -130,11 +124,11 @@ function Refusals() {
   );
   if (refused.length === 0) return null;
   return (
-    <Panel title="Refused" aside={plural(refused.length, "connection")} testId="client-refusals" flush>
+    <Panel title="Rejected" aside={plural(refused.length, "connection")} testId="client-refusals" flush>
       <ul className="divide-y divide-line">
         {refused.slice(0, refusalsShown).map((client) => (
           <li key={client.id} className="px-4 py-2 text-sm">
-            <span className="font-medium">{client.client_id === "" ? "A client without an id" : client.client_id}</span>
+            <span className="font-medium">{client.client_id === "" ? "(no client ID)" : client.client_id}</span>
             <span className="text-ink-2">{` (${softwareText(client)}) from ${client.remote} at broker ${client.broker}: `}</span>
             <span className="break-words">{client.refusal}</span>
           </li>

@@ -32,7 +32,7 @@ test("of several clients with one id a connection shows the one that told by it,
 
 test("the standard metrics are said in words, whichever client tells them; others keep their name", () => {
   expect(metricLabel("org.apache.kafka.producer.node.request.latency.avg")).toEqual({
-    text: "Time until a broker answers, on average",
+    text: "Request latency, average",
     isTime: true,
     isStandard: true,
   });

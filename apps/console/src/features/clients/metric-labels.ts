@@ -1,22 +1,22 @@
-/** What the metrics of Kafka's clients say, in plain words (the standard ones of KIP-714; others by their own name). */
+/** Display names of the standard client metrics of KIP-714. Other metrics keep their own names. */
 
 const words: readonly (readonly [part: string, words: string])[] = [
-  ["node.request.latency", "Time until a broker answers"],
-  ["connection.creation", "Connections made"],
-  ["produce.throttle.time", "Wait that a quota asked for"],
-  ["record.queue.time", "Time that records wait to be sent"],
-  ["poll.idle.ratio", "Share of time spent waiting for the next poll"],
-  ["coordinator.commit.latency", "Time that a commit takes"],
-  ["coordinator.assigned.partitions", "Partitions it has in its group"],
-  ["coordinator.rebalance.latency", "Time that a rebalance takes"],
-  ["fetch.manager.fetch.latency", "Time that a fetch takes"],
+  ["node.request.latency", "Request latency"],
+  ["connection.creation", "Connections created"],
+  ["produce.throttle.time", "Produce throttle time"],
+  ["record.queue.time", "Record queue time"],
+  ["poll.idle.ratio", "Poll idle ratio"],
+  ["coordinator.commit.latency", "Commit latency"],
+  ["coordinator.assigned.partitions", "Assigned partitions"],
+  ["coordinator.rebalance.latency", "Rebalance latency"],
+  ["fetch.manager.fetch.latency", "Fetch latency"],
 ];
 
 const endings: readonly (readonly [ending: string, words: string])[] = [
-  [".avg", "on average"],
-  [".max", "at most"],
+  [".avg", "average"],
+  [".max", "maximum"],
   [".rate", "per second"],
-  [".total", "in all"],
+  [".total", "total"],
 ];
 
 export interface MetricLabel {

@@ -12,11 +12,19 @@ const words: Readonly<Record<Act, { readonly verb: string; readonly done: string
   pause: {
     verb: "Pause",
     done: "is paused",
-    what: "Its tasks keep what they have open, and do nothing until they are resumed.",
+    what: "The tasks stop processing until they are resumed. They keep their connections and files open.",
   },
-  resume: { verb: "Resume", done: "goes on", what: "Its tasks go on where they were." },
-  stop: { verb: "Stop", done: "is stopped", what: "Its tasks end. While it is stopped, its offsets can be changed." },
-  restart: { verb: "Restart", done: "begins anew", what: "It and its tasks end and begin again, where they were." },
+  resume: { verb: "Resume", done: "has resumed", what: "The tasks resume from their current positions." },
+  stop: {
+    verb: "Stop",
+    done: "is stopped",
+    what: "Shuts down the tasks. The offsets of a stopped connector can be changed.",
+  },
+  restart: {
+    verb: "Restart",
+    done: "is restarting",
+    what: "Restarts the connector and its tasks from their last committed offsets.",
+  },
 };
 
 /** Says of the connector and each task what is and what will be, before anything is done. */
@@ -49,7 +57,7 @@ export function ActDialog({ act, row, onClose }: { act: Act; row: ConnectorRow; 
           <Button onClick={onClose}>Cancel</Button>
           <Button
             tone="primary"
-            disabledReason={carryOut.isPending ? "It is under way." : null}
+            disabledReason={carryOut.isPending ? "The request is in progress." : null}
             onClick={() => carryOut.mutate()}
             data-testid="connector-act-confirm"
           >
@@ -67,7 +75,7 @@ export function ActDialog({ act, row, onClose }: { act: Act; row: ConnectorRow; 
               <ConnectorState state={state} />
               <ArrowRight aria-label="then" size={14} className="text-ink-3" />
               {after === null ? (
-                <span className="text-ink-3">as it is</span>
+                <span className="text-ink-3">unchanged</span>
               ) : (
                 <AfterState act={act} label={label} after={after} />
               )}
@@ -90,6 +98,6 @@ function AfterState({
   label: string;
   after: Parameters<typeof ConnectorState>[0]["state"];
 }) {
-  if (act === "stop" && label !== "Connector") return <span className="text-ink-2">ends</span>;
+  if (act === "stop" && label !== "Connector") return <span className="text-ink-2">shut down</span>;
   return <ConnectorState state={after} />;
 }

@@ -36,7 +36,7 @@ export function ConnectorDrawer({
       open
       onClose={onClose}
       title={row.name}
-      description={`${row.className.split(".").at(-1)}, ${plural(row.tasks, "task")}, ${formatInteger(row.written)} records since it began`}
+      description={`${row.className.split(".").at(-1)}, ${plural(row.tasks, "task")}, ${formatInteger(row.written)} records since start`}
       testId="connector-drawer"
     >
       <div className="flex flex-col gap-5">
@@ -74,7 +74,7 @@ export function ConnectorDrawer({
             act
             icon={<Square aria-hidden size={14} />}
             onClick={() => setAct("stop")}
-            disabledReason={aim === "STOPPED" ? "It is stopped." : null}
+            disabledReason={aim === "STOPPED" ? "The connector is already stopped." : null}
             data-testid="connector-stop"
           >
             Stop
@@ -109,12 +109,12 @@ function Tasks({ row: { name, type, connector } }: { row: ConnectorRow }) {
         Tasks
       </h3>
       {trouble !== null && <p className="text-sm text-bad">{trouble}</p>}
-      {tasks.length === 0 && <p className="text-sm text-ink-2">None: nothing is done for it now.</p>}
+      {tasks.length === 0 && <p className="text-sm text-ink-2">No tasks are running.</p>}
       <ul className="flex flex-col divide-y divide-line">
         {tasks.map((task) => {
           const progress = connector.progress.find((one) => one.task === task.id);
           const error = firstLine(task.trace) ?? progress?.last_error;
-          const lag = typeof progress?.lag === "number" ? `, ${formatInteger(progress.lag)} to go` : "";
+          const lag = typeof progress?.lag === "number" ? `, lag ${formatInteger(progress.lag)}` : "";
           return (
             <li key={task.id} className="flex flex-col gap-1 py-2 text-sm" data-testid={`connector-task-${task.id}`}>
               <div className="flex flex-wrap items-center gap-x-3">
@@ -146,7 +146,7 @@ function GroupLink({ group }: { group: string }) {
   const id = useClusterId();
   return (
     <p className="text-sm text-ink-2">
-      Its offsets and lag:{" "}
+      Offsets and consumer lag:{" "}
       <Link to="/c/$id/groups/$group" params={{ id, group }} className="link" data-testid="connector-group">
         group {group}
       </Link>
@@ -158,7 +158,7 @@ function Settings({ config }: { config: Readonly<Record<string, string>> }) {
   return (
     <section aria-labelledby="connector-settings" className="flex flex-col gap-2">
       <h3 id="connector-settings" className="text-sm font-semibold">
-        Settings
+        Configuration
       </h3>
       <dl className="grid grid-cols-[minmax(0,2fr)_minmax(0,3fr)] gap-x-4 gap-y-1 text-sm">
         {Object.entries(config)
@@ -180,7 +180,7 @@ function RemoveDialog({ name, onClose, onDone }: { name: string; onClose: () => 
   const remove = useAct({
     refresh: connectorsKey,
     act: () => askConnect("DELETE", pathOf(name)),
-    done: () => `${name} is deleted`,
+    done: () => `Deleted ${name}`,
     onDone,
   });
   return (
@@ -188,7 +188,7 @@ function RemoveDialog({ name, onClose, onDone }: { name: string; onClose: () => 
       name={name}
       noun="connector"
       title={`Delete ${name}?`}
-      description="Its tasks end. What it has written stays; how far it has come is kept, should another of the name be created."
+      description="Shuts down the tasks. Written data is not deleted. A new connector with the same name resumes from the stored offsets."
       confirm="Delete connector"
       act={{ isPending: remove.isPending, mutate: () => remove.mutate() }}
       command={connectLine("DELETE", pathOf(name))}

@@ -65,19 +65,19 @@ export function ConnectorForm({
   const save = useAct({
     refresh: connectorsKey,
     act: () => askConnect("PUT", `${pathOf(name)}/config`, given),
-    done: () => (before === null ? `${name} is created` : `${name} has new settings`),
+    done: () => (before === null ? `Created ${name}` : `Updated ${name}`),
     onDone: () => onDone(name),
   });
   const faults = validation.data?.error_count ?? 0;
   const reason =
     name === ""
-      ? "It needs a name."
+      ? "Enter a name."
       : className === ""
-        ? "Choose what kind it is."
+        ? "Select a connector class."
         : faults > 0
-          ? "Some settings are not right yet."
+          ? "Fix the invalid settings first."
           : save.isPending
-            ? "It is under way."
+            ? "The request is in progress."
             : null;
   const set = (setting: string, value: string) => setValues(changed(values, setting, value));
   return (
@@ -85,7 +85,7 @@ export function ConnectorForm({
       open
       onClose={onClose}
       width="wide"
-      title={before === null ? "New connector" : `Settings of ${before.name}`}
+      title={before === null ? "Create connector" : `Edit ${before.name}`}
       testId="connector-form"
       footer={
         <>
@@ -126,7 +126,7 @@ export function ConnectorForm({
               />
             )}
           </Field>
-          <Field label="Kind">
+          <Field label="Connector class">
             {(aria) => (
               <select
                 {...aria}
@@ -135,12 +135,12 @@ export function ConnectorForm({
                 onChange={(event) => set("connector.class", event.target.value)}
                 data-testid="connector-class"
               >
-                <option value="">Choose</option>
+                <option value="">Select</option>
                 {className !== "" && plugins.data?.some((plugin) => plugin.class === className) !== true && (
                   <option value={className}>{className}</option>
                 )}
                 {["source", "sink"].map((type) => (
-                  <optgroup key={type} label={type === "source" ? "Into topics" : "Out of topics"}>
+                  <optgroup key={type} label={type === "source" ? "Source connectors" : "Sink connectors"}>
                     {plugins.data
                       ?.filter((plugin) => plugin.type === type)
                       .map((plugin) => (
@@ -171,7 +171,7 @@ export function ConnectorForm({
             onClick={() => setShowsAll(!showsAll)}
             data-testid="connector-all-settings"
           >
-            {showsAll ? "Only the usual settings" : `All ${settings.length} settings`}
+            {showsAll ? "Show main settings only" : `Show all ${settings.length} settings`}
           </Button>
         )}
         {className !== "" && (
@@ -200,7 +200,7 @@ function SettingField({
   // What is missing is said once something was typed: an empty form is no list of errors.
   const error = typed === "" && definition.required ? null : (value.errors[0] ?? null);
   const testId = `connector-setting-${definition.name}`;
-  const label = definition.required ? `${definition.display_name} (needed)` : definition.display_name;
+  const label = definition.required ? `${definition.display_name} (required)` : definition.display_name;
   return (
     <Field label={label} help={definition.documentation} error={error}>
       {(aria) =>
@@ -212,7 +212,7 @@ function SettingField({
             onChange={(event) => onChange(event.target.value)}
             data-testid={testId}
           >
-            <option value="">{definition.default_value ?? "Choose"}</option>
+            <option value="">{definition.default_value ?? "Select"}</option>
             {value.recommended_values
               .filter((word) => word !== definition.default_value)
               .map((word) => (

@@ -70,7 +70,7 @@ export const stateLabels: Readonly<Record<UnitState, readonly [word: string, ton
   PAUSED: ["Paused", "note"],
   STOPPED: ["Stopped", "quiet"],
   FAILED: ["Failed", "bad"],
-  UNASSIGNED: ["Waits for a worker", "warn"],
+  UNASSIGNED: ["Unassigned", "warn"],
   RESTARTING: ["Restarting", "warn"],
 };
 

@@ -36,10 +36,10 @@ export function ConnectorsPage() {
           tone="primary"
           icon={<Plus aria-hidden size={15} />}
           onClick={() => setEdited("new")}
-          disabledReason={rows === undefined ? "Kafka Connect has not answered yet." : null}
+          disabledReason={rows === undefined ? "Kafka Connect has not responded yet." : null}
           data-testid="create-connector"
         >
-          New connector
+          Create connector
         </Button>
       }
     >
@@ -53,7 +53,7 @@ export function ConnectorsPage() {
           >
             {connectors.isError
               ? explain(connectors.error).text
-              : "A source brings records from files, databases and other systems into topics; a sink takes them out again."}
+              : "Source connectors import records from files, databases and other systems. Sink connectors export them."}
           </EmptyState>
         ) : (
           <DataTable
@@ -86,8 +86,8 @@ export function ConnectorsPage() {
 }
 
 function titleOf({ isError, isPending }: { isError: boolean; isPending: boolean }): string {
-  if (isError) return "Kafka Connect does not answer";
-  return isPending ? "Kafka Connect is starting" : "There is no connector yet";
+  if (isError) return "Kafka Connect is not responding";
+  return isPending ? "Kafka Connect is starting" : "No connectors yet";
 }
 
 function example(): string {
@@ -96,7 +96,7 @@ function example(): string {
 }
 
 function summary(rows: ReadonlyMap<string, ConnectorRow> | undefined): string {
-  if (rows === undefined) return "Asking Kafka Connect";
+  if (rows === undefined) return "Loading connectors";
   const all = [...rows.values()];
   const failed = all.filter(({ state }) => state === "FAILED").length;
   return `${plural(all.length, "connector")}${failed === 0 ? "" : `, ${failed} failed`}`;
@@ -136,7 +136,7 @@ const columns: readonly Column<ConnectorRow>[] = [
     min: 72,
     align: "end",
     priority: 3,
-    hint: "Records of its topics that a sink has not read yet",
+    hint: "Records that the sink connector has not consumed yet",
     cell: ({ lag }) => <span className="num">{formatInteger(lag)}</span>,
   },
   {
@@ -150,7 +150,7 @@ const columns: readonly Column<ConnectorRow>[] = [
   },
   {
     id: "class",
-    header: "Connector",
+    header: "Class",
     min: 150,
     grow: 0.6,
     priority: 5,
@@ -158,7 +158,7 @@ const columns: readonly Column<ConnectorRow>[] = [
   },
   {
     id: "error",
-    header: "Last trouble",
+    header: "Last error",
     min: 160,
     grow: 2,
     priority: 6,

@@ -25,7 +25,7 @@ export function DeadLetters({ topic }: { topic: string }) {
     <section aria-labelledby="dead-letters" className="flex flex-col gap-2" data-testid="dead-letters">
       <div className="flex flex-wrap items-center gap-x-3 gap-y-1">
         <h3 id="dead-letters" className="text-sm font-semibold">
-          What it could not write
+          Dead letter queue
         </h3>
         <span className="text-xs text-ink-3">{topic}</span>
         {open.length > 1 && (
@@ -37,7 +37,7 @@ export function DeadLetters({ topic }: { topic: string }) {
       {/* The topic comes with the first record that is skipped. */}
       {rows.length === 0 && (
         <p className="text-sm text-ink-2">
-          {letters.isPending ? "Reading." : isUnknown(letters.error) ? "Nothing so far." : explain(letters.error).text}
+          {letters.isPending ? "Loading." : isUnknown(letters.error) ? "No records." : explain(letters.error).text}
         </p>
       )}
       <ul className="flex flex-col divide-y divide-line">
@@ -45,7 +45,7 @@ export function DeadLetters({ topic }: { topic: string }) {
           <li key={placeOf(letter)} className="flex items-start gap-3 py-2 text-sm" data-testid="dead-letter">
             <div className="min-w-0 flex-1">
               <p className="break-words text-ink" data-testid="dead-letter-reason">
-                {letter.reason ?? "It does not say why: errors.deadletterqueue.context.headers.enable is false."}
+                {letter.reason ?? "No error details: errors.deadletterqueue.context.headers.enable is false."}
               </p>
               <p className="mono truncate text-xs text-ink-3" title={letter.value}>
                 {letter.from !== null && `${letter.from.topic}-${letter.from.partition}@${letter.from.offset} `}
@@ -53,7 +53,7 @@ export function DeadLetters({ topic }: { topic: string }) {
               </p>
             </div>
             {sent.has(placeOf(letter)) ? (
-              <span className="text-xs text-ink-3">sent</span>
+              <span className="text-xs text-ink-3">resent</span>
             ) : (
               <SendAgain letters={[letter]} onSent={remember} />
             )}
@@ -74,20 +74,20 @@ function SendAgain({
   const isOne = letters.length === 1;
   const send = useAct({
     act: () => sendAll(letters),
-    done: () => `${plural(letters.length, "record")} sent again`,
+    done: () => `${plural(letters.length, "record")} resent`,
     onDone: () => onSent(letters),
   });
-  const unknownTopic = letters[0]?.from === null ? "It does not say which topic it is from." : null;
+  const unknownTopic = letters[0]?.from === null ? "The record has no header that names its original topic." : null;
   return (
     <Button
       act
       size="small"
       icon={<Send aria-hidden size={13} />}
-      disabledReason={unknownTopic ?? (send.isPending ? "It is under way." : null)}
+      disabledReason={unknownTopic ?? (send.isPending ? "The request is in progress." : null)}
       onClick={() => send.mutate()}
       data-testid={isOne ? "dead-letter-send" : "dead-letters-send"}
     >
-      {isOne ? "Send again" : `Send ${letters.length} again`}
+      {isOne ? "Resend" : `Resend ${letters.length}`}
     </Button>
   );
 }
@@ -101,7 +101,7 @@ async function sendAll(letters: readonly DeadLetter[]): Promise<void> {
     await sendEnvelopes(envelopesOf(group, signal), target, (sent) => void sums.push(sent), signal);
     const last = sums.at(-1);
     if (last !== undefined && last.refused > 0)
-      throw new Error(`${plural(last.refused, "record")} refused: ${last.reason}`);
+      throw new Error(`${plural(last.refused, "record")} rejected: ${last.reason}`);
   }
 }
 

@@ -24,9 +24,9 @@ export function EventDrawer({
   if (wanted === null) return null;
   if (event === null)
     return (
-      <Drawer open onClose={onClose} title="This event is not held any more">
+      <Drawer open onClose={onClose} title="This event is no longer loaded">
         <p className="text-sm text-ink-2">
-          The console keeps the last 5,000 events. The log of the cluster reaches further back:
+          The console holds the last 5,000 events. The cluster's event stream goes back further:
         </p>
         <div className="mt-3">
           <CommandLine
@@ -63,7 +63,7 @@ export function EventDrawer({
                 className="link"
                 data-testid="event-moment"
               >
-                As it was right after
+                View the cluster just after this event
               </Link>
             </dd>
           </>
@@ -71,7 +71,7 @@ export function EventDrawer({
         <dt className="text-ink-3">Cursor</dt>
         <dd className="flex items-center gap-1">
           <code className="mono break-all">{event.next}</code>
-          <CopyButton text={event.next} label="Copy the cursor" />
+          <CopyButton text={event.next} label="Copy cursor" />
         </dd>
         {topic !== null && (
           <>
@@ -100,7 +100,7 @@ export function EventDrawer({
       </pre>
       <div className="mt-4 flex items-center gap-2 text-sm">
         <span className="text-ink-2">Link to this event</span>
-        <CopyButton text={location.href} label="Copy the link" />
+        <CopyButton text={location.href} label="Copy link" />
       </div>
     </Drawer>
   );

@@ -60,7 +60,7 @@ export function toneOf(e: LiveEvent): EventTone {
 /** The word of a type. */
 export const typeLabels: Record<LiveEventType, string> = {
   leader: "Leader",
-  isr: "In-sync set",
+  isr: "ISR",
   broker: "Broker",
   controller: "Controller",
   config: "Config",

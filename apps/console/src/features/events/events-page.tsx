@@ -66,10 +66,7 @@ export function EventsPage() {
           {plural(found.length, "event")}
           {found.length === events.length ? "" : ` of ${events.length}`}, newest first
           {fresh > 0 && (
-            <span
-              title="The list stands still while you point at it, read in it or have scrolled down."
-              data-testid="event-new"
-            >
+            <span title="The list pauses while you hover over it, focus it or scroll down." data-testid="event-new">
               , {formatInteger(fresh)} new
             </span>
           )}
@@ -92,7 +89,7 @@ export function EventsPage() {
         />
         <FilterSelect
           label="Type"
-          all="Every type"
+          all="All types"
           options={LIVE_EVENT_TYPES.map((known) => [known, typeLabels[known]])}
           value={type ?? ""}
           onChange={(known) => change({ type: known })}
@@ -100,7 +97,7 @@ export function EventsPage() {
         />
         <FilterSelect
           label="Node"
-          all="Every node"
+          all="All nodes"
           options={brokers.map((broker) => [broker, `Node ${broker}`])}
           value={node === null ? "" : String(node)}
           onChange={(broker) => change({ node: broker })}
@@ -125,15 +122,15 @@ export function EventsPage() {
         {keys.length === 0 ? (
           <EmptyState
             icon={Activity}
-            title={events.length === 0 ? "No events recorded yet" : "No event passes this filter"}
+            title={events.length === 0 ? "No events recorded yet" : "No events match this filter"}
             command={curl({ method: "GET", path: "/cluster/events", headers: { Accept: "text/event-stream" } }).replace(
               "curl",
               "curl -N",
             )}
           >
             {events.length === 0
-              ? "Elections, in-sync sets, brokers, controllers and settings appear here as they change. The same stream as text:"
-              : "The stream is also there as text:"}
+              ? "Leader elections and changes to ISRs, brokers, controllers and configs appear here."
+              : "Change or clear the filter to see more events."}
           </EmptyState>
         ) : (
           <div
@@ -223,7 +220,7 @@ const columns: readonly Column<EventRow>[] = [
   },
   {
     id: "what",
-    header: "What happened",
+    header: "Event",
     min: 150,
     preferred: 560,
     grow: 1,
@@ -231,7 +228,7 @@ const columns: readonly Column<EventRow>[] = [
       many === undefined ? (
         <span title={describeEvent(e)}>{describeEvent(e)}</span>
       ) : (
-        <span className="font-medium" title="Press to see each of them.">
+        <span className="font-medium" title="Click to expand or collapse.">
           <ChevronsUpDown aria-hidden size={13} className="mr-1 inline-block text-ink-3" />
           {many.text}
         </span>

@@ -44,16 +44,16 @@ function textOf(events: readonly ViewEvent[]): string {
   const took = tookMs > 0 ? ` within ${tookMs < 1_000 ? `${tookMs} ms` : `${(tookMs / 1_000).toFixed(1)} s`}` : "";
   const partitions = plural(events.length, "partition");
   if (e.type === "leader") {
-    if (e.leader < 0) return `${partitions} lost their leader, broker ${e.from}, and have no other${took}`;
+    if (e.leader < 0) return `${partitions} went offline after losing their leader, broker ${e.from}${took}`;
     const to = [...new Set(events.map((event) => (event.e.type === "leader" ? event.e.leader : -1)))].sort(
       (a, b) => a - b,
     );
     const before = e.from < 0 ? "got a leader" : `moved from broker ${e.from}`;
-    return `${partitions} ${before}: led by ${to.length === 1 ? "broker" : "brokers"} ${to.join(", ")} now${took}`;
+    return `${partitions} ${before}: now led by ${to.length === 1 ? "broker" : "brokers"} ${to.join(", ")}${took}`;
   }
   if (e.type !== "isr") return partitions;
   const who = (nodes: readonly number[]) => `${nodes.length === 1 ? "Broker" : "Brokers"} ${nodes.join(", ")}`;
   return e.removed.length > 0
-    ? `${who(e.removed)} fell out of the in-sync replicas of ${partitions}${took}`
-    : `${who(e.added)} joined the in-sync replicas of ${partitions}${took}`;
+    ? `${who(e.removed)} left the ISR of ${partitions}${took}`
+    : `${who(e.added)} joined the ISR of ${partitions}${took}`;
 }

@@ -22,7 +22,7 @@ export function CoordinatorFact({ summary, partition }: { summary: GroupFields; 
     <div className="min-w-0">
       <dt
         className="truncate text-xs text-ink-3"
-        title={partition === null ? undefined : `It leads __consumer_offsets-${partition}`}
+        title={partition === null ? undefined : `The leader of __consumer_offsets-${partition}`}
       >
         Coordinator
       </dt>
@@ -43,7 +43,7 @@ export function CoordinatorFact({ summary, partition }: { summary: GroupFields; 
             broker {coordinator}
           </Link>
         )}
-        {gone && <span className="ml-1.5 text-xs font-normal text-bad">gone</span>}
+        {gone && <span className="ml-1.5 text-xs font-normal text-bad">offline</span>}
         <Moved group={summary.id} />
         {partition !== null && (
           <span className="block truncate text-2xs font-normal text-ink-3">

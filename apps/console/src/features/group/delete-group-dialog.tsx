@@ -30,15 +30,18 @@ export function DeleteGroupDialog({
   const members = summary?.members ?? 0;
   const occupied =
     members > 0
-      ? `${group} has ${plural(members, "member")}. Stop its consumers first; a group can be deleted once it is empty.`
+      ? `${group} has ${plural(members, "member")}. Only an empty group can be deleted; stop its consumers first.`
       : null;
   return (
     <TypedConfirmDialog
       name={group}
       noun="group"
       title={`Delete ${group}`}
-      description={`What it has committed on ${plural(summary?.partitions ?? 0, "partition")} will be gone: its next consumer begins where auto.offset.reset says.`}
-      confirm="Delete the group"
+      description={
+        `Deletes the committed offsets of ${plural(summary?.partitions ?? 0, "partition")}. ` +
+        "The next consumer in this group starts according to auto.offset.reset."
+      }
+      confirm="Delete group"
       blocked={occupied}
       act={act}
       command={curl({ method: "DELETE", path: `/groups/${encodeURIComponent(group)}` })}

@@ -50,11 +50,11 @@ export function GroupPage() {
     return (
       <Page documentTitle={group} title={<Crumbs group={group} />}>
         <Panel testId="no-group">
-          <NoGroups group={group} title={`There is no group ${group}`} />
+          <NoGroups group={group} title={`Group ${group} does not exist`} />
         </Panel>
       </Page>
     );
-  const waiting = summary === null ? "Nothing is known of the group yet." : null;
+  const waiting = summary === null ? "The group is still loading." : null;
   return (
     <Page
       documentTitle={group}
@@ -83,11 +83,11 @@ export function GroupPage() {
       }
     >
       {summary === null ? (
-        <VerdictPending>Waiting for the coordinator&rsquo;s word.</VerdictPending>
+        <VerdictPending>Waiting for the group coordinator.</VerdictPending>
       ) : (
         <>
           <VerdictFrame
-            label="Verdict"
+            label="Health"
             level={summary.coordinator < 0 ? "warning" : summary.level}
             text={summary.verdict_text}
             testId="group-verdict"
@@ -140,13 +140,13 @@ function Crumbs({ group }: { group: string }) {
   return (
     <span className="flex min-w-0 items-center gap-1">
       <Link to="/c/$id/groups" params={{ id }} className="link font-medium">
-        Groups
+        Consumer groups
       </Link>
       <ChevronRight aria-hidden size={16} className="shrink-0 text-ink-3" />
       <span className="truncate" data-testid="group-name">
         {group}
       </span>
-      <CopyButton text={group} label="Copy the id" />
+      <CopyButton text={group} label="Copy group ID" />
     </span>
   );
 }
@@ -155,7 +155,7 @@ function GroupFacts({ summary, coordinatorPartition }: { summary: GroupFields; c
   const now = serverNow();
   const isClassic = summary.type === "classic";
   return (
-    <section aria-label="Facts" className="panel px-4 py-3">
+    <section aria-label="Summary" className="panel px-4 py-3">
       <dl className="grid grid-cols-2 gap-x-4 gap-y-3 sm:grid-cols-4 xl:grid-cols-[minmax(9rem,1.2fr)_minmax(9.5rem,1.2fr)_minmax(0,0.8fr)_minmax(9rem,1.2fr)_minmax(0,0.7fr)_repeat(3,minmax(0,1fr))]">
         <div className="min-w-0">
           <dt className="text-xs text-ink-3">State</dt>
@@ -174,8 +174,8 @@ function GroupFacts({ summary, coordinatorPartition }: { summary: GroupFields; c
           testId="group-generation"
           hint={
             isClassic
-              ? "Rises by one with each rebalance; commits of an older one are refused"
-              : "Rises by one when members, what they subscribe to or the topics change"
+              ? "Incremented by each rebalance; commits from an older generation are rejected"
+              : "Incremented when the members, their subscriptions or the topics change"
           }
         >
           {formatInteger(summary.generation)}
@@ -184,8 +184,8 @@ function GroupFacts({ summary, coordinatorPartition }: { summary: GroupFields; c
           className="min-w-0"
           title={
             isClassic
-              ? "All members stop for a rebalance, and one of them shares the partitions out"
-              : "The coordinator shares the partitions out, and members move one by one (KIP-848)"
+              ? "Classic protocol: all members rejoin for a rebalance, and the group leader assigns the partitions"
+              : "Consumer protocol (KIP-848): the coordinator assigns the partitions, and members rebalance incrementally"
           }
         >
           <dt className="truncate text-xs text-ink-3">Assignor</dt>
@@ -198,14 +198,10 @@ function GroupFacts({ summary, coordinatorPartition }: { summary: GroupFields; c
             </span>
           </dd>
         </div>
-        <Fact label="Lag" testId="group-lag" hint="Records behind, all partitions together">
+        <Fact label="Lag" testId="group-lag" hint="Consumer lag in records, summed over all partitions">
           {formatInteger(summary.lag)}
         </Fact>
-        <Fact
-          label="Waits"
-          testId="group-lag-seconds"
-          hint="How long the oldest record that is not committed has waited"
-        >
+        <Fact label="Time lag" testId="group-lag-seconds" hint="Age of the oldest uncommitted record">
           {formatLagSeconds(summary.lag_s)}
         </Fact>
         <Fact label="Partitions" testId="group-partitions">

@@ -77,7 +77,7 @@ export function GroupPartitions({
       sorting={sorting}
       onSort={(next) => change({ sort: stringifySorting(next) })}
       height="32rem"
-      empty="It has committed nothing and is assigned nothing."
+      empty="The group has no committed offsets and no assigned partitions."
     />
   );
 }
@@ -139,7 +139,7 @@ function Owner({ partition }: { partition: PartitionCell }) {
       <PresentOwner partition={partition} />
       <span className="inline-flex shrink-0 items-center gap-1 text-note" data-testid={`${idOf(partition)}-next`}>
         <MoveRight aria-hidden size={13} />
-        <span className="sr-only">then member</span>
+        <span className="sr-only">moving to member</span>
         <MemberMark number={next} />
       </span>
     </span>
@@ -150,7 +150,7 @@ function PresentOwner({ partition }: { partition: PartitionCell }) {
   const { owner, client_id: client, member } = partition;
   return owner === null ? (
     <span className="text-ink-3" data-testid={`${idOf(partition)}-owner`}>
-      nobody
+      unassigned
     </span>
   ) : (
     <span className="inline-flex min-w-0 items-center gap-1.5 align-middle" title={member ?? undefined}>
@@ -180,20 +180,20 @@ const columns: readonly Column<PartitionCell>[] = [
     align: "end",
     priority: 3,
     sortable: true,
-    hint: "The next offset it reads, as committed",
+    hint: "Committed offset: the next offset to consume",
     cell: (partition) => (
       <span data-testid={`${idOf(partition)}-committed`}>{formatInteger(known(partition.committed))}</span>
     ),
   },
   {
     id: "end",
-    header: "End",
+    header: "End offset",
     min: 70,
     grow: 0.3,
     align: "end",
     priority: 3,
     sortable: true,
-    hint: "High watermark: the end of what can be read",
+    hint: "High watermark: consumers can read up to this offset",
     cell: (partition) => <span data-testid={`${idOf(partition)}-end`}>{formatInteger(known(partition.end))}</span>,
   },
   {
@@ -203,7 +203,7 @@ const columns: readonly Column<PartitionCell>[] = [
     grow: 0.3,
     align: "end",
     sortable: true,
-    hint: "Records that wait: not committed and still in the log",
+    hint: "Uncommitted records that are still in the log",
     cell: (partition) => (
       <span className="font-medium" data-testid={`${idOf(partition)}-lag`} data-lag={partition.lag ?? ""}>
         {formatInteger(partition.lag)}
@@ -220,13 +220,13 @@ const columns: readonly Column<PartitionCell>[] = [
   },
   {
     id: "lag_s",
-    header: "Waits",
+    header: "Time lag",
     min: 64,
     grow: 0.3,
     align: "end",
     priority: 1,
     sortable: true,
-    hint: "Age of the first record that waits",
+    hint: "Age of the oldest uncommitted record",
     cell: (partition) => (
       <span data-testid={`${idOf(partition)}-lag-seconds`} data-seconds={partition.lag_s ?? ""}>
         {formatLagSeconds(partition.lag_s)}
@@ -235,7 +235,7 @@ const columns: readonly Column<PartitionCell>[] = [
   },
   {
     id: "rate",
-    header: "Reads / s",
+    header: "Records / s",
     min: 64,
     grow: 0.3,
     align: "end",
@@ -246,7 +246,7 @@ const columns: readonly Column<PartitionCell>[] = [
   },
   {
     id: "owner",
-    header: "Owner",
+    header: "Consumer",
     min: 110,
     grow: 1,
     priority: 2,
@@ -269,7 +269,7 @@ const columns: readonly Column<PartitionCell>[] = [
   },
   {
     id: "verdict",
-    header: "Verdict",
+    header: "Health",
     min: 112,
     priority: 2,
     cell: (partition) => (
@@ -284,7 +284,7 @@ const columns: readonly Column<PartitionCell>[] = [
     min: 52,
     align: "end",
     priority: 7,
-    hint: "The broker that leads the partition",
+    hint: "Leader broker of the partition",
     cell: ({ leader }) => (leader < 0 ? "none" : leader),
   },
   {
@@ -292,7 +292,7 @@ const columns: readonly Column<PartitionCell>[] = [
     header: "Metadata",
     min: 84,
     priority: 8,
-    hint: "What was committed beside the offset",
+    hint: "Metadata committed with the offset",
     cell: ({ metadata }) => <span title={metadata}>{metadata}</span>,
   },
 ];

@@ -81,7 +81,7 @@ describe("who owns what", () => {
       ["idle", []],
     ] as const;
     expect(partitionsText(byTopic)).toBe("orders 2, 10; payments 1");
-    expect(partitionsText([])).toBe("nothing");
+    expect(partitionsText([])).toBe("none");
   });
   test("a partition that moves is drawn with whom it is to go to, also between its owners", () => {
     const giver = { member_id: "m", assigned: { a: [0, 1] }, target: { a: [0] } };

@@ -1,4 +1,4 @@
-/** Who has a partition, as people are told: `1 billing-a`; null: nobody. */
+/** Display name of a partition's owner, such as `1 billing-a`; null if the partition is unassigned. */
 export type Owner = string | null;
 
 /** A partition (`orders/3`) that has changed hands. */
@@ -8,7 +8,7 @@ export interface HandOver {
   readonly to: Owner;
 }
 
-/** Remembers who had which partition, so that a rebalance can say what it has moved. */
+/** Tracks partition owners, to list the partitions that a rebalance moved. */
 export class HandOvers {
   /** As it was when nothing was moving. */
   #settled: ReadonlyMap<string, Owner> | null = null;

@@ -22,14 +22,14 @@ export function HeldBackNote({ rows }: { rows: readonly Row[] }) {
   const where = held.length === 1 ? `${first.topic}-${first.p}` : plural(held.length, "partition");
   return (
     <p className="mt-1.5 text-sm break-words" data-testid="group-held-back">
-      {`An open transaction is the reason on ${where}: ${plural(records, "record")} ${records === 1 ? "waits" : "wait"} for its end. `}
+      {`An open transaction blocks ${plural(records, "record")} on ${where} until it commits or aborts. `}
       <Link
         to="/c/$id/transactions"
         params={{ id }}
         search={held.length === 1 ? { held: `${first.topic}/${first.p}` } : {}}
         className="link inline-flex items-center gap-1 font-medium"
       >
-        Who holds it
+        Show transaction
         <ArrowRight aria-hidden size={13} className="shrink-0" />
       </Link>
     </p>

@@ -11,7 +11,7 @@ const minutes = 15;
 
 const charts: readonly ChartSpec<"lag" | "seconds">[] = [
   {
-    title: "Lag in records",
+    title: "Consumer lag",
     testId: "chart-group-lag",
     minutes,
     format: formatInteger,
@@ -19,12 +19,12 @@ const charts: readonly ChartSpec<"lag" | "seconds">[] = [
     series: [{ name: "lag", label: "all partitions", colour: "var(--g-purple)" }],
   },
   {
-    title: "Lag in seconds",
+    title: "Time lag",
     testId: "chart-group-seconds",
     minutes,
     format: formatLagSeconds,
     seconds: true,
-    series: [{ name: "seconds", label: "oldest record that waits", colour: "var(--g-orange)" }],
+    series: [{ name: "seconds", label: "oldest uncommitted record", colour: "var(--g-orange)" }],
   },
 ];
 

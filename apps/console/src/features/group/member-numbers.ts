@@ -1,4 +1,7 @@
-/** Numbers members by which a picture and a table mean the same one. A member keeps its number as long as it is there; a newcomer gets the lowest that is free. */
+/**
+ * Numbers a group's members, so that charts and tables can refer to them. A member keeps its number until it leaves; a
+ * new member gets the lowest free number.
+ */
 export class MemberNumbers {
   readonly #numbers = new Map<string, number>();
 

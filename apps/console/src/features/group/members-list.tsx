@@ -22,7 +22,7 @@ export function MembersList({
   if (members.length === 0)
     return (
       <p className="px-4 py-6 text-sm text-ink-3" data-testid="group-no-members">
-        No members: nobody reads. Its committed offsets stay until offsets.retention.minutes are over.
+        No active members. The committed offsets are retained for offsets.retention.minutes.
       </p>
     );
   return (
@@ -51,15 +51,14 @@ function Member({ member, number, isClassic }: { member: GroupMemberInfo; number
       <div className="min-w-0 flex-1">
         <p className="flex flex-wrap items-center gap-x-2 gap-y-1 text-sm">
           <span className="font-medium break-all" data-testid="group-member-client">
-            {member.client_id === "" ? "(no client id)" : member.client_id}
+            {member.client_id === "" ? "(no client ID)" : member.client_id}
           </span>
           <span className="text-ink-2 num" data-testid="group-member-host">
             {member.host}
           </span>
           {member.leader && (
             <Tag tone="accent">
-              <Crown aria-hidden size={11} />
-              makes the assignment
+              <Crown aria-hidden size={11} /> Group leader
             </Tag>
           )}
           {member.instance_id !== null && (
@@ -77,20 +76,20 @@ function Member({ member, number, isClassic }: { member: GroupMemberInfo; number
         {revoking.length > 0 && (
           <p className="mt-0.5 text-sm break-words text-note" data-testid="group-member-revoking">
             <ArrowRightToLine aria-hidden size={13} className="mr-1 inline" />
-            still has to give up {partitionsText(revoking)}
+            revoking {partitionsText(revoking)}
           </p>
         )}
         {awaited.length > 0 && (
           <p className="mt-0.5 text-sm break-words text-note" data-testid="group-member-awaited">
             <ArrowLeftFromLine aria-hidden size={13} className="mr-1 inline" />
-            is to get {partitionsText(awaited)}
+            waiting for {partitionsText(awaited)}
           </p>
         )}
         <p className="mt-0.5 text-xs break-words text-ink-3">
-          <span className="mono break-all">{member.member_id}</span>, session{" "}
-          {formatDuration(member.session_timeout_ms)}, subscribes to{" "}
-          {member.topics.length === 0 ? "nothing" : member.topics.join(", ")}
-          {isClassic && `, offers ${member.protocols.length === 0 ? "no assignor" : member.protocols.join(", ")}`}
+          <span className="mono break-all">{member.member_id}</span>, session timeout{" "}
+          {formatDuration(member.session_timeout_ms)}, subscribed to{" "}
+          {member.topics.length === 0 ? "no topics" : member.topics.join(", ")}
+          {isClassic && `, assignors: ${member.protocols.length === 0 ? "none" : member.protocols.join(", ")}`}
         </p>
       </div>
     </div>

@@ -31,7 +31,7 @@ export function OwnershipLanes({
   const ownership = useMemo(() => ownershipOf(rows, next), [rows, next]);
   const { lanes, omitted } = useMemo(() => lanesOf(ownership.topics, members), [ownership, members]);
   useSliding(box, lanes);
-  if (lanes.length === 0) return <p className="text-sm text-ink-3">It has no partitions yet.</p>;
+  if (lanes.length === 0) return <p className="text-sm text-ink-3">The group has no partitions yet.</p>;
   const hasSeveral = ownership.topics.length > 1;
   return (
     <>
@@ -41,10 +41,10 @@ export function OwnershipLanes({
         ))}
       </div>
       <p className="mt-2 text-xs text-ink-3">
-        {marks.moved.size > 0 && "Filled: the last rebalance has moved it. "}
-        {next.size > 0 && "An arrow leads to the member that is to get it. "}
-        {omitted > 0 && `${formatInteger(omitted)} more members are in their list. `}
-        {ownership.omitted > 0 && `${formatInteger(ownership.omitted)} more partitions are in the table.`}
+        {marks.moved.size > 0 && "Highlighted partitions moved in the last rebalance. "}
+        {next.size > 0 && "An arrow points to the partition's next owner. "}
+        {omitted > 0 && `${formatInteger(omitted)} more members are listed under Members. `}
+        {ownership.omitted > 0 && `${formatInteger(ownership.omitted)} more partitions are listed under Partitions.`}
       </p>
     </>
   );
@@ -57,7 +57,7 @@ function Lane({ lane, hasSeveral, numbers, moved }: Numbers & { lane: MemberLane
     <div className="flex items-start gap-3 py-1.5" data-testid="ownership-lane" data-member={number ?? ""}>
       <span className="flex w-32 shrink-0 items-center gap-2 pt-0.5 text-sm" title={clientId}>
         {number === null ? (
-          <span className="text-warn">nobody</span>
+          <span className="text-warn">unassigned</span>
         ) : (
           <>
             <MemberMark number={number} />
@@ -66,7 +66,7 @@ function Lane({ lane, hasSeveral, numbers, moved }: Numbers & { lane: MemberLane
         )}
       </span>
       <span className="flex min-h-6 min-w-0 flex-1 flex-wrap items-center gap-1">
-        {topics.length === 0 && <span className="text-sm text-ink-3">nothing</span>}
+        {topics.length === 0 && <span className="text-sm text-ink-3">no partitions</span>}
         {topics.map(({ topic, partitions }) => (
           <span key={topic} className="contents">
             {hasSeveral && <span className="ml-1 text-xs text-ink-2 first:ml-0">{topic}</span>}
@@ -107,7 +107,7 @@ function Chip({
       data-next={next ?? ""}
       data-slides={partitionKey(topic, p)}
       data-lane={member ?? ""}
-      title={`${topic}-${p}: ${owner === null ? "nobody" : `member ${owner}`}${next === null ? "" : `, then member ${next}`}`}
+      title={`${topic}-${p}: ${owner === null ? "unassigned" : `member ${owner}`}${next === null ? "" : `, moving to member ${next}`}`}
       className={`inline-flex h-6 min-w-7 items-center justify-center rounded border px-1.5 text-xs font-medium text-ink num ${owner === null ? "hatched border-dashed border-line-strong" : isMoved ? "bg-selected" : "bg-surface"}`}
       style={owner === null ? undefined : { borderColor: memberColour(Math.max(1, owner)) }}
     >

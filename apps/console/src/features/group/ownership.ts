@@ -72,5 +72,5 @@ export function partitionsText(byTopic: readonly (readonly [topic: string, parti
     .filter(([, partitions]) => partitions.length > 0)
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([topic, partitions]) => `${topic} ${formatPartitions(partitions)}`);
-  return parts.length === 0 ? "nothing" : parts.join("; ");
+  return parts.length === 0 ? "none" : parts.join("; ");
 }

@@ -32,7 +32,7 @@ export function RebalanceTimeline({ group }: { group: string }) {
   if (own.length === 0)
     return (
       <p className="px-4 py-6 text-sm text-ink-3" data-testid="rebalance-none">
-        Nothing has happened to it since the gateway watches. Joins, leaves, rebalances and moves of its coordinator
+        No group events since the gateway started. Members joining and leaving, rebalances and coordinator changes
         appear here.
       </p>
     );
@@ -54,7 +54,7 @@ export function RebalanceTimeline({ group }: { group: string }) {
       </ol>
       <details className="border-t border-line">
         <summary className="px-4 py-2 text-sm text-ink-2">{`All ${plural(own.length, "event")}`}</summary>
-        <ol className="max-h-80 divide-y divide-line overflow-y-auto" tabIndex={0} aria-label="Events of the group">
+        <ol className="max-h-80 divide-y divide-line overflow-y-auto" tabIndex={0} aria-label="Group events">
           {own
             .slice(-shownEvents)
             .toReversed()

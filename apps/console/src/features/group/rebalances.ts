@@ -110,7 +110,7 @@ export function describeRebalance(round: Rebalance, now: number): string {
   if (round.endTs === null) return `Rebalancing for ${took}${what}${why}`;
   if (round.ended === "Stable")
     return `Generation ${formatInteger(round.generation)} with ${plural(round.members, "member")} after ${took}${what}${why}`;
-  return `No members any more, after ${took}${what}${why}`;
+  return `Empty after ${took}${what}${why}`;
 }
 
 function lengthText(ms: number): string {

@@ -24,12 +24,12 @@ import type { ResetForm, ResetTarget } from "./reset-request.ts";
 
 const targetLabels: Record<ResetTarget, { readonly option: string; readonly label: string; readonly example: string }> =
   {
-    earliest: { option: "The earliest record", label: "", example: "" },
-    latest: { option: "The end: skip all that is there", label: "", example: "" },
-    offset: { option: "An offset", label: "Next offset to read", example: "1200" },
-    time: { option: "A moment", label: "First record at or after", example: "yesterday 9:00" },
-    back: { option: "A while ago", label: "How long back from now", example: "15m" },
-    shift: { option: "Forward or back by records", label: "Records, negative is back", example: "-100" },
+    earliest: { option: "Earliest", label: "", example: "" },
+    latest: { option: "Latest (skip all records)", label: "", example: "" },
+    offset: { option: "Offset", label: "Next offset to consume", example: "1200" },
+    time: { option: "Timestamp", label: "First record at or after", example: "yesterday 9:00" },
+    back: { option: "Duration", label: "Time before now", example: "15m" },
+    shift: { option: "Shift by", label: "Records (negative shifts back)", example: "-100" },
   };
 
 /** What the confirm button would do, as the server told it for exactly this request. */
@@ -76,7 +76,7 @@ export function ResetOffsetsDialog({
         throw error;
       }
     },
-    done: (reply) => `${group}: offsets of ${plural(reply.partitions.length, "partition")} were reset`,
+    done: (reply) => `${group}: reset the offsets of ${plural(reply.partitions.length, "partition")}`,
     onDone: onClose,
   });
   const members = summary?.members ?? 0;
@@ -92,11 +92,11 @@ export function ResetOffsetsDialog({
   const reason =
     occupied ??
     (fresh === null
-      ? "See first what would move."
+      ? "Preview the changes first."
       : moving === 0
-        ? "Nothing would move."
+        ? "No offsets would change."
         : apply.isPending
-          ? "They are being reset."
+          ? "The reset is in progress."
           : null);
   const value = targetLabels[form.target];
   return (
@@ -105,7 +105,7 @@ export function ResetOffsetsDialog({
       onClose={onClose}
       width="wide"
       title={`Reset offsets of ${group}`}
-      description="The group reads on from where you put it: earlier records are read again, later ones are skipped."
+      description="The group resumes from the new offsets. Moving back reprocesses records; moving forward skips them."
       testId="reset-offsets-dialog"
       footer={
         <>
@@ -113,10 +113,10 @@ export function ResetOffsetsDialog({
           <Button
             type="submit"
             form="reset-offsets-form"
-            disabledReason={errors.value ?? errors.partitions ?? (dryRun.isPending ? "It is being computed." : null)}
+            disabledReason={errors.value ?? errors.partitions ?? (dryRun.isPending ? "The preview is loading." : null)}
             data-testid="reset-offsets-preview"
           >
-            Show what would move
+            Preview
           </Button>
           <Button
             tone="danger"
@@ -136,7 +136,7 @@ export function ResetOffsetsDialog({
           </p>
         )}
         <form id="reset-offsets-form" onSubmit={look} className="grid gap-4 sm:grid-cols-2" noValidate>
-          <Field label="To">
+          <Field label="Reset to">
             {(aria) => (
               <select
                 {...aria}
@@ -159,7 +159,7 @@ export function ResetOffsetsDialog({
             <Field
               label={value.label}
               error={form.value === "" ? null : errors.value}
-              help={understoodReset(form) ?? `Such as ${value.example}`}
+              help={understoodReset(form) ?? `For example, ${value.example}`}
             >
               {(aria) => (
                 <input
@@ -177,7 +177,7 @@ export function ResetOffsetsDialog({
           )}
           <TopicScopeFields
             topics={topics}
-            all="All that it has committed"
+            all="All topics with committed offsets"
             topic={form.topic}
             partitions={form.partitions}
             error={errors.partitions}
@@ -199,12 +199,12 @@ export function ResetOffsetsDialog({
             path: `/groups/${encodeURIComponent(group)}/offsets/reset`,
             json: body ?? {},
           })}
-          label="The same from a shell; with ?dry_run=1 nothing moves"
+          label="Equivalent command (add ?dry_run=1 to preview)"
           testId="reset-offsets-curl"
         />
         <CommandLine
           command={resetCommand(form, { group, servers })}
-          label="With Kafka's own tool; --dry-run instead of --execute moves nothing"
+          label="Kafka CLI (use --dry-run instead of --execute to preview)"
           testId="reset-offsets-kafka"
         />
       </div>
@@ -214,7 +214,10 @@ export function ResetOffsetsDialog({
 
 /** Why nothing can be moved while members are there. */
 export function occupiedText(group: string, members: number): string {
-  return `${group} has ${plural(members, "member")}: they would go on from where they are and commit over it. Stop its consumers first; it can be done once the group is empty.`;
+  return (
+    `${group} has ${plural(members, "member")}, and active consumers would overwrite the new offsets. ` +
+    "Stop the consumers first; offsets can be reset once the group is empty."
+  );
 }
 
 function PreviewTable({ partitions }: { partitions: readonly ResetOffset[] }) {
@@ -224,14 +227,14 @@ function PreviewTable({ partitions }: { partitions: readonly ResetOffset[] }) {
   return (
     <div className="overflow-hidden rounded-md border border-line">
       <DataTable
-        label="What would move"
+        label="Offset changes"
         testId="reset-offsets-table"
         columns={previewColumns}
         keys={keys}
         useRow={useMove}
         rowTestId={(key) => `reset-${key.replace("/", "-")}`}
         height="15rem"
-        empty="The group has committed nothing there, so nothing would move."
+        empty="The group has no committed offsets in this selection, so nothing would change."
       />
     </div>
   );
@@ -241,9 +244,11 @@ const idOf = (move: ResetOffset) => `reset-${move.topic}-${move.partition}`;
 
 /** Records that are read again or skipped. */
 function effectOf({ before, after }: ResetOffset): string {
-  if (before === null) return "its first commit";
-  if (before === after) return "stays";
-  return before > after ? `${plural(before - after, "record")} again` : `${plural(after - before, "record")} skipped`;
+  if (before === null) return "first commit";
+  if (before === after) return "unchanged";
+  return before > after
+    ? `${plural(before - after, "record")} reprocessed`
+    : `${plural(after - before, "record")} skipped`;
 }
 
 const previewColumns: readonly Column<ResetOffset>[] = [
@@ -277,7 +282,7 @@ const previewColumns: readonly Column<ResetOffset>[] = [
     grow: 0.6,
     align: "end",
     priority: 3,
-    hint: "Log start and end of what can be read",
+    hint: "Log start offset and end offset",
     cell: (move) => `${formatInteger(move.log_start)} \u2013 ${formatInteger(move.end)}`,
   },
   {
@@ -285,6 +290,6 @@ const previewColumns: readonly Column<ResetOffset>[] = [
     header: "",
     min: 96,
     priority: 2,
-    cell: (move) => (move.clamped ? <Status tone="warn">nearest there is</Status> : null),
+    cell: (move) => (move.clamped ? <Status tone="warn">clamped</Status> : null),
   },
 ];

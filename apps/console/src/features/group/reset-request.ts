@@ -37,7 +37,7 @@ export function checkReset(form: ResetForm): ResetErrors {
   const fault = valueFault(form);
   if (fault !== null) errors.value = fault;
   if (form.topic !== "" && form.partitions.trim() !== "" && parsePartitions(form.partitions) === null)
-    errors.partitions = "Numbers with commas between them, such as 0, 2, 10-19.";
+    errors.partitions = "Enter partition numbers separated by commas, such as 0, 2, 10-19.";
   return errors;
 }
 
@@ -48,14 +48,14 @@ function valueFault({ target, value, at }: ResetForm): string | null {
       return null;
     case "offset":
       return wholeNumber(value.trim(), { min: 0, max: Number.MAX_SAFE_INTEGER }) === null
-        ? "The next offset to read: a whole number."
+        ? "Enter the next offset to consume, as an integer."
         : null;
     case "time":
-      return timeOf(value, at) === null ? `A time such as ${MOMENT_EXAMPLES}, or milliseconds since 1970.` : null;
+      return timeOf(value, at) === null ? `Enter a time such as ${MOMENT_EXAMPLES}, or epoch milliseconds.` : null;
     case "back":
       return durationOf(value) === null ? durationFault(value) : null;
     case "shift":
-      return shiftOf(value) === null ? "Records to go forward, or back where negative, such as -100." : null;
+      return shiftOf(value) === null ? "Enter the number of records to shift by, such as 100 or -100." : null;
   }
 }
 
@@ -64,7 +64,7 @@ export function understoodReset({ target, value, at }: ResetForm): string | null
   const timeMs = target === "time" ? parseMoment(value, at) : null;
   if (timeMs !== null) return describeMoment(timeMs, at);
   const backMs = target === "back" ? parseDuration(value) : null;
-  return backMs === null || backMs <= 0 ? null : `${formatDuration(backMs)} back from now`;
+  return backMs === null || backMs <= 0 ? null : `${formatDuration(backMs)} ago`;
 }
 
 function timeOf(text: string, at: TypedAt): string | null {

@@ -30,13 +30,13 @@ export function WhoReadsWhat({
   const moved = useMemo(() => new Set(moves.map(({ key }) => key)), [moves]);
   return (
     <Panel
-      title="Who reads what"
+      title="Partition assignment"
       aside={
         <Button
           tone="ghost"
           size="small"
           aria-pressed={isTable}
-          aria-label={isTable ? "Show who reads what as lanes" : "Show what changed hands as a table"}
+          aria-label={isTable ? "Show the assignment as a chart" : "Show reassigned partitions as a table"}
           icon={isTable ? <Kanban aria-hidden size={14} /> : <Table2 aria-hidden size={14} />}
           onClick={() => setTable(!isTable)}
           data-testid="ownership-as-table"

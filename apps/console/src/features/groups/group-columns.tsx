@@ -76,7 +76,7 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     min: 58,
     priority: 8,
     sortable: true,
-    hint: "classic: all members stop for a rebalance; consumer: they move one by one (KIP-848)",
+    hint: "Group protocol. classic: all members rejoin for a rebalance; consumer: incremental rebalances (KIP-848)",
     cell: (group) => <span data-testid={`group-${group.id}-type`}>{group.type}</span>,
   },
   {
@@ -107,7 +107,7 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     min: 76,
     priority: 4,
     sortable: true,
-    hint: "The broker that keeps the group's state",
+    hint: "The broker that manages the group's membership and offsets",
     cell: (group) =>
       group.coordinator < 0 ? (
         <Status tone="warn" testId={`group-${group.id}-coordinator`}>
@@ -125,7 +125,7 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     align: "end",
     priority: 1,
     sortable: true,
-    hint: "Records behind, all partitions together",
+    hint: "Consumer lag in records, summed over all partitions",
     cell: (group) => (
       <span data-testid={`group-${group.id}-lag`} className="font-medium">
         {formatInteger(group.lag)}
@@ -134,12 +134,12 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
   },
   {
     id: "lag_s",
-    header: "Waits",
+    header: "Time lag",
     min: 78,
     align: "end",
     priority: 2,
     sortable: true,
-    hint: "How long the oldest record that is not committed has waited",
+    hint: "Age of the oldest uncommitted record",
     cell: (group) => (
       <span data-testid={`group-${group.id}-lag-seconds`} data-seconds={group.lag_s ?? ""}>
         {formatLagSeconds(group.lag_s)}
@@ -148,7 +148,7 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
   },
   {
     id: "worst_lag",
-    header: "Worst partition",
+    header: "Max partition lag",
     min: 94,
     grow: 0.2,
     align: "end",
@@ -177,7 +177,7 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
   },
   {
     id: "verdict",
-    header: "Verdict",
+    header: "Health",
     min: 140,
     preferred: 300,
     grow: 3,

@@ -9,33 +9,43 @@ export const stateLooks: Record<
   GroupState,
   { readonly tone: Tone; readonly icon: LucideIcon; readonly label: string; readonly means: string }
 > = {
-  Stable: { tone: "good", icon: CircleCheck, label: "Stable", means: "Every member has its assignment and reads." },
+  Stable: {
+    tone: "good",
+    icon: CircleCheck,
+    label: "Stable",
+    means: "Every member has its assignment and is consuming.",
+  },
   PreparingRebalance: {
     tone: "note",
     icon: RefreshCw,
     label: "Preparing rebalance",
-    means: "Members are asked to join again; the coordinator waits for them.",
+    means: "The coordinator is waiting for the members to rejoin.",
   },
   CompletingRebalance: {
     tone: "note",
     icon: LoaderCircle,
     label: "Completing rebalance",
-    means: "All members joined; the leader's assignment is awaited.",
+    means: "All members have joined; the coordinator is waiting for the group leader's assignment.",
   },
   Assigning: {
     tone: "note",
     icon: RefreshCw,
     label: "Assigning",
-    means: "Members or topics changed; the coordinator is to share the partitions out anew.",
+    means: "The members or topics changed; the coordinator will compute a new assignment.",
   },
   Reconciling: {
     tone: "note",
     icon: LoaderCircle,
     label: "Reconciling",
-    means: "Members give up and take over partitions, each on its own; the others go on reading.",
+    means: "Members revoke and acquire partitions independently; unaffected members keep consuming.",
   },
-  Empty: { tone: "quiet", icon: CircleDashed, label: "Empty", means: "No members; its committed offsets are kept." },
-  Dead: { tone: "bad", icon: CircleOff, label: "Dead", means: "It is being removed." },
+  Empty: {
+    tone: "quiet",
+    icon: CircleDashed,
+    label: "Empty",
+    means: "The group has no members. Its committed offsets are retained.",
+  },
+  Dead: { tone: "bad", icon: CircleOff, label: "Dead", means: "The group is being removed." },
 };
 
 /** The state of a group as icon and word. */
@@ -71,7 +81,7 @@ export const verdictLabels: Record<GroupVerdictKind, string> = {
   rewound: "rewound",
   stalled: "stalled",
   stopped: "stopped",
-  unknown: "not known yet",
+  unknown: "unknown",
 };
 
 /** How serious the verdict on one partition is; the group's own level comes with its row. */

@@ -31,8 +31,8 @@ export function GroupsPage() {
   const { ids, total } = useGroupOrder({ text: useDeferredValue(text), state }, sorting);
   return (
     <Page
-      title="Groups"
-      documentTitle="Groups"
+      title="Consumer groups"
+      documentTitle="Consumer groups"
       meta={<span data-testid="group-count">{shownOf(ids.length, ready ? total : null, "group")}</span>}
     >
       <FilterBar onClear={text !== "" || state !== null ? () => change({ q: undefined, state: undefined }) : null}>
@@ -44,7 +44,7 @@ export function GroupsPage() {
         />
         <FilterSelect
           label="State"
-          all="Every state"
+          all="All states"
           options={GROUP_STATES.map((known) => [known, stateLooks[known].label])}
           value={state ?? ""}
           onChange={(wanted) => change({ state: wanted })}
@@ -54,11 +54,17 @@ export function GroupsPage() {
       <Panel flush>
         {ids.length === 0 ? (
           <NoGroups
-            title={!ready ? "Waiting for the groups" : total === 0 ? "No groups yet" : "No group passes this filter"}
+            title={
+              !ready
+                ? "Loading consumer groups"
+                : total === 0
+                  ? "No consumer groups yet"
+                  : "No groups match this filter"
+            }
           />
         ) : (
           <DataTable
-            label="Groups"
+            label="Consumer groups"
             testId="group-table"
             columns={groupTableColumns}
             keys={ids}

@@ -23,7 +23,7 @@ export function NoGroups({
       action={
         <div className="mt-2 flex w-full flex-col gap-3 text-left">
           <CommandLine
-            label="With any Kafka client, here the one that comes with Kafka"
+            label="With any Kafka client, such as the console consumer"
             command={`kafka-console-consumer.sh --bootstrap-server ${servers} --topic ${topic} --group ${group} --from-beginning`}
             testId="no-groups-kafka"
           />
@@ -42,8 +42,8 @@ export function NoGroups({
         </div>
       }
     >
-      A group shares the partitions of its topics among its members and remembers how far it has read. It exists as soon
-      as a consumer joins it or commits an offset.
+      A consumer group distributes partitions among its members and tracks their committed offsets. It is created when a
+      consumer joins it or commits an offset.
     </EmptyState>
   );
 }

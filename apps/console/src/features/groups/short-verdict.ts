@@ -1,4 +1,4 @@
-/** The word that a verdict begins with, for lists: the columns beside it have the numbers, and the group's page has all of it. */
+/** The first clause of a group's health status, for lists. The group's page shows the full text. */
 export function shortVerdict(verdict: string): string {
   return /^.*?(?=[:,;] |$)/.exec(verdict)?.[0] ?? verdict;
 }

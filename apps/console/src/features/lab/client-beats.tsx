@@ -48,8 +48,8 @@ export function ClientBeats({
         </div>
       ))}
       <p className="text-xs text-ink-3">
-        Upwards in blue: it got on. Downwards in red: refused, without answer, done again, or nobody there. Nothing: it
-        waited. The upright lines are the steps below.
+        Blue, upward: progress. Red, downward: rejected, unacknowledged, repeated or stalled. No bar: waiting. Vertical
+        lines mark the steps below.
       </p>
     </div>
   );

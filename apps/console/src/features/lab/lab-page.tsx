@@ -20,7 +20,7 @@ export function LabPage() {
     <Page
       documentTitle="Lab"
       title="Lab"
-      meta="Break this cluster on purpose, and see what Kafka's settings mean. Afterwards it is whole again."
+      meta="Inject failures into this cluster to see what Kafka's settings do. The cluster recovers automatically."
     >
       <div className="grid grid-cols-1 items-start gap-4 lg:grid-cols-[17rem_minmax(0,1fr)]">
         <ul aria-label="Scenarios" className="panel flex flex-col gap-px p-1.5">
@@ -67,7 +67,7 @@ function ScenarioButton({
       )}
     >
       <span className="min-w-0 flex-1">{title}</span>
-      {isRunning && <Status tone="accent">runs</Status>}
+      {isRunning && <Status tone="accent">running</Status>}
     </button>
   );
 }

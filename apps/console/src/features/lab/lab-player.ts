@@ -1,6 +1,7 @@
 /**
- * The scenario that this page plays. It belongs to the page and not to a component: one may look at brokers and topics meanwhile. The gateway tells it line
- * by line; when the page is closed, the line breaks, and the gateway ends the scenario and makes the cluster whole.
+ * State of the running lab scenario. It lives outside React, so the scenario continues while the user opens other
+ * pages. The gateway streams its progress as NDJSON. Closing the tab ends the stream, and the gateway then stops the
+ * scenario and restores the cluster.
  */
 import type { LabClient, LabLine, LabScenarioName, Problem } from "@vitrine/api";
 import { ProblemError } from "@vitrine/live-client";
@@ -70,8 +71,8 @@ export async function stopScenario(): Promise<void> {
 }
 
 const brokenOff = {
-  title: "The gateway broke off",
-  text: "Its line ended before the scenario did. The supervisor brings back the brokers that the scenario had touched.",
+  title: "Connection to the gateway lost",
+  text: "The stream ended before the scenario finished. The supervisor restores the brokers that the scenario affected.",
 };
 
 function change(next: (play: LabPlay) => LabPlay): void {

@@ -54,7 +54,7 @@ test("beats are what was counted between two moments, as shares of the most that
 test("a guest is told so first, and what hinders is a sentence", () => {
   const ready = { mayControl: true, fault: null, hindrance: null, needsWord: false };
   expect(whyNotNow(ready)).toBeNull();
-  expect(whyNotNow({ ...ready, mayControl: false, hindrance: "x" })).toContain("guest");
+  expect(whyNotNow({ ...ready, mayControl: false, hindrance: "x" })).toContain("Sign in to run scenarios");
   expect(whyNotNow({ ...ready, hindrance: "the cluster is not whole" })).toBe("The cluster is not whole.");
-  expect(whyNotNow({ ...ready, needsWord: true })).toContain("disturb");
+  expect(whyNotNow({ ...ready, needsWord: true })).toContain("Run anyway");
 });

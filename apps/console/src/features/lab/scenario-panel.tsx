@@ -36,12 +36,12 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
   const reason = whyNotNow({
     mayControl,
     fault: outlook.isError ? explain(outlook.error).text : null,
-    hindrance: outlook.data === undefined ? "The cluster is being asked." : outlook.data.hindrance,
+    hindrance: outlook.data === undefined ? "Checking the cluster." : outlook.data.hindrance,
     needsWord: underLoad.length > 0 && !disturb,
   });
   const stop = () =>
     void stopScenario().catch((error: unknown) =>
-      toast.error("It cannot be ended", { description: explain(error).text }),
+      toast.error("Cannot stop the scenario", { description: explain(error).text }),
     );
   return (
     <Panel title={title} aside={`about ${seconds} s`} testId="lab-scenario">
@@ -59,12 +59,12 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
         {!playing && underLoad.length > 0 && (
           <div className="rounded-md bg-warn-soft px-3 py-2.5" data-testid="lab-under-load">
             <p className="font-medium">
-              It disturbs others:{" "}
+              This scenario would disrupt active producers on{" "}
               {underLoad
                 .slice(0, 4)
                 .map(({ topic, records_per_second: rate }) => `${topic} (${formatInteger(rate)} records/s)`)
                 .join(", ")}
-              {underLoad.length > 4 && ` and ${underLoad.length - 4} more topics`} are being written to.
+              {underLoad.length > 4 && ` and ${underLoad.length - 4} more topics`}.
             </p>
             <label className="mt-1.5 flex items-center gap-2">
               <input
@@ -73,7 +73,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
                 onChange={(event) => setDisturb(event.target.checked)}
                 data-testid="lab-disturb"
               />
-              Play it all the same
+              Run anyway
             </label>
           </div>
         )}
@@ -81,11 +81,11 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
           {playing ? (
             <Button
               icon={<Square aria-hidden size={13} />}
-              disabledReason={play?.stopping === true ? "It ends when the cluster is whole." : null}
+              disabledReason={play?.stopping === true ? "The scenario stops once the cluster has recovered." : null}
               onClick={stop}
               data-testid="lab-stop"
             >
-              {play?.stopping === true ? "Ending" : "End it"}
+              {play?.stopping === true ? "Stopping" : "Stop"}
             </Button>
           ) : (
             <Button
@@ -95,7 +95,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
               onClick={() => void playScenario(name, { disturb })}
               data-testid="lab-play"
             >
-              Play
+              Run
             </Button>
           )}
           {!playing && reason !== null && (
@@ -112,10 +112,10 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
 
 function Acts({ outlook: { acts } }: { outlook: LabOutlook }) {
   if (acts.length === 0)
-    return <Status tone="good">It stops no process, and uses topics and groups of its own.</Status>;
+    return <Status tone="good">This scenario stops no processes and uses its own topics and groups.</Status>;
   return (
     <div data-testid="lab-acts">
-      <h3 className="text-xs font-medium text-ink-3">What it does to the cluster</h3>
+      <h3 className="text-xs font-medium text-ink-3">Impact on the cluster</h3>
       <ul className="mt-1 space-y-1">
         {acts.map(({ verb, broker, verdict }) => (
           <li key={verb} className="text-ink-2">

@@ -22,7 +22,7 @@ export function Story({ play }: { play: LabPlay }) {
   return (
     <>
       {end !== null && <Seen end={end} />}
-      <Panel title="What happens" testId="lab-story" aside={playing ? <Status tone="accent">runs</Status> : undefined}>
+      <Panel title="Progress" testId="lab-story" aside={playing ? <Status tone="accent">running</Status> : undefined}>
         <div className="flex flex-col gap-5">
           <ClientBeats moments={moments} steps={steps} isOver={!playing} />
           {playing && (
@@ -49,22 +49,22 @@ export function Story({ play }: { play: LabPlay }) {
 function Seen({ end: { clients, seen, healthy, outcome, problem } }: { end: NonNullable<LabPlay["end"]> }) {
   return (
     <Panel
-      title="What was seen"
+      title="Results"
       testId="lab-result"
       aside={
         healthy ? (
           <Status tone="good" testId="lab-healthy">
-            The cluster is whole
+            Cluster recovered
           </Status>
         ) : (
           <Status tone="bad" testId="lab-healthy">
-            The cluster is not whole yet
+            Cluster not recovered yet
           </Status>
         )
       }
     >
       <div className="flex flex-col gap-4">
-        {outcome === "stopped" && <p className="text-ink-2">It was ended before its time.</p>}
+        {outcome === "stopped" && <p className="text-ink-2">The scenario was stopped early.</p>}
         {problem !== undefined && (
           <p role="alert" className="font-medium text-bad">
             {problem.detail}
@@ -90,7 +90,7 @@ function CountTable({ clients }: { clients: readonly LabClient[] }) {
   const columns = labColumns(clients);
   return (
     // Reachable by keyboard, for it scrolls where the window is narrow.
-    <div className="overflow-x-auto" tabIndex={0} role="region" aria-label="What was counted">
+    <div className="overflow-x-auto" tabIndex={0} role="region" aria-label="Counts per client">
       <table className="w-full text-sm" data-testid="lab-counts">
         <thead>
           <tr className="border-b border-line text-xs text-ink-3">

@@ -1,4 +1,4 @@
-/** Why Play cannot be pressed now; null when it can. */
+/** Why the Run button is disabled; null if it is enabled. */
 export function whyNotNow({
   mayControl,
   fault,
@@ -11,8 +11,8 @@ export function whyNotNow({
   needsWord: boolean;
 }): string | null {
   if (!mayControl)
-    return "Sign in to run scenarios: you are a guest. The link printed at startup works once; POST /v1/tickets issues another.";
+    return "Sign in to run scenarios. The link printed at startup works once; POST /v1/tickets issues another.";
   if (fault !== null) return fault;
   if (hindrance !== null) return `${hindrance.charAt(0).toUpperCase()}${hindrance.slice(1).replace(/\.$/, "")}.`;
-  return needsWord ? "Topics of others are written to. Say that it may disturb them." : null;
+  return needsWord ? "Other topics have active producers. Select Run anyway to accept the disruption." : null;
 }

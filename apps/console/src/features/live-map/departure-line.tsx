@@ -41,7 +41,7 @@ export function DepartureLine({
         readableBefore,
         epochsOf: (move) => told.get(move.topic)?.find(({ partition }) => partition === move.p),
       });
-      if (count === null) throw new Error("a new leader does not answer yet");
+      if (count === null) throw new Error("a new leader is not responding yet");
       return count;
     },
     retry: tries,
@@ -52,7 +52,7 @@ export function DepartureLine({
     <p role="status" className="flex min-h-6 flex-wrap items-baseline gap-x-2 text-sm" data-testid="live-map-departure">
       {departure === null ? (
         <span className="text-ink-3">
-          Kill, freeze or restart a broker at the head of its column, and watch the crowns move.
+          Use the buttons above a column to kill, freeze or restart a broker, and watch partition leadership move.
         </span>
       ) : (
         <>
@@ -62,7 +62,7 @@ export function DepartureLine({
           <span className="text-xs text-ink-3 num">{formatTime(departure.sinceMs, zone)}</span>
           {lost.data !== undefined && (
             <span className="text-xs text-ink-3">
-              Measured: each new leader&rsquo;s first offset against the last high watermark seen.
+              Based on each new leader&rsquo;s first offset and the last observed high watermark.
             </span>
           )}
         </>

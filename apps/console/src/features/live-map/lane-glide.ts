@@ -4,7 +4,7 @@ import type { LanePositions } from "./lane-positions.ts";
 const barMs = 250;
 const crownMs = 300;
 
-/** The way of one partition from what was shown to what is true now. It arrives exactly there. */
+/** Interpolates one partition's positions from the displayed values to the current ones. */
 export class LaneGlide {
   #from: LanePositions;
   #to: LanePositions;

@@ -49,7 +49,7 @@ function beganMs({ since }: ProcessEvent, toldMs: number): number {
 export type LostRecords = number | null;
 
 const whatHappened: Partial<Record<NodeState, string>> = {
-  stopping: "stops",
+  stopping: "is stopping",
   stopped: "stopped",
   down: "went down",
   frozen: "was frozen",
@@ -62,11 +62,11 @@ export function describeDeparture({ node, state, moves, tookMs }: Departure, los
   const leaderless = moves.length - moved;
   const parts: string[] = [];
   if (moved > 0) {
-    const when = tookMs > 0 ? `in ${inMilliseconds(tookMs)}` : "at once";
+    const when = tookMs > 0 ? `in ${inMilliseconds(tookMs)}` : "immediately";
     parts.push(`${plural(moved, "leader")} moved ${when}`);
   }
   if (leaderless > 0) parts.push(`${plural(leaderless, "partition")} without a leader`);
-  if (parts.length === 0) parts.push("no leader has moved");
+  if (parts.length === 0) parts.push("no leaders moved");
   if (moved > 0 && lost !== null) parts.push(describeLoss(lost));
   return `Broker ${node} ${whatHappened[state] ?? state}: ${parts.join(", ")}`;
 }

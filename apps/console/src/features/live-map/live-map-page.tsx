@@ -24,7 +24,7 @@ export function LiveMapPage() {
           testId="live-map-search"
         />
         <FilterSwitch
-          label="Show internal"
+          label="Show internal topics"
           value={filter.internal}
           onChange={(shown) => change({ internal: shown ? "1" : undefined })}
           testId="live-map-internal"
@@ -56,7 +56,7 @@ function TableSwitch({ asTable, onChange }: { asTable: boolean; onChange: (asTab
       className="self-start aria-pressed:bg-selected"
       data-testid="live-map-as-table"
     >
-      As a table
+      Table view
     </Button>
   );
 }

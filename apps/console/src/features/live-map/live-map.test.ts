@@ -171,11 +171,9 @@ describe("when a process goes", () => {
   test("what the leaders did before the end was told counts; what nobody can lead is said", () => {
     const events = [told(3_995, move(0)), told(3_995, move(1, -1)), went(4_000, "down")];
     expect(describeDeparture(lastDeparture(events)!, null)).toBe(
-      "Broker 2 went down: 1 leader moved at once, 1 partition without a leader",
+      "Broker 2 went down: 1 leader moved immediately, 1 partition without a leader",
     );
-    expect(describeDeparture(lastDeparture([went(4_000, "down")])!, null)).toBe(
-      "Broker 2 went down: no leader has moved",
-    );
+    expect(describeDeparture(lastDeparture([went(4_000, "down")])!, null)).toBe("Broker 2 went down: no leaders moved");
   });
 
   test("lost is what could be read and lies behind the beginning of the new epoch", () => {

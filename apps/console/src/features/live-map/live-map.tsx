@@ -103,7 +103,7 @@ export function LiveMap({
             <p className="px-2.5 py-2 text-xs text-ink-3" data-testid="live-map-count">
               {plural(keys.length, "partition")}
             </p>
-            {columns.producers !== null && <p className="px-1.5 py-2 text-xs text-ink-3">Written / s</p>}
+            {columns.producers !== null && <p className="px-1.5 py-2 text-xs text-ink-3">Records / s</p>}
             {brokers.map((broker, at) => (
               <BrokerHead key={broker} broker={broker} leads={leads[at] ?? 0} onAct={setAct} />
             ))}
@@ -113,7 +113,7 @@ export function LiveMap({
           </div>
           {asTable ? (
             <DataTable
-              label="Partitions, as on the map"
+              label="Partitions of the live map"
               testId="live-map-table"
               columns={tableColumns}
               keys={keys}
@@ -124,13 +124,13 @@ export function LiveMap({
             />
           ) : keys.length === 0 ? (
             <p className="px-4 py-8 text-center text-sm text-ink-3">
-              {ready ? "No partition is called that." : "Waiting for the partitions."}
+              {ready ? "No partitions match this filter." : "Loading partitions."}
             </p>
           ) : (
             <LaneCanvas
               scene={scene}
               heightPx={room.height}
-              label={`Replicas of ${plural(keys.length, "partition")} as they move; the table has the same as text`}
+              label={`Live replica positions of ${plural(keys.length, "partition")}; the table view has the same data as text`}
               onOpen={open}
             />
           )}
@@ -157,10 +157,10 @@ const tableColumns: readonly Column<PartitionRow>[] = [
 function Legend({ more }: { more: number }) {
   return (
     <p className="border-t border-line px-4 py-2 text-xs text-ink-3">
-      Bars: how far each replica&rsquo;s log reaches, on one scale per topic that need not start at 0; solid: on its
-      disk, faint: not yet; upright line: high watermark. Crown: leader; tick: in the ISR; ring: out of it; cross:
-      offline.
-      {more > 0 && ` ${plural(more, "more group")} for which there is no room.`}
+      Bars show each replica&rsquo;s log end offset, on one scale per topic that may not start at 0. Solid: on disk.
+      Light: not yet on disk. Vertical line: high watermark. Crown: leader. Check mark: in the ISR. Ring: out of sync.
+      Cross: offline.
+      {more > 0 && ` ${plural(more, "more group")} not shown.`}
     </p>
   );
 }

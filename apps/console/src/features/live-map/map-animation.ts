@@ -43,8 +43,8 @@ const dotsEveryMs = 1_400;
 const pictureMs = 30;
 
 /**
- * Draws the lanes in sight whenever the views have news, and between two frames as long as something is on its way. Who wants no motion, has
- * paused or hidden the page, gets none: then it is drawn once per change, or not at all.
+ * Draws the visible partition rows when a view changes, and animates between updates. With reduced motion or a paused
+ * view it draws once per change; in a hidden tab it does not draw.
  */
 export class MapAnimation {
   readonly #canvas: HTMLCanvasElement;

@@ -1,4 +1,4 @@
-/** A column of the map, in pixels. */
+/** A column of the live map, in pixels. */
 export interface Span {
   readonly x: number;
   readonly width: number;

@@ -34,12 +34,12 @@ export function BrokerHead({
           </span>
         )}
       </h3>
-      <p className="flex items-center gap-1 text-xs text-ink-2" title="Partitions of this map that it leads">
+      <p className="flex items-center gap-1 text-xs text-ink-2" title="Partitions on this map that the broker leads">
         <Crown aria-hidden size={12} className="shrink-0 text-g-orange" />
         <span className="num" data-testid={`map-${name}-leads`}>
           {formatInteger(leads)}
         </span>
-        <span className="sr-only">{leads === 1 ? "partition led" : "partitions led"}</span>
+        <span className="sr-only">{leads === 1 ? "leader" : "leaders"}</span>
       </p>
       {node !== null && <NodeControls node={node} name={name} onAct={onAct} isCompact />}
     </div>
@@ -62,7 +62,7 @@ export function GroupHead({ group }: { group: string }) {
       >
         {group}
       </Link>
-      <p className="truncate text-ink-3">{lag === null ? "lag not known" : `${formatCompact(lag)} behind`}</p>
+      <p className="truncate text-ink-3">{lag === null ? "lag unknown" : `lag ${formatCompact(lag)}`}</p>
     </div>
   );
 }

@@ -10,8 +10,8 @@ interface HeldEnd {
 }
 
 /**
- * How far each partition could be read, by the word of the leaders that it had: what the next leader must have. Rows are replaced when a new leader
- * speaks, so it is written down before. Bounded by the partitions of the view.
+ * The highest high watermark of each partition per leader epoch, which is the data that the next leader must have. It
+ * is recorded on every update, because a new leader's report replaces the row. Bounded by the view's partitions.
  */
 export class ReadableEnds {
   readonly #ends = new Map<string, HeldEnd>();

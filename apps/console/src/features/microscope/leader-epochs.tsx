@@ -25,15 +25,15 @@ export function LeaderEpochsTable({
   });
   const epochs = data?.epochs ?? null;
   if (error !== null) return <p className="text-sm text-bad">{explain(error).text}</p>;
-  if (epochs === null) return <p className="text-sm text-ink-3">The leader has not told its epochs yet.</p>;
+  if (epochs === null) return <p className="text-sm text-ink-3">The leader has not reported its epochs yet.</p>;
   if (epochs.length === 0) return <p className="text-sm text-ink-2">The log has no leader epochs.</p>;
   return (
     <table className="w-full text-sm num" data-testid="leader-epochs">
       <thead>
         <tr className="text-left text-xs text-ink-3">
           <th className="pb-1 font-medium">Epoch</th>
-          <th className="pb-1 text-right font-medium">First offset</th>
-          <th className="pb-1 text-right font-medium">Holds</th>
+          <th className="pb-1 text-right font-medium">Start offset</th>
+          <th className="pb-1 text-right font-medium">Length</th>
         </tr>
       </thead>
       <tbody>
@@ -41,7 +41,7 @@ export function LeaderEpochsTable({
           <tr key={one.epoch} className="border-t border-line">
             <td className="py-1 font-medium">{one.epoch}</td>
             <td className="py-1 text-right">
-              {one.start_offset === null ? "the first" : formatInteger(one.start_offset)}
+              {one.start_offset === null ? "log start" : formatInteger(one.start_offset)}
             </td>
             <td className="py-1 text-right text-ink-2">
               {plural(

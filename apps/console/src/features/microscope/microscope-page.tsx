@@ -43,22 +43,22 @@ export function MicroscopePage() {
     >
       {row === undefined || fields === null ? (
         <Panel>
-          <EmptyState icon={Microscope} title={isAbsent ? "There is no such partition" : "Waiting for the partition"} />
+          <EmptyState icon={Microscope} title={isAbsent ? "This partition does not exist" : "Loading the partition"} />
         </Panel>
       ) : (
         <div className="grid items-start gap-4 lg:grid-cols-[minmax(0,2fr)_minmax(0,1fr)]">
           <div className="flex min-w-0 flex-col gap-4">
-            <Panel title="The last offsets in each replica">
+            <Panel title="Latest offsets per replica">
               <ReplicaCellLanes row={row} />
               <p className="mt-3 text-xs text-ink-3">
-                A cell is an offset: solid on the replica&rsquo;s disk, faint in its log and not yet on disk. Upright
-                line: high watermark, up to which consumers read.
+                Each cell is an offset. Solid: on the replica&rsquo;s disk. Light: in its log but not yet on disk. The
+                vertical line is the high watermark, up to which consumers can read.
               </p>
             </Panel>
             <TracePanel key={`${topic}/${partition}`} topic={topic} partition={partition} leader={fields.leader} />
           </div>
           <div className="flex min-w-0 flex-col gap-4">
-            <Panel title="Now">
+            <Panel title="Current state">
               <PartitionFacts fields={fields} />
             </Panel>
             <Panel title="Leader epochs">

@@ -67,12 +67,12 @@ test("stages stand in the order of time, and a delivery names its group where on
   ];
   const words = inOrder(stages.toReversed()).map((stage) => describeStage(stage, stages, 1));
   expect(words.slice(1, 4)).toEqual([
-    "On the disk of broker 2",
-    "The high watermark has passed it",
-    "The producer has its answer",
+    "Written to disk on broker 2",
+    "High watermark advanced",
+    "Acknowledged to the producer",
   ]);
   expect(words.slice(4, 7)).toEqual([
-    "Delivered to group billing, by a",
+    "Delivered to a in group billing",
     "Delivered to b (h:2)",
     "Committed by group billing",
   ]);

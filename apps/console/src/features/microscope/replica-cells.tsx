@@ -39,7 +39,7 @@ export function ReplicaCellLanes({ row }: { row: Row }) {
                 </span>
               </span>
               <span>on disk {formatInteger(replica.durableEnd)}</span>
-              {!replica.isLeader && <span>{formatInteger(replica.lag)} behind</span>}
+              {!replica.isLeader && <span>lag {formatInteger(replica.lag)}</span>}
               <Landed end={replica.logEnd} verb={replica.isLeader ? "written" : "fetched"} />
             </p>
             <div aria-hidden className="relative grid auto-cols-fr grid-flow-col gap-px">

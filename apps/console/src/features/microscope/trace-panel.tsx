@@ -61,7 +61,7 @@ export function TracePanel({ topic, partition, leader }: { topic: string; partit
   const scaleMs = answeredMs ?? stages.at(-1)?.ms ?? 0;
   return (
     <Panel
-      title="One record on its way"
+      title="Record trace"
       testId="trace"
       aside={
         isRunning ? (
@@ -112,7 +112,7 @@ export function TracePanel({ topic, partition, leader }: { topic: string; partit
         )}
         <CommandLine
           command={curl({ method: "GET", path: tracePath(topic, partition), streams: true })}
-          label="The same from a shell"
+          label="Equivalent command"
         />
       </div>
     </Panel>
@@ -125,13 +125,14 @@ function describeState(
 ): string {
   if (state === null)
     return isRunning
-      ? "Asking the leader."
-      : "Follows the next record that is written here: through every log and disk to the answer, to its readers and to the groups that commit it.";
+      ? "Contacting the leader."
+      : "Traces the next record produced to this partition: through each replica's log and disk to the " +
+          "acknowledgement, then to its consumers and their offset commits.";
   const offset = formatInteger(state.offset);
-  if (hasCome) return `The record at offset ${offset}${isRunning ? "; still looking who reads and commits it" : ""}`;
-  if (state.state === "moved") return "Another broker leads the partition by now: trace again.";
-  if (state.state === "nothing") return "No record was written within a minute.";
-  return isRunning ? `Waiting for the next record: it gets offset ${offset}.` : "Stopped before a record came.";
+  if (hasCome) return `Record at offset ${offset}${isRunning ? "; still watching for fetches and commits" : ""}`;
+  if (state.state === "moved") return "The partition's leader changed. Start the trace again.";
+  if (state.state === "nothing") return "No record was produced within a minute.";
+  return isRunning ? `Waiting for the next record, at offset ${offset}.` : "Stopped before a record arrived.";
 }
 
 function inMilliseconds(ms: number): string {

@@ -22,21 +22,21 @@ export function groupOf({ client_id: client }: TraceStage, stages: readonly Trac
 export function describeStage(stage: TraceStage, stages: readonly TraceStage[], leader: number | null): string {
   switch (stage.stage) {
     case "received":
-      return "The leader has the whole request";
+      return "Request received by the leader";
     case "appended":
-      return "In the log of the leader";
+      return "Appended to the leader's log";
     case "sent":
-      return `On its way to broker ${stage.broker}`;
+      return `Sent to broker ${stage.broker}`;
     case "stored":
-      return stage.broker === leader ? "On the disk of the leader" : `On the disk of broker ${stage.broker}`;
+      return stage.broker === leader ? "Written to disk on the leader" : `Written to disk on broker ${stage.broker}`;
     case "readable":
-      return "The high watermark has passed it";
+      return "High watermark advanced";
     case "answered":
-      return "The producer has its answer";
+      return "Acknowledged to the producer";
     case "delivered": {
       const group = groupOf(stage, stages);
-      const client = stage.client_id ?? "a client without a name";
-      return group === null ? `Delivered to ${client} (${stage.remote})` : `Delivered to group ${group}, by ${client}`;
+      const client = stage.client_id ?? "a client without an ID";
+      return group === null ? `Delivered to ${client} (${stage.remote})` : `Delivered to ${client} in group ${group}`;
     }
     case "committed":
       return `Committed by group ${stage.group}`;

@@ -32,12 +32,12 @@ const charts: readonly ChartSpec<Exclude<keyof MetricsFields, "ts">>[] = [
     ],
   },
   {
-    title: "Worst replica lag, records",
+    title: "Max replica lag",
     testId: "chart-lag",
     minutes,
     format: formatInteger,
     whole: true,
-    series: [{ name: "worst_lag", label: "behind the leader", colour: "var(--g-purple)" }],
+    series: [{ name: "worst_lag", label: "records", colour: "var(--g-purple)" }],
   },
   {
     title: "Partitions",
@@ -47,8 +47,8 @@ const charts: readonly ChartSpec<Exclude<keyof MetricsFields, "ts">>[] = [
     whole: true,
     series: [
       { name: "urp", label: "under-replicated", colour: "var(--g-orange)" },
-      { name: "below_min_isr", label: "refusing", colour: "var(--g-purple)", dash: "5 3" },
-      { name: "offline", label: "leaderless", colour: "var(--g-red)", dash: "2 2" },
+      { name: "below_min_isr", label: "under min ISR", colour: "var(--g-purple)", dash: "5 3" },
+      { name: "offline", label: "offline", colour: "var(--g-red)", dash: "2 2" },
     ],
   },
 ];

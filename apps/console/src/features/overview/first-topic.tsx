@@ -27,7 +27,7 @@ export function FirstTopic() {
               onClick={() => void trafficMaker.start()}
               data-testid="traffic-start"
             >
-              Make traffic
+              Generate traffic
             </Button>
             <Link
               to="/c/$id/topics"
@@ -35,13 +35,14 @@ export function FirstTopic() {
               search={{ create: "1" }}
               className="inline-flex h-8 items-center rounded-md border border-line-strong px-3 text-sm font-medium"
             >
-              Create a topic
+              Create topic
             </Link>
           </span>
         }
       >
         {fault ??
-          "Let this page write orders and read them as two groups, one of them too slow, and see everything move. Or begin with a topic of your own."}
+          "Generate demo traffic: this page produces orders and consumes them with two groups, one of which " +
+            "falls behind. Or create your own topic."}
       </EmptyState>
     </Panel>
   );

@@ -59,7 +59,7 @@ export function IndicatorBand() {
       </Indicator>
       <Indicator
         testId="indicator-below-min-isr"
-        label="Refusing acks=all"
+        label="Under min ISR"
         to="/c/$id/topics"
         id={id}
         bad={(counts?.below_min_isr ?? 0) > 0}
@@ -69,7 +69,7 @@ export function IndicatorBand() {
       </Indicator>
       <Indicator
         testId="indicator-offline"
-        label="Without a leader"
+        label="Offline partitions"
         to="/c/$id/topics"
         id={id}
         bad={(counts?.offline ?? 0) > 0}
@@ -85,7 +85,7 @@ export function IndicatorBand() {
       </Indicator>
       <Indicator
         testId="indicator-worst-lag"
-        label="Worst replica lag"
+        label="Max replica lag"
         id={id}
         spark={seriesOf(samples, "worst_lag")}
         colour="var(--g-purple)"

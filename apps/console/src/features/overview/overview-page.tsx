@@ -48,7 +48,7 @@ export function OverviewPage() {
         <Charts />
       </Suspense>
       <Panel
-        title="Last events"
+        title="Recent events"
         flush
         aside={
           <Link to="/c/$id/events" params={{ id }} className="link text-xs">
@@ -78,8 +78,7 @@ function LastEvents() {
   if (last.length === 0)
     return (
       <p className="px-4 py-6 text-sm text-ink-3">
-        Nothing has happened since this page was opened. Elections, in-sync sets, brokers and settings appear here as
-        they change.
+        No events yet. Leader elections and changes to ISRs, brokers and configs appear here.
       </p>
     );
   return (

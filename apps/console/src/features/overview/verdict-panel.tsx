@@ -12,7 +12,7 @@ export function VerdictPanel() {
   const info = useClusterInfo();
   const id = useClusterId();
   const worst = useWorstGroup();
-  if (!info) return <VerdictPending>Waiting for the first word from the cluster.</VerdictPending>;
+  if (!info) return <VerdictPending>Waiting for the cluster status.</VerdictPending>;
   const { level, causes } = info.verdict;
   // Not all is well where a group is not.
   const isAllWell = worst === null || worst.level === "ok";
@@ -20,7 +20,7 @@ export function VerdictPanel() {
     ? info.verdict.text
     : info.verdict.text.replace(/^Healthy: ./, (begin) => begin.slice(-1).toUpperCase());
   return (
-    <VerdictFrame label="Verdict" level={level} text={text} testId="verdict">
+    <VerdictFrame label="Health" level={level} text={text} testId="verdict">
       {causes.length > 0 && (
         <ul className="mt-1.5 flex flex-wrap gap-x-5 gap-y-1">
           {causes.map((cause) => (
@@ -38,11 +38,11 @@ export function VerdictPanel() {
 /** Where a cause says what the verdict says already, a word is enough to lead there. */
 const kindLabels: Record<VerdictCause["kind"], string> = {
   "no-quorum": "Quorum",
-  offline: "Topics without a leader",
-  "below-min-isr": "Topics that refuse writes",
+  offline: "Topics with offline partitions",
+  "below-min-isr": "Topics under min ISR",
   "under-replicated": "Under-replicated topics",
-  node: "The node",
-  "catching-up": "The broker",
+  node: "Show node",
+  "catching-up": "Show broker",
 };
 
 /** The verdict names pages by path; the router wants a route and its parameters. */

@@ -25,7 +25,7 @@ export default function MomentSlider() {
           min={0}
           max={steps.length}
           value={Math.max(0, place)}
-          aria-label="Moment that all pages show"
+          aria-label="Point in time shown on all pages"
           aria-valuetext={words}
           onChange={(event) => change({ at: addressOf(steps, Number(event.target.value)) })}
           className="h-6 min-w-0 flex-1 cursor-pointer accent-[var(--accent)]"
@@ -34,7 +34,9 @@ export default function MomentSlider() {
         <span>now</span>
       </p>
       <p className="text-sm text-ink-2" data-testid="moment-words">
-        {step === undefined ? "Move it, or press the left arrow, to see every page as it was then." : words}
+        {step === undefined
+          ? "Drag the slider or press the left arrow key to view the cluster at an earlier time."
+          : words}
       </p>
     </Panel>
   );

@@ -11,11 +11,11 @@ export function NotKept({ what }: { what: string }) {
     <Panel>
       <EmptyState
         icon={History}
-        title={`${what} of that moment are not kept`}
+        title={`No history for ${what}`}
         testId="not-kept"
-        action={<Button onClick={() => change({ at: "now" })}>Back to now</Button>}
+        action={<Button onClick={() => change({ at: "now" })}>Back to live</Button>}
       >
-        The metadata log remembers brokers, topics, partitions, leaders, in-sync replicas and settings.
+        The metadata log records only brokers, topics, partitions, leaders, in-sync replicas and configs.
       </EmptyState>
     </Panel>
   );

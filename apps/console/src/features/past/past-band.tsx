@@ -17,7 +17,7 @@ export default function PastBand() {
   const [, change] = useViewState();
   const place = placeOf(steps, moment);
   const step = steps[place];
-  const unread = steps.length === 0 ? "Still reading what happened." : null;
+  const unread = steps.length === 0 ? "The history is still loading." : null;
   const go = (to: number) => change({ at: addressOf(steps, to) });
   useEffect(() => {
     const onKeyDown = (event: globalThis.KeyboardEvent) => {
@@ -41,7 +41,7 @@ export default function PastBand() {
   if (moment === null) return null;
   return (
     <section
-      aria-label="The past"
+      aria-label="Historical view"
       data-testid="past-band"
       data-at={moment.offset ?? ""}
       className="sticky top-12 z-20 flex flex-wrap items-center gap-x-4 gap-y-2 border-b border-line-strong bg-selected px-3 py-2 text-sm text-ink sm:px-5"
@@ -59,7 +59,7 @@ export default function PastBand() {
         <Button
           size="small"
           icon={<ArrowLeft aria-hidden size={13} />}
-          disabledReason={unread ?? (place <= 0 ? "Nothing earlier is listed." : null)}
+          disabledReason={unread ?? (place <= 0 ? "No earlier changes are listed." : null)}
           onClick={() => go(place - 1)}
           data-testid="past-earlier"
         >
@@ -75,7 +75,7 @@ export default function PastBand() {
           Later
         </Button>
         <Button size="small" tone="primary" onClick={() => change({ at: "now" })} data-testid="past-now">
-          Back to now
+          Back to live
         </Button>
       </span>
     </section>
@@ -85,8 +85,8 @@ export default function PastBand() {
 function When({ moment }: { moment: Moment }) {
   const zone = usePreference("zone");
   const nowMs = useServerSecond();
-  if (moment.fault !== null) return <>Not known.</>;
-  if (moment.ts === null) return <>Reading the past.</>;
+  if (moment.fault !== null) return <>History unavailable.</>;
+  if (moment.ts === null) return <>Loading history.</>;
   return (
     <>
       As of {formatSecond(moment.ts, zone)}, {formatDuration(nowMs - moment.ts)} ago.

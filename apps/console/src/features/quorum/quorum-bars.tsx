@@ -10,7 +10,7 @@ export function QuorumBars({ members }: { members: readonly QuorumFields[] }) {
   const ends = members.map((member) => member.leo).filter((leo) => leo >= 0);
   const hw = Math.max(-1, ...members.map((member) => member.hw));
   const window = laneWindow({ ends, highWatermark: hw });
-  if (window === null) return <p className="text-sm text-ink-3">No position is known.</p>;
+  if (window === null) return <p className="text-sm text-ink-3">No offsets reported.</p>;
   return (
     <div aria-hidden>
       <ul className="flex flex-col gap-2">
@@ -38,7 +38,7 @@ export function QuorumBars({ members }: { members: readonly QuorumFields[] }) {
       </ul>
       <p className="mt-3 flex justify-between text-2xs text-ink-3 num">
         <span>{formatInteger(window.from)}</span>
-        <span>The upright line is the high watermark, {formatInteger(hw < 0 ? null : hw)}</span>
+        <span>Vertical line: high watermark, {formatInteger(hw < 0 ? null : hw)}</span>
         <span>{formatInteger(window.to)}</span>
       </p>
     </div>

@@ -38,13 +38,13 @@ export function QuorumPage() {
     <Page
       title="Quorum"
       documentTitle="Quorum"
-      meta="The controllers keep the metadata log: topics, leaders, in-sync sets and settings. A majority of the voters must agree on each record."
+      meta="The KRaft controllers replicate the metadata log (topics, leaders, ISRs, configs). A majority of voters commits each record."
     >
       {ready && members.length === 0 ? (
         <Panel>
           <EmptyState
             icon={Vote}
-            title="No controller has been heard yet"
+            title="No controller has reported yet"
             command={curl({ method: "GET", path: "/cluster" })}
           />
         </Panel>
@@ -56,7 +56,7 @@ export function QuorumPage() {
                 <dt className="text-xs text-ink-3">Quorum</dt>
                 <dd className="mt-0.5">
                   <Status tone={has ? "good" : "bad"} testId="quorum-state">
-                    {has ? "has a majority" : "no quorum"}
+                    {has ? "available" : "no quorum"}
                   </Status>
                 </dd>
               </div>
@@ -78,18 +78,18 @@ export function QuorumPage() {
             </dl>
             {!has && (
               <p className="mt-4 border-t border-line pt-3 text-sm text-ink-2">
-                Without a majority no leader can be elected and no topic created or changed. Partitions whose leader
-                lives are still read; they are written as long as their in-sync replicas live. Everything goes on by
-                itself when a controller returns.
+                Without a quorum, no leader can be elected and no topic can be created or changed. Partitions with a
+                running leader can still be read, and accept writes while their in-sync replicas are running. The
+                cluster recovers automatically when a majority of the controllers is back.
               </p>
             )}
           </Panel>
           <QuorumProcesses voters={voters} leader={has ? (info?.quorum.leader ?? -1) : -1} />
           <div className="grid grid-cols-1 items-start gap-4 lg:grid-cols-[18rem_minmax(0,1fr)]">
-            <Panel title="Votes">
+            <Panel title="Voters">
               <QuorumRing members={members} leader={info?.quorum.leader ?? -1} />
             </Panel>
-            <Panel title="Positions in the metadata log" flush>
+            <Panel title="Metadata log replication" flush>
               <div className="px-4 py-4">
                 <QuorumBars members={members} />
               </div>
@@ -148,7 +148,7 @@ const columns: readonly Column<QuorumFields>[] = [
   },
   {
     id: "member",
-    header: "Member",
+    header: "Type",
     min: 66,
     priority: 2,
     cell: (member) => <Tag>{member.voter ? "voter" : "observer"}</Tag>,
@@ -164,7 +164,7 @@ const columns: readonly Column<QuorumFields>[] = [
         {...(member.role === "leader" ? { icon: Crown } : {})}
         testId={`quorum-${member.node}-role`}
       >
-        {member.role === "unknown" ? "not heard" : member.role}
+        {member.role === "unknown" ? "unreachable" : member.role}
       </Status>
     ),
   },
@@ -204,7 +204,7 @@ const columns: readonly Column<QuorumFields>[] = [
     align: "end",
     priority: 6,
     grow: 0.4,
-    hint: "End of what is on its disk",
+    hint: "End offset of the log on disk",
     cell: (member) => formatInteger(member.durable < 0 ? null : member.durable),
   },
   {
@@ -218,11 +218,11 @@ const columns: readonly Column<QuorumFields>[] = [
   },
   {
     id: "lag",
-    header: "Behind",
+    header: "Lag",
     min: 54,
     align: "end",
     grow: 0.4,
-    hint: "Records behind the leader, as the leader sees it",
+    hint: "Records behind the leader, as reported by the leader",
     cell: (member) => <span data-testid={`quorum-${member.node}-lag`}>{formatInteger(member.lag)}</span>,
   },
   {
@@ -232,7 +232,7 @@ const columns: readonly Column<QuorumFields>[] = [
     align: "end",
     priority: 1,
     grow: 0.4,
-    hint: "Time since its last fetch reached the leader",
+    hint: "Time since the leader received this node's last fetch",
     cell: (member) =>
       member.role === "leader" ? (
         "\u2013"
@@ -251,7 +251,7 @@ const columns: readonly Column<QuorumFields>[] = [
     align: "end",
     priority: 5,
     grow: 0.4,
-    hint: "End offset of its newest snapshot",
+    hint: "End offset of the latest snapshot",
     cell: (member) => formatInteger(member.snapshot < 0 ? null : member.snapshot),
   },
 ];

@@ -16,8 +16,8 @@ export function QuorumProcesses({ voters, leader }: { voters: readonly QuorumFie
   const [act, setAct] = useState<ProcessAct | null>(null);
   const ordered = voters.toSorted((a, b) => Number(b.node === leader) - Number(a.node === leader) || a.node - b.node);
   return (
-    <Panel title="Processes of the controllers" flush>
-      <ul className="divide-y divide-line" aria-label="Processes of the controllers">
+    <Panel title="Controller processes" flush>
+      <ul className="divide-y divide-line" aria-label="Controller processes">
         {ordered.map(({ node }) => (
           <li key={node}>
             <ControllerProcess node={node} leads={node === leader} onAct={setAct} />
@@ -47,7 +47,7 @@ function ControllerProcess({ node, leads, onAct }: { node: number; leads: boolea
       {fields ? (
         <NodeControls node={fields} name={`quorum-${node}`} onAct={onAct} className="ml-auto" />
       ) : (
-        <span className="ml-auto text-xs text-ink-3">Its process is not known to this gateway.</span>
+        <span className="ml-auto text-xs text-ink-3">This gateway has no information about the process.</span>
       )}
     </div>
   );

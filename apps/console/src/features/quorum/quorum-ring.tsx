@@ -57,7 +57,7 @@ export function QuorumRing({ members, leader }: { members: readonly QuorumFields
         })}
       </svg>
       <figcaption className="mt-1 text-center text-xs text-ink-3">
-        Solid line: fetches from the leader. Dashed: not heard for 3 s.
+        Solid line: fetching from the leader. Dashed: no fetch for 3 s.
       </figcaption>
     </figure>
   );

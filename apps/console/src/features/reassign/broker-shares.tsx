@@ -9,12 +9,12 @@ export function BrokerShares({ brokers }: { brokers: readonly BrokerShare[] }) {
   return (
     <figure className="m-0">
       <figcaption className="mb-2 flex flex-wrap items-center gap-x-4 gap-y-1 text-xs text-ink-3">
-        <span className="font-medium">Replicas on each broker</span>
+        <span className="font-medium">Replicas per broker</span>
         <span className="inline-flex items-center gap-1.5">
-          <span aria-hidden className="h-2 w-4 rounded-sm bg-g-muted" /> now
+          <span aria-hidden className="h-2 w-4 rounded-sm bg-g-muted" /> current
         </span>
         <span className="inline-flex items-center gap-1.5">
-          <span aria-hidden className="h-2 w-4 rounded-sm bg-g-blue" /> afterwards
+          <span aria-hidden className="h-2 w-4 rounded-sm bg-g-blue" /> planned
         </span>
       </figcaption>
       <ul className="flex flex-col gap-3">

@@ -30,15 +30,15 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
   const elect = useAct({
     refresh: ["leaders-away"],
     act: () => http.electPreferredLeaders({ ...(topic === undefined ? {} : { topic }), dryRun: false }),
-    done: (reply) => `${plural(reply.elected.length, "partition")} led by the preferred leader again`,
+    done: (reply) => `Elected the preferred leader of ${plural(reply.elected.length, "partition")}`,
     onDone: onClose,
   });
   const reason = elect.isPending
-    ? "They are being elected."
+    ? "The election is in progress."
     : away.isLoading
-      ? "It is being looked at."
+      ? "Checking the partitions."
       : elected.length === 0
-        ? "There is nobody to elect."
+        ? "No preferred leaders to elect."
         : null;
   return (
     <Dialog
@@ -46,7 +46,7 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
       onClose={onClose}
       width="wide"
       title={topic === undefined ? "Elect preferred leaders" : `Elect preferred leaders of ${topic}`}
-      description="The first replica of each partition leads again. Clients notice a short pause, and nothing is copied."
+      description="Moves leadership back to each partition's first replica. Clients see a brief pause; no data is copied."
       testId="elect-dialog"
       footer={
         <>
@@ -65,8 +65,7 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
         )}
         {unavailable.length > 0 && (
           <p className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="elect-unavailable">
-            Nothing changes for {plural(unavailable.length, "partition")} whose preferred leader is out of sync or does
-            not serve.
+            Skips {plural(unavailable.length, "partition")} whose preferred leader is out of sync or offline.
           </p>
         )}
         {away.data !== undefined && elected.length === 0 && unavailable.length === 0 && (
@@ -77,11 +76,7 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
           command={curl({ method: "POST", path: `/elections${topic === undefined ? "" : `?topic=${topic}`}` })}
           testId="elect-curl"
         />
-        <CommandLine
-          command={electionCommand(servers, topic, elected)}
-          label="With Kafka's own tool"
-          testId="elect-kafka"
-        />
+        <CommandLine command={electionCommand(servers, topic, elected)} label="Kafka CLI" testId="elect-kafka" />
       </div>
     </Dialog>
   );

@@ -6,8 +6,8 @@ import { TopicScopeFields } from "../../ui/topic-scope-fields.tsx";
 import { understoodThrottle, type Goal, type GoalErrors, type GoalForm } from "./goal.ts";
 
 const goalLabels: readonly (readonly [Goal, string])[] = [
-  ["spread", "Spread evenly over all brokers"],
-  ["empty", "Take everything off a broker"],
+  ["spread", "Balance across all brokers"],
+  ["empty", "Drain a broker"],
   ["replication", "Change the replication factor"],
 ];
 
@@ -54,7 +54,7 @@ export function GoalFields({
               onChange={(event) => onChange({ broker: event.target.value, fewer: undefined })}
               data-testid="reassign-broker"
             >
-              <option value="">Choose</option>
+              <option value="">Select</option>
               {brokers.map((id) => (
                 <option key={id} value={id}>
                   Broker {id}
@@ -65,7 +65,7 @@ export function GoalFields({
         </Field>
       )}
       {form.goal === "replication" && (
-        <Field label="Replicas of each partition" error={errors.factor}>
+        <Field label="Replication factor" error={errors.factor}>
           {(aria) => (
             <select
               {...aria}
@@ -86,7 +86,7 @@ export function GoalFields({
       )}
       <TopicScopeFields
         topics={topics}
-        all={"Every topic, the cluster\u2019s own too"}
+        all={"All topics, including internal"}
         topic={form.topic}
         partitions={form.partitions}
         error={errors.partitions}

@@ -41,11 +41,11 @@ export type GoalErrors = Partial<Record<"partitions" | "broker" | "factor" | "th
 export function checkGoal(form: GoalForm): GoalErrors {
   const errors: GoalErrors = {};
   if (form.topic !== "" && form.partitions.trim() !== "" && parsePartitions(form.partitions) === null)
-    errors.partitions = "Numbers with commas between them, such as 0, 2, 10-19.";
-  if (form.goal === "empty" && brokerOf(form.broker) === null) errors.broker = "Choose the broker.";
-  if (form.goal === "replication" && factorOf(form.factor) === null) errors.factor = "A whole number from 1.";
+    errors.partitions = "Enter partition numbers separated by commas, such as 0, 2, 10-19.";
+  if (form.goal === "empty" && brokerOf(form.broker) === null) errors.broker = "Select a broker.";
+  if (form.goal === "replication" && factorOf(form.factor) === null) errors.factor = "Enter an integer of at least 1.";
   if (form.throttle.trim() !== "" && throttleOf(form.throttle) === null)
-    errors.throttle = "Bytes a second, such as 10 MB; nothing for no limit.";
+    errors.throttle = "Enter bytes per second, such as 10 MB, or leave empty for no limit.";
   return errors;
 }
 
@@ -80,9 +80,7 @@ export function throttleOf(text: string): number | null {
 /** How the throttle was understood. */
 export function understoodThrottle(text: string): string {
   const bytes = throttleOf(text);
-  return bytes === null
-    ? "Empty: as fast as they come"
-    : `At most ${formatByteRate(bytes)} out of and into each broker`;
+  return bytes === null ? "Leave empty for no limit" : `At most ${formatByteRate(bytes)} in and out per broker`;
 }
 
 function brokerOf(text: string): number | null {

@@ -14,7 +14,7 @@ export function LeaderChanges({ changes }: { changes: readonly Change[] }) {
   return (
     <div className="overflow-hidden rounded-md border border-line">
       <DataTable
-        label="Partitions that get another leader"
+        label="Leader changes"
         testId="elect-table"
         columns={columns}
         keys={keys}
@@ -41,7 +41,7 @@ const columns: readonly Column<Change>[] = [
     grow: 0.6,
     cell: ({ from, to }) => (
       <span className="inline-flex items-center gap-1.5 num">
-        {from < 0 ? "nobody" : from}
+        {from < 0 ? "none" : from}
         <ArrowRight aria-label="to" size={12} className="text-ink-3" />
         <span className="font-medium">{to}</span>
       </span>

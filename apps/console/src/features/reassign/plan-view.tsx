@@ -22,10 +22,10 @@ export function PlanView({ plan }: { plan: ReassignmentPlan }) {
         <span className="font-semibold" data-testid="reassign-text">
           {text}
         </span>
-        {bytes > 0 && <span className="text-ink-2"> {formatBytes(bytes)} go from broker to broker.</span>}
+        {bytes > 0 && <span className="text-ink-2"> {formatBytes(bytes)} will be copied between brokers.</span>}
       </p>
       {risks.length > 0 && (
-        <ul className="flex flex-col gap-1.5 rounded-md bg-warn-soft px-3 py-2.5 text-sm" aria-label="At risk">
+        <ul className="flex flex-col gap-1.5 rounded-md bg-warn-soft px-3 py-2.5 text-sm" aria-label="Risks">
           {risks.map(({ kind, text: risk }) => (
             <li key={kind} data-testid={`reassign-risk-${kind}`} className="flex gap-2">
               <Status tone="warn">{riskLabels[kind]}</Status>
@@ -38,7 +38,7 @@ export function PlanView({ plan }: { plan: ReassignmentPlan }) {
       {keys.length > 0 && (
         <div className="overflow-hidden rounded-md border border-line">
           <DataTable
-            label="Partitions that change"
+            label="Affected partitions"
             testId="reassign-table"
             columns={columns}
             keys={keys}
@@ -55,12 +55,12 @@ export function PlanView({ plan }: { plan: ReassignmentPlan }) {
 const riskLabels: Record<ReassignmentPlan["effect"]["risks"][number]["kind"], string> = {
   "disk-full": "Disk",
   "fewer-replicas": "Fewer replicas",
-  "single-copy": "One copy",
-  "one-rack": "One rack",
+  "single-copy": "Single replica",
+  "one-rack": "Single rack",
   "out-of-sync": "Out of sync",
   "offline-target": "Offline",
   "size-unknown": "Size",
-  "under-way": "Moving",
+  "under-way": "In progress",
 };
 
 const columns: readonly Column<PlannedPartition>[] = [
@@ -76,12 +76,12 @@ const columns: readonly Column<PlannedPartition>[] = [
     header: "Replicas",
     min: 130,
     grow: 1.2,
-    hint: "The first is the preferred leader",
+    hint: "The first replica is the preferred leader",
     cell: ({ before, replicas }) => <ReplicaChange before={before} after={replicas} />,
   },
   {
     id: "bytes",
-    header: "Copied",
+    header: "To copy",
     min: 72,
     align: "end",
     priority: 1,

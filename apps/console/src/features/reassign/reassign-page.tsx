@@ -46,23 +46,23 @@ export function ReassignPage() {
     refresh: ["reassignments"],
     // The plan itself, so that what was shown is what is done, or nothing.
     act: () => http.reassign({ version: 1, partitions: shown?.partitions ?? [], ...preferred }, { dryRun: false }),
-    done: ({ partitions }) => `${plural(partitions.length, "partition")} on the way`,
+    done: ({ partitions }) => `Reassigning ${plural(partitions.length, "partition")}`,
     onDone: () => void plan.refetch(),
   });
   const reason =
     info !== null && !info.quorum.has
-      ? "The controllers have no quorum: nothing can be moved until a majority is back."
+      ? "No controller quorum: partitions cannot be reassigned until a majority is back."
       : shown === undefined || plan.isPlaceholderData
         ? "There is no plan yet."
         : shown.partitions.length === 0
-          ? "Nothing would move."
-          : (errors.throttle ?? (start.isPending ? "It is being started." : null));
+          ? "No partitions would move."
+          : (errors.throttle ?? (start.isPending ? "The reassignment is starting." : null));
   const planLine = curl({ method: "POST", path: "/reassignments?dry_run=1", json: body ?? {} });
   return (
     <Page
       title="Reassign partitions"
       documentTitle="Reassign partitions"
-      meta="Clients write and read while replicas move. Old ones go when the new ones are in sync."
+      meta="Clients keep producing and consuming while replicas move. Old replicas are removed once the new ones are in sync."
     >
       <UnderWay answer={underWay} />
       <ClusterLeadersAway />
@@ -74,7 +74,7 @@ export function ReassignPage() {
           {plan.isLoading && (
             <p className="flex items-center gap-2 text-sm text-ink-2">
               <LoaderCircle aria-hidden size={16} className="motion-safe:animate-spin" />
-              Looking at what would move.
+              Computing the plan.
             </p>
           )}
           {shown !== undefined && <PlanView plan={shown} />}
@@ -87,12 +87,12 @@ export function ReassignPage() {
             <>
               <CommandLine
                 command={curl({ method: "POST", path: "/reassignments", json: { ...body, ...preferred } })}
-                label="The same from a shell; with ?dry_run=1 it only plans"
+                label="Equivalent command (add ?dry_run=1 to preview)"
                 testId="reassign-curl"
               />
               <CommandLine
                 command={reassignCommand(planLine, { servers, throttle })}
-                label="With Kafka's own tool, which takes the plan for its file"
+                label="Kafka CLI, with the plan as its JSON file"
                 testId="reassign-kafka"
               />
             </>
@@ -109,11 +109,11 @@ function PlanRefused({ error, onFewer }: { error: Error; onFewer: () => void }) 
   const detail = isTooFew && error instanceof ProblemError ? `${error.problem.detail}.` : text;
   return (
     <div role="alert" className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="reassign-refused">
-      <p className="font-medium text-warn">{isTooFew ? "Too few brokers for that" : title}</p>
+      <p className="font-medium text-warn">{isTooFew ? "Too few brokers for this plan" : title}</p>
       <p className="mt-0.5 text-ink">{detail}</p>
       {isTooFew && (
         <Button size="small" className="mt-2" onClick={onFewer} data-testid="reassign-fewer">
-          Give such partitions fewer replicas
+          Reduce the replication factor where needed
         </Button>
       )}
     </div>

@@ -43,7 +43,7 @@ function Replicas({
             {isChanged && <Icon aria-hidden size={10} strokeWidth={3} />}
             {id}
             {at === 0 && !isRest && <Crown aria-label="preferred leader" size={10} />}
-            {isChanged && <span className="sr-only">{change}</span>}
+            {isChanged && <span className="sr-only">{change === "goes" ? "removed" : "added"}</span>}
           </span>
         );
       })}

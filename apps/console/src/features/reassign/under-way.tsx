@@ -34,24 +34,26 @@ export function UnderWay({ answer }: { answer: UseQueryResult<ReassignmentsUnder
     refresh: ["reassignments"],
     act: () => http.cancelReassignments(),
     done: ({ cancelled }) =>
-      cancelled.length === 0 ? "The throttle is gone" : `${plural(cancelled.length, "partition")} stay where they were`,
+      cancelled.length === 0
+        ? "Throttle removed"
+        : `Cancelled the reassignment of ${plural(cancelled.length, "partition")}`,
     onDone: () => undefined,
   });
   if (data === undefined || (data.partitions === 0 && data.throttled_topics.length === 0)) return null;
   const isMoving = data.partitions > 0;
   return (
     <Panel
-      title={isMoving ? `${plural(data.partitions, "partition")} on the way` : "The throttle is still set"}
+      title={isMoving ? `Reassigning ${plural(data.partitions, "partition")}` : "The throttle is still set"}
       testId="reassign-under-way"
       aside={
         <Button
           size="small"
           icon={<Undo2 aria-hidden size={13} />}
-          disabledReason={cancel.isPending ? "It is being cancelled." : null}
+          disabledReason={cancel.isPending ? "The request is in progress." : null}
           onClick={() => cancel.mutate()}
           data-testid="reassign-cancel"
         >
-          {isMoving ? "Cancel all" : "Take it away"}
+          {isMoving ? "Cancel all" : "Remove throttle"}
         </Button>
       }
     >
@@ -63,7 +65,7 @@ export function UnderWay({ answer }: { answer: UseQueryResult<ReassignmentsUnder
             </p>
             <div className="overflow-hidden rounded-md border border-line">
               <DataTable
-                label="Partitions on the way"
+                label="Reassignments in progress"
                 columns={columns}
                 keys={keys}
                 useRow={useMoving}
@@ -74,14 +76,14 @@ export function UnderWay({ answer }: { answer: UseQueryResult<ReassignmentsUnder
           </>
         ) : (
           <p className="text-sm text-ink-2">
-            Nothing moves any more, and replicas of {data.throttled_topics.slice(0, 3).join(", ")}
-            {data.throttled_topics.length > 3 && ` and ${data.throttled_topics.length - 3} more topics`} are still held
-            back when they catch up.
+            No reassignment is in progress, but replication is still throttled for{" "}
+            {data.throttled_topics.slice(0, 3).join(", ")}
+            {data.throttled_topics.length > 3 && ` and ${data.throttled_topics.length - 3} more topics`}.
           </p>
         )}
         <CommandLine
           command={curl({ method: "DELETE", path: "/reassignments" })}
-          label="Cancelling from a shell"
+          label="Cancel from the command line"
           testId="reassign-cancel-curl"
         />
       </div>
@@ -94,9 +96,9 @@ function remainingLabel({
   bytes_per_second: rate,
   seconds_left: seconds,
 }: ReassignmentsUnderWay): string {
-  if (bytes === null) return "A broker does not say how far it is.";
-  if (bytes === 0) return "Everything is copied; the last records are being caught up with.";
-  const left = `${formatBytes(bytes)} to go`;
+  if (bytes === null) return "A broker has not reported its progress.";
+  if (bytes === 0) return "All data is copied; the new replicas are catching up with the latest records.";
+  const left = `${formatBytes(bytes)} remaining`;
   if (rate === null || seconds === null) return `${left}.`;
   return `${left} at ${formatByteRate(rate)}, about ${formatDuration(seconds * 1_000)}.`;
 }
@@ -121,7 +123,7 @@ const columns: readonly Column<PartitionUnderWay>[] = [
   { id: "progress", header: "Copied", min: 110, grow: 1, cell: (row) => <Progress row={row} /> },
   {
     id: "left",
-    header: "To go",
+    header: "Remaining",
     min: 72,
     align: "end",
     priority: 1,
@@ -150,7 +152,7 @@ function Progress({ row: { topic, partition, bytes, bytes_left: left } }: { row:
   const percent = bytes === 0 ? 100 : Math.floor(((bytes - left) / bytes) * 100);
   return (
     <span className="flex items-center gap-2">
-      <progress className="sr-only" max={100} value={percent} aria-label={`Copied of ${topic}-${partition}`} />
+      <progress className="sr-only" max={100} value={percent} aria-label={`Progress of ${topic}-${partition}`} />
       <span aria-hidden className="h-2 min-w-8 flex-1 overflow-hidden rounded-sm bg-bar">
         <span className="block h-full bg-g-blue" style={{ width: `${percent}%` }} />
       </span>

@@ -47,7 +47,7 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
   const create = useAct({
     refresh: ["schemas"],
     act: () => registerSchema(subject, body),
-    done: (registered) => `Registered ${subject} with schema id ${registered.id}`,
+    done: (registered) => `Registered ${subject} with schema ID ${registered.id}`,
     onDone: () => void navigate({ to: "/c/$id/schemas/$subject", params: { id, subject } }),
     showsErrorInline: true,
   });

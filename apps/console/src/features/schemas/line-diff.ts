@@ -1,4 +1,4 @@
-/** Two texts line by line, as rows of a table with two sides. */
+/** A line-by-line diff of two texts, as the rows of a side-by-side table. */
 
 export interface DiffRow {
   /** null: the line is only on the other side. */

@@ -23,7 +23,7 @@ export function NextVersion({ latest, level }: { latest: SchemaVersion; level: s
   const register = useAct({
     refresh: ["schemas"],
     act: () => registerSchema(subject, body),
-    done: ({ id }) => `Registered with schema id ${id}`,
+    done: ({ id }) => `Registered with schema ID ${id}`,
     onDone: () => check.reset(),
   });
   const isUnchanged = draft.trim() === schemaText(latest).trim();
@@ -61,7 +61,7 @@ export function NextVersion({ latest, level }: { latest: SchemaVersion; level: s
             disabledReason={
               unchanged ??
               (check.data === undefined
-                ? "Check it first."
+                ? "Check compatibility first."
                 : check.data.is_compatible
                   ? null
                   : "The schema is incompatible.")

@@ -8,7 +8,7 @@ export function SchemaDiff({ before, after }: { before: string; after: string })
   return (
     <div
       role="group"
-      aria-label="Both versions, line by line"
+      aria-label="Line-by-line comparison"
       tabIndex={0}
       data-testid="schema-diff"
       className="max-h-[60vh] overflow-auto rounded-md border border-line bg-ground py-2 text-xs leading-5"

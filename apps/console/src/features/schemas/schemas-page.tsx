@@ -85,8 +85,8 @@ export function SchemasPage() {
                 : read.isPending
                   ? "Loading schemas"
                   : all.length === 0
-                    ? "No schema is registered yet"
-                    : "No subject matches"
+                    ? "No schemas yet"
+                    : "No subjects match this filter"
             }
             {...(read.data === undefined
               ? {}
@@ -124,7 +124,7 @@ const columns: readonly Column<SchemaVersion>[] = [
   },
   { id: "type", header: "Type", min: 96, priority: 1, cell: (row) => typeLabels[row.schemaType ?? "AVRO"] },
   { id: "version", header: "Version", min: 64, align: "end", cell: (row) => row.version },
-  { id: "id", header: "Id", min: 48, align: "end", priority: 2, cell: (row) => row.id },
+  { id: "id", header: "ID", min: 48, align: "end", priority: 2, cell: (row) => row.id },
   {
     id: "schema",
     header: "Schema",

@@ -66,7 +66,7 @@ export function SubjectPage() {
                 ? "The Schema Registry is not responding"
                 : versions.isPending
                   ? "Loading the subject"
-                  : `There is no subject ${subject}`
+                  : `Subject ${subject} does not exist`
             }
           >
             {versions.isError ? explain(versions.error).text : undefined}
@@ -80,7 +80,7 @@ export function SubjectPage() {
               <Fact label="Versions" testId="schema-versions">
                 {versions.data!.length}
               </Fact>
-              <Fact label="Latest id">{latest.id}</Fact>
+              <Fact label="Latest ID">{latest.id}</Fact>
               <Fact label="Compatibility" testId="schema-level">
                 {level.data ?? "\u2013"}
               </Fact>
@@ -108,7 +108,7 @@ function Versions({ versions }: { versions: readonly SchemaVersion[] }) {
   return (
     <Panel
       title={
-        before === undefined ? `Version ${after.version}` : `What changed from ${before.version} to ${after.version}`
+        before === undefined ? `Version ${after.version}` : `Changes from version ${before.version} to ${after.version}`
       }
       aside={
         <>
@@ -126,7 +126,7 @@ function Versions({ versions }: { versions: readonly SchemaVersion[] }) {
             </select>
           </label>
           <label className="flex items-center gap-1">
-            beside
+            compare with
             <select
               className="field h-6 w-auto py-0 text-xs"
               value={before?.version ?? "none"}
@@ -139,7 +139,7 @@ function Versions({ versions }: { versions: readonly SchemaVersion[] }) {
               ))}
             </select>
           </label>
-          <CopyButton text={text} label="Copy the schema" />
+          <CopyButton text={text} label="Copy schema" />
         </>
       }
     >

@@ -19,9 +19,9 @@ import { Choice } from "./choice.tsx";
 export function ClusterPanel() {
   const info = useClusterInfo();
   return (
-    <Panel title="This cluster, for everybody">
+    <Panel title="Cluster (shared by all users)">
       {info === null ? (
-        <p className="text-sm text-ink-3">Waiting for the cluster.</p>
+        <p className="text-sm text-ink-3">Loading the cluster.</p>
       ) : (
         // What somebody else saves meanwhile begins the form anew.
         <LabelForm key={`${info.name} ${info.colour}`} name={info.name} colour={info.colour} />
@@ -38,10 +38,10 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
   const isSame = wanted.name === name && wanted.colour === colour;
   const act = useAct({
     act: () => http.labelCluster(wanted),
-    done: () => (wanted.name === null ? "The cluster has no name" : `The cluster is called ${wanted.name}`),
+    done: () => (wanted.name === null ? "Cluster saved with its default name" : `Cluster saved as ${wanted.name}`),
     onDone: () => {},
   });
-  const reason = isSame ? "Nothing has changed." : act.isPending ? "It is being saved." : null;
+  const reason = isSame ? "No changes to save." : act.isPending ? "Saving." : null;
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (reason === null) act.mutate();
@@ -49,7 +49,7 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
   const settings = { "vitrine.cluster.name": wanted.name, "vitrine.cluster.colour": wanted.colour };
   return (
     <form onSubmit={submit} className="flex flex-col gap-4">
-      <Field label="Name" help="Stands on every page, in the tab and in dialogs that delete or stop something.">
+      <Field label="Name" help="Shown on every page, in the browser tab and in confirmation dialogs.">
         {(aria) => (
           <input
             {...aria}
@@ -72,7 +72,7 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
       />
       <div>
         <Button tone="primary" type="submit" disabledReason={reason} data-testid="cluster-label-save">
-          Save for everybody
+          Save
         </Button>
       </div>
       <ShellLines

@@ -26,7 +26,7 @@ export function SettingsPage() {
     <Page
       title="Settings"
       documentTitle="Settings"
-      meta="The cluster's name and colour are everybody's; the rest is kept in this browser. Nothing secret is stored: the session is a cookie that scripts cannot read."
+      meta="The cluster name and colour are shared by all users; other settings are stored in this browser. The session is an HttpOnly cookie."
     >
       <div className="grid items-start gap-4 lg:grid-cols-2">
         <ClusterPanel />
@@ -37,14 +37,14 @@ export function SettingsPage() {
               name="theme"
               value={theme}
               options={[
-                ["system", "As the system"],
+                ["system", "System"],
                 ["light", "Light"],
                 ["dark", "Dark"],
               ]}
               onChange={(next) => setPreferences({ theme: next })}
             />
             <Choice<Density>
-              label="Density of tables"
+              label="Table density"
               name="density"
               value={density}
               options={[
@@ -55,11 +55,11 @@ export function SettingsPage() {
             />
             {!isOneOfSeveral && (
               <Choice<string>
-                label="Colour of this cluster, in this browser only"
+                label="Cluster colour in this browser"
                 name="colour"
                 value={colour ?? ""}
                 options={[
-                  ["", "as for everybody"],
+                  ["", "shared colour"],
                   ...CLUSTER_COLOURS.map((one) => [one, <Colour key={one} colour={one} />] as const),
                 ]}
                 onChange={(next) => setPreferences({ colour: CLUSTER_COLOURS.find((one) => one === next) ?? null })}
@@ -67,7 +67,7 @@ export function SettingsPage() {
             )}
           </div>
         </Panel>
-        <Panel title="Times">
+        <Panel title="Time">
           <ZoneField />
         </Panel>
         <Panel title="Keyboard">
@@ -79,7 +79,7 @@ export function SettingsPage() {
               onChange={(event) => setPreferences({ shortcuts: event.target.checked })}
               data-testid="setting-shortcuts"
             />
-            Shortcuts of a single key
+            Enable single-key shortcuts
           </label>
           <table className="mt-3 w-full text-sm">
             <caption className="sr-only">Shortcuts</caption>
@@ -99,7 +99,7 @@ export function SettingsPage() {
           <dl className="grid grid-cols-[7rem_1fr] gap-x-3 gap-y-1.5 text-sm">
             <dt className="text-ink-3">Vitrine</dt>
             <dd>{info?.version ?? "\u2013"}</dd>
-            <dt className="text-ink-3">Cluster</dt>
+            <dt className="text-ink-3">Cluster ID</dt>
             <dd className="mono break-all">{id}</dd>
             <dt className="text-ink-3">Manual</dt>
             <dd>
@@ -113,9 +113,9 @@ export function SettingsPage() {
             </dd>
           </dl>
           <p className="mt-4 border-t border-line pt-3 text-sm text-ink-2">
-            Accessibility: the console aims at WCAG 2.2 AA. Status is never told by colour alone, everything is reached
-            by keyboard, motion follows the system&rsquo;s setting, the view can be paused, and elections are announced
-            at most every five seconds.
+            Accessibility: the console targets WCAG 2.2 AA. Status never depends on colour alone, every control works
+            with the keyboard, animations follow the system&rsquo;s reduced-motion setting, live updates can be paused,
+            and screen readers announce elections at most every five seconds.
           </p>
         </Panel>
       </div>
@@ -131,7 +131,7 @@ function ZoneField() {
     <Field
       label="Time zone"
       help="local, UTC, or a name such as Europe/Berlin"
-      error={known ? null : "The browser knows no zone of this name."}
+      error={known ? null : "Unknown time zone. Enter local, UTC, or a name such as Europe/Berlin."}
     >
       {(aria) => (
         <input

@@ -20,8 +20,8 @@ export function ToTheCluster() {
   if (here?.state === "down")
     return (
       <main className="grid min-h-dvh place-items-center">
-        <EmptyState icon={Database} title={`${here.name} does not answer`} testId="cluster-down">
-          <p>It is tried again by itself.</p>
+        <EmptyState icon={Database} title={`${here.name} is not responding`} testId="cluster-down">
+          <p>Retrying automatically.</p>
           {hasChoice(clusters) && (
             <div className="mt-4 text-left">
               <Suspense fallback={null}>
@@ -33,19 +33,19 @@ export function ToTheCluster() {
       </main>
     );
   if (link.state === "connecting" || link.state === "open")
-    return <p className="grid min-h-dvh place-items-center text-sm text-ink-3">Looking through the glass&hellip;</p>;
+    return <p className="grid min-h-dvh place-items-center text-sm text-ink-3">Connecting&hellip;</p>;
   return (
     <main className="grid min-h-dvh place-items-center">
       <EmptyState
         icon={Database}
-        title={link.state === "refused" ? "This page has no session" : "The gateway does not answer"}
+        title={link.state === "refused" ? "Not signed in" : "The gateway is not responding"}
         testId="no-gateway"
-        command="npx -y pnpm@12 start"
-        action={<Button onClick={() => connection.retryNow()}>Try again</Button>}
+        command="npx vitrine up"
+        action={<Button onClick={() => connection.retryNow()}>Retry</Button>}
       >
         {link.state === "refused"
-          ? `${link.detail} Open the URL that vitrine up printed; its ticket makes a new session.`
-          : "Is the cluster running? It is tried again by itself."}
+          ? `${link.detail} To sign in, open the link printed by vitrine up.`
+          : "Check that the cluster is running. Retrying automatically."}
       </EmptyState>
     </main>
   );

@@ -29,14 +29,14 @@ export function AddPartitionsDialog({
   const count = wholeNumber(text, { min: 1, max: most });
   const error =
     count === null
-      ? `A whole number up to ${most.toLocaleString("en-US")}.`
+      ? `Enter an integer up to ${most.toLocaleString("en-US")}.`
       : count <= present
-        ? `There are ${present} already, and partitions cannot be taken away.`
+        ? `Enter more than the current ${present}. The partition count can only increase.`
         : null;
   const act = useAct({
     refresh: ["topic", topic],
     act: () => http.setPartitions(topic, count ?? present),
-    done: () => `Topic ${topic} has ${plural(count ?? 0, "partition")}`,
+    done: () => `Topic ${topic} now has ${plural(count ?? 0, "partition")}`,
     onDone: onClose,
   });
   const submit = (event: FormEvent) => {
@@ -48,7 +48,7 @@ export function AddPartitionsDialog({
       open
       onClose={onClose}
       title={`Add partitions to ${topic}`}
-      description="New records with a key may land in another partition than the older ones with the same key."
+      description="New records may go to a different partition than existing records with the same key."
       testId="add-partitions-dialog"
       footer={
         <>
@@ -66,7 +66,7 @@ export function AddPartitionsDialog({
       }
     >
       <form id="add-partitions-form" onSubmit={submit} className="flex flex-col gap-4">
-        <Field label="Partitions afterwards" error={error}>
+        <Field label="New partition count" error={error}>
           {(aria) => (
             <input
               {...aria}

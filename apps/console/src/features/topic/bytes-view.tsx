@@ -28,7 +28,7 @@ export default function BytesView({ base64, isCut }: { base64: string; isCut: bo
   return (
     <>
       <select
-        aria-label="Read the bytes as"
+        aria-label="Display format"
         value={reading}
         onChange={(event) => choose(event.target.value as BytesReading)}
         className="field mb-2 h-6 w-auto py-0 text-xs"
@@ -52,7 +52,7 @@ export default function BytesView({ base64, isCut }: { base64: string; isCut: bo
       {read?.fault != null && (
         <p className="mt-1 text-xs text-warn" role="status" data-testid="record-reading-fault">
           {read.fault}
-          {isCut && " Only the beginning of the value is here: read the whole."}
+          {isCut && " Only the start of the value is loaded; select Load full value."}
         </p>
       )}
     </>

@@ -19,9 +19,12 @@ function Facts({ compaction }: { compaction: Compaction }) {
       <dl className="grid grid-cols-2 items-start gap-x-4 gap-y-3 sm:grid-cols-4">
         <div
           className="col-span-2 min-w-0"
-          title={`Dirty: ${formatBytes(compaction.dirty_bytes)} written since the last compaction. At the mark (min.cleanable.dirty.ratio) a partition is compacted.`}
+          title={
+            `${formatBytes(compaction.dirty_bytes)} written since the last compaction. ` +
+            "A partition is compacted when it reaches the marker (min.cleanable.dirty.ratio)."
+          }
         >
-          <dt className="text-xs text-ink-3">Waits for compaction</dt>
+          <dt className="text-xs text-ink-3">Dirty ratio</dt>
           <dd className="mt-0.5 flex items-center gap-3 text-sm font-medium num">
             <DirtyBar ratio={dirty_ratio} due={due_ratio} />
             <span data-testid="compaction-dirty" className="w-12 shrink-0 text-end">
@@ -30,27 +33,26 @@ function Facts({ compaction }: { compaction: Compaction }) {
           </dd>
         </div>
         <Fact label="Last compaction" testId="compaction-last">
-          {last_run_ms === null ? "none yet" : `${formatDuration(now - last_run_ms)} ago`}
+          {last_run_ms === null ? "never" : `${formatDuration(now - last_run_ms)} ago`}
         </Fact>
         <Fact
-          label="Won by compaction"
+          label="Space reclaimed"
           testId="compaction-won"
-          hint="Bytes that compaction took away since the brokers were started"
+          hint="Bytes removed by compaction since the brokers started"
         >
           {formatBytes(won_bytes)}
         </Fact>
       </dl>
       {last_run_ms === null && compaction.clean_bytes + compaction.dirty_bytes === 0 && (
         <p data-testid="compaction-newest" className="mt-2 text-sm text-ink-3">
-          All of it is in the newest segment, which is never compacted. A segment ends by segment.bytes or segment.ms,
-          when the next record comes.
+          All data is in the active segment, which is never compacted. The segment rolls with the first record after
+          segment.bytes or segment.ms is reached.
         </p>
       )}
       {uncleanable > 0 && (
         <p className="mt-2 text-sm">
           <Status tone="bad" testId="compaction-uncleanable">
-            {plural(uncleanable, "partition")} cannot be compacted: a batch is damaged, the broker&rsquo;s log says
-            where
+            {plural(uncleanable, "partition")} cannot be compacted because of a corrupt batch; see the broker log
           </Status>
         </p>
       )}

@@ -61,7 +61,7 @@ export function ConfigTab({ topic }: { topic: string }) {
           icon={Settings2}
           title={explain(config.error).title}
           command={curl({ method: "GET", path: `/topics/${topic}/config` })}
-          action={<Button onClick={() => void config.refetch()}>Try again</Button>}
+          action={<Button onClick={() => void config.refetch()}>Retry</Button>}
         >
           {explain(config.error).text}
         </EmptyState>
@@ -74,26 +74,26 @@ export function ConfigTab({ topic }: { topic: string }) {
       )}
       <FilterBar>
         <FilterSearch
-          label="Setting contains"
-          placeholder="Setting or what it does"
+          label="Config name or description contains"
+          placeholder="Name or description"
           value={search["setting"] ?? ""}
           onChange={(setting) => change({ setting })}
           testId="config-search"
         />
         <FilterSwitch
-          label="Set on this topic only"
+          label="Topic overrides only"
           value={own}
           onChange={(only) => change({ own: only ? "1" : undefined })}
           testId="config-own"
         />
         <span className="text-xs text-ink-3">{plural(keys.length, "setting")}</span>
         <Link to="/c/$id/actions" params={{ id }} search={{ name: topic }} className="link ml-auto text-sm">
-          Who changed what
+          Change history
         </Link>
       </FilterBar>
       <Panel flush>
         <DataTable
-          label={`Settings of ${topic}`}
+          label={`Configuration of ${topic}`}
           testId="config-table"
           columns={columns}
           keys={keys}
@@ -101,10 +101,10 @@ export function ConfigTab({ topic }: { topic: string }) {
           rowTestId={(name) => `config-${name}`}
           empty={
             config.isPending
-              ? "Reading the settings."
+              ? "Loading the configuration."
               : own
-                ? "Nothing is set on this topic: every value is a default."
-                : "No setting is called that."
+                ? "This topic has no overrides; every value is a default."
+                : "No settings match this filter."
           }
         />
       </Panel>
@@ -164,7 +164,7 @@ function columnsFor(edit: (editing: { entry: ConfigEntry; reset: boolean }) => v
     },
     {
       id: "source",
-      header: "From",
+      header: "Source",
       min: 70,
       priority: 2,
       cell: (entry) => (
@@ -175,7 +175,7 @@ function columnsFor(edit: (editing: { entry: ConfigEntry; reset: boolean }) => v
     },
     {
       id: "doc",
-      header: "What it does",
+      header: "Description",
       min: 160,
       grow: 3,
       priority: 3,
@@ -187,7 +187,7 @@ function columnsFor(edit: (editing: { entry: ConfigEntry; reset: boolean }) => v
     },
     {
       id: "edit",
-      header: <span className="sr-only">Change</span>,
+      header: <span className="sr-only">Edit</span>,
       min: 56,
       align: "end",
       cell: (entry) => (
@@ -196,9 +196,9 @@ function columnsFor(edit: (editing: { entry: ConfigEntry; reset: boolean }) => v
             tone="ghost"
             act
             size="small"
-            aria-label={`Change ${entry.name}`}
+            aria-label={`Edit ${entry.name}`}
             icon={<Pencil aria-hidden size={13} />}
-            disabledReason={entry.read_only ? "This setting cannot be changed." : null}
+            disabledReason={entry.read_only ? "This setting is read-only." : null}
             onClick={() => edit({ entry, reset: false })}
             data-testid={`config-${entry.name}-edit`}
           />
@@ -207,7 +207,7 @@ function columnsFor(edit: (editing: { entry: ConfigEntry; reset: boolean }) => v
               tone="ghost"
               act
               size="small"
-              aria-label={`Take ${entry.name} back to its default`}
+              aria-label={`Reset ${entry.name} to its default`}
               icon={<RotateCcw aria-hidden size={13} />}
               onClick={() => edit({ entry, reset: true })}
               data-testid={`config-${entry.name}-reset`}

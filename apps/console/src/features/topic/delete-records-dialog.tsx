@@ -34,11 +34,11 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
     text === ""
       ? null
       : before === null
-        ? "A whole number."
+        ? "Enter an integer."
         : before <= start
-          ? `The log starts at ${formatInteger(start)} already.`
+          ? `The log already starts at offset ${formatInteger(start)}.`
           : before > end
-            ? `The high watermark is ${formatInteger(end)}: nothing beyond it can be deleted.`
+            ? `Records beyond the high watermark (${formatInteger(end)}) cannot be deleted.`
             : null;
   const isReady = isAll || (before !== null && error === null);
   const servers = useBootstrapServers();
@@ -55,7 +55,7 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
         return `${topic}-${partition} now starts at ${formatInteger(from)}`;
       }
       await http.emptyTopic(topic);
-      return `${topic} is empty`;
+      return `Deleted all records of ${topic}`;
     },
     done: (said) => said,
     onDone: onClose,
@@ -64,10 +64,10 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
     <TypedConfirmDialog
       name={topic}
       noun="topic"
-      title={`Delete records of ${topic}`}
-      description="The start of the log moves forward. What lies before it is gone on every replica."
+      title={`Delete records from ${topic}`}
+      description="Advances the log start offset. Earlier records are permanently deleted from all replicas."
       confirm={`Delete ${isAll ? plural(held, "record") : before !== null && error === null ? plural(before - start, "record") : "records"}`}
-      blocked={isReady ? null : "Say up to which offset."}
+      blocked={isReady ? null : "Enter an offset."}
       act={act}
       command={curl({ method: "DELETE", path })}
       kafka={kafkaDeleteRecords(servers, doomed)}
@@ -80,9 +80,9 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
           label="Partition"
           help={
             isAll
-              ? `They hold ${plural(held, "record")}`
+              ? `${plural(held, "record")} in total`
               : row
-                ? `Holds ${formatInteger(start)} up to ${formatInteger(end)}, exclusive`
+                ? `Start offset ${formatInteger(start)}, end offset ${formatInteger(end)}`
                 : undefined
           }
         >
@@ -94,7 +94,7 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
               onChange={(event) => setPartition(event.target.value)}
               data-testid="delete-records-partition"
             >
-              {partitions.length > 1 && <option value={ALL}>All: empty the topic</option>}
+              {partitions.length > 1 && <option value={ALL}>All partitions (empty the topic)</option>}
               {partitions.map((p) => (
                 <option key={p} value={p}>
                   {p}
@@ -104,7 +104,7 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
           )}
         </Field>
         {!isAll && (
-          <Field label="Delete everything before offset" error={error}>
+          <Field label="Delete records before offset" error={error}>
             {(aria) => (
               <input
                 {...aria}

@@ -23,8 +23,8 @@ export function DeleteTopicDialog({ topic, what, onClose }: { topic: string; wha
       name={topic}
       noun="topic"
       title={`Delete ${topic}`}
-      description={`${what} will be gone from every broker. There is no way back.`}
-      confirm="Delete the topic"
+      description={`${what} will be deleted from all brokers. This cannot be undone.`}
+      confirm="Delete topic"
       act={act}
       command={curl({ method: "DELETE", path: `/topics/${topic}` })}
       kafka={kafkaDeleteTopics(servers, [topic])}

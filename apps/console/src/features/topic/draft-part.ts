@@ -1,4 +1,4 @@
-/** A key, a value or a header's value while it is edited. A part that is not changed is sent as the bytes that were read. */
+/** Edit state of a key, a value or a header value. An unedited part is sent as its original bytes. */
 import type { DecodeReply } from "@vitrine/api";
 import { prettyJson } from "../../format/pretty-json.ts";
 import { bytesOf } from "../../format/read-bytes.ts";
@@ -116,17 +116,17 @@ export function partFault(part: Part): string | null {
   if (isUntouched(part)) return null;
   if (format === "base64")
     return /^[A-Za-z0-9+/]*={0,2}$/.test(text) && text.length % 4 === 0 ? null : "This is not valid base64.";
-  if (format === "schema" && schema === null) return "Choose a schema.";
+  if (format === "schema" && schema === null) return "Select a schema.";
   return format === "json" || format === "schema" ? jsonFault(text) : null;
 }
 
 /** Why a text is not JSON; null when it is. */
 export function jsonFault(text: string): string | null {
-  if (text.trim() === "") return "JSON is never empty. Write null for the JSON text null.";
+  if (text.trim() === "") return "An empty value is not valid JSON. Enter null for a JSON null.";
   try {
     JSON.parse(text);
     return null;
   } catch (error) {
-    return `This is not JSON${error instanceof Error ? `: ${error.message.replace(/^JSON\.parse: /, "")}` : ""}.`;
+    return `Invalid JSON${error instanceof Error ? `: ${error.message.replace(/^JSON\.parse: /, "")}` : ""}.`;
   }
 }

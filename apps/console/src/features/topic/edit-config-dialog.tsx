@@ -43,29 +43,29 @@ export function EditConfigDialog({
   const act = useAct({
     refresh: ["topic", topic],
     act: () => http.setTopicConfig(topic, change),
-    done: () => (reset ? `${name} of ${topic} is back to its default` : `${name} of ${topic} is ${value}`),
+    done: () => (reset ? `Reset ${name} of ${topic} to its default` : `Set ${name} of ${topic} to ${value}`),
     onDone: onClose,
   });
   const reason = isSame
-    ? "Nothing has changed."
+    ? "No changes to save."
     : !reset && settingFault(name, typed) !== null
       ? settingFault(name, typed)
       : act.isPending
-        ? "It is being changed."
+        ? "Saving."
         : loss.state === "asking"
-          ? "What it would delete is still being counted."
+          ? "Still counting the records that this change would delete."
           : null;
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (reason === null) act.mutate();
   };
-  const does = reset ? "Back to the default" : "Change";
+  const does = reset ? "Reset to default" : "Save";
   return (
     <Dialog
       open
       onClose={onClose}
       title={<span className="mono">{name}</span>}
-      description={entry.doc ?? (reset ? "Back to the default." : `Type: ${entry.type}`)}
+      description={entry.doc ?? (reset ? "Resets the setting to its default." : `Type: ${entry.type}`)}
       testId="config-dialog"
       footer={
         <>
@@ -77,7 +77,7 @@ export function EditConfigDialog({
             disabledReason={reason}
             data-testid="config-save"
           >
-            {lost > 0 ? `${does}, and delete ${plural(lost, "record")}` : does}
+            {lost > 0 ? `${does} and delete ${plural(lost, "record")}` : does}
           </Button>
         </>
       }
@@ -85,8 +85,8 @@ export function EditConfigDialog({
       <form id="config-form" onSubmit={submit} className="flex flex-col gap-4">
         {reset ? (
           <p className="text-sm text-ink-2">
-            The topic&rsquo;s own value <code className="mono text-ink">{entry.value}</code> is removed; the default of
-            the cluster holds again.
+            The topic override <code className="mono text-ink">{entry.value}</code> is removed, and the cluster default
+            applies again.
           </p>
         ) : (
           <SettingInput

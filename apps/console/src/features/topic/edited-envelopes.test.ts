@@ -7,9 +7,9 @@ test("edited records go out as they stand, without the empty lines between them"
 });
 
 test.each([
-  ['{"value":1}\n{"value":', /^Line 2 is no JSON: /],
-  ['{"value":1}\n\n[1]', /^Line 3 is no record/],
-  ["\n", /^No record is left/],
+  ['{"value":1}\n{"value":', /^Line 2 is not valid JSON: /],
+  ['{"value":1}\n\n[1]', /^Line 3 is not a record/],
+  ["\n", /^Enter at least one record/],
 ])("what cannot be sent says where and why: %j", (text, fault) =>
   expect(readEnvelopes(text)).toEqual({ ok: false, fault: expect.stringMatching(fault) }),
 );

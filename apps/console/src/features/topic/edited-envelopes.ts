@@ -1,4 +1,4 @@
-/** Envelopes that a person has edited, one a line; what is wrong with the first that cannot be sent. */
+/** Envelopes edited by the user, one per line, or the error of the first invalid line. */
 export type EditedEnvelopes =
   | { readonly ok: true; readonly lines: readonly string[] }
   | { readonly ok: false; readonly fault: string };
@@ -12,7 +12,7 @@ export function readEnvelopes(text: string): EditedEnvelopes {
     if (fault !== null) return { ok: false, fault: `Line ${at + 1} ${fault}` };
     lines.push(line);
   }
-  return lines.length === 0 ? { ok: false, fault: "No record is left." } : { ok: true, lines };
+  return lines.length === 0 ? { ok: false, fault: "Enter at least one record." } : { ok: true, lines };
 }
 
 function faultOf(line: string): string | null {
@@ -20,8 +20,8 @@ function faultOf(line: string): string | null {
     const envelope: unknown = JSON.parse(line);
     return typeof envelope === "object" && envelope !== null && !Array.isArray(envelope)
       ? null
-      : 'is no record: write {"key": …, "value": …}.';
+      : 'is not a record. Use {"key": …, "value": …}.';
   } catch (error) {
-    return `is no JSON: ${error instanceof Error ? error.message : "it cannot be read"}.`;
+    return `is not valid JSON: ${error instanceof Error ? error.message : "parse error"}.`;
   }
 }

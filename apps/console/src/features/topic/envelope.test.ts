@@ -23,10 +23,10 @@ test("writes key, headers and partition; headers keep their order, and repeated 
 });
 
 test("the form names its mistakes, and accepts what was read from a record", () => {
-  expect(errors({ value: newPart("json", "{") }).value).toContain("not JSON");
+  expect(errors({ value: newPart("json", "{") }).value).toContain("Invalid JSON");
   expect(errors({ value: newPart("base64", "a b") }).value).toContain("base64");
-  expect(errors({ value: newPart("schema", "{}") }).value).toContain("Choose a schema");
-  expect(errors({ value: newPart("null") }).key).toContain("needs one");
+  expect(errors({ value: newPart("schema", "{}") }).value).toContain("Select a schema");
+  expect(errors({ value: newPart("null") }).key).toContain("requires a key");
   expect(errors({ headers: [{ name: "", value: text("") }] }).headers).toContain("needs a name");
   expect(errors({})).toEqual(noErrors);
   const none = storedPart(null);

@@ -29,11 +29,11 @@ export interface DraftErrors {
 export function checkDraft({ key, headers, value }: Draft): DraftErrors {
   const deletesNothing = value.format === "null" && key.format === "null" && !(isUntouched(key) && isUntouched(value));
   const headerFaults = headers.map(({ name, value: part }, at) => {
-    const fault = name === "" && part.original === null ? "It needs a name." : partFault(part);
+    const fault = name === "" && part.original === null ? "Enter a name." : partFault(part);
     return fault === null ? null : `Header ${at + 1}: ${fault}`;
   });
   return {
-    key: deletesNothing ? "A tombstone deletes a key, so it needs one." : partFault(key),
+    key: deletesNothing ? "A tombstone requires a key." : partFault(key),
     headers: headerFaults.find((fault) => fault !== null) ?? null,
     value: partFault(value),
   };

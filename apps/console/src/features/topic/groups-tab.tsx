@@ -50,12 +50,16 @@ export function GroupsTab({ topic }: { topic: string }) {
         <NoGroups
           topic={topic}
           title={
-            !ready ? "Waiting for the groups" : more > 0 ? `${plural(more, "group")} read it` : "No group reads it"
+            !ready
+              ? "Loading consumer groups"
+              : more > 0
+                ? `Consumed by ${plural(more, "group")}`
+                : "No groups consume this topic"
           }
         />
       ) : (
         <DataTable
-          label={`Groups that read ${topic}`}
+          label={`Consumer groups of ${topic}`}
           testId="topic-group-table"
           columns={columns}
           keys={shown}
@@ -68,7 +72,7 @@ export function GroupsTab({ topic }: { topic: string }) {
         <p className="border-t border-line px-4 py-2 text-xs text-ink-3">
           {`and ${plural(more, "more group")}: `}
           <Link to="/c/$id/groups" params={{ id }} search={{ q: topic }} className="link">
-            all groups with this topic
+            show all groups of this topic
           </Link>
         </p>
       )}
@@ -125,16 +129,16 @@ const columns: readonly Column<TopicGroup>[] = [
     min: 72,
     align: "end",
     priority: 4,
-    hint: "Partitions of this topic that it has committed or is assigned",
+    hint: "Partitions of this topic that are assigned to the group or have a committed offset",
     cell: ({ lag }) => formatInteger(lag?.partitions),
   },
   {
     id: "lag",
-    header: "Lag here",
+    header: "Lag",
     min: 70,
     grow: 0.3,
     align: "end",
-    hint: "Records behind on this topic",
+    hint: "Consumer lag on this topic, in records",
     cell: ({ group, lag }) => (
       <span className="font-medium" data-testid={`topic-group-${group.id}-lag`}>
         {formatInteger(lag?.records)}
@@ -143,19 +147,19 @@ const columns: readonly Column<TopicGroup>[] = [
   },
   {
     id: "lag_s",
-    header: "Waits",
+    header: "Time lag",
     min: 64,
     grow: 0.3,
     align: "end",
     priority: 1,
-    hint: "How long the oldest record of this topic that is not committed has waited",
+    hint: "Age of the oldest uncommitted record of this topic",
     cell: ({ group, lag }) => (
       <span data-testid={`topic-group-${group.id}-lag-seconds`}>{formatLagSeconds(lag?.seconds)}</span>
     ),
   },
   {
     id: "worst",
-    header: "Worst partition",
+    header: "Max partition lag",
     min: 100,
     grow: 0.3,
     align: "end",
@@ -165,7 +169,7 @@ const columns: readonly Column<TopicGroup>[] = [
   },
   {
     id: "verdict",
-    header: "Verdict on the group",
+    header: "Group health",
     min: 140,
     grow: 2,
     priority: 2,

@@ -17,7 +17,7 @@ export function LeadingSettings({
   onChange: (entry: ConfigEntry) => void;
 }) {
   return (
-    <Panel title="What people change first" flush>
+    <Panel title="Common settings" flush>
       <ul className="grid overflow-hidden lg:grid-cols-2" data-testid="leading-settings">
         {leadingSettings.map(({ name, label, words }) => {
           const entry = entries.get(name);
@@ -31,7 +31,7 @@ export function LeadingSettings({
                   <span className="num" data-testid={`leading-${name}-value`}>
                     {readableSetting(name, entry.value) || entry.value}
                   </span>
-                  <Tag tone={isOwn ? "accent" : "quiet"}>{isOwn ? "set here" : entry.source}</Tag>
+                  <Tag tone={isOwn ? "accent" : "quiet"}>{isOwn ? "topic override" : entry.source}</Tag>
                 </p>
                 <p className="mt-0.5 text-sm text-ink-2" data-testid={`leading-${name}-words`}>
                   {words(entry.value, topic)}
@@ -39,11 +39,11 @@ export function LeadingSettings({
               </div>
               <Button
                 size="small"
-                aria-label={`Change ${name}`}
+                aria-label={`Edit ${name}`}
                 onClick={() => onChange(entry)}
                 data-testid={`leading-${name}-edit`}
               >
-                Change
+                Edit
               </Button>
             </li>
           );

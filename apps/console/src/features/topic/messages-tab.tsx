@@ -97,7 +97,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
             <input
               data-page-search
               type="search"
-              aria-label="Text or condition"
+              aria-label="Filter by text or condition"
               placeholder="alice, key = 42, value.total > 100"
               value={typed}
               aria-invalid={!parsed.ok}
@@ -110,7 +110,11 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           <Button
             type="submit"
             disabledReason={
-              typed.trim() === "" ? "Type what to look for." : parsed.ok ? form.fault : `${upperFirst(parsed.detail)}.`
+              typed.trim() === ""
+                ? "Enter text or a condition to search for."
+                : parsed.ok
+                  ? form.fault
+                  : `${upperFirst(parsed.detail)}.`
             }
             data-testid="tail-search"
           >
@@ -125,14 +129,14 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
               onClick={() => setHeld(!isHeld)}
               data-testid="tail-pause"
             >
-              {isHeld ? (fresh > 0 ? `Go on (${formatInteger(fresh)} new)` : "Go on") : "Hold"}
+              {isHeld ? (fresh > 0 ? `Resume (${formatInteger(fresh)} new)` : "Resume") : "Pause list"}
             </Button>
             <TailStatus state={state} held={isHeld ? "held" : isPaused ? "paused" : null} />
             {isWatched && !isHeld && !isPaused && fresh > 0 && (
               <Button
                 tone="primary"
                 icon={<ArrowDownToLine aria-hidden size={14} />}
-                title="The list stands still while you point at it, read in it, have scrolled up or selected records."
+                title="The list pauses while you hover over it, focus it, scroll up or select records."
                 onClick={() => setJumps(jumps + 1)}
                 data-testid="tail-new"
               >
@@ -141,7 +145,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
             )}
             <span className="text-xs text-ink-3" data-testid="tail-count">
               {plural(shown.length, "record")}
-              {state.dropped > 0 ? `, ${formatInteger(state.dropped)} older fell off` : ""}
+              {state.dropped > 0 ? `, ${formatInteger(state.dropped)} older no longer shown` : ""}
             </span>
           </>
         )}
@@ -179,7 +183,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
               icon={Inbox}
               title={
                 records.length > 0
-                  ? "No record held here contains that"
+                  ? "No loaded records match this filter"
                   : emptyTitle(state.status, start, held.length > 0)
               }
               testId="tail-empty"
@@ -188,9 +192,10 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
                 : { command: curl({ method: "POST", path: `/topics/${topic}/values`, data: "hello" }) })}
             >
               {records.length > 0
-                ? "The filter looks at the records that this page holds. Search all looks through the whole topic, Search range through the chosen range."
+                ? "The filter applies to the loaded records. Search all scans the whole topic; " +
+                  "Search range scans the selected range."
                 : state.status === "live"
-                  ? "They appear here the moment they are committed."
+                  ? "Records appear here as soon as they are committed."
                   : undefined}
             </EmptyState>
           ) : (
@@ -206,14 +211,14 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           )}
           {state.status === "full" && !isHeld && !isPaused && (
             <div className="flex flex-wrap items-center justify-center gap-3 border-t border-line px-4 py-2">
-              <span className="text-xs text-ink-3">There is more to read.</span>
+              <span className="text-xs text-ink-3">More records are available.</span>
               <Button
                 size="small"
                 icon={<ArrowDownToLine aria-hidden size={13} />}
                 onClick={() => session?.more()}
                 data-testid="tail-more"
               >
-                Next 500
+                Load next 500
               </Button>
             </div>
           )}
@@ -232,10 +237,10 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
 }
 
 function emptyTitle(status: TailState["status"], start: Start, isBlocked: boolean): string {
-  if (status !== "live" && status !== "ended") return "Reading";
+  if (status !== "live" && status !== "ended") return "Loading records";
   if (isBlocked) return "An open transaction blocks reading";
   if (status === "ended") return "No records in this range";
-  return start.kind === "latest" ? "Waiting for the next record" : "No records here yet";
+  return start.kind === "latest" ? "Waiting for the next record" : "No records yet";
 }
 
 function subscribeNothing(): () => void {
@@ -278,7 +283,7 @@ function TailStatus({ state, held }: { state: TailState; held: "held" | "paused"
   if (held !== null)
     return (
       <Status tone="note" soft testId="tail-status">
-        {held}
+        paused
       </Status>
     );
   switch (state.status) {
@@ -291,13 +296,13 @@ function TailStatus({ state, held }: { state: TailState; held: "held" | "paused"
     case "full":
       return (
         <Status tone="quiet" soft testId="tail-status">
-          page read
+          page loaded
         </Status>
       );
     case "ended":
       return (
         <Status tone="quiet" soft testId="tail-status">
-          range read
+          end of range
         </Status>
       );
     case "failed":
@@ -309,7 +314,7 @@ function TailStatus({ state, held }: { state: TailState; held: "held" | "paused"
     default:
       return (
         <Status tone="accent" soft testId="tail-status">
-          reading
+          loading
         </Status>
       );
   }

@@ -1,4 +1,4 @@
-/** The controls of the produce form for a key, a value or a header's value. */
+/** Produce form controls for a key, a value or a header value. */
 import { useQuery } from "@tanstack/react-query";
 import type { ComponentProps } from "react";
 import { explain } from "../../rest/problem-error.ts";
@@ -107,9 +107,9 @@ export function SchemaSelect({
             }}
             data-testid={testId}
           >
-            {schema === null && <option value="">Choose a schema</option>}
+            {schema === null && <option value="">Select a schema</option>}
             {Array.from(choices, ([name, { type, id }]) => (
-              <option key={name} value={name}>{`${name} (${type}, id ${id})`}</option>
+              <option key={name} value={name}>{`${name} (${type}, ID ${id})`}</option>
             ))}
           </select>
         )}
@@ -120,7 +120,7 @@ export function SchemaSelect({
             <input
               {...aria}
               className="field mono"
-              placeholder="the first of the file"
+              placeholder="first message in the file"
               spellCheck={false}
               value={schema.message}
               onChange={(event) => onChange({ ...part, schema: { ...schema, message: event.target.value } })}

@@ -96,7 +96,7 @@ function Lags({ partition }: { partition: PartitionRow }) {
         <span
           key={replica.node}
           className={classNames("num", replica.inIsr ? "text-ink-2" : "font-medium text-warn")}
-          title={`Broker ${replica.node}: ${replica.lag === null ? "position not known" : `${formatInteger(replica.lag)} records behind`}`}
+          title={`Broker ${replica.node}: ${replica.lag === null ? "offset unknown" : `${formatInteger(replica.lag)} records behind`}`}
         >
           <span className="mr-1 text-2xs text-ink-3">b{replica.node}</span>
           <span data-testid={`partition-${partition.p}-lag-${replica.node}`} data-lag={replica.lag ?? ""}>
@@ -118,19 +118,19 @@ export const partitionTableColumns: readonly Column<PartitionRow>[] = [
     min: 42,
     align: "end",
     priority: 1,
-    hint: "Leader epoch: rises by one with each election",
+    hint: "Leader epoch: incremented by each leader election",
     cell: (partition) => (
       <span data-testid={`partition-${partition.p}-epoch`}>{formatInteger(get(partition, "epoch"))}</span>
     ),
   },
-  { id: "isr", header: "In sync", min: 70, cell: (partition) => <Isr partition={partition} /> },
+  { id: "isr", header: "ISR", min: 70, cell: (partition) => <Isr partition={partition} /> },
   {
     id: "replicas",
     header: "Replicas",
     min: 118,
     grow: 0.3,
     priority: 2,
-    hint: "Crown: leader. Tick: in sync. Dashed: catching up. Hatched: offline.",
+    hint: "Crown: leader. Check mark: in sync. Dashed: catching up. Hatched: offline.",
     cell: (partition) => <Replicas partition={partition} />,
   },
   {
@@ -139,7 +139,7 @@ export const partitionTableColumns: readonly Column<PartitionRow>[] = [
     min: 96,
     grow: 2,
     priority: 3,
-    hint: "One bar per replica, on a scale of this partition alone; the solid part is on its disk. The upright line is the high watermark.",
+    hint: "One bar per replica, scaled per partition. The solid part is on disk. The vertical line is the high watermark.",
     cell: (partition) => <Lanes partition={partition} />,
   },
   {
@@ -180,12 +180,12 @@ export const partitionTableColumns: readonly Column<PartitionRow>[] = [
   },
   {
     id: "lag",
-    header: "Behind",
+    header: "Replica lag",
     min: 112,
     grow: 0.3,
     align: "end",
     priority: 5,
-    hint: "Records each follower is behind the leader",
+    hint: "Records by which each follower trails the leader",
     cell: (partition) => <Lags partition={partition} />,
   },
   {

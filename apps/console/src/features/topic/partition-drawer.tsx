@@ -48,7 +48,7 @@ function OpenDrawer({ topic, partition, onClose }: { topic: string; partition: n
       }
     >
       {row === undefined ? (
-        <p className="text-sm text-ink-2">{ready ? "There is no such partition." : "Waiting for the partition."}</p>
+        <p className="text-sm text-ink-2">{ready ? "This partition does not exist." : "Loading the partition."}</p>
       ) : (
         <div className="flex flex-col gap-5">
           <PartitionFacts fields={partitionColumns.fields(row)} />
@@ -58,8 +58,7 @@ function OpenDrawer({ topic, partition, onClose }: { topic: string; partition: n
             className="link inline-flex items-center gap-1.5 self-start text-sm font-medium"
             data-testid="partition-microscope"
           >
-            <Microscope aria-hidden size={14} />
-            Under the microscope
+            <Microscope aria-hidden size={14} /> Inspect replicas and trace a record
           </Link>
           <section aria-labelledby="producers">
             <h3 id="producers" className="mb-1 text-xs font-medium text-ink-3">
@@ -69,7 +68,7 @@ function OpenDrawer({ topic, partition, onClose }: { topic: string; partition: n
           </section>
           <CommandLine
             command={`kafka-transactions.sh --bootstrap-server ${servers} describe-producers --topic ${topic} --partition ${partition}`}
-            label="With Kafka's own tool"
+            label="Kafka CLI"
           />
         </div>
       )}
@@ -114,11 +113,12 @@ export function Producers({
   const keys = useMemo(() => [...byId.keys()], [byId]);
   const useProducer = useMemo(() => (key: string) => byId.get(key), [byId]);
   if (producers === undefined)
-    return <p className="text-sm text-ink-3">The leader of the partition has not told which producers it knows.</p>;
+    return <p className="text-sm text-ink-3">The partition leader has not reported its producers.</p>;
   if (producers.length === 0)
     return (
       <p className="text-sm text-ink-2" data-testid="producer-none">
-        None: no idempotent producer has written here lately. A producer without enable.idempotence leaves no trace.
+        No idempotent producer has written to this partition recently. Producers without enable.idempotence are not
+        tracked.
       </p>
     );
   return (
@@ -139,7 +139,7 @@ export function Producers({
 const columns: readonly Column<ProducerFields>[] = [
   {
     id: "id",
-    header: "Producer id",
+    header: "Producer ID",
     min: 72,
     grow: 0.6,
     align: "end",
@@ -155,7 +155,7 @@ const columns: readonly Column<ProducerFields>[] = [
     min: 44,
     align: "end",
     priority: 1,
-    hint: "Rises when a producer of the same transactional id takes over, and fences the older one",
+    hint: "Incremented when a new producer with the same transactional ID fences the old one",
     cell: (producer) => <span data-testid={`producer-${producer.producer_id}-epoch`}>{producer.epoch}</span>,
   },
   {
@@ -164,7 +164,7 @@ const columns: readonly Column<ProducerFields>[] = [
     min: 88,
     grow: 0.6,
     align: "end",
-    hint: "Number of its newest record in this partition; the next must be one more",
+    hint: "Sequence number of the producer's latest record in this partition; the next must be one higher",
     cell: (producer) => (
       <span data-testid={`producer-${producer.producer_id}-sequence`}>
         {formatInteger(known(producer.last_sequence))}
@@ -184,7 +184,7 @@ const columns: readonly Column<ProducerFields>[] = [
   },
   {
     id: "age",
-    header: "Last wrote",
+    header: "Last write",
     min: 84,
     grow: 0.6,
     align: "end",

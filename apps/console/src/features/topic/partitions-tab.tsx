@@ -29,7 +29,7 @@ export function PartitionsTab({ topic }: { topic: string }) {
         rowTestId={(key) => `partition-${key}`}
         selected={selected ?? null}
         onActivate={(partition) => change({ partition }, { push: true })}
-        empty={ready ? "No partition is known." : "Waiting for the partitions."}
+        empty={ready ? "No partitions." : "Loading partitions."}
       />
       <Legend />
       <PartitionDrawer topic={topic} wanted={selected} onClose={() => change({ partition: undefined })} />
@@ -47,8 +47,8 @@ function rowHook(view: string) {
 function Legend() {
   return (
     <p className="hidden border-t border-line px-4 py-2 text-xs text-ink-3 md:block">
-      Bars: how far each replica&rsquo;s log reaches, in the order of the chips and on a separate scale in each row;
-      solid: on its disk, faint: not yet. Upright line: high watermark, up to which consumers read.
+      Bars show each replica&rsquo;s log end offset, in replica order and scaled per row. Solid: on disk. Light: not yet
+      on disk. The vertical line is the high watermark, up to which consumers can read.
     </p>
   );
 }

@@ -31,7 +31,9 @@ export function PickedRecords({
     <>
       <PickedBar label="Selected records" count={count} onNone={onNone} testId="picked-records" className="my-2">
         {places.length > addressCharacters ? (
-          <span className="text-xs text-ink-2">They lie too far apart to be named one by one: search for them.</span>
+          <span className="text-xs text-ink-2">
+            The selection is too scattered for one request. Use a search instead.
+          </span>
         ) : (
           <>
             <Button
@@ -40,7 +42,7 @@ export function PickedRecords({
               onClick={() => setSending(true)}
               data-testid="picked-send"
             >
-              Send again
+              Resend
             </Button>
             <DownloadLink path={foundPath(search, "csv")} testId="picked-csv">
               CSV
@@ -61,7 +63,7 @@ export function PickedRecords({
         <SendRecordsDialog
           search={search}
           count={records.length}
-          title={`Send ${count} of ${topic} again`}
+          title={`Resend ${count} from ${topic}`}
           onClose={() => setSending(false)}
         />
       )}

@@ -20,7 +20,7 @@ export function Receipts({ topic, receipts }: { topic: string; receipts: readonl
   if (receipts.length === 0)
     return (
       <p className="px-4 py-6 text-sm text-ink-3">
-        What the cluster answers appears here: partition and offset, or why not.
+        The partition and offset of each produced record appear here, or the error.
       </p>
     );
   return (

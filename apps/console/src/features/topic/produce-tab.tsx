@@ -112,8 +112,8 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
               error={errors.key ?? key.fault}
               help={
                 draft.partition === ""
-                  ? "The same key always lands in the same partition"
-                  : `Goes to partition ${draft.partition}, whatever the key`
+                  ? "Records with the same key go to the same partition"
+                  : `Goes to partition ${draft.partition} regardless of the key`
               }
             >
               {(aria) => (
@@ -144,7 +144,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
                   onChange={(event) => setDraft({ ...draft, partition: event.target.value })}
                   data-testid="produce-partition"
                 >
-                  <option value="">by key</option>
+                  <option value="">By key</option>
                   {[...new Set([...offered, draft.partition || "0"])].map((p) => (
                     <option key={p} value={p}>
                       {p}
@@ -153,7 +153,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
                 </select>
               )}
             </Field>
-            <Field label="Acknowledged by">
+            <Field label="Acks">
               {(aria) => (
                 <select
                   {...aria}
@@ -162,9 +162,9 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
                   onChange={(event) => setAcks(event.target.value)}
                   data-testid="produce-acks"
                 >
-                  <option value="all">all in sync</option>
-                  <option value="1">the leader</option>
-                  <option value="0">nobody</option>
+                  <option value="all">acks=all</option>
+                  <option value="1">acks=1</option>
+                  <option value="0">acks=0</option>
                 </select>
               )}
             </Field>
@@ -222,7 +222,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
                 }
                 data-testid="produce-add-header"
               >
-                Header
+                Add header
               </Button>
             </div>
             {errors.headers !== null && <p className="text-xs font-medium text-bad">{errors.headers}</p>}
@@ -230,7 +230,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
           <div className="flex flex-col gap-1.5">
             <div
               role="radiogroup"
-              aria-label="Kind of value"
+              aria-label="Value format"
               className="inline-flex w-fit flex-wrap rounded-md border border-line-strong p-0.5"
             >
               {kinds.map(({ id, format, label }) => (
@@ -259,7 +259,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
             <PartWarning part={draft.value} />
             {draft.value.format === "null" ? (
               <p className="rounded-md border border-dashed border-line-strong px-3 py-4 text-sm text-ink-2">
-                No value at all. On a compacted topic it deletes what was written under its key.
+                A null value. On a compacted topic, a tombstone deletes the earlier records with its key.
               </p>
             ) : (
               <Field label="Value" error={draft.value.text === "" ? null : (errors.value ?? value.fault)}>
@@ -290,9 +290,9 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
               disabledReason={reason}
               data-testid="produce-send"
             >
-              {send.isPending ? "Sending" : "Send"}
+              {send.isPending ? "Producing" : "Produce"}
             </Button>
-            <span className="hidden text-xs text-ink-3 sm:inline">Ctrl Enter sends from any field</span>
+            <span className="hidden text-xs text-ink-3 sm:inline">or press Ctrl+Enter in any field</span>
           </div>
           {body !== null && (
             <CommandLine
@@ -306,7 +306,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
           )}
         </form>
       </Panel>
-      <Panel title="Receipts" flush>
+      <Panel title="Results" flush>
         <Receipts topic={topic} receipts={receipts} />
       </Panel>
     </div>

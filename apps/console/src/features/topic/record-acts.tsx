@@ -43,20 +43,20 @@ export function RecordActs({ topic, record }: { topic: string; record: TailRecor
       <Button
         size="small"
         icon={<ArrowLeft aria-hidden size={13} />}
-        disabledReason={edge === "first" ? "It is the first record of its partition." : null}
+        disabledReason={edge === "first" ? "This is the first record in the partition." : null}
         onClick={() => act(() => step("before"))}
         data-testid="record-before"
       >
-        Before
+        Previous
       </Button>
       <Button
         size="small"
         icon={<ArrowRight aria-hidden size={13} />}
-        disabledReason={edge === "last" ? "It is the newest record of its partition." : null}
+        disabledReason={edge === "last" ? "This is the latest record in the partition." : null}
         onClick={() => act(() => step("after"))}
         data-testid="record-after"
       >
-        After
+        Next
       </Button>
       <span className="ml-auto flex items-center gap-2">
         <TargetTopic
@@ -72,7 +72,7 @@ export function RecordActs({ topic, record }: { topic: string; record: TailRecor
           onClick={() => act(send)}
           data-testid="record-again"
         >
-          Edit and send
+          Edit and resend
         </Button>
       </span>
       {fault !== null && (

@@ -1,4 +1,4 @@
-/** The requests between a stored record and the produce form. */
+/** Loads a stored record into the produce form, and encodes edited keys and values with their schemas. */
 import type { ReadRecord } from "@vitrine/api";
 import { http } from "../../rest/http.ts";
 import { decodeForEdit, encodeEdited, type RecordPart, schemaHeaderName, schemaSelector } from "../../rest/schemas.ts";

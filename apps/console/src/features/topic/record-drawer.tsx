@@ -66,8 +66,8 @@ export function RecordDrawer({
           {read.isError
             ? `${explain(read.error).title}. ${explain(read.error).text}`
             : read.isPending
-              ? "Reading the record."
-              : "There is no record at this offset: it was deleted, compacted away, or is a control record."}
+              ? "Loading the record."
+              : "No record at this offset: it was deleted, removed by compaction, or is a control record."}
         </p>
       )}
     </Drawer>
@@ -158,19 +158,19 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
             <span className="text-xs text-warn">
               the first {formatBytes(new Blob([whole.data?.slice(0, wholeMax) ?? record.value ?? ""]).size)} of{" "}
               {formatBytes(record.cutFromBytes)}
-              {whole.data !== undefined && "; the download has all"}
+              {whole.data !== undefined && "; download the full value"}
             </span>
           )}
           <span className="ml-auto flex items-center gap-1">
             {looksJson && (
               <Button size="small" tone="ghost" aria-pressed={pretty} onClick={() => setPretty(!pretty)}>
-                {pretty ? "As written" : "Indented"}
+                {pretty ? "Raw" : "Formatted"}
               </Button>
             )}
             {text !== null && (
               <CopyButton
                 text={whole.data === undefined && record.cutFromBytes !== null ? readWhole : text}
-                label="Copy the value"
+                label="Copy value"
               />
             )}
           </span>
@@ -181,7 +181,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
             className="rounded-md border border-dashed border-line-strong px-3 py-3 text-sm"
           >
             <Tag tone="note">tombstone</Tag>{" "}
-            <span className="ml-1 text-ink-2">No value: it deletes its key on a compacted topic.</span>
+            <span className="ml-1 text-ink-2">A null value, which deletes the key on a compacted topic.</span>
           </p>
         ) : mayHaveSchema(record, "value") ? (
           <SchemaValue topic={topic} record={record}>
@@ -196,11 +196,11 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
               <Button
                 size="small"
                 icon={<FileText aria-hidden size={13} />}
-                disabledReason={whole.isFetching ? "It is being read." : null}
+                disabledReason={whole.isFetching ? "Loading." : null}
                 onClick={() => void whole.refetch()}
                 data-testid="record-whole"
               >
-                Read the whole value
+                Load full value
               </Button>
             )}
             <DownloadLink path={path} testId="record-download">

@@ -21,7 +21,7 @@ export function RecordKey({ topic, record }: { topic: string; record: TailRecord
               {text}
             </code>
             {isBase64 && <Tag>base64</Tag>}
-            <CopyButton text={text} label="Copy the key" />
+            <CopyButton text={text} label="Copy key" />
           </>
         )}
       </dd>
@@ -30,7 +30,7 @@ export function RecordKey({ topic, record }: { topic: string; record: TailRecord
           <SchemaName schema={schema} />
         </dd>
       )}
-      {fault !== null && <dd className="col-start-2 text-xs text-warn">Not read by a schema: {fault}</dd>}
+      {fault !== null && <dd className="col-start-2 text-xs text-warn">Schema decoding failed: {fault}</dd>}
       {text !== null && !isBase64 && (
         <dd className="col-start-2">
           <SameKey topic={topic} record={record} text={text} />

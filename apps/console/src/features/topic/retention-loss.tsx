@@ -37,7 +37,7 @@ export function RetentionLossNote({ found }: { found: RetentionLoss }) {
   if (found.state === "asking")
     return (
       <p className="text-sm text-ink-3" data-testid="retention-loss" data-records="">
-        Counting what it would delete.
+        Counting the records that this change would delete.
       </p>
     );
   if (found.state === "refused")
@@ -48,29 +48,27 @@ export function RetentionLossNote({ found }: { found: RetentionLoss }) {
     );
   const { records, bytes, partitions, unavailable } = found.loss;
   const missing =
-    unavailable.length === 0
-      ? null
-      : `${plural(unavailable.length, "partition")} cannot be asked now: they come on top.`;
+    unavailable.length === 0 ? null : `The count excludes ${plural(unavailable.length, "unavailable partition")}.`;
   if (records === 0)
     return (
       <p className="text-sm text-ink-2" data-testid="retention-loss" data-records="0">
-        It deletes nothing now. {missing}
+        This change deletes no records now. {missing}
       </p>
     );
   return (
     <div className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="retention-loss" data-records={records}>
       <p className="font-medium">
-        It deletes {plural(records, "record")}
-        {bytes === null ? "" : ` (${formatBytes(bytes)})`} as soon as it is saved. {missing}
+        Saving immediately deletes {plural(records, "record")}
+        {bytes === null ? "" : ` (${formatBytes(bytes)})`}. {missing}
       </p>
       <table className="mt-2 w-full num">
-        <caption className="sr-only">What each partition loses</caption>
+        <caption className="sr-only">Records deleted per partition</caption>
         <thead>
           <tr className="text-left text-xs text-ink-2">
             <th className="font-medium">Partition</th>
             <th className="text-right font-medium">Records</th>
             <th className="text-right font-medium">Bytes</th>
-            <th className="text-right font-medium">Begins at</th>
+            <th className="text-right font-medium">New start offset</th>
           </tr>
         </thead>
         <tbody>
@@ -85,7 +83,7 @@ export function RetentionLossNote({ found }: { found: RetentionLoss }) {
         </tbody>
       </table>
       {partitions.length > mostShown && (
-        <p className="mt-1 text-ink-2">and {plural(partitions.length - mostShown, "partition")} more</p>
+        <p className="mt-1 text-ink-2">and {plural(partitions.length - mostShown, "more partition")}</p>
       )}
     </div>
   );

@@ -12,8 +12,8 @@ import { useViewState } from "../../url/use-search.ts";
 const WAIT_TIMEOUT_MS = 60_000;
 
 const DIRECTIONS = {
-  back: { label: "Previous", testId: "record-key-previous", none: "It is the first record with this key." },
-  on: { label: "Next", testId: "record-key-next", none: "It is the newest record with this key." },
+  back: { label: "Previous", testId: "record-key-previous", none: "This is the first record with this key." },
+  on: { label: "Next", testId: "record-key-next", none: "This is the latest record with this key." },
 } as const;
 type Direction = keyof typeof DIRECTIONS;
 
@@ -38,7 +38,7 @@ export function SameKey({ topic, record, text }: { topic: string; record: TailRe
     }
     setAsked(null);
   };
-  const tooLong = filter.length > FILTER_CHARS_MAX ? "It is too long to search for." : null;
+  const tooLong = filter.length > FILTER_CHARS_MAX ? "The key is too long to search for." : null;
   return (
     <div className="flex flex-wrap items-center gap-2" role="group" aria-label="Records with this key">
       {(["back", "on"] as const).map((direction) => {
@@ -49,9 +49,7 @@ export function SameKey({ topic, record, text }: { topic: string; record: TailRe
             key={direction}
             size="small"
             icon={<Icon aria-hidden size={13} />}
-            disabledReason={
-              tooLong ?? (ends.includes(direction) ? none : asked === null ? null : "It is being looked for.")
-            }
+            disabledReason={tooLong ?? (ends.includes(direction) ? none : asked === null ? null : "Searching.")}
             aria-label={`${label} record with this key`}
             onClick={() => void go(direction)}
             data-testid={testId}

@@ -1,6 +1,6 @@
 /**
- * Envelopes for editing several records at once. A key or value with a schema stands as JSON beside `key_schema` or
- * `value_schema`, which only the console knows, and is encoded again before it is sent.
+ * Envelopes for editing several records at once. A key or value with a schema is shown as JSON next to `key_schema` or
+ * `value_schema`, members that only the console understands, and is encoded again before it is sent.
  */
 import { memberSlices } from "@vitrine/live-client";
 import { decodeForEdit, encodeEdited, schemaHeaderName, schemaSelector } from "../../rest/schemas.ts";
@@ -61,7 +61,7 @@ export async function encodeEnvelopes(topic: string, lines: readonly string[], s
       const text: unknown = members.get(name) ?? JSON.parse(members.get(`${name}_text`) ?? "null");
       const id = schema?.id;
       if ((typeof id !== "number" && typeof id !== "string") || typeof text !== "string" || members.has(asBase64))
-        throw wrong(members, `write "${name}_schema":{"id":7} beside "${name}", and no "${asBase64}"`);
+        throw wrong(members, `put "${name}_schema":{"id":7} next to "${name}", and remove "${asBase64}"`);
       const isInHeader = headersOf(members).some(([header]) => header === schemaHeaderName(name));
       return { schema: String(id), message: schema?.message ?? null, text, in_header: isInHeader };
     });

@@ -32,7 +32,7 @@ export function useDecodedRecord(topic: string, record: TailRecord, part: Record
 /** A value as its schema decodes it, with the schema's name; or why it is not decoded, and its bytes. */
 export function SchemaValue({ topic, record, children }: { topic: string; record: TailRecord; children: ReactNode }) {
   const read = useDecodedRecord(topic, record, "value");
-  if (read.isPending) return <p className="text-sm text-ink-2">Asking the Schema Registry how to read it.</p>;
+  if (read.isPending) return <p className="text-sm text-ink-2">Loading the schema.</p>;
   const fault = read.isError ? explain(read.error).text : read.data.fault;
   const { schema = null, text = "" } = read.data ?? {};
   if (schema === null)
@@ -40,7 +40,7 @@ export function SchemaValue({ topic, record, children }: { topic: string; record
       <>
         {fault !== null && (
           <p className="mb-2 text-xs text-warn" role="status" data-testid="record-schema-fault">
-            Not read by a schema: {fault}
+            Schema decoding failed: {fault}
           </p>
         )}
         {children}
@@ -52,7 +52,7 @@ export function SchemaValue({ topic, record, children }: { topic: string; record
         <p data-testid="record-schema">
           <SchemaName schema={schema} />
         </p>
-        <CopyButton text={text} label="Copy it as JSON" />
+        <CopyButton text={text} label="Copy as JSON" />
       </div>
       <pre
         tabIndex={0}
@@ -69,7 +69,7 @@ export function SchemaName({ schema }: { schema: NonNullable<DecodedPart["schema
   const id = useClusterId();
   return (
     <>
-      Read as{" "}
+      Decoded as{" "}
       <Link
         to="/c/$id/schemas/$subject"
         params={{ id, subject: schema.subject }}
@@ -78,7 +78,7 @@ export function SchemaName({ schema }: { schema: NonNullable<DecodedPart["schema
       >
         {schema.name ?? schema.subject}
       </Link>
-      {`: ${schema.subject}, version ${schema.version}, id ${schema.id}`}
+      {`: ${schema.subject}, version ${schema.version}, ID ${schema.id}`}
     </>
   );
 }

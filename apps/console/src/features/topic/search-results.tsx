@@ -54,9 +54,7 @@ export function SearchResults({
             <strong className="font-semibold">{plural(records.length, "record")} found</strong>{" "}
             <span className="text-ink-2">{statusOf(search)}</span>
             {search.skipped > 0 && (
-              <span className="text-warn">
-                ; {formatInteger(search.skipped)} cannot be read, a batch there is damaged
-              </span>
+              <span className="text-warn">; {formatInteger(search.skipped)} skipped because of a corrupt batch</span>
             )}
             {search.undecoded > 0 && (
               <span className="text-warn">; {plural(search.undecoded, "record")} could not be decoded in time</span>
@@ -69,7 +67,7 @@ export function SearchResults({
           ) : (
             state !== "done" && (
               <Button size="small" icon={<Play aria-hidden size={12} />} onClick={goOn} data-testid="search-more">
-                {state === "limit" ? "Find more" : "Go on"}
+                {state === "limit" ? "Find more" : "Resume"}
               </Button>
             )
           )}
@@ -87,12 +85,12 @@ export function SearchResults({
                 onClick={() => setSending(true)}
                 data-testid="search-send"
               >
-                Send to a topic
+                Send to topic
               </Button>
             </>
           )}
           <Button size="small" icon={<X aria-hidden size={13} />} onClick={onClose} data-testid="search-close">
-            Back to the live records
+            Back to live records
           </Button>
           {scope !== "" && (
             <p className="w-full text-xs text-ink-2" data-testid="search-range">
@@ -102,7 +100,7 @@ export function SearchResults({
           {isLooking && (
             <div
               role="progressbar"
-              aria-label="Looked at"
+              aria-label="Search progress"
               aria-valuemin={0}
               aria-valuemax={100}
               aria-valuenow={Math.round(share * 100)}
@@ -130,10 +128,10 @@ export function SearchResults({
           state === "done" && (
             <EmptyState
               icon={SearchX}
-              title={`No record ${scope === "" ? "of this topic" : "in this range"} passes the filter`}
+              title={`No records ${scope === "" ? "in this topic" : "in this range"} match the filter`}
               testId="search-none"
             >
-              {plural(total, "record")} were looked at.
+              Scanned {plural(total, "record")}.
             </EmptyState>
           )
         )}
@@ -143,7 +141,7 @@ export function SearchResults({
         <SendRecordsDialog
           search={matched}
           count={state === "done" ? records.length : null}
-          title={`Send what was found in ${topic}`}
+          title={`Send search results from ${topic}`}
           onClose={() => setSending(false)}
         />
       )}
@@ -158,20 +156,20 @@ export function SearchResults({
 }
 
 function statusOf({ state, looked, total, isIndexed, rate }: TopicSearchState): string {
-  const where = `in ${formatInteger(looked)} of ${formatInteger(total)}, the newest first`;
+  const where = `(${formatInteger(looked)} of ${formatInteger(total)} scanned, newest first)`;
   switch (state) {
     case "looking": {
       const leftMs = rate > 0 ? ((total - looked) / rate) * 1_000 : null;
-      const left = leftMs === null || leftMs < 1_000 ? "" : `, ${formatDuration(leftMs)} to go`;
-      return `${where}; ${formatCompact(Math.round(rate))} a second${left}`;
+      const left = leftMs === null || leftMs < 1_000 ? "" : `, ${formatDuration(leftMs)} remaining`;
+      return `${where}; ${formatCompact(Math.round(rate))} records/s${left}`;
     }
     case "done":
-      return `in all ${formatInteger(total)}${isIndexed ? ", by the index of keys" : ""}`;
+      return `(all ${formatInteger(total)} scanned${isIndexed ? ", using the key index" : ""})`;
     case "limit":
       return `${where}; there may be more`;
     case "stopped":
       return `${where}; stopped`;
     case "failed":
-      return `${where}; it broke off`;
+      return `${where}; the search failed`;
   }
 }

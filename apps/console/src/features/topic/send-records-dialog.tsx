@@ -81,7 +81,8 @@ export function SendRecordsDialog({
     setEditFault(null);
     try {
       const lines = await fewEnvelopes(search, signal);
-      if (lines === null) setEditFault("They are too many to be edited here. Save them as NDJSON, and send the file.");
+      if (lines === null)
+        setEditFault("Too many records to edit here. Download them as NDJSON, edit the file and import it.");
       else setText((await decodeEnvelopes(search.topic, lines, signal)).join("\n"));
     } catch (error) {
       if (!signal.aborted) setEditFault(explain(error).text);
@@ -92,7 +93,7 @@ export function SendRecordsDialog({
       open
       onClose={onClose}
       title={title}
-      description="Each is written again, the oldest first, with its key, headers and value. The records here stay where they are."
+      description="Produces a copy of each record, oldest first, with its key, headers and value. The originals are not changed."
       width={text === null ? "normal" : "wide"}
       testId="send-records"
       footer={
@@ -110,11 +111,11 @@ export function SendRecordsDialog({
             icon={<Send aria-hidden size={13} />}
             disabledReason={
               target === ""
-                ? "Choose the topic to send to."
+                ? "Select a target topic."
                 : edited?.ok === false
                   ? edited.fault
                   : run.state === "sent"
-                    ? "They are sent."
+                    ? "The records have been sent."
                     : null
             }
             onClick={() => void send()}
@@ -146,11 +147,11 @@ export function SendRecordsDialog({
         {text === null && !isSending && (
           <Button
             icon={<PencilLine aria-hidden size={13} />}
-            disabledReason={target === "" ? "Choose the topic to send to." : null}
+            disabledReason={target === "" ? "Select a target topic." : null}
             onClick={() => void edit()}
             data-testid="send-records-edit"
           >
-            Edit them first
+            Edit before sending
           </Button>
         )}
       </div>
@@ -164,15 +165,15 @@ export function SendRecordsDialog({
             data-testid="send-records-keep"
           />
           {hasFewer
-            ? `${target} has fewer partitions, so each record's key chooses one`
+            ? `${target} has fewer partitions, so records are partitioned by key`
             : "Keep each record's partition"}
         </label>
       )}
       {text !== null && (
         <Field
-          label="Records, one a line"
+          label="Records, one per line"
           help={
-            hasSchemas ? "Keys and values beside key_schema or value_schema are encoded with that schema." : undefined
+            hasSchemas ? "Keys and values next to key_schema or value_schema are encoded with that schema." : undefined
           }
           error={edited?.ok === false ? edited.fault : null}
           className="mt-3 flex flex-col gap-1"
@@ -203,12 +204,12 @@ export function SendRecordsDialog({
               ? "."
               : isSending
                 ? " so far"
-                : ", and perhaps some that were on their way. Sending again writes them a second time."}
+                : ", and possibly some that were in flight. Sending again creates duplicates."}
           </p>
         )}
         {run.state !== "ready" && sent.refused > 0 && (
           <p className="text-bad">
-            {formatInteger(sent.refused)} refused: {sent.reason}
+            {formatInteger(sent.refused)} rejected: {sent.reason}
           </p>
         )}
         {run.state === "sent" && text === null && count !== null && sent.written + sent.refused < count && (
@@ -225,7 +226,7 @@ export function SendRecordsDialog({
         !hasSchemas && (
           <CommandLine
             command={writeLine(target || "TOPIC", "records.ndjson")}
-            label="The same from a shell, with these lines in a file"
+            label="Equivalent command, with these lines in a file"
           />
         )
       )}

@@ -76,6 +76,6 @@ export function rangeText(
     ...(partition === null ? [] : [`in partition ${partition}`]),
     ...(fromOffset === undefined ? [] : [`from offset ${formatInteger(fromOffset)}`]),
     ...(fromMs === undefined ? [] : [`from ${formatDateTime(fromMs, zone)}`]),
-    ...(untilMs === undefined ? [] : [`to before ${formatDateTime(untilMs, zone)}`]),
+    ...(untilMs === undefined ? [] : [`until ${formatDateTime(untilMs, zone)}`]),
   ].join(" ");
 }

@@ -8,11 +8,11 @@ import { lastCount, startText } from "./start-choice.ts";
 import type { Start } from "./start-choice.ts";
 
 const kinds: readonly { readonly id: Start["kind"]; readonly label: string }[] = [
-  { id: "last", label: `Last ${lastCount} and live` },
-  { id: "latest", label: "Live from now" },
-  { id: "earliest", label: "From the start" },
+  { id: "last", label: `Last ${lastCount}, then live` },
+  { id: "latest", label: "From latest" },
+  { id: "earliest", label: "From beginning" },
   { id: "offset", label: "From offset" },
-  { id: "time", label: "From time" },
+  { id: "time", label: "From timestamp" },
 ];
 
 type RangeChange = Record<"from" | "until" | "p", string | undefined>;
@@ -36,7 +36,8 @@ export function useStartForm(start: Start, { partition, untilMs }: SearchRange) 
   const p = partition === null ? undefined : String(partition);
   let fault: string | null = null;
   if (next === null && kind === "offset") fault = "The offset must be an integer.";
-  else if (next === null || (hasEnd && end === null)) fault = `Enter a time such as ${MOMENT_EXAMPLES}, or epoch.`;
+  else if (next === null || (hasEnd && end === null))
+    fault = `Enter a time such as ${MOMENT_EXAMPLES}, or an epoch timestamp.`;
   else if (next.kind === "time" && end !== null && end.timeMs <= next.timeMs)
     fault = "The end must be after the start.";
   const change: RangeChange | null =
@@ -80,7 +81,7 @@ export function StartPicker({
       }}
     >
       <select
-        aria-label="Where to begin"
+        aria-label="Start position"
         value={kind}
         onChange={(event) => pick(kinds.find(({ id }) => id === event.target.value)?.id ?? "last")}
         className="field"

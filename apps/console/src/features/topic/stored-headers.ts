@@ -1,4 +1,4 @@
-/** Record headers as reads and downloads list them. */
+/** Record headers in the form that the read and download routes return. */
 import { base64Of } from "../../format/read-bytes.ts";
 import { type RecordPart, schemaHeaderName } from "../../rest/schemas.ts";
 

@@ -173,11 +173,11 @@ const columns: readonly Column<TailRecord>[] = [
   },
   {
     id: "size",
-    header: "Cut",
+    header: "Full size",
     min: 64,
     align: "end",
     priority: 3,
-    hint: "Size of the whole value where only its beginning is shown",
+    hint: "Size of the full value, if the preview is truncated",
     cell: (record) =>
       record.cutFromBytes === null ? "" : <span className="text-ink-2">{formatBytes(record.cutFromBytes)}</span>,
   },

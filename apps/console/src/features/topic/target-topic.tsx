@@ -25,14 +25,14 @@ export function TargetTopic({
   const topics = useRowKeys("topics");
   return (
     <select
-      aria-label="Topic to send to"
+      aria-label="Target topic"
       value={value}
       disabled={isFixed}
       onChange={(event) => onChange(event.target.value)}
       className={classNames("field", className)}
       data-testid={testId}
     >
-      {value === "" && <option value="">Choose a topic</option>}
+      {value === "" && <option value="">Select a topic</option>}
       {[...new Set([here, ...topics.slice(0, topicsMax)])].sort().map((name) => (
         <option key={name} value={name}>
           {name}

@@ -40,16 +40,16 @@ const tabs = [
   { id: "map", label: "Live map" },
   { id: "messages", label: "Messages" },
   { id: "produce", label: "Produce" },
-  { id: "groups", label: "Groups" },
+  { id: "groups", label: "Consumers" },
   { id: "traffic", label: "Traffic" },
   { id: "config", label: "Config" },
 ] as const;
 
 /** Tabs of which nothing is known in the past, and what is missing there. */
 const unkept: ReadonlyMap<string, string> = new Map([
-  ["messages", "The records"],
-  ["produce", "The records"],
-  ["groups", "The groups"],
+  ["messages", "records"],
+  ["produce", "records"],
+  ["groups", "consumer groups"],
 ]);
 
 /** A topic that was created a moment ago comes with the next second's frame; until then it is not missing. */
@@ -72,17 +72,15 @@ export function TopicPage() {
   const isPast = useMoment() !== null;
   const fields = row === undefined ? null : topicColumns.fields(row);
   const noQuorum =
-    info !== null && !info.quorum.has
-      ? "The controllers have no quorum: metadata cannot change until a majority is back."
-      : null;
-  const internal = fields?.internal === true ? "It belongs to the cluster itself." : null;
+    info !== null && !info.quorum.has ? "No controller quorum: metadata cannot change until a majority is back." : null;
+  const internal = fields?.internal === true ? "Internal topics are managed by the cluster." : null;
 
   if (useLasting(ready && fields === null, absentAfterMs))
     return (
       <Panel>
         <EmptyState
           icon={Boxes}
-          title={`There is no topic ${topic}`}
+          title={`Topic ${topic} does not exist`}
           testId="no-topic"
           command={curl({ method: "PUT", path: `/topics/${topic}` })}
           action={
@@ -91,7 +89,7 @@ export function TopicPage() {
             </Link>
           }
         >
-          It may have been deleted, or not been created yet. This page fills as soon as it exists.
+          The topic was deleted or has not been created yet. This page updates as soon as it exists.
         </EmptyState>
       </Panel>
     );
@@ -107,7 +105,7 @@ export function TopicPage() {
           <span className="truncate" data-testid="topic-name">
             {topic}
           </span>
-          <CopyButton text={topic} label="Copy the name" />
+          <CopyButton text={topic} label="Copy topic name" />
         </span>
       }
       actions={
@@ -154,7 +152,7 @@ export function TopicPage() {
       }
     >
       {/* Where there is little room, records and forms come first. */}
-      <section aria-label="Facts" className={classNames("panel px-4 py-3", tab !== "partitions" && "max-sm:hidden")}>
+      <section aria-label="Summary" className={classNames("panel px-4 py-3", tab !== "partitions" && "max-sm:hidden")}>
         <dl className="grid grid-cols-4 gap-x-4 gap-y-3 xl:grid-cols-[minmax(10.5rem,1.6fr)_repeat(7,minmax(0,1fr))]">
           <div className="min-w-0 max-sm:col-span-2">
             <dt className="text-xs text-ink-3">Replicas</dt>
@@ -169,8 +167,8 @@ export function TopicPage() {
             {formatInteger(fields?.rf)}
           </Fact>
           <Fact
-            label="Min in sync"
-            hint="min.insync.replicas: how many must have a record before acks=all is answered"
+            label="Min ISR"
+            hint="min.insync.replicas: the in-sync replicas required to accept a write with acks=all"
             testId="topic-min-isr"
           >
             {formatInteger(fields?.min_isr)}

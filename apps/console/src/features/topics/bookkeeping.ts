@@ -1,4 +1,4 @@
-/** Under their default names, as Kafka's tools and Confluent's registry have them. */
+/** The default names of the topics of Kafka Connect and the Schema Registry. */
 const ofServices: ReadonlySet<string> = new Set(["_schemas", "connect-configs", "connect-offsets", "connect-status"]);
 
 /** Topics without records of people: Kafka's internal ones, and those in which the schema registry and Kafka Connect keep their state. */

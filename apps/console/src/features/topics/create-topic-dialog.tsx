@@ -61,8 +61,8 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
     <Dialog
       open
       onClose={onClose}
-      title="Create a topic"
-      description="Empty fields take the cluster's defaults."
+      title="Create topic"
+      description="Empty fields use the cluster defaults."
       testId="create-topic-dialog"
       footer={
         <>
@@ -71,7 +71,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
             tone="primary"
             type="submit"
             form="create-topic-form"
-            disabledReason={create.isPending ? "It is being created." : null}
+            disabledReason={create.isPending ? "The topic is being created." : null}
             data-testid="create-topic-submit"
           >
             {create.isPending ? "Creating" : "Create"}
@@ -96,7 +96,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
           )}
         </Field>
         <div className="grid gap-4 sm:grid-cols-2">
-          <Field label="Partitions" error={shown.partitions} help="Their number only ever grows.">
+          <Field label="Partitions" error={shown.partitions} help="Can be increased later, but not reduced.">
             {(aria) => (
               <input
                 {...aria}
@@ -109,7 +109,11 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
               />
             )}
           </Field>
-          <Field label="Replicas" error={shown.replication} help="Copies of each partition, on as many brokers.">
+          <Field
+            label="Replication factor"
+            error={shown.replication}
+            help="Copies of each partition, each on a different broker."
+          >
             {(aria) => (
               <input
                 {...aria}
@@ -122,19 +126,19 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
               />
             )}
           </Field>
-          <Field label="Keep records for" error={shown.retention} help={words("retention.ms", form.retention)}>
+          <Field label="Retention time" error={shown.retention} help={words("retention.ms", form.retention)}>
             {(aria) => (
               <input
                 {...aria}
                 className="field"
                 value={form.retention}
                 onChange={set("retention")}
-                placeholder="7d, 12 h, for ever"
+                placeholder="7d, 12 h, forever"
                 data-testid="create-topic-retention"
               />
             )}
           </Field>
-          <Field label="Clean up by" help={words("cleanup.policy", form.cleanup)}>
+          <Field label="Cleanup policy" help={words("cleanup.policy", form.cleanup)}>
             {(aria) => (
               <select
                 {...aria}
@@ -143,18 +147,14 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
                 onChange={set("cleanup")}
                 data-testid="create-topic-cleanup"
               >
-                <option value="">as the cluster has it</option>
-                <option value="delete">age and size</option>
-                <option value="compact">key (compact)</option>
-                <option value="compact,delete">both</option>
+                <option value="">Cluster default</option>
+                <option value="delete">delete</option>
+                <option value="compact">compact</option>
+                <option value="compact,delete">compact,delete</option>
               </select>
             )}
           </Field>
-          <Field
-            label="Replicas that must have a record"
-            error={shown.minIsr}
-            help={words("min.insync.replicas", form.minIsr)}
-          >
+          <Field label="Min in-sync replicas" error={shown.minIsr} help={words("min.insync.replicas", form.minIsr)}>
             {(aria) => (
               <input
                 {...aria}
@@ -167,7 +167,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
               />
             )}
           </Field>
-          <Field label="Largest batch" error={shown.maxMessage} help={words("max.message.bytes", form.maxMessage)}>
+          <Field label="Max message size" error={shown.maxMessage} help={words("max.message.bytes", form.maxMessage)}>
             {(aria) => (
               <input
                 {...aria}
@@ -188,7 +188,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
                 onChange={set("compression")}
                 data-testid="create-topic-compression"
               >
-                <option value="">as the cluster has it</option>
+                <option value="">Cluster default</option>
                 {leadingSetting("compression.type")?.choices?.map(([value, text]) => (
                   <option key={value} value={value}>
                     {text}

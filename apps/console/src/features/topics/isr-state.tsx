@@ -13,13 +13,13 @@ export function IsrState({
   if (topic.offline > 0)
     return (
       <Status tone="bad" {...id}>
-        {topic.offline} without a leader
+        {topic.offline} offline
       </Status>
     );
   if (topic.below_min_isr > 0)
     return (
       <Status tone="bad" {...id}>
-        {topic.below_min_isr} {topic.below_min_isr === 1 ? "refuses" : "refuse"} acks=all
+        {topic.below_min_isr} under min ISR
       </Status>
     );
   if (topic.urp > 0)

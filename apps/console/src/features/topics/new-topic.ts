@@ -33,18 +33,18 @@ export function checkNewTopic(form: NewTopic, known: { brokers: number; topics: 
   const name = nameFault(form.name, known.topics);
   if (name !== null) errors.name = name;
   if (form.partitions !== "" && !wholeBetween(form.partitions, 1, 10_000))
-    errors.partitions = "A whole number from 1 to 10,000.";
+    errors.partitions = "Enter an integer from 1 to 10,000.";
   if (form.replication !== "" && !wholeBetween(form.replication, 1, 32_767))
-    errors.replication = "A whole number from 1.";
+    errors.replication = "Enter an integer of at least 1.";
   else if (form.replication !== "" && known.brokers > 0 && Number(form.replication) > known.brokers)
-    errors.replication = `There are ${known.brokers} brokers, so at most ${known.brokers} replicas.`;
-  if (form.minIsr !== "" && !wholeBetween(form.minIsr, 1, 32_767)) errors.minIsr = "A whole number from 1.";
+    errors.replication = `The replication factor cannot exceed the number of brokers (${known.brokers}).`;
+  if (form.minIsr !== "" && !wholeBetween(form.minIsr, 1, 32_767)) errors.minIsr = "Enter an integer of at least 1.";
   else if (form.minIsr !== "" && form.replication !== "" && Number(form.minIsr) > Number(form.replication))
-    errors.minIsr = "More than there are replicas: acks=all would always be refused.";
+    errors.minIsr = "Exceeds the replication factor: writes with acks=all would always be rejected.";
   if (form.retention !== "" && parseDuration(form.retention) === null)
-    errors.retention = `${durationFault(form.retention)} Or: for ever.`;
+    errors.retention = `${durationFault(form.retention)} For no limit, enter forever.`;
   if (form.maxMessage !== "" && parseSize(form.maxMessage) === null)
-    errors.maxMessage = "A size such as 1MB, 512kB or 1048588.";
+    errors.maxMessage = "Enter a size such as 1MB, 512kB or 1048588.";
   return errors;
 }
 
@@ -62,14 +62,12 @@ export function describeNewSetting(
 }
 
 function nameFault(name: string, topics: ReadonlySet<string>): string | null {
-  if (name === "") return "A topic needs a name.";
+  if (name === "") return "Enter a topic name.";
   const fault = checkTopicName(name);
   if (fault !== null) return `${fault.replace("Topic name is invalid: ", "")}.`;
-  if (topics.has(name)) return "There is a topic of this name already.";
+  if (topics.has(name)) return "A topic with this name already exists.";
   const twin = [...topics].find((other) => metricTopicName(other) === metricTopicName(name));
-  return twin === undefined
-    ? null
-    : `It differs from ${twin} only in dots and underscores, which metrics cannot tell apart.`;
+  return twin === undefined ? null : `Collides with ${twin}: metric names do not distinguish dots from underscores.`;
 }
 
 function wholeBetween(text: string, min: number, max: number): boolean {

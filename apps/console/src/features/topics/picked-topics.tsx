@@ -15,7 +15,7 @@ const ManyTopicsDialog = lazy(async () => {
 });
 
 const acts: readonly (readonly [kind: TopicActKind, label: string, icon: LucideIcon])[] = [
-  ["config", "Set a config", SlidersHorizontal],
+  ["config", "Configure", SlidersHorizontal],
   ["partitions", "Add partitions", Plus],
   ["empty", "Empty", Eraser],
   ["delete", "Delete", Trash2],

@@ -47,7 +47,7 @@ export function TopicsPage() {
   const pickedNames = useMemo(() => names.filter((name) => picked.has(name)), [names, picked]);
   const noQuorum =
     info !== null && !info.quorum.has
-      ? "The controllers have no quorum: no topic can be created until a majority is back."
+      ? "No controller quorum: topics cannot be created until a majority is back."
       : null;
   const create = (
     <Button
@@ -58,7 +58,7 @@ export function TopicsPage() {
       disabledReason={noQuorum}
       data-testid="create-topic"
     >
-      Create a topic
+      Create topic
     </Button>
   );
   return (
@@ -71,7 +71,7 @@ export function TopicsPage() {
       <FilterBar>
         <FilterSearch label="Name contains" value={text} onChange={(q) => change({ q })} testId="topic-search" />
         <FilterSwitch
-          label="Show internal"
+          label="Show internal topics"
           value={internal}
           onChange={(shown) => change({ internal: shown ? "1" : undefined })}
           testId="topic-internal"
@@ -81,11 +81,11 @@ export function TopicsPage() {
         {names.length === 0 ? (
           <EmptyState
             icon={Boxes}
-            title={!ready ? "Waiting for the topics" : total === 0 ? "No topics yet" : "No topic is called that"}
+            title={!ready ? "Loading topics" : total === 0 ? "No topics yet" : "No topics match this filter"}
             command={curl({ method: "PUT", path: `/topics/${/^[\w.-]+$/.test(text) ? text : "orders"}` })}
             {...(ready ? { action: create } : {})}
           >
-            {ready && total === 0 ? "A topic is a named log in partitions, each copied to several brokers." : undefined}
+            {ready && total === 0 ? "Create a topic here, with any Kafka client, or over HTTP." : undefined}
           </EmptyState>
         ) : (
           <DataTable
@@ -221,18 +221,18 @@ const columns: readonly Column<TopicFields>[] = [
     align: "end",
     sortable: true,
     priority: 5,
-    hint: "Groups that read it or have committed in it",
+    hint: "Consumer groups that consume this topic or have committed offsets for it",
     cell: (topic) => <span data-testid={`topic-${topic.name}-groups`}>{formatInteger(topic.groups)}</span>,
   },
   {
     id: "group_lag",
-    header: "Worst lag",
+    header: "Max lag",
     min: 70,
     grow: 0.3,
     align: "end",
     sortable: true,
     priority: 4,
-    hint: "Records that the group furthest behind is behind on one of its partitions",
+    hint: "Highest consumer lag of any group on any partition, in records",
     cell: (topic) => <span data-testid={`topic-${topic.name}-group-lag`}>{formatInteger(topic.group_lag)}</span>,
   },
   {

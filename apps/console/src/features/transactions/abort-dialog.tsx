@@ -31,9 +31,9 @@ export function AbortDialog({ what, onClose }: { what: Abortable; onClose: () =>
       name={name}
       noun={noun}
       title={title}
-      description="What it has written so far is never read by readers of committed records. They go on behind it."
-      confirm="Abort it"
-      blocked={preview.isPending ? "What it would do is still being asked." : null}
+      description="read_committed consumers never see the transaction's records and continue after them."
+      confirm="Abort transaction"
+      blocked={preview.isPending ? "Checking the impact." : null}
       act={act}
       command={curl({ method: "POST", path })}
       testId="abort"
@@ -73,6 +73,6 @@ function errorMessageOf(what: Abortable): { name: string; noun: string; path: st
     name: String(producer),
     noun: "producer",
     path: `/topics/${encodeURIComponent(topic)}/partitions/${partition}/producers/${producer}/abort`,
-    title: `Abort what producer ${producer} left open in ${topic}-${partition}`,
+    title: `Abort the hanging transaction of producer ${producer} in ${topic}-${partition}`,
   };
 }

@@ -1,4 +1,4 @@
-/** The last fifth of its time: soon the coordinator aborts it. */
+/** From this fraction of its timeout, a transaction is highlighted as close to being aborted. */
 const lateFrom = 0.8;
 
 /** Age as a length; the mark is where the coordinator aborts it. `scaleMs` is the full width, the same for all rows. */

@@ -37,7 +37,7 @@ export function HeldPartitions({
   const useCell = useMemo(() => (key: string) => cells.get(key), [cells]);
   return (
     <DataTable
-      label="Partitions whose readers wait"
+      label="Blocked partitions"
       testId="held-table"
       columns={columns}
       keys={keys}
@@ -79,7 +79,9 @@ function HeldBar({ partition: { lso, hw, most, holders } }: { partition: HeldCel
 function Unknown() {
   return useLasting(true, lateMs) ? (
     <Status tone="bad">
-      <span title="Nobody will end it: open the partition to abort it">no coordinator knows</span>
+      <span title="No coordinator knows this transaction, so it never times out. Open the partition to abort it.">
+        hanging
+      </span>
     </Status>
   ) : (
     <span className="text-ink-3">not known yet</span>
@@ -107,7 +109,7 @@ const columns: readonly Column<HeldCell>[] = [
   },
   {
     id: "waiting",
-    header: "Wait",
+    header: "Blocked",
     min: 56,
     align: "end",
     hint: "Records between the last stable offset and the high watermark",
@@ -124,7 +126,7 @@ const columns: readonly Column<HeldCell>[] = [
     min: 80,
     align: "end",
     priority: 3,
-    hint: "Readers of committed records get everything before this offset",
+    hint: "Last stable offset: read_committed consumers can read up to this offset",
     cell: (at) => <span data-testid={`${idOf(at)}-lso`}>{formatInteger(at.lso)}</span>,
   },
   {
@@ -133,16 +135,16 @@ const columns: readonly Column<HeldCell>[] = [
     min: 104,
     align: "end",
     priority: 4,
-    hint: "End of what all in-sync replicas have",
+    hint: "End offset of the records that all in-sync replicas have",
     cell: (at) => <span data-testid={`${idOf(at)}-hw`}>{formatInteger(at.hw)}</span>,
   },
   {
     id: "by",
-    header: "Held by",
+    header: "Blocked by",
     min: 100,
     grow: 1,
     priority: 1,
-    hint: "The transaction that began first: its end lets readers go on",
+    hint: "The oldest open transaction; consumers continue when it ends",
     cell: (at) => (
       <span data-testid={`${idOf(at)}-by`}>
         <HeldBy partition={at} />

@@ -31,7 +31,7 @@ export function HoldersDrawer({
       onClose={onClose}
       testId="holders-drawer"
       title={`${topic}-${partition}`}
-      description="Transactions that are open here, as its leader knows them"
+      description="Open transactions in this partition, as reported by its leader"
     >
       <Holders topic={topic} partition={partition} onAbort={onAbort} />
     </Drawer>
@@ -59,7 +59,7 @@ function Holders({
         {explain(producers.error).text}
       </p>
     ) : (
-      <p className="text-sm text-ink-2">Asking the leader.</p>
+      <p className="text-sm text-ink-2">Loading.</p>
     );
   const open = producers.data.data
     .filter((producer) => producer.first_offset !== null)
@@ -67,7 +67,7 @@ function Holders({
   if (open.length === 0)
     return (
       <p className="text-sm text-ink-2" data-testid="holders-none">
-        No transaction is open here any more: readers get everything up to the high watermark.
+        No open transactions. Consumers can read everything up to the high watermark.
       </p>
     );
   return (
@@ -79,7 +79,9 @@ function Holders({
             size="small"
             aria-label={`Abort the transaction of producer ${producer.producer_id}`}
             disabledReason={
-              producer.transactional_id === null && !producer.hanging ? "Its coordinator has not been heard yet." : null
+              producer.transactional_id === null && !producer.hanging
+                ? "The transaction coordinator has not reported yet."
+                : null
             }
             onClick={() =>
               onAbort(
@@ -108,8 +110,8 @@ function HolderFacts({ producer }: { producer: PartitionProducer }) {
       <p className="text-ink-2 num">{`from offset ${formatInteger(first)}, producer ${id}, epoch ${epoch}`}</p>
       {producer.hanging && (
         <p className="mt-0.5 text-ink-2">
-          No coordinator knows it, so nobody will end it: neither its producer nor a timeout. Aborting it here lets
-          readers go on.
+          No coordinator knows this transaction, so neither its producer nor a timeout will end it. Abort it to unblock
+          consumers.
         </p>
       )}
     </div>

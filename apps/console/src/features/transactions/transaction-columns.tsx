@@ -20,7 +20,7 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
   return [
     {
       id: "id",
-      header: "Transactional id",
+      header: "Transactional ID",
       min: 100,
       grow: 1,
       sortable: true,
@@ -36,7 +36,7 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       min: 64,
       align: "end",
       sortable: true,
-      hint: "Since it was begun; past transaction.timeout.ms its coordinator aborts it",
+      hint: "Time since the transaction began; the coordinator aborts it after transaction.timeout.ms",
       cell: (transaction) => {
         const age = openMs(transaction, transaction.nowMs);
         return (
@@ -50,12 +50,9 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       min: 90,
       grow: 1.2,
       priority: 3,
-      hint: "The mark is where its coordinator aborts it",
+      hint: "The marker is the transaction timeout",
       cell: (transaction) => (
-        <span
-          title={`aborted by its coordinator when open for ${formatDuration(transaction.timeout_ms)}`}
-          className="block"
-        >
+        <span title={`Times out after ${formatDuration(transaction.timeout_ms)}`} className="block">
           <AgeBar
             ageMs={openMs(transaction, transaction.nowMs)}
             timeoutMs={transaction.timeout_ms}
@@ -74,12 +71,12 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
     },
     {
       id: "held",
-      header: "Holds back",
+      header: "Blocked",
       min: 76,
       align: "end",
       priority: 1,
       sortable: true,
-      hint: "Records that readers of committed records do not get before it ends, all its partitions together",
+      hint: "Records hidden from read_committed consumers until the transaction ends, summed over its partitions",
       cell: (transaction) => (
         <span className="font-medium" data-testid={`transaction-${transaction.id}-held`}>
           {formatInteger(heldBackBy(transaction))}
@@ -109,7 +106,7 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       min: 92,
       priority: 6,
       align: "end",
-      hint: "Producer id, and its epoch: an older one is refused",
+      hint: "Producer ID and epoch; older epochs are fenced",
       cell: ({ id, producer_id: producer, producer_epoch: epoch }) => (
         <span data-testid={`transaction-${id}-producer`}>{`${producer}, epoch ${epoch ?? unknown}`}</span>
       ),
@@ -123,7 +120,7 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       cell: ({ id, coordinator }) =>
         coordinator < 0 ? (
           <Status tone="warn" testId={`transaction-${id}-coordinator`}>
-            <span title="No broker coordinates it now: this is what was known last.">none</span>
+            <span title="No coordinator is available. This is the last known state.">none</span>
           </Status>
         ) : (
           <span data-testid={`transaction-${id}-coordinator`}>{`broker ${coordinator}`}</span>

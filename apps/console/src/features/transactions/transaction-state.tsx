@@ -12,14 +12,32 @@ interface Look {
 
 /** Kafka's states of an open transaction, as words of their own and what they mean. */
 const looks: ReadonlyMap<string, Look> = new Map([
-  ["Ongoing", { tone: "accent", icon: PencilLine, label: "writing", means: "Its producer writes, or has stopped." }],
+  [
+    "Ongoing",
+    {
+      tone: "accent",
+      icon: PencilLine,
+      label: "ongoing",
+      means: "The producer is writing, or has stopped without ending the transaction.",
+    },
+  ],
   [
     "PrepareCommit",
-    { tone: "good", icon: Check, label: "committing", means: "Its commit is decided; the partitions are being told." },
+    {
+      tone: "good",
+      icon: Check,
+      label: "committing",
+      means: "The commit is decided; markers are being written to the partitions.",
+    },
   ],
   [
     "PrepareAbort",
-    { tone: "warn", icon: Ban, label: "aborting", means: "Its abort is decided; the partitions are being told." },
+    {
+      tone: "warn",
+      icon: Ban,
+      label: "aborting",
+      means: "The abort is decided; markers are being written to the partitions.",
+    },
   ],
 ]);
 
@@ -41,6 +59,6 @@ export function TransactionState({ state, testId }: { state: string; testId?: st
 
 /** Why it needs no abort; null: it stays open until somebody ends it. */
 export function endsItself(state: string): string | null {
-  if (state === "PrepareCommit") return "Its commit is decided and under way.";
-  return state === "PrepareAbort" ? "It is being aborted already." : null;
+  if (state === "PrepareCommit") return "The transaction is already committing.";
+  return state === "PrepareAbort" ? "The transaction is already aborting." : null;
 }

@@ -43,12 +43,12 @@ export function TransactionsPage() {
     <Page title="Transactions" documentTitle="Transactions" meta={<Summary info={info} transactions={transactions} />}>
       {info !== null && info.unavailable.length > 0 && (
         <p role="status" className="panel px-4 py-2.5 text-sm" data-testid="transactions-unavailable">
-          <Status tone="warn">{`${info.unavailable.length === 1 ? "Broker" : "Brokers"} ${info.unavailable.join(", ")} ${info.unavailable.length === 1 ? "does" : "do"} not answer`}</Status>{" "}
-          What is coordinated there is shown as last known.
+          <Status tone="warn">{`${info.unavailable.length === 1 ? "Broker" : "Brokers"} ${info.unavailable.join(", ")} ${info.unavailable.length === 1 ? "is" : "are"} not responding`}</Status>{" "}
+          Transactions coordinated there show their last known state.
         </p>
       )}
       <Panel
-        title="Readers that wait"
+        title="Blocked partitions"
         aside={
           info !== null && info.held_omitted > 0 ? `and ${plural(info.held_omitted, "more partition")}` : undefined
         }
@@ -57,8 +57,8 @@ export function TransactionsPage() {
         {info === null || info.held.length === 0 ? (
           <p className="px-4 py-3 text-sm text-ink-2" data-testid="held-none">
             {info === null
-              ? "Waiting for the leaders."
-              : "None: readers of committed records get everything up to the high watermark."}
+              ? "Loading partitions."
+              : "None. read_committed consumers can read everything up to the high watermark."}
           </p>
         ) : (
           <HeldPartitions
@@ -72,11 +72,14 @@ export function TransactionsPage() {
         {ids.length === 0 ? (
           <EmptyState
             icon={ArrowLeftRight}
-            title={info === null ? "Waiting for the coordinators" : "No coordinator has an open transaction"}
+            title={info === null ? "Loading transactions" : "No open transactions"}
             testId="no-transactions"
             action={
               <div className="mt-2 w-full text-left">
-                <CommandLine label="Those that have ended" command={curl({ method: "GET", path: "/transactions" })} />
+                <CommandLine
+                  label="List completed transactions"
+                  command={curl({ method: "GET", path: "/transactions" })}
+                />
               </div>
             }
           >
@@ -113,9 +116,9 @@ function Summary({
   const ages = transactions.flatMap((transaction) => openMs(transaction, nowMs) ?? []);
   return (
     <span data-testid="transaction-count">
-      {info === null ? "Asking the coordinators" : `${plural(transactions.length + info.omitted, "transaction")} open`}
+      {info === null ? "Loading transactions" : `${plural(transactions.length + info.omitted, "transaction")} open`}
       {ages.length > 0 && `, the oldest for ${formatDuration(Math.max(...ages))}`}
-      {info !== null && info.omitted > 0 && `; ${formatInteger(info.omitted)} of the younger are not shown`}
+      {info !== null && info.omitted > 0 && `; ${formatInteger(info.omitted)} newer ones are not shown`}
     </span>
   );
 }

@@ -35,19 +35,19 @@ export function draftOf(draft: ActDraft): TopicAct | null {
 export function draftFault(draft: ActDraft): string | null {
   if (draft.kind === "partitions")
     return wholeNumber(draft.partitions, { min: 1, max: partitionsMax }) === null
-      ? "Say how many partitions: a whole number up to 10,000."
+      ? "Enter a partition count from 1 to 10,000."
       : null;
   if (draft.kind !== "config") return null;
-  if (draft.setting.trim() === "") return "Say which setting.";
+  if (draft.setting.trim() === "") return "Enter a setting name.";
   if (draft.isReset) return null;
-  return draft.value === "" ? "Say which value." : settingFault(draft.setting, draft.value);
+  return draft.value === "" ? "Enter a value." : settingFault(draft.setting, draft.value);
 }
 
 /** The fields of an act that has any. */
 export function ActForm({ draft, onChange }: { draft: ActDraft; onChange: (draft: ActDraft) => void }) {
   if (draft.kind === "partitions")
     return (
-      <Field label="Partitions of each topic afterwards" error={draftFault(draft)}>
+      <Field label="New partition count of each topic" error={draftFault(draft)}>
         {(aria) => (
           <input
             {...aria}
@@ -64,7 +64,7 @@ export function ActForm({ draft, onChange }: { draft: ActDraft; onChange: (draft
   if (draft.kind !== "config") return null;
   return (
     <div className="grid gap-4 sm:grid-cols-2">
-      <Field label="Setting" help="One of these, or any other of Kafka's topic settings">
+      <Field label="Setting" help="Select a common setting, or type any Kafka topic config">
         {(aria) => (
           <>
             <input
@@ -105,7 +105,7 @@ export function ActForm({ draft, onChange }: { draft: ActDraft; onChange: (draft
             onChange={(event) => onChange({ ...draft, isReset: event.target.checked })}
             data-testid="many-topics-reset"
           />
-          Back to the default of the cluster
+          Reset to the cluster default
         </label>
       </div>
     </div>

@@ -54,11 +54,11 @@ export function ManyTopicsDialog({
   const reason =
     fault ??
     (able.length === 0
-      ? "It can be done to none of them."
+      ? "This action applies to none of the selected topics."
       : loss.isPending
-        ? "What it would delete is still being counted."
+        ? "Still counting the records that this change would delete."
         : loss.isIncomplete
-          ? "It cannot be set on all of them so: the list says why."
+          ? "The change cannot be applied to all topics. The list shows why."
           : losesData && typed !== phrase
             ? `Type ${phrase} first.`
             : null);
@@ -110,12 +110,12 @@ export function ManyTopicsDialog({
         ) : (
           <>
             <p className="mr-auto text-sm" role="status" data-testid="many-topics-progress" data-phase={phase}>
-              {ended.length} of {plural(able.length, "topic")} done{failed > 0 ? `, ${failed} refused` : ""}
-              {phase === "over" && outcomes.size < able.length ? ", the rest was not begun" : ""}
+              {ended.length} of {plural(able.length, "topic")} done{failed > 0 ? `, ${failed} failed` : ""}
+              {phase === "over" && outcomes.size < able.length ? ", the rest were not started" : ""}
             </p>
             {phase === "running" ? (
               <Button onClick={close} data-testid="many-topics-stop">
-                Begin no more
+                Stop
               </Button>
             ) : (
               <Button tone="primary" onClick={close} data-testid="many-topics-close">
@@ -132,8 +132,8 @@ export function ManyTopicsDialog({
         {phase === "asking" && losesData && (
           <p className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="many-topics-loss">
             {plural(lost.records, "record")}
-            {lost.bytes === null ? "" : ` (${formatBytes(lost.bytes)})`} will be gone from every broker. There is no way
-            back.
+            {lost.bytes === null ? "" : ` (${formatBytes(lost.bytes)})`} will be deleted from all brokers. This cannot
+            be undone.
           </p>
         )}
         {phase === "asking" && losesData && (
@@ -161,10 +161,10 @@ export function ManyTopicsDialog({
 }
 
 const descriptions: Readonly<Record<TopicActKind, string>> = {
-  delete: "The topics go with all their records and settings.",
-  empty: "All records go; the topics stay, and offsets go on from where they were.",
-  config: "The same value for all of them; their other settings stay.",
-  partitions: "New records with a key may land in another partition than the older ones with the same key.",
+  delete: "Deletes the topics with all their records and configs.",
+  empty: "Deletes all records. The topics remain, and their offsets are not reset.",
+  config: "Sets the same value on all selected topics. Other settings are not changed.",
+  partitions: "New records may go to a different partition than existing records with the same key.",
 };
 
 function buttonText(kind: TopicActKind, topics: number, records: number): string {
@@ -172,7 +172,7 @@ function buttonText(kind: TopicActKind, topics: number, records: number): string
   if (kind === "delete") return `Delete ${count}`;
   if (kind === "empty") return `Empty ${count}`;
   if (kind === "partitions") return `Add partitions to ${count}`;
-  return records > 0 ? `Change ${count}, and delete ${plural(records, "record")}` : `Change ${count}`;
+  return records > 0 ? `Change ${count} and delete ${plural(records, "record")}` : `Change ${count}`;
 }
 
 /** One that is gone stays as it was. */

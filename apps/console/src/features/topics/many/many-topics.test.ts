@@ -56,7 +56,7 @@ test("all are done, a few at a time; one that is refused stops no other, and not
 
 test("an act says to which topics it cannot be done", () => {
   const compacted = topic("c", { cleanup: "compact", partitions: 8 });
-  expect(whyNot({ kind: "empty" }, compacted)).toContain("compacted");
+  expect(whyNot({ kind: "empty" }, compacted)).toContain("cleanup.policy is compact");
   expect(whyNot({ kind: "partitions", count: 4 }, compacted)).toContain("8");
   expect(whyNot({ kind: "partitions", count: 9 }, compacted)).toBeNull();
   expect(whyNot({ kind: "delete" }, compacted)).toBeNull();

@@ -1,4 +1,4 @@
-/** How one of many went; `running` has begun, `waiting` has not. */
+/** The outcome of one item of a bulk action. A `waiting` item has not started yet. */
 export interface Outcome {
   readonly state: "waiting" | "running" | "done" | "failed";
   /** What happened, in a sentence. */

@@ -15,16 +15,17 @@ export type TopicActKind = TopicAct["kind"];
 export const actTitles: Readonly<Record<TopicActKind, string>> = {
   delete: "Delete",
   empty: "Empty",
-  config: "Set a config of",
+  config: "Configure",
   partitions: "Add partitions to",
 };
 
 /** Why it cannot be done to this topic, as far as the page knows; null: nothing speaks against it. */
 export function whyNot(act: TopicAct, topic: TopicFields): string | null {
   if (act.kind === "partitions" && topic.partitions > act.count)
-    return `has ${topic.partitions} already, and partitions cannot be taken away`;
-  if (act.kind === "partitions" && topic.partitions === act.count) return `has ${topic.partitions} already`;
-  if (act.kind === "empty" && topic.cleanup === "compact") return "is compacted only: its records go by their keys";
+    return `already has ${topic.partitions}; the partition count can only increase`;
+  if (act.kind === "partitions" && topic.partitions === act.count) return `already has ${topic.partitions}`;
+  if (act.kind === "empty" && topic.cleanup === "compact")
+    return "cleanup.policy is compact: records can only be deleted by key";
   return null;
 }
 
@@ -36,10 +37,10 @@ export async function actOn(act: TopicAct, topic: TopicFields): Promise<string> 
       return "deleted";
     case "empty":
       await http.emptyTopic(topic.name);
-      return "empty";
+      return "emptied";
     case "config":
       await http.setTopicConfig(topic.name, { [act.name]: act.value });
-      return act.value === null ? `${act.name} has its default` : `${act.name} is ${act.value}`;
+      return act.value === null ? `${act.name} reset to its default` : `${act.name} set to ${act.value}`;
     case "partitions": {
       const { partitions } = await http.setPartitions(topic.name, act.count);
       return `has ${plural(partitions.length, "partition")}`;

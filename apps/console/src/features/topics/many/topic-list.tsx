@@ -32,7 +32,7 @@ export function TopicList({
             <th className="px-3 py-1.5 text-left font-medium">Topic</th>
             <th className="px-3 py-1.5 text-right font-medium">Records</th>
             <th className="px-3 py-1.5 text-right font-medium max-sm:hidden">Size</th>
-            <th className="px-3 py-1.5 text-left font-medium">{outcomes.size === 0 ? "In use" : "What happened"}</th>
+            <th className="px-3 py-1.5 text-left font-medium">{outcomes.size === 0 ? "In use" : "Result"}</th>
           </tr>
         </thead>
         <tbody>
@@ -74,7 +74,7 @@ function Note({
     return (
       <span data-testid={`many-${topic.name}-outcome`} data-state={outcome.state}>
         <Status tone={tones[outcome.state]} className="whitespace-normal">
-          {outcome.text || "under way"}
+          {outcome.text || "in progress"}
         </Status>
       </span>
     );
@@ -83,8 +83,8 @@ function Note({
   if (loss && "refused" in loss) return <Status tone="bad">{loss.refused}</Status>;
   if (loss && loss.records > 0) return <Status tone="warn">{`loses ${plural(loss.records, "record")}`}</Status>;
   const uses = [
-    ...(topic.in_msgs > 0 ? [`written to, ${formatRate(topic.in_msgs)} records/s`] : []),
-    ...(topic.groups > 0 ? [`read by ${plural(topic.groups, "group")}`] : []),
+    ...(topic.in_msgs > 0 ? [`receiving ${formatRate(topic.in_msgs)} records/s`] : []),
+    ...(topic.groups > 0 ? [`consumed by ${plural(topic.groups, "group")}`] : []),
   ];
   return <span className="text-ink-2">{uses.length === 0 ? "no" : uses.join("; ")}</span>;
 }

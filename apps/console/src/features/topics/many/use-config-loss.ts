@@ -7,7 +7,7 @@ import { runAll } from "./run-all.ts";
 import type { TopicAct } from "./topic-act.ts";
 
 const atOnce = 4;
-const unknownLoss = "what it would lose is not known: a leader does not answer";
+const unknownLoss = "cannot count the records to delete: a leader is not responding";
 
 /** What a setting would delete of a topic, or why it cannot be set. */
 export type ConfigLoss = { readonly records: number; readonly bytes: number | null } | { readonly refused: string };
