@@ -27,7 +27,7 @@ test("the form names its mistakes, and accepts what was read from a record", () 
   expect(errors({ value: newPart("base64", "a b") }).value).toContain("base64");
   expect(errors({ value: newPart("schema", "{}") }).value).toContain("Select a schema");
   expect(errors({ value: newPart("null") }).key).toContain("requires a key");
-  expect(errors({ headers: [{ name: "", value: text("") }] }).headers).toContain("needs a name");
+  expect(errors({ headers: [{ name: "", value: text("") }] }).headers).toContain("Enter a name");
   expect(errors({})).toEqual(noErrors);
   const none = storedPart(null);
   expect(errors({ key: none, value: none, headers: [{ name: "", value: none }] })).toEqual(noErrors);
