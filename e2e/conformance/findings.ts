@@ -1,4 +1,4 @@
-/** Why a test of the suite does not pass, where it does not. A test asserts that each of those has a reason here. */
+/** The reason why each failed or skipped test does not pass. A test checks that every such result has a finding. */
 export interface Finding {
   readonly tests: readonly string[];
   /** One or two sentences for the page. */
@@ -26,12 +26,12 @@ export const FINDINGS: readonly Finding[] = [
   {
     tests: ["0055_producer_latency"],
     reason:
-      "Holds single records, and transactions, to some ten milliseconds; two cores that carry three brokers and the test do not keep that.",
+      "The test limits record and transaction latency to tens of milliseconds, which is unreliable when three brokers and the test share two cores.",
   },
   {
     tests: ["0098_consumer_txn"],
     reason:
-      "Wants the suite's Java program, and a new topic within five seconds; where it failed, one or the other was not there.",
+      "The test needs the suite's Java program and a new topic within five seconds; in the failed runs, one of them was missing.",
   },
   {
     tests: [
@@ -42,31 +42,34 @@ export const FINDINGS: readonly Finding[] = [
       "0045_subscribe_update_non_exist_and_partchange",
     ],
     reason:
-      "With the consumer protocol the test waits for all partitions to be given anew after each change, and gets what changed; Apache Kafka fails it for the same reason.",
+      "The test expects a full reassignment after each change, but the consumer protocol assigns incrementally. Apache Kafka fails for the same reason.",
   },
   {
     tests: ["0081_admin/DescribeConsumerGroups", "0084_destroy_flags", "0132_strategy_ordering"],
-    reason: "Is about groups of the classic protocol: with the other one, librdkafka leaves it out.",
+    reason: "The test covers the classic group protocol; librdkafka skips it with the consumer protocol.",
   },
-  { tests: SHARE_GROUPS, reason: "Share groups: not run (they begin with Kafka 4.2; the suite is told 4.1)." },
+  {
+    tests: SHARE_GROUPS,
+    reason: "Share groups: skipped, because they need Kafka 4.2 and the suite is told that the broker is 4.1.",
+  },
   {
     tests: ["0081_admin/CreateAcls", "0081_admin/DescribeAcls", "0081_admin/DeleteAcls"],
-    reason: "Security: both clusters run without an authorizer, and say SECURITY_DISABLED.",
+    reason: "Security: both clusters run without an authorizer and return SECURITY_DISABLED.",
   },
   {
     tests: ["0109_auto_create_topics", "0115_producer_auth", "0119_consumer_auth"],
-    reason: "Security: the test sets ACLs; both clusters run without an authorizer.",
+    reason: "Security: the test sets ACLs, but both clusters run without an authorizer.",
   },
   {
     tests: ["0097_ssl_verify", "0126_oauthbearer_oidc", "0135_sasl_credentials", "0142_reauthentication"],
-    reason: "Security: wants TLS or SASL, which neither cluster has here.",
+    reason: "Security: the test needs TLS or SASL, which neither cluster uses in this setup.",
   },
   {
     tests: ["0028_long_topicnames", "0047_partial_buf_tmout"],
-    reason: "A known issue of librdkafka: its runner leaves it out.",
+    reason: "librdkafka marks the test as a known issue and skips it.",
   },
   {
     tests: ["0092_mixed_msgver"],
-    reason: "Writes message format 1, which Kafka 4 took away (and which idempotence cannot use).",
+    reason: "The test writes message format v1, which Kafka 4 removed and idempotent producers cannot use.",
   },
 ];

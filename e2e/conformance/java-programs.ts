@@ -1,4 +1,4 @@
-/** The suite's own Java programs, compiled, and the script by which it starts them. */
+/** Compiles the suite's Java programs and writes the script that the suite uses to start them. */
 import { spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

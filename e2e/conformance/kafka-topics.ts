@@ -1,5 +1,7 @@
 /**
- * What the suite asks of Kafka's `kafka-topics.sh`: create, alter and delete a topic. Over kafkajs, so that the suite needs no Java.
+ * A stand-in for the parts of `kafka-topics.sh` that the suite uses: create, alter and delete a topic. It uses kafkajs,
+ * so the suite needs no Java.
+ *
  * `node kafka-topics.ts --bootstrap-server A,B --create --topic T --partitions N --replication-factor R --config k=v`
  */
 import { parseArgs } from "node:util";

@@ -1,7 +1,7 @@
 /**
- * `pnpm conformance`: librdkafka's own test suite against Vitrine, or with --peer kafka against Apache Kafka. Prints a line per test; a whole
- * run, or one with --write, records the results and writes apps/docs/conformance.md. Exit code 1 when something does not pass that passes
- * against Apache Kafka.
+ * `pnpm conformance` runs librdkafka's test suite against Vitrine, or against Apache Kafka with --peer kafka, and
+ * prints one line per test. A full run, or one with --write, records the results and updates apps/docs/conformance.md.
+ * The exit code is 1 if a test that passes against Apache Kafka does not pass.
  */
 import { parseArgs } from "node:util";
 import { join } from "node:path";
@@ -14,17 +14,17 @@ import { kafkaTarget, vitrineTarget } from "./targets.ts";
 
 const USAGE = `pnpm conformance [--only 0001,0011_produce_batch] [--variant plain|idempotent|consumer|both|all] [--peer kafka] [--resume] [--jobs N]
                  [--time-limit SECONDS] [--repeat N] [--write] [--page] [--json]
---only        tests by number or name
---variant     plain, idempotent (every producer with enable.idempotence), consumer (every consumer with group.protocol=consumer), both of the
-              first two, or all (default)
---peer kafka  against Apache Kafka instead of Vitrine
---resume      leave out what the interrupted run before has done
---jobs        tests at a time (default 1)
---time-limit  for one test (default 300)
---repeat      how often what failed is tried again (default 1)
---write       record the results of a partial run too
---page        run nothing, write the page from what is recorded
---json        one JSON object per test on standard output`;
+--only        run only these tests, by number or name
+--variant     plain, idempotent (producers use enable.idempotence), consumer (consumers use group.protocol=consumer),
+              both (plain and idempotent), or all (default)
+--peer kafka  test Apache Kafka instead of Vitrine
+--resume      skip the tests that an interrupted run completed
+--jobs        number of tests to run in parallel (default 1)
+--time-limit  timeout for each test, in seconds (default 300)
+--repeat      number of retries for a failed test (default 1)
+--write       record the results even if the run is partial
+--page        regenerate the manual page from the recorded results without running tests
+--json        print one JSON object per test`;
 
 const { values } = parseArgs({
   options: {
@@ -81,7 +81,7 @@ const { target } = chosen;
 const only = (values.only ?? "").split(",").filter((name) => name !== "");
 const plan = planRuns(suiteOf(built.runner), only);
 if (plan.length === 0) {
-  say(`no test is called ${only.join(" or ")}`);
+  say(`no test is named ${only.join(" or ")}`);
   process.exit(2);
 }
 const results: RecordedResult[] = [];
@@ -93,7 +93,7 @@ for (const variant of variants) {
   const doneNames = new Set(done.map((result) => result.test));
   const runs = plan.filter((run) => !run.names.every((name) => doneNames.has(name)));
   const total = plan.reduce((sum, run) => sum + run.names.length, 0);
-  say(`${target.title}, ${variant}: ${total} tests${done.length > 0 ? `, ${done.length} done before` : ""}`);
+  say(`${target.title}, ${variant}: ${total} tests${done.length > 0 ? `, ${done.length} already done` : ""}`);
   await runSuite({
     runner: built.runner,
     target,
@@ -128,11 +128,9 @@ const behind =
     : [];
 const count = (verdict: string) => results.filter((result) => result.verdict === verdict).length;
 const others = results.length - count("pass") - count("skip");
-say(`${count("pass")} passed, ${others} did not, ${count("skip")} skipped`);
+say(`${count("pass")} passed, ${others} failed, ${count("skip")} skipped`);
 if (behind.length > 0)
-  say(
-    `pass against Apache Kafka and not here: ${behind.map((result) => `${result.test} (${result.variant})`).join(", ")}`,
-  );
+  say(`passed only against Apache Kafka: ${behind.map((result) => `${result.test} (${result.variant})`).join(", ")}`);
 process.exit(behind.length > 0 ? 1 : 0);
 
 function lineOf(result: SuiteResult): string {

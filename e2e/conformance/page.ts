@@ -1,4 +1,7 @@
-/** apps/docs/conformance.md: the committed results of both targets side by side, with the reason for each that does not pass. */
+/**
+ * Generates apps/docs/conformance.md: the recorded results of both targets side by side, with a reason for each test
+ * that does not pass.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { markdownTable, replaceSection } from "../docs/marked-section.ts";
@@ -9,7 +12,7 @@ import { type Variant, VARIANTS } from "./run-suite.ts";
 import type { Verdict } from "./verdict.ts";
 
 export const PAGE_FILE = join(ROOT, "apps/docs/conformance.md");
-/** Behind the name of who it ran against. */
+/** Column heading suffix for each variant. */
 const HEADS: Readonly<Record<Variant, string>> = { plain: "", idempotent: ", -P", consumer: ", 848" };
 
 export interface Recorded {
@@ -25,13 +28,13 @@ export function writePage(): void {
   writeFileSync(PAGE_FILE, conformancePage(readFileSync(PAGE_FILE, "utf8"), recorded(), FINDINGS));
 }
 
-/** The page anew from the one that is there. */
+/** Returns the page with its generated sections updated. */
 export function conformancePage(page: string, results: Recorded, findings: readonly Finding[]): string {
   const withSummary = replaceSection(page, "summary", summary(results));
   return replaceSection(withSummary, "tests", table(results, findings));
 }
 
-/** Tests that do not pass on one side at least, in one variant at least, and have no finding: nobody has said why yet. */
+/** Tests that do not pass for some target and variant and have no finding yet. */
 export function unexplained(results: Recorded, findings: readonly Finding[]): readonly string[] {
   const bad = [...results.vitrine, ...results.kafka].filter((result) => result.verdict !== "pass");
   return [...new Set(bad.map((result) => result.test))].filter((test) => reasonOf(test, findings) === "").toSorted();
@@ -49,9 +52,9 @@ function summary({ vitrine, kafka }: Recorded): string {
       return [side, variant, count("pass"), count("fail", "hang"), count("broke-cluster"), count("skip"), dates(of)];
     }),
   );
-  const head = ["Against", "Variant", "Pass", "Fail", "Broker lost", "Skipped by the suite", "Run on"];
+  const head = ["Target", "Variant", "Pass", "Fail", "Broker lost", "Skipped by the suite", "Dates"];
   const against = [...new Set([...vitrine, ...kafka].map((result) => result.against))].toSorted().join(" and ");
-  return `${markdownTable(head, rows)}\n\nRun against ${against}.`;
+  return `${markdownTable(head, rows)}\n\nTested against ${against}.`;
 }
 
 function dates(results: readonly RecordedResult[]): string {
@@ -68,7 +71,7 @@ function table(results: Recorded, findings: readonly Finding[]): string {
     reasonOf(test, findings),
   ]);
   const heads = ["Vitrine", "Kafka"].flatMap((side) => VARIANTS.map((variant) => side + HEADS[variant]));
-  return markdownTable(["Test", ...heads, "Why not"], rows);
+  return markdownTable(["Test", ...heads, "Reason"], rows);
 }
 
 function cell(results: readonly RecordedResult[], test: string, variant: Variant): string {

@@ -1,4 +1,7 @@
-/** Results on disk: one line each while a run goes on (so that it can be resumed), and the last whole result per target, which is committed. */
+/**
+ * Stores test results: one line per test during a run, so that it can be resumed, and the latest full results for each
+ * target, which are committed.
+ */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ROOT } from "../run-command.ts";
@@ -16,7 +19,7 @@ export interface RecordedResult extends SuiteResult {
 const RESULTS = join(import.meta.dirname, "results");
 export const CACHE = join(ROOT, ".cache/conformance");
 
-/** The results of a run that may still go on. */
+/** The results of a run that may still be in progress. */
 export class RunState {
   readonly #file: string;
 

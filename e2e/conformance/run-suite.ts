@@ -1,4 +1,7 @@
-/** Runs the suite test by test against a target, watches the brokers meanwhile, and starts the cluster anew when one of them is lost. */
+/**
+ * Runs the suite against a target one test at a time, monitors the brokers, and restarts the cluster if one of them
+ * fails.
+ */
 import { spawn } from "node:child_process";
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-/** Which tests librdkafka's suite has, read out of the table in its `test.c`. Pure. */
+/** Parses the list of librdkafka's tests from the table in its `test.c`. Performs no I/O. */
 
 /** The runner takes tests by number; several tests may share one. */
 export interface SuiteTest {

@@ -1,4 +1,4 @@
-/** The clusters that the suite runs against: Vitrine, and Apache Kafka beside it. */
+/** The clusters that the suite runs against: Vitrine and Apache Kafka. */
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";

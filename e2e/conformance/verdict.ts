@@ -1,4 +1,4 @@
-/** From what the runner printed to a verdict per test. Pure. */
+/** Parses the runner's output into a result for each test. Performs no I/O. */
 
 export type Verdict = "pass" | "fail" | "skip" | "hang" | "broke-cluster";
 

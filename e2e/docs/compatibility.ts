@@ -1,6 +1,7 @@
 /**
- * The tables of apps/docs/compatibility.md, from what the code says: what clients are told (protocol), who answers (broker), which clients
- * really asked (sent-requests.json, which their tests write), and which tests ask. `node e2e/docs/compatibility.ts` writes the page; a test compares.
+ * Generates the tables of apps/docs/compatibility.md from the advertised versions (protocol), the handlers (broker),
+ * the requests that real clients sent (sent-requests.json, recorded by the client tests) and the test sources. `node
+ * e2e/docs/compatibility.ts` updates the page, and a test checks that it is current.
  */
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
@@ -13,14 +14,14 @@ import { markdownTable, replaceSection } from "./marked-section.ts";
 
 export const PAGE_FILE = join(ROOT, "apps/docs/compatibility.md");
 
-/** Writes the page anew from the one that is there. */
+/** Returns the page with its generated sections updated. */
 export function compatibilityPage(page: string): string {
   const withVersions = replaceSection(page, "client-versions", clientVersionTable());
   const withClients = replaceSection(withVersions, "clients", clientTable());
   return replaceSection(replaceSection(withClients, "peers", peerTable()), "without-handler", withoutHandler());
 }
 
-/** Who was let loose on a cluster, and by which tests. */
+/** The tested client versions, and the test files that run each. */
 function clientVersionTable(): string {
   const seen = Object.entries(readSentRequests()).flatMap(([testFile, clients]) =>
     clients.map(({ client, version }) => ({ client: `${client} ${version}`, testFile })),
@@ -52,7 +53,7 @@ function clientTable(): string {
       testsOf(row, sources),
     ];
   });
-  return markdownTable(["Key", "Request", "Advertised", "Answered", "Tested with", "Tests that name it"], rows);
+  return markdownTable(["Key", "Request", "Advertised", "Supported", "Tested with", "Referenced by tests in"], rows);
 }
 
 function peerTable(): string {
@@ -63,7 +64,7 @@ function peerTable(): string {
     spanText(row.min, row.max),
     testsOf(row, sources),
   ]);
-  return markdownTable(["Key", "Request", "Versions", "Tests that send it"], rows);
+  return markdownTable(["Key", "Request", "Versions", "Referenced by tests in"], rows);
 }
 
 function withoutHandler(): string {
@@ -71,7 +72,7 @@ function withoutHandler(): string {
   return `${names.length} requests: ${names.join(", ")}.`;
 }
 
-/** Clients that really sent it and got answers, with the versions they chose. */
+/** The clients that sent this request and got a response, with the versions they chose. */
 function testedWith(row: ApiRow): string {
   const versions = new Map<string, Set<number>>();
   for (const { client, requests } of Object.values(readSentRequests()).flat())
@@ -91,7 +92,7 @@ function testsOf(row: ApiRow, sources: ReadonlyMap<string, string>): string {
   return [...new Set(folders)].join(", ") || "none";
 }
 
-/** Whether the HTTP face makes this request: then the curl tour sends it. The tour runs all of that face but the reset of ephemeral clusters. */
+/** Whether the HTTP API sends this request. The curl tour covers all of that API except the ephemeral reset. */
 function servesHttp(row: ApiRow): boolean {
   return filesUnder(join(ROOT, "packages/http-api/src"))
     .filter((path) => !path.endsWith("/reset-cluster.ts"))
@@ -104,7 +105,7 @@ function folderOf(path: string): string {
   return top === "packages" ? name! : `${top}/${name}`;
 }
 
-/** Test files and what they are made of, by path. */
+/** The source of every test file and test helper, by path. */
 function testSources(): ReadonlyMap<string, string> {
   const isTest = (path: string) =>
     /\.(?:test|contract)\.ts$/.test(path) || /\/(?:test|processes|fixtures)\/[^/]+\.ts$/.test(path);

@@ -1,12 +1,15 @@
-/** Parts of the manual that are written by programs stand between two marks: link reference definitions, which no renderer shows. */
+/**
+ * Generated sections of the manual are delimited by two markers. The markers are link reference definitions, which
+ * Markdown renderers do not display.
+ */
 const mark = (edge: "begin" | "end", name: string) => `[${edge}-${name}]: # "generated"`;
 
-/** The page with the part of that name replaced. Throws where the page has no such marks. */
+/** Returns the page with the named section replaced. Throws if the page lacks the section's markers. */
 export function replaceSection(page: string, name: string, content: string): string {
   const from = page.indexOf(mark("begin", name));
   const to = page.indexOf(mark("end", name));
   if (from === -1 || to < from)
-    throw new Error(`the page has no marks ${mark("begin", name)} and ${mark("end", name)}`);
+    throw new Error(`the page has no markers ${mark("begin", name)} and ${mark("end", name)}`);
   return `${page.slice(0, from)}${mark("begin", name)}\n\n${content}\n\n${page.slice(to)}`;
 }
 
