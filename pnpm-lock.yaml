@@ -456,6 +456,9 @@ importers:
       rolldown:
         specifier: 'catalog:'
         version: 1.2.19
+      vite:
+        specifier: 'catalog:'
+        version: 8.3.8(@types/node@24.19.5)(jiti@2.7.0)(yaml@2.9.1)
 
   e2e:
     dependencies:

@@ -1,0 +1,67 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { type ReadyEvent, untilReady } from "../../../cluster/src/up-events.ts";
+import { ROOT } from "../root.ts";
+
+const STOP_TIMEOUT_MS = 30_000;
+
+export interface DevClusterListener {
+  onReady(ready: ReadyEvent): void;
+  onWarning(message: string): void;
+  /** The cluster failed to start, or exited on its own. */
+  onFailure(message: string): void;
+}
+
+/** Runs `vitrine up` from the checkout, one instance at a time. */
+export class DevCluster {
+  readonly #args: readonly string[];
+  readonly #listener: DevClusterListener;
+  #current: ChildProcess | null = null;
+  #stopped: Promise<void> = Promise.resolve();
+  /** Only the latest of several overlapping restarts starts a cluster. */
+  #generation = 0;
+
+  constructor(args: readonly string[], listener: DevClusterListener) {
+    this.#args = args;
+    this.#listener = listener;
+  }
+
+  restart(): void {
+    const stopped = this.stop();
+    const generation = this.#generation;
+    void stopped.then(() => (generation === this.#generation ? this.#start() : undefined));
+  }
+
+  stop(): Promise<void> {
+    this.#generation++;
+    if (this.#current !== null) this.#stopped = terminate(this.#current);
+    this.#current = null;
+    return this.#stopped;
+  }
+
+  async #start(): Promise<void> {
+    const child = spawn(process.execPath, [join(ROOT, "apps/vitrine/src/start.ts"), "up", "--json", ...this.#args], {
+      // Ctrl-C reaches only this process, which then stops the cluster. The IPC channel stops it if this one is killed.
+      detached: true,
+      stdio: ["ignore", "pipe", "pipe", "ipc"],
+      windowsHide: true,
+    });
+    this.#current = child;
+    const ready = await untilReady(child, (message) => this.#listener.onWarning(message));
+    if (child !== this.#current) return;
+    if (!ready.ok) return this.#listener.onFailure(ready.sentence);
+    this.#listener.onReady(ready.value);
+    child.once("exit", (code, signal) => {
+      if (child === this.#current) this.#listener.onFailure(`The cluster exited (${signal ?? `code ${code}`}).`);
+    });
+  }
+}
+
+async function terminate(child: ChildProcess): Promise<void> {
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  const timer = setTimeout(() => child.kill("SIGKILL"), STOP_TIMEOUT_MS);
+  child.kill("SIGTERM");
+  await once(child, "exit");
+  clearTimeout(timer);
+}

@@ -1,0 +1,68 @@
+/**
+ * `pnpm dev [OPTIONS OF vitrine up]`: a cluster that restarts when its sources change, and the console on Vite's
+ * development server with hot reload.
+ */
+import { globSync } from "node:fs";
+import { join, relative } from "node:path";
+import { onPackageManagerGone } from "../../../cluster/src/package-manager.ts";
+import { ROOT } from "../root.ts";
+import { startConsoleServer } from "./console-server.ts";
+import { DevCluster } from "./dev-cluster.ts";
+
+const SOURCE_DIRS = ["packages/*/src", "apps/{broker,cluster}/src"];
+const SOURCE_FILE = /(?<!\.test)\.(ts|sql)$/;
+/** Editors and git write several files in quick succession. */
+const DEBOUNCE_MS = 200;
+const HELP = `Usage: pnpm dev [options of vitrine up]
+
+Starts a cluster that restarts when a server source file changes, and serves the console with hot reload, signed in.
+Example: pnpm dev --brokers 1 --data-dir /tmp/vitrine-dev
+`;
+
+const args = process.argv.slice(2);
+if (args.includes("--help") || args.includes("-h")) {
+  process.stdout.write(HELP);
+  process.exit(0);
+}
+
+const print = (line: string) => void process.stdout.write(`${line}\n`);
+const consoleServer = await startConsoleServer();
+const cluster = new DevCluster(args, {
+  onReady(ready) {
+    consoleServer.useCluster(ready);
+    print(`Ready. Press Ctrl-C to stop.
+  Console    ${consoleServer.url}  (hot reload, signed in)
+  HTTP       ${ready.gateway}
+  Kafka      ${ready.brokers.map(({ kafka }) => kafka).join(",")}
+  Token      ${ready.token}`);
+  },
+  onWarning: print,
+  onFailure: (message) => print(`${message}\nWaiting for a source change to start again.`),
+});
+
+const sourceDirs = globSync(SOURCE_DIRS, { cwd: ROOT }).map((dir) => join(ROOT, dir));
+let isStopping = false;
+let timer: NodeJS.Timeout | undefined;
+consoleServer.watch(sourceDirs, (path) => {
+  if (isStopping || !SOURCE_FILE.test(path)) return;
+  clearTimeout(timer);
+  timer = setTimeout(() => {
+    print(`${relative(ROOT, path)} changed; restarting the cluster ...`);
+    cluster.restart();
+  }, DEBOUNCE_MS);
+});
+
+async function stop(): Promise<void> {
+  if (isStopping) return;
+  isStopping = true;
+  clearTimeout(timer);
+  await Promise.all([cluster.stop(), consoleServer.close()]);
+  print("Stopped.");
+  process.exit(0);
+}
+
+// Vite's own SIGTERM handler would exit before the cluster has stopped.
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.removeAllListeners(signal).on(signal, () => void stop());
+onPackageManagerGone(() => void stop());
+print("Starting the cluster ...");
+cluster.restart();
