@@ -410,6 +410,9 @@ importers:
       '@vitrine/live-client':
         specifier: workspace:*
         version: link:../../packages/live-client
+      csv-parse:
+        specifier: 'catalog:'
+        version: 7.0.3
       lucide-react:
         specifier: 'catalog:'
         version: 1.73.0(@types/react@19.3.0)(react@19.3.1)
