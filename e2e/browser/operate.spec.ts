@@ -73,4 +73,5 @@ test("the name and colour of the cluster are everybody's, on every page and in t
   await expect(page.getByTestId("cluster-name")).toHaveAttribute("data-colour", "green");
   await cluster.fetch("/cluster", json("PATCH", { name: null, colour: null }));
   await expect(page).toHaveTitle("Settings \u00b7 Vitrine");
+  await expect(page.getByTestId("cluster-name")).toHaveText("local");
 });

@@ -6,25 +6,30 @@ import { useClusterInfo } from "../live/selectors.ts";
 import { colourShades } from "../prefs/cluster-colours.ts";
 import { usePreference } from "../prefs/preferences.ts";
 
-/** By what people tell this cluster from others. */
+/** The name and colour that distinguish this cluster from others. */
 export interface ClusterMark {
-  /** null: nobody has named it. */
+  /** null: the cluster has not been named. */
   readonly name: string | null;
-  /** null: nobody chose one, neither for everybody nor in this browser. */
+  /** Shown if `name` is null. Empty until the gateway has reported whether the cluster is attached. */
+  readonly defaultName: string;
+  /** null: no colour is set, either on the cluster or in this browser. */
   readonly colour: ClusterColour | null;
 }
 
 /**
- * The name and colour that the cluster has for everybody; a colour chosen in this browser goes before. Where the gateway serves several, each has both, and
- * this browser's colour, which would be that of all of them, tells nothing.
+ * The cluster's shared name and colour. A colour chosen in this browser takes precedence, unless the gateway serves
+ * several clusters: it would then apply to all of them.
  */
 export function useClusterMark(): ClusterMark {
   const info = useClusterInfo();
   const own = usePreference("colour");
   const clusters = useClusters();
-  const here = hasChoice(clusters) ? clusters.find(isHere) : undefined;
+  const served = clusters.find(isHere);
+  const here = hasChoice(clusters) ? served : undefined;
   const shared = CLUSTER_COLOURS.find((colour) => colour === (info?.colour ?? here?.colour)) ?? null;
-  return { name: info?.name ?? here?.name ?? null, colour: here === undefined ? (own ?? shared) : shared };
+  // A single cluster's row is read once, so it may still have a name that was removed since.
+  const defaultName = served === undefined ? "" : served.attached ? served.name : "local";
+  return { name: info?.name ?? here?.name ?? null, defaultName, colour: here === undefined ? (own ?? shared) : shared };
 }
 
 /** The icon in the colour of the cluster, as the address of an image. */

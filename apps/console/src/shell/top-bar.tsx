@@ -56,7 +56,7 @@ function isMac(): boolean {
 
 function ClusterTag() {
   const id = useClusterId();
-  const { name, colour } = useClusterMark();
+  const { name, defaultName, colour } = useClusterMark();
   useMarkedTab();
   const shade = colourShades[colour ?? "blue"].token;
   return (
@@ -68,7 +68,7 @@ function ClusterTag() {
       <ClusterSwitch>
         <span
           className="flex min-w-0 items-center gap-1.5"
-          title={`Cluster ${id}${colour === null ? "" : `, tagged ${colour}`}`}
+          title={`Cluster ID ${id}${colour === null ? "" : `, tagged ${colour}`}`}
         >
           <span aria-hidden className="h-4 w-1 shrink-0 rounded-full" style={{ background: shade }} />
           <span
@@ -76,7 +76,7 @@ function ClusterTag() {
             data-colour={colour ?? ""}
             className={classNames("truncate text-sm", name === null ? "text-ink-2 max-sm:sr-only" : "font-semibold")}
           >
-            {name ?? id}
+            {name ?? defaultName}
           </span>
         </span>
       </ClusterSwitch>
