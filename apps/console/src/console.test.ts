@@ -108,6 +108,15 @@ describe("small parts", () => {
     expect(visibleColumns(withPreferredWidths, 480).map(({ id }) => id)).toEqual(["a", "b", "c", "d"]);
     expect(visibleColumns(withPreferredWidths, 700).map(({ id }) => id)).toEqual(["a", "b", "c", "d", "e"]);
   });
+  test("the palette ranks a keyword after a word of the label and before a substring", () => {
+    const commands = [
+      { label: "flags" },
+      { label: "Live map", keywords: "isr, replica lag" },
+      { label: "Show consumer lag" },
+      { label: "Quorum", keywords: "flag" },
+    ];
+    expect(rankCommands(commands, "Lag").map(({ label }) => label)).toEqual(["Show consumer lag", "Live map", "flags"]);
+  });
   test("the palette finds by start, by word, then by letters", () => {
     const found = rankCommands(
       [

@@ -1,18 +1,26 @@
-/** Something the palette can do. */
+/** An entry of the command palette. */
 export interface Command {
   readonly id: string;
   readonly label: string;
+  /** Other terms that find the command, separated by commas. */
+  readonly keywords?: string;
   readonly group: string;
   run(): void;
 }
 
-/** The commands that contain the letters of `query` in order; starts and whole words before scattered letters, short before long. */
-export function rankCommands<C extends { readonly label: string }>(commands: readonly C[], query: string): C[] {
+/**
+ * The commands that match `query`, best first: the start of the label, the start of a word, the start of a keyword, a
+ * substring, then scattered letters. Among equals, shorter labels come first.
+ */
+export function rankCommands<C extends Pick<Command, "label" | "keywords">>(
+  commands: readonly C[],
+  query: string,
+): C[] {
   const wanted = query.trim().toLowerCase();
   if (wanted === "") return [...commands];
   const scored: { command: C; score: number }[] = [];
   for (const command of commands) {
-    const score = scoreOf(command.label.toLowerCase(), wanted);
+    const score = scoreOf(command.label.toLowerCase(), command.keywords ?? "", wanted);
     if (score !== null) scored.push({ command, score });
   }
   scored.sort((a, b) => a.score - b.score || a.command.label.length - b.command.label.length);
@@ -20,10 +28,12 @@ export function rankCommands<C extends { readonly label: string }>(commands: rea
 }
 
 /** Lower is better; null when a letter is missing. */
-function scoreOf(label: string, wanted: string): number | null {
+function scoreOf(label: string, keywords: string, wanted: string): number | null {
   const at = label.indexOf(wanted);
   if (at === 0) return 0;
-  if (at > 0) return /[^a-z0-9]/.test(label[at - 1] ?? "") ? 1 : 2;
+  if (at > 0 && /[^a-z0-9]/.test(label[at - 1] ?? "")) return 1;
+  if (` ${keywords}`.includes(` ${wanted}`)) return 2;
+  if (at > 0) return 3;
   let from = 0;
   let gaps = 0;
   for (const letter of wanted) {
@@ -32,5 +42,5 @@ function scoreOf(label: string, wanted: string): number | null {
     gaps += found - from;
     from = found + 1;
   }
-  return 3 + gaps;
+  return 4 + gaps;
 }

@@ -42,6 +42,8 @@ interface Place {
   /** Part of the link's test id. */
   readonly name: string;
   readonly label: string;
+  /** Other terms by which the command palette finds the page. */
+  readonly keywords: string;
   readonly icon: LucideIcon;
   /** The keyboard shortcut is `g`, then this key. */
   readonly chord: string;
@@ -53,38 +55,144 @@ export const places: readonly { readonly group: string; readonly items: readonly
   {
     group: "Monitor",
     items: [
-      { to: "/c/$id", name: "overview", label: "Overview", icon: Gauge, chord: "o", exact: true },
-      { to: "/c/$id/live", name: "live-map", label: "Live map", icon: MapIcon, chord: "m" },
-      { to: "/c/$id/events", name: "events", label: "Events", icon: Activity, chord: "e" },
+      {
+        to: "/c/$id",
+        name: "overview",
+        label: "Overview",
+        keywords:
+          "health, status, dashboard, metrics, throughput, under-replicated partitions, urp, offline partitions, home",
+        icon: Gauge,
+        chord: "o",
+        exact: true,
+      },
+      {
+        to: "/c/$id/live",
+        name: "live-map",
+        label: "Live map",
+        keywords: "replicas, replication, isr, leaders, high watermark, partitions, replica lag",
+        icon: MapIcon,
+        chord: "m",
+      },
+      {
+        to: "/c/$id/events",
+        name: "events",
+        label: "Events",
+        keywords: "timeline, history, elections",
+        icon: Activity,
+        chord: "e",
+      },
     ],
   },
   {
     group: "Data",
     items: [
-      { to: "/c/$id/topics", name: "topics", label: "Topics", icon: Boxes, chord: "t" },
-      { to: "/c/$id/groups", name: "groups", label: "Consumer groups", icon: UsersRound, chord: "g" },
-      { to: "/c/$id/transactions", name: "transactions", label: "Transactions", icon: ArrowLeftRight, chord: "x" },
-      { to: "/c/$id/connectors", name: "connectors", label: "Connectors", icon: Plug, chord: "n" },
-      { to: "/c/$id/schemas", name: "schemas", label: "Schemas", icon: FileCode2, chord: "s" },
+      {
+        to: "/c/$id/topics",
+        name: "topics",
+        label: "Topics",
+        keywords: "messages, records, produce, consume, import, partitions, retention, config",
+        icon: Boxes,
+        chord: "t",
+      },
+      {
+        to: "/c/$id/groups",
+        name: "groups",
+        label: "Consumer groups",
+        keywords: "offsets, reset offsets, rebalance, members",
+        icon: UsersRound,
+        chord: "g",
+      },
+      {
+        to: "/c/$id/transactions",
+        name: "transactions",
+        label: "Transactions",
+        keywords: "exactly once, eos, hanging, last stable offset, lso",
+        icon: ArrowLeftRight,
+        chord: "x",
+      },
+      {
+        to: "/c/$id/connectors",
+        name: "connectors",
+        label: "Connectors",
+        keywords: "kafka connect, source, sink, cdc, dead letter queue, dlq, tasks, smt",
+        icon: Plug,
+        chord: "n",
+      },
+      {
+        to: "/c/$id/schemas",
+        name: "schemas",
+        label: "Schemas",
+        keywords: "schema registry, subjects, avro, protobuf, json schema, compatibility",
+        icon: FileCode2,
+        chord: "s",
+      },
     ],
   },
   {
     group: "Operate",
     items: [
-      { to: "/c/$id/brokers", name: "brokers", label: "Brokers", icon: Server, chord: "b" },
-      { to: "/c/$id/reassignments", name: "reassign", label: "Reassign", icon: Shuffle, chord: "r" },
-      { to: "/c/$id/quorum", name: "quorum", label: "Quorum", icon: Vote, chord: "q" },
-      { to: "/c/$id/clients", name: "clients", label: "Clients", icon: Cable, chord: "c" },
-      { to: "/c/$id/lab", name: "lab", label: "Lab", icon: FlaskConical, chord: "l" },
-      { to: "/c/$id/actions", name: "actions", label: "Audit log", icon: History, chord: "a" },
+      {
+        to: "/c/$id/brokers",
+        name: "brokers",
+        label: "Brokers",
+        keywords: "nodes, disk, processes",
+        icon: Server,
+        chord: "b",
+      },
+      {
+        to: "/c/$id/reassignments",
+        name: "reassign",
+        label: "Reassign",
+        keywords: "reassignment, balance, move partitions, replication factor, throttle",
+        icon: Shuffle,
+        chord: "r",
+      },
+      {
+        to: "/c/$id/quorum",
+        name: "quorum",
+        label: "Quorum",
+        keywords: "kraft, controllers, raft, metadata log",
+        icon: Vote,
+        chord: "q",
+      },
+      {
+        to: "/c/$id/clients",
+        name: "clients",
+        label: "Clients",
+        keywords: "connections, producers, consumers, client metrics",
+        icon: Cable,
+        chord: "c",
+      },
+      {
+        to: "/c/$id/lab",
+        name: "lab",
+        label: "Lab",
+        keywords: "chaos, failure scenarios, fault injection",
+        icon: FlaskConical,
+        chord: "l",
+      },
+      {
+        to: "/c/$id/actions",
+        name: "actions",
+        label: "Audit log",
+        keywords: "actions, changes, history",
+        icon: History,
+        chord: "a",
+      },
     ],
   },
 ];
 
 /** Pages the gateway serves beside the console. */
-export const manuals: readonly (Pick<Place, "name" | "label" | "icon"> & { readonly href: string })[] = [
-  { href: `${root}/docs`, name: "manual", label: "Manual", icon: BookOpen },
-  { href: `${root}/docs/api`, name: "http-api", label: "HTTP API", icon: Braces },
+export const manuals: readonly (Pick<Place, "name" | "label" | "keywords" | "icon"> & { readonly href: string })[] = [
+  { href: `${root}/docs`, name: "manual", label: "Manual", keywords: "docs, documentation, help", icon: BookOpen },
+  {
+    href: `${root}/docs/api`,
+    name: "http-api",
+    label: "HTTP API",
+    keywords: "rest, openapi, swagger, curl",
+    icon: Braces,
+  },
 ];
 
 const item =

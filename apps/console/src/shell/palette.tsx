@@ -1,28 +1,33 @@
 import { nodeColumns } from "@vitrine/api";
+import { isInternalTopic } from "@vitrine/core";
 import { useNavigate } from "@tanstack/react-router";
 import { CornerDownLeft } from "lucide-react";
 import { Dialog as Radix } from "radix-ui";
 import type { KeyboardEvent } from "react";
 import { useDeferredValue, useEffect, useMemo, useRef, useState } from "react";
+import { toast } from "sonner";
 import { isHere, samePlace, useClusters } from "../clusters/use-clusters.ts";
 import { ProcessDialog, type ProcessAct } from "../features/brokers/process-dialog.tsx";
 import { actionButtons, actionsShown, whyNot } from "../features/brokers/process-actions.ts";
+import { isBookkeeping } from "../features/topics/bookkeeping.ts";
 import { connection } from "../live/connection.ts";
 import { useClusterInfo, useRowKeys } from "../live/selectors.ts";
 import { liveStore } from "../live/store.ts";
 import { trafficMaker, trafficStore } from "../live/traffic-maker.ts";
+import { useBootstrapServers } from "../nodes/bootstrap-servers.ts";
 import { useBrokerIds } from "../nodes/broker-ids.ts";
 import { setPreferences } from "../prefs/preferences.ts";
 import { processKind } from "../rest/processes.ts";
 import { useMayControl } from "../rest/use-session.ts";
 import { classNames } from "../ui/class-names.ts";
 import { ModalContent } from "../ui/modal-content.tsx";
+import type { Search } from "../url/search.ts";
 import { useClusterId } from "./cluster-id.ts";
 import { rankCommands } from "./command-rank.ts";
 import type { Command } from "./command-rank.ts";
 import { manuals, places } from "./nav.tsx";
 
-/** Ctrl/Cmd K: every place, topic, group, broker and switch by typing a few letters of it. */
+/** The command palette (Ctrl/Cmd K): finds pages, topics, groups, brokers and commands. */
 export function Palette({ open, onClose }: { open: boolean; onClose: () => void }) {
   const [act, setAct] = useState<ProcessAct | null>(null);
   return (
@@ -154,11 +159,13 @@ function usePlaces(): Command[] {
   const brokers = useRowKeys("cluster");
   const brokerIds = useBrokerIds();
   const clusters = useClusters();
+  const servers = useBootstrapServers();
   return useMemo(() => {
     const commands: Command[] = places.flatMap(({ items }) =>
-      items.map(({ to, label, chord }) => ({
+      items.map(({ to, label, keywords, chord }) => ({
         id: to,
         label,
+        keywords,
         group: `g ${chord}`,
         run: () => void navigate({ to, params: { id } }),
       })),
@@ -167,12 +174,27 @@ function usePlaces(): Command[] {
       {
         id: "settings",
         label: "Settings",
+        keywords: "preferences, cluster name, cluster id, time zone, shortcuts, version",
         group: "page",
         run: () => void navigate({ to: "/c/$id/settings", params: { id } }),
       },
       {
+        id: "lag",
+        label: "Show consumer lag",
+        group: "command",
+        run: () => void navigate({ to: "/c/$id/groups", params: { id }, search: { sort: "-lag" } }),
+      },
+      {
+        id: "bootstrap",
+        label: "Copy bootstrap servers",
+        keywords: "bootstrap.servers, bootstrap-server, connection string, broker list, address, port",
+        group: "command",
+        run: () => void copyBootstrapServers(servers),
+      },
+      {
         id: "create-topic",
         label: "Create topic",
+        keywords: "new topic, add topic",
         group: "command",
         run: () => void navigate({ to: "/c/$id/topics", params: { id }, search: { create: "1" } }),
       },
@@ -185,6 +207,7 @@ function usePlaces(): Command[] {
       {
         id: "traffic",
         label: "Start or stop demo traffic",
+        keywords: "generate traffic, load, sample data",
         group: "command",
         run: () => (trafficStore.getState().running ? trafficMaker.stop() : void trafficMaker.start()),
       },
@@ -213,8 +236,8 @@ function usePlaces(): Command[] {
           group: "cluster",
           run: () => location.assign(samePlace(cluster, location.pathname)),
         });
-    for (const { href, label } of manuals)
-      commands.push({ id: href, label, group: "manual", run: () => location.assign(href) });
+    for (const { href, label, keywords } of manuals)
+      commands.push({ id: href, label, keywords, group: "manual", run: () => location.assign(href) });
     for (const key of brokers)
       commands.push({
         id: `broker-${key}`,
@@ -226,6 +249,7 @@ function usePlaces(): Command[] {
       commands.push({
         id: `empty-${key}`,
         label: `Drain broker ${key}`,
+        keywords: `decommission broker ${key}, empty broker ${key}`,
         group: "command",
         run: () =>
           void navigate({ to: "/c/$id/reassignments", params: { id }, search: { goal: "empty", broker: key } }),
@@ -237,6 +261,15 @@ function usePlaces(): Command[] {
         group: "topic",
         run: () => void navigate({ to: "/c/$id/topics/$topic", params: { id, topic } }),
       });
+    for (const topic of topics.filter((name) => !isBookkeeping(name, isInternalTopic(name))))
+      for (const { action, keywords, search } of topicCommands)
+        commands.push({
+          id: `${action} ${topic}`,
+          label: `${action} ${topic}`,
+          keywords: keywords.map((keyword) => `${keyword} ${topic}`).join(", "),
+          group: "topic",
+          run: () => void navigate({ to: "/c/$id/topics/$topic", params: { id, topic }, search }),
+        });
     for (const group of groups)
       commands.push({
         id: `group-${group}`,
@@ -245,5 +278,22 @@ function usePlaces(): Command[] {
         run: () => void navigate({ to: "/c/$id/groups/$group", params: { id, group } }),
       });
     return commands;
-  }, [id, navigate, topics, groups, brokers, brokerIds, clusters]);
+  }, [id, navigate, topics, groups, brokers, brokerIds, clusters, servers]);
+}
+
+const topicCommands: readonly { action: string; keywords: readonly string[]; search: Search }[] = [
+  { action: "Produce to", keywords: ["produce", "send", "publish"], search: { tab: "produce" } },
+  { action: "Browse messages of", keywords: ["consume", "tail", "search"], search: { tab: "messages" } },
+  { action: "Configure topic", keywords: ["config", "retention"], search: { tab: "config" } },
+];
+
+async function copyBootstrapServers(servers: string): Promise<void> {
+  if (servers === "") return void toast.error("No bootstrap servers: no broker is online");
+  try {
+    await navigator.clipboard.writeText(servers);
+    toast.success("Copied the bootstrap servers", { description: servers });
+  } catch {
+    // Browsers offer the clipboard only on HTTPS and localhost.
+    toast.info("Bootstrap servers (the browser blocked copying)", { description: servers, duration: 30_000 });
+  }
 }
