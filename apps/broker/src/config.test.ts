@@ -20,7 +20,7 @@ const sentence = (changes: Record<string, unknown>) => {
 test("a node's file says roles, quorum, listeners and directory; what is advertised is what is bound", () => {
   const result = read({});
   if (!result.ok) throw new Error(result.sentence);
-  const client = { host: "127.0.0.1", port: 9093 };
+  const client = { name: "CLIENT", host: "127.0.0.1", port: 9093 };
   const peer = { host: "::1", port: 9193 };
   const http = { host: "127.0.0.1", port: 8093 };
   expect(result.config).toMatchObject({
@@ -30,21 +30,23 @@ test("a node's file says roles, quorum, listeners and directory; what is adverti
       { nodeId: 1, host: "127.0.0.1", port: 9192 },
       { nodeId: 2, ...peer },
     ],
-    listen: { client, peer, http },
-    advertised: { client, peer, http },
+    listen: { clients: [client], peer, http },
+    advertised: { clients: [client], peer, http },
     rack: null,
     dataDir: "/d/broker-2",
   });
 });
 
-test("a controller by itself has no face for clients", () => {
+test("a controller without the broker role has no client listener", () => {
   const result = read({ "process.roles": "controller" });
-  expect(result.ok && result.config.listen).toEqual({ client: null, peer: { host: "::1", port: 9193 }, http: null });
+  expect(result.ok && result.config.listen).toEqual({ clients: [], peer: { host: "::1", port: 9193 }, http: null });
 });
 
 test("advertised.listeners names what others are told", () => {
   const result = read({ "advertised.listeners": "CLIENT://kafka.example:19093" });
-  expect(result.ok && result.config.advertised.client).toEqual({ host: "kafka.example", port: 19093 });
+  expect(result.ok && result.config.advertised.clients).toEqual([
+    { name: "CLIENT", host: "kafka.example", port: 19093 },
+  ]);
   expect(result.ok && result.config.advertised.peer).toEqual({ host: "::1", port: 9193 });
 });
 
@@ -99,8 +101,8 @@ test.each([
   [{ "controller.quorum.voters": "1@host" }, "controller.quorum.voters must look like 1@host:port"],
   [{ "controller.quorum.voters": "1@a:1,1@b:2" }, "controller.quorum.voters must look like 1@host:port"],
   [{ "node.id": 9 }, "node 9 is a controller but is not listed in controller.quorum.voters"],
-  [{ listeners: "PEER://127.0.0.1:9193" }, "a broker needs a CLIENT listener"],
-  [{ listeners: "CLIENT://127.0.0.1:9093" }, "listeners must name PEER://host:port"],
+  [{ listeners: "PEER://127.0.0.1:9193" }, "a broker needs a client listener"],
+  [{ listeners: "CLIENT://127.0.0.1:9093" }, "listeners must include PEER://host:port"],
   [{ "log.dirs": "/a,/b" }, "log.dirs lists several directories"],
   [{ "log.retention.ms": "soon" }, "Invalid value soon for configuration log.retention.ms: not a number"],
   [{ "auto.create.topics.enable": "yes" }, "auto.create.topics.enable: expected true or false"],

@@ -1,37 +1,36 @@
 /** Parses a node's configuration: a JSON file of Kafka properties, overridden by environment variables. No I/O. */
+import { hostname } from "node:os";
 import { readOrigin, readPathPrefix } from "@vitrine/api";
 import { parseStaticProperties } from "@vitrine/broker";
 import type { HostPort, PeerEndpoint, Roles } from "@vitrine/broker";
+import { ListenerSettingError } from "./listener-settings.ts";
+import { type NodeListeners, nodeListeners } from "./node-listeners.ts";
 
-export interface NodeConfig {
+export interface NodeConfig extends NodeListeners {
   readonly nodeId: number;
   readonly clusterId: string;
   readonly roles: Roles;
   readonly voters: readonly PeerEndpoint[];
-  /** What to bind. `client` and `http` are null where the node has no such face. */
-  readonly listen: { readonly client: HostPort | null; readonly peer: HostPort; readonly http: HostPort | null };
-  /** What to tell others; `listeners` unless `advertised.listeners` says otherwise. */
-  readonly advertised: { readonly client: HostPort; readonly peer: HostPort; readonly http: HostPort | null };
   readonly rack: string | null;
   readonly dataDir: string;
-  /** `vitrine.durability`: fsync before each acknowledgement, or `os`: left to the page cache, as Kafka has it. */
+  /** `vitrine.durability`: `fsync` before each acknowledgement, or `os` to rely on the page cache as Kafka does. */
   readonly durability: "fsync" | "os";
-  /** `vitrine.ephemeral`: the data goes with the process, so nothing is done to keep it. */
+  /** `vitrine.ephemeral`: the data is deleted on exit, so it is never synced. */
   readonly ephemeral: boolean;
   /** null: standard output. */
   readonly logFile: string | null;
   readonly logLevel: string;
   /** Text file with the secret, or a cluster.json. */
   readonly secretFile: string;
-  /** Host names, beside loopback, under which the HTTP face may be called. */
+  /** Host names, besides loopback, that the HTTP API accepts. */
   readonly allowedHosts: readonly string[];
-  /** Other origins whose pages may call the HTTP face: `http://localhost:5173`. */
+  /** Other origins whose pages may call the HTTP API: `http://localhost:5173`. */
   readonly allowedOrigins: readonly string[];
-  /** Path below which a proxy serves the HTTP face: `/kafka`; empty without one. */
+  /** The path at which a proxy serves the HTTP API: `/kafka`; empty without one. */
   readonly pathPrefix: string;
-  /** Everything by name, as the broker's own settings read it. */
+  /** All settings by name, in Kafka's spelling. */
   readonly properties: ReadonlyMap<string, string>;
-  /** What nothing goes by: misspelled, or a plugin's of Kafka. */
+  /** Unknown setting names: misspellings, or settings of Kafka plugins. */
   readonly unknown: readonly string[];
 }
 
@@ -53,7 +52,7 @@ export type ConfigResult =
   | { readonly ok: true; readonly config: NodeConfig }
   | { readonly ok: false; readonly sentence: string };
 
-/** Settings as text: JSON's numbers and booleans are taken too, because people write them. */
+/** Values may be JSON strings, numbers or booleans. */
 export function parseNodeConfig(
   json: string,
   env: Readonly<Record<string, string | undefined>>,
@@ -74,7 +73,7 @@ export function parseNodeConfig(
   }
   const fromEnvironment = environmentSettings(env);
   for (const [name, value] of fromEnvironment) properties.set(name, value);
-  // Whoever looks for a wrong value in the file alone would not find it.
+  // An invalid value may come from the environment rather than the file.
   const source = fromEnvironment.size === 0 ? path : `${path} with the environment's VITRINE_SET_ variables`;
   const spelled = parseStaticProperties(properties);
   const built = build(spelled.ok ? spelled.properties : properties, source);
@@ -94,7 +93,7 @@ export function environmentSettings(env: Readonly<Record<string, string | undefi
   return settings;
 }
 
-/** Variables among those that set nothing. Whoever starts a cluster for a test never sees a node's log, which says it too. */
+/** The `VITRINE_SET_` variables that match no setting. Nodes log them too, but test runs never show a node's log. */
 export function unknownVariables(env: Readonly<Record<string, string | undefined>>): readonly string[] {
   const spelled = parseStaticProperties(environmentSettings(env));
   const unknown = new Set(spelled.ok ? spelled.unknown.filter((name) => !OWN_NAMES.has(name)) : []);
@@ -132,14 +131,14 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
   if (roles.controller && !voters.some((voter) => voter.nodeId === nodeId)) {
     return refuse(`${path}: node ${nodeId} is a controller but is not listed in controller.quorum.voters.`);
   }
-  const listen = parseListeners(text("listeners"));
-  if (!listen?.peer)
-    return refuse(
-      `${path}: listeners must name PEER://host:port, and may name CLIENT and HTTP, not ${text("listeners")}.`,
-    );
-  if (roles.broker && !listen.client) return refuse(`${path}: a broker needs a CLIENT listener.`);
-  const advertised = properties.has("advertised.listeners") ? parseListeners(text("advertised.listeners")) : listen;
-  if (!advertised) return refuse(`${path}: advertised.listeners cannot be read: ${text("advertised.listeners")}.`);
+  let listeners: NodeListeners;
+  try {
+    const voter = voters.find((one) => one.nodeId === nodeId);
+    listeners = nodeListeners(properties, { roles, voter, hostname: hostname() });
+  } catch (error) {
+    if (!(error instanceof ListenerSettingError)) throw error;
+    return refuse(`${path}: ${error.message}.`);
+  }
   if (text("log.dirs").includes(","))
     return refuse(`${path}: log.dirs lists several directories; Vitrine supports one per node.`);
   const durability = properties.get("vitrine.durability") ?? "fsync";
@@ -160,8 +159,6 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
       );
     allowedOrigins.push(origin);
   }
-  const peer = advertised.peer ?? listen.peer;
-  const client = advertised.client ?? listen.client;
   return {
     ok: true,
     config: {
@@ -169,12 +166,7 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
       clusterId: text("cluster.id"),
       roles,
       voters,
-      listen: {
-        client: roles.broker ? listen.client : null,
-        peer: listen.peer,
-        http: roles.broker ? listen.http : null,
-      },
-      advertised: { client: client ?? peer, peer, http: roles.broker ? (advertised.http ?? listen.http) : null },
+      ...listeners,
       rack: properties.get("broker.rack") ?? null,
       dataDir: text("log.dirs"),
       durability,
@@ -218,24 +210,6 @@ export function parseVoters(text: string): PeerEndpoint[] | null {
   return voters;
 }
 
-interface Listeners {
-  readonly client: HostPort | null;
-  readonly peer: HostPort | null;
-  readonly http: HostPort | null;
-}
-
-/** `CLIENT://127.0.0.1:9092,PEER://127.0.0.1:9192,HTTP://127.0.0.1:8092` */
-function parseListeners(text: string): Listeners | null {
-  const found = new Map<string, HostPort>();
-  for (const item of text.split(",")) {
-    const [name, rest] = item.trim().split("://");
-    const address = parseHostPort(rest ?? "");
-    if (!name || !address || !["CLIENT", "PEER", "HTTP"].includes(name) || found.has(name)) return null;
-    found.set(name, address);
-  }
-  return { client: found.get("CLIENT") ?? null, peer: found.get("PEER") ?? null, http: found.get("HTTP") ?? null };
-}
-
 function parseHostPort(text: string): HostPort | null {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:[\]\s]+)):(\d{1,5})$/.exec(text.trim());
   if (!match) return null;
@@ -243,7 +217,7 @@ function parseHostPort(text: string): HostPort | null {
   return port <= 65_535 ? { host: match[1] ?? match[2]!, port } : null;
 }
 
-/** The secret out of its file's text: a cluster.json, or the bare secret. */
+/** Reads the secret from a file's content: a cluster.json, or the bare secret. */
 export function secretFrom(text: string): string | null {
   const trimmed = text.trim();
   if (!trimmed.startsWith("{")) return trimmed === "" ? null : trimmed;

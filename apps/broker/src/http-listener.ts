@@ -21,7 +21,7 @@ import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
 
 type LogStore = Awaited<ReturnType<typeof openSqliteLogStore>>;
 
-/** What makes a broker's HTTP face the one that people come to, where there is no gateway. */
+/** Makes a broker's HTTP listener act as the gateway, in a cluster that has no gateway process. */
 export interface EmbeddedGateway {
   /** Start-up token. */
   readonly token: string;
@@ -104,10 +104,18 @@ type PublicRoutes = Pick<
   "role" | "guard" | "processControl" | "services" | "consoleDir" | "docsDir" | "ephemeral"
 >;
 
-function brokerRoutes({ clusterId, allowedHosts, allowedOrigins }: NodeConfig, { host }: HostPort): PublicRoutes {
+function brokerRoutes(
+  { clusterId, advertised, allowedHosts, allowedOrigins }: NodeConfig,
+  { host }: HostPort,
+): PublicRoutes {
   return {
     role: "broker",
-    guard: { clusterId, token: null, allowedHosts: [host, ...allowedHosts], allowedOrigins },
+    guard: {
+      clusterId,
+      token: null,
+      allowedHosts: [host || "0.0.0.0", advertised.http?.host ?? host, ...allowedHosts],
+      allowedOrigins,
+    },
   };
 }
 

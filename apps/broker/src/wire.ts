@@ -20,19 +20,19 @@ import { compileTopicRegex } from "./topic-regex.ts";
 export interface NodeOptions {
   readonly config: NodeConfig;
   readonly secret: string;
-  /** Where no gateway stands before this node. */
+  /** Set if this node also acts as the gateway. */
   readonly embeddedGateway?: EmbeddedGateway;
-  /** Once, when it serves. */
+  /** Called once, when the node is ready. */
   onReady(): void;
-  /** It cannot go on; the process must end. */
+  /** Called on a fatal error; the process must exit. */
   onFatal(reason: string): void;
 }
 
 export interface RunningNode {
   stop(options: { handOver: boolean; withinMs: number }): Promise<void>;
-  /** Cuts it from its peers, in both directions and without a word; clients reach it still. */
+  /** Silently drops all peer traffic in both directions; clients can still connect. */
   isolate(on: boolean): void;
-  /** Refuses what a full disk refuses, for so long; 0 ends it. */
+  /** Simulates a full disk for the given time; 0 ends the simulation. */
   playFullDisk(forMs: number): void;
 }
 
@@ -49,7 +49,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const logger = openLogger({ file: config.logFile, level: config.logLevel, node: config.nodeId });
   for (const name of config.unknown)
     logger.write("warn", `unknown setting ${name} is ignored; GET /brokers/N/config lists the known settings`);
-  // The HTTP face is most of what a node has to load: that goes on while the storage thread opens the files. Controllers do without.
+  // The HTTP API is most of a node's code, so it loads while the storage thread opens the files.
   const httpListener = config.listen.http ? import("./http-listener.ts") : null;
   const opened = await openStore(config, logger);
   if (!opened.ok) return opened;
@@ -62,7 +62,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   });
   const random = realRandom();
   let ownEngine: Engine | null = null;
-  /** Of the HTTP face, and of topics that demand schemas: most controllers have neither. */
+  /** Needed for the HTTP API and for schema validation; most controllers have neither. */
   const engine = () => (ownEngine ??= embeddedEngine({ broker, peers: network, nowMs: () => realClock.nowMs() }));
   const schemas = schemaValuesOnDemand(engine);
   const batchChecks = new CheckThreads({
@@ -170,7 +170,7 @@ interface ListenerParts {
   readonly embeddedGateway: EmbeddedGateway | null;
   /** Called when the peer listener is open. */
   readonly beforeHttp: () => void;
-  /** null where the node has no HTTP face. */
+  /** null if the node has no HTTP listener. */
   readonly openHttpListener: ((parts: HttpListenerParts) => Promise<() => Promise<void>>) | null;
 }
 
@@ -196,10 +196,12 @@ async function openListeners(
   try {
     const peer = await listen({ ...common, ...config.listen.peer, listener: "peer", secret });
     opened.push(peer);
-    const client = config.listen.client
+    const [first, ...otherAddresses] = config.listen.clients;
+    const client = first
       ? await listenOnceRegistered(broker, {
           ...common,
-          ...config.listen.client,
+          ...first,
+          otherAddresses,
           listener: "client",
           admission: broker.connections,
         })

@@ -1,9 +1,10 @@
+import { isListenerVariable } from "./broker-listeners.ts";
 import { INSTALLATION } from "./installation.ts";
 
 /** For every process that this one starts. */
 export function childEnv(): NodeJS.ProcessEnv {
   return {
-    ...process.env,
+    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !isListenerVariable(name))),
     NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? INSTALLATION.compileCacheDir,
   };
 }

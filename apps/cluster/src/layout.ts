@@ -2,7 +2,10 @@
  * Computes the configuration of every process, as Kafka properties, from the cluster file, ports and options. No I/O.
  */
 import { join } from "node:path";
+import type { HostPort, NamedEndpoint } from "@vitrine/broker";
+import { type BrokerListeners, brokerListeners } from "./broker-listeners.ts";
 import type { ClusterFile } from "./cluster-file.ts";
+import type { ListenerPlan } from "./listener-plan.ts";
 import type { ClusterPorts } from "./ports.ts";
 
 export type NodeKind = "broker" | "controller";
@@ -17,7 +20,9 @@ export interface NodeSpec {
   readonly host: string;
   /** null: the node has no such listener. */
   readonly ports: { readonly kafka: number | null; readonly peer: number; readonly http: number | null };
-  /** What `broker.json` says. */
+  /** null on a node without the broker role. */
+  readonly listeners: BrokerListeners | null;
+  /** The content of `broker.json`. */
   readonly properties: Readonly<Record<string, string>>;
 }
 
@@ -41,6 +46,8 @@ export interface GatewaySpec {
 export interface Layout {
   readonly clusterId: string;
   readonly nodes: readonly NodeSpec[];
+  /** Bootstrap servers for Schema Registry and Connect. They never lead to an advertised client address. */
+  readonly internalBootstrap: readonly HostPort[];
   readonly gateway: GatewaySpec;
 }
 
@@ -49,6 +56,8 @@ export interface LayoutRequest {
   readonly ports: ClusterPorts;
   readonly dataDir: string;
   readonly host: string;
+  /** Absent or null: one client listener on `host`, advertised as it is bound. */
+  readonly listeners?: ListenerPlan | null;
   /** Each broker's rack is this and its id. null: no racks. */
   readonly rackPrefix: string | null;
   /** Names besides the loopback ones by which the HTTP interfaces may be called. */
@@ -61,11 +70,7 @@ export interface LayoutRequest {
 
 export function planLayout(request: LayoutRequest): Layout {
   const { cluster, ports, host } = request;
-  const quorum = cluster.voters.map((nodeId) => ({
-    nodeId,
-    host: reachable(host),
-    port: peerPortOf(cluster, ports, nodeId),
-  }));
+  const quorum = cluster.voters.map((nodeId) => ({ nodeId, ...peerAddressOf(request, nodeId) }));
   const voters = quorum.map((voter) => `${voter.nodeId}@${hostPort(voter.host, voter.port)}`).join(",");
   const brokers = cluster.brokers.map((id, at) => brokerSpec(request, voters, id, at));
   const controllers = cluster.controllers.map((id, at) => controllerSpec(request, voters, id, ports.controllers[at]!));
@@ -73,6 +78,10 @@ export function planLayout(request: LayoutRequest): Layout {
   return {
     clusterId: cluster.clusterId,
     nodes,
+    internalBootstrap: brokers.map(({ listeners }) => {
+      const { host: internalHost, port } = listeners!.internal ?? listeners!.clients[0]!.bound;
+      return { host: internalHost, port };
+    }),
     gateway: {
       host,
       port: ports.gateway,
@@ -81,7 +90,7 @@ export function planLayout(request: LayoutRequest): Layout {
       nodes: nodes.map((node) => ({
         id: node.id,
         roles: node.roles,
-        host: reachable(host),
+        host: peerAddressOf(request, node.id).host,
         peerPort: node.ports.peer,
       })),
       minInsyncReplicas: Number(upProfile(cluster.brokers.length)["min.insync.replicas"]),
@@ -106,18 +115,32 @@ const EPHEMERAL_PROFILE = { "vitrine.durability": "os", "vitrine.ephemeral": "tr
 
 function brokerSpec(request: LayoutRequest, voters: string, id: number, index: number): NodeSpec {
   const { cluster, host } = request;
-  const { kafka, peer, http } = request.ports.brokers[index]!;
+  const listeners = listenersOf(request, index);
+  const { clients, internal, peer, http } = listeners;
   const roles: NodeKind[] = cluster.voters.includes(id) ? ["broker", "controller"] : ["broker"];
   const dir = join(request.dataDir, `broker-${id}`);
-  const at = (address: string) =>
-    `CLIENT://${hostPort(address, kafka)},PEER://${hostPort(address, peer)},HTTP://${hostPort(address, http)}`;
+  const own = [...(internal ? [internal] : []), peer, http];
+  const bound = endpointList([...clients.map(({ name, bound: address }) => ({ name, ...address })), ...own]);
+  const advertised = endpointList([
+    ...clients.map(({ name, advertised: address }) => ({ name, ...address })),
+    ...own.map((listener) => ({ ...listener, host: reachable(listener.host) })),
+  ]);
   const properties = {
-    ...commonProperties(request, { voters, id, roles, dir, listeners: at(host), advertised: at(reachable(host)) }),
+    ...commonProperties(request, { voters, id, roles, dir, listeners: bound, advertised }),
     ...(request.rackPrefix === null ? {} : { "broker.rack": `${request.rackPrefix}${id}` }),
     ...(request.allowedHosts?.length ? { "vitrine.http.allowed.hosts": request.allowedHosts.join(",") } : {}),
     ...(request.allowedOrigins?.length ? { "vitrine.http.allowed.origins": request.allowedOrigins.join(",") } : {}),
   };
-  return { kind: "broker", id, roles, dir, host, ports: { kafka, peer, http }, properties };
+  const ports = { kafka: clients[0]!.bound.port, peer: peer.port, http: http.port };
+  return { kind: "broker", id, roles, dir, host, ports, listeners, properties };
+}
+
+function listenersOf({ listeners = null, host, ports }: LayoutRequest, index: number): BrokerListeners {
+  return brokerListeners(listeners, host, ports.brokers[index]!, index);
+}
+
+function endpointList(endpoints: readonly NamedEndpoint[]): string {
+  return endpoints.map(({ name, host, port }) => `${name}://${hostPort(host, port)}`).join(",");
 }
 
 function controllerSpec(request: LayoutRequest, voters: string, id: number, peer: number): NodeSpec {
@@ -133,7 +156,16 @@ function controllerSpec(request: LayoutRequest, voters: string, id: number, peer
     listeners: at(host),
     advertised: at(reachable(host)),
   });
-  return { kind: "controller", id, roles, dir, host, ports: { kafka: null, peer, http: null }, properties };
+  return {
+    kind: "controller",
+    id,
+    roles,
+    dir,
+    host,
+    ports: { kafka: null, peer, http: null },
+    listeners: null,
+    properties,
+  };
 }
 
 function commonProperties(
@@ -159,14 +191,19 @@ function commonProperties(
   };
 }
 
-function peerPortOf(cluster: ClusterFile, ports: ClusterPorts, id: number): number {
+function peerAddressOf(request: LayoutRequest, id: number): HostPort {
+  const { cluster, ports } = request;
   const broker = cluster.brokers.indexOf(id);
-  return broker !== -1 ? ports.brokers[broker]!.peer : ports.controllers[cluster.controllers.indexOf(id)]!;
+  const { host, port } =
+    broker === -1
+      ? { host: request.host, port: ports.controllers[cluster.controllers.indexOf(id)]! }
+      : listenersOf(request, broker).peer;
+  return { host: reachable(host), port };
 }
 
-/** An address to tell others for a listener that takes every one. All processes of `vitrine up` are on one machine. */
+/** The address at which other processes on this machine reach a listener that is bound to `host`. */
 export function reachable(host: string): string {
-  return host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host;
+  return host === "" || host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host;
 }
 
 /** IPv6 addresses in brackets. */

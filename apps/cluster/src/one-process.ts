@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { PROCESS_ACTIONS, type ProcessRow } from "@vitrine/api";
 import type { RunningNode } from "@vitrine/app-broker";
 import type { ProcessControl } from "@vitrine/http-api";
+import { childEnv } from "./child-env.ts";
 import { prepareConsole } from "./console-build.ts";
 import { INSTALLATION } from "./installation.ts";
 import { hostPort, type NodeSpec, planLayout, reachable } from "./layout.ts";
@@ -29,6 +30,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
     ports,
     dataDir: directory.path,
     host,
+    listeners: plan.listeners,
     rackPrefix: options.rackPrefix,
     allowedOrigins: httpAccess.allowedOrigins,
     ephemeral: true,
@@ -44,7 +46,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
     port: options.port,
     host,
     httpAccess,
-    bootstrap: [{ host: reachable(host), port: ports.brokers[0]!.kafka }],
+    bootstrap: layout.internalBootstrap,
     commandConfig: null,
     connectConfig: options.connectConfig,
     logDir: join(directory.path, "logs"),
@@ -60,7 +62,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
 
   const { parseNodeConfig, startNode } = await import("@vitrine/app-broker");
   const properties = { ...spec.properties, "vitrine.http.path.prefix": httpAccess.pathPrefix };
-  const parsed = parseNodeConfig(JSON.stringify(properties), process.env, "the broker configuration");
+  const parsed = parseNodeConfig(JSON.stringify(properties), childEnv(), "the broker configuration");
   if (!parsed.ok) return refuse(parsed.sentence);
   const served = Promise.withResolvers<void>();
   const started = await startNode({

@@ -1,12 +1,17 @@
 /** Assigns a port to each listener of each process and checks that the ports are free. */
 import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
+import { HTTP_LISTENER, isReservedListener, PEER_LISTENER } from "@vitrine/core";
+import { INTERNAL_HOST } from "./broker-listeners.ts";
+import type { ListenerPlan } from "./listener-plan.ts";
 import { type Outcome, errorCodeOf, refused } from "./outcome.ts";
 
 export interface BrokerPorts {
   readonly kafka: number;
   readonly peer: number;
   readonly http: number;
+  /** The loopback listener for the gateway and services, if the client listeners are customized. */
+  readonly internal?: number;
 }
 
 export interface ClusterPorts {
@@ -19,6 +24,7 @@ export interface ClusterPorts {
 
 /** Distances from the gateway's port: 8080 gives 8092, 9092, 9192 and, for controllers, 9292. */
 const HTTP_AT = 12;
+const INTERNAL_AT = 312;
 const KAFKA_AT = 1_012;
 const PEER_AT = 1_112;
 const CONTROLLER_AT = 1_212;
@@ -34,19 +40,20 @@ export function parsePort(text: string, min: 0 | 1): Outcome<number> {
 }
 
 /** The block that begins at `port`. Pure. */
-export function portBlock(port: number, brokers: number, controllers: number): ClusterPorts {
+export function portBlock(port: number, brokers: number, controllers: number, hasInternal = false): ClusterPorts {
   return {
     gateway: port,
     brokers: Array.from({ length: brokers }, (_, at) => ({
       kafka: port + KAFKA_AT + at,
       peer: port + PEER_AT + at,
       http: port + HTTP_AT + at,
+      ...(hasInternal ? { internal: port + INTERNAL_AT + at } : {}),
     })),
     controllers: Array.from({ length: controllers }, (_, at) => port + CONTROLLER_AT + at),
   };
 }
 
-/** The block at `port`, or any free ports for 0. Refused with one sentence that names the first port that is taken. */
+/** The port block at `port`, or free ports for 0. Fails with a message that names the first unavailable port. */
 export async function choosePorts(request: {
   readonly port: number;
   readonly brokers: number;
@@ -54,21 +61,54 @@ export async function choosePorts(request: {
   readonly host: string;
   /** The brokers' HTTP is the gateway's, on its port: one process does both. */
   readonly sharesHttp?: boolean;
+  readonly listeners?: ListenerPlan | null;
 }): Promise<Outcome<ClusterPorts>> {
-  const whole = portBlock(request.port, request.brokers, request.controllers);
+  const { listeners = null } = request;
+  const whole = portBlock(request.port, request.brokers, request.controllers, listeners !== null);
   const block = request.sharesHttp ? withPorts(whole, (port, kind) => (kind === "http" ? whole.gateway : port)) : whole;
-  const named = namesOf(block);
-  const ownFrom = request.port === 0 ? await ownStretch(request.host) : null;
-  const opened = await Promise.all(
-    named.map(({ port }) => (ownFrom === null ? tryListen(port, request.host) : listenAnywhere(request.host, ownFrom))),
+  const explicit = listeners?.explicit ?? [];
+  const named = namesOf(block, request.host, explicit);
+  const fixed = block.brokers.flatMap((_, at) =>
+    explicit.map(({ name, host, port }) => ({ name: `broker ${at + 1}, listener ${name}`, host, port: port + at })),
   );
+  const ownFrom = request.port === 0 ? await ownStretch(request.host) : null;
+  for (const listener of ownFrom === null ? fixed : []) {
+    const other = named.find(({ port }) => port === listener.port);
+    if (other === undefined) continue;
+    return refused(
+      `Port ${other.port} (${listener.name}) is also one of Vitrine's own ports (${other.name}); ` +
+        "change it in the listeners setting, or move Vitrine's ports with --port P.",
+    );
+  }
+  // Every port stays open until all are chosen, so that no port is chosen twice.
+  const held = await Promise.all(fixed.map(({ port, host }) => tryListen(port, host)));
+  const opened = await Promise.all(
+    named.map(({ port, host }) => (ownFrom === null ? tryListen(port, host) : listenAnywhere(host, ownFrom))),
+  );
+  await Promise.all([...held, ...opened].map((result) => result.release()));
+  const heldAt = held.findIndex((result) => result.error !== null);
+  if (heldAt !== -1) return refused(listenerMessage(fixed[heldAt]!, held[heldAt]!.error!));
   const at = opened.findIndex((result) => result.error !== null);
-  // All are held until all are known, so that "any free port" never gives one port twice.
-  await Promise.all(opened.map((result) => result.release()));
-  if (at !== -1) return refused(portSentence(named[at]!, request.host, opened[at]!.error!));
+  if (at !== -1) return refused(portSentence(named[at]!, named[at]!.host, opened[at]!.error!));
   if (request.port !== 0) return { ok: true, value: block };
   const free = new Map(named.map(({ port }, index) => [port, opened[index]!.port]));
-  return { ok: true, value: withPorts(block, (port) => free.get(port)!) };
+  return { ok: true, value: withPorts(block, (port) => free.get(port) ?? port) };
+}
+
+interface NamedPort {
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+}
+
+function listenerMessage({ name, host, port }: NamedPort, code: string): string {
+  const isForeign = ["EADDRNOTAVAIL", "ENOTFOUND", "EAI_AGAIN"].includes(code);
+  const cause = isForeign
+    ? `${host} is not an address of this machine. Bind to 0.0.0.0, and put the name in advertised.listeners`
+    : code === "EADDRINUSE"
+      ? "the port is in use by another process. Stop that process, or change the listeners setting"
+      : code;
+  return `Cannot listen on ${host}:${port} (${name}): ${cause}.`;
 }
 
 /** Also used for what a child reports: its port was taken between our look and its start. */
@@ -159,15 +199,26 @@ function tryListen(port: number, host: string): Promise<Held> {
   });
 }
 
-function namesOf(ports: ClusterPorts): { name: string; port: number }[] {
+/** The ports of the block that are used: an explicit listener replaces the port of its kind. */
+function namesOf(ports: ClusterPorts, host: string, explicit: ListenerPlan["explicit"]): NamedPort[] {
+  const names = explicit.map(({ name }) => name);
+  const hasKafka = names.every(isReservedListener);
   return [
-    { name: "gateway", port: ports.gateway },
-    ...ports.brokers.flatMap((broker, at) => [
-      { name: `broker ${at + 1}, Kafka clients`, port: broker.kafka },
-      { name: `broker ${at + 1}, peers`, port: broker.peer },
-      ...(broker.http === ports.gateway ? [] : [{ name: `broker ${at + 1}, HTTP`, port: broker.http }]),
-    ]),
-    ...ports.controllers.map((port, at) => ({ name: `controller ${at + 101}, peers`, port })),
+    { name: "gateway", host, port: ports.gateway },
+    ...ports.brokers.flatMap(({ kafka, peer, http, internal }, at) => {
+      const broker = `broker ${at + 1}`;
+      return [
+        ...(hasKafka ? [{ name: `${broker}, Kafka clients`, host, port: kafka }] : []),
+        ...(names.includes(PEER_LISTENER) ? [] : [{ name: `${broker}, peers`, host, port: peer }]),
+        ...(http === ports.gateway || names.includes(HTTP_LISTENER)
+          ? []
+          : [{ name: `${broker}, HTTP`, host, port: http }]),
+        ...(internal === undefined
+          ? []
+          : [{ name: `${broker}, internal clients`, host: INTERNAL_HOST, port: internal }]),
+      ];
+    }),
+    ...ports.controllers.map((port, at) => ({ name: `controller ${at + 101}, peers`, host, port })),
   ];
 }
 
@@ -175,10 +226,11 @@ function namesOf(ports: ClusterPorts): { name: string; port: number }[] {
 function withPorts(block: ClusterPorts, portOf: (port: number, kind: string) => number): ClusterPorts {
   return {
     gateway: portOf(block.gateway, "gateway"),
-    brokers: block.brokers.map(({ kafka, peer, http }) => ({
+    brokers: block.brokers.map(({ kafka, peer, http, internal }) => ({
       kafka: portOf(kafka, "kafka"),
       peer: portOf(peer, "peer"),
       http: portOf(http, "http"),
+      ...(internal === undefined ? {} : { internal: portOf(internal, "internal") }),
     })),
     controllers: block.controllers.map((port) => portOf(port, "controller")),
   };

@@ -3,6 +3,7 @@
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import type { BrokerListeners } from "./broker-listeners.ts";
 import { hostPort, type NodeSpec } from "./layout.ts";
 import type { ServiceAddresses } from "./services/open-services.ts";
 import { removeFile, replaceFile } from "./whole-file.ts";
@@ -15,7 +16,10 @@ export interface ReadyReport extends ServiceAddresses {
   readonly brokers: readonly {
     readonly id: number;
     readonly pid: number;
+    /** The advertised address of the first client listener. */
     readonly kafka: string;
+    /** All client listeners; present if listeners or advertised addresses are configured. */
+    readonly listeners?: readonly { readonly name: string; readonly bound: string; readonly advertised: string }[];
     readonly http: string;
     /** Peer listener. */
     readonly controller: string;
@@ -62,19 +66,28 @@ export function readyReport(from: {
       .map((node) => ({ id: node.spec.id, pid: node.pid ?? 0 })),
     brokers: nodes
       .filter(({ spec }) => spec.kind === "broker")
-      .map(({ spec: { id, host, ports }, pid: brokerPid }) => ({
+      .map(({ spec: { id, host, ports, listeners }, pid: brokerPid }) => ({
         id,
         pid: brokerPid ?? 0,
-        kafka: hostPort(host, ports.kafka ?? 0),
+        ...kafkaAddresses(listeners!),
         http: `http://${hostPort(host, ports.http ?? 0)}`,
         controller: hostPort(host, ports.peer),
       })),
   };
 }
 
+function kafkaAddresses({ clients, internal }: BrokerListeners) {
+  const listeners = clients.map(({ name, bound, advertised }) => ({
+    name,
+    bound: hostPort(bound.host, bound.port),
+    advertised: hostPort(advertised.host, advertised.port),
+  }));
+  return { kafka: listeners[0]!.advertised, ...(internal === null ? {} : { listeners }) };
+}
+
 /**
- * Whoever watches for the file never sees half of it. It holds the token: only this user may read it. Gives null, or the sentence that says why
- * it could not be written.
+ * Writes the file atomically, readable only by this user because it contains the token. Returns an error message, or
+ * null on success.
  */
 export function noteReady(path: string, report: ReadyReport | AttachedReport): string | null {
   const draft = `${path}.${report.pid}.new`;

@@ -52,7 +52,7 @@ export function summaryText(summary: Summary, paint: Paint): string {
     `${paint.green("Ready")} after ${(summary.startedInMs / 1000).toFixed(2)} s. ${whereData(summary)} ${howToStop}`,
     "",
     `  Console    ${paint.bold(consoleUrl(gateway, summary.ticket))}${consoleNote(summary.consoleState)}`,
-    `  Kafka      ${brokers.map((broker) => broker.kafka).join(",")}`,
+    ...kafkaLines(brokers),
     ...serviceLines(summary.ready),
     ...(hasProcessControl ? [`  Token      ${token}  ${paint.dim("(process control with curl)")}`] : []),
     "",
@@ -98,6 +98,16 @@ export function attachedText({ ready, startedInMs, consoleState }: AttachedSumma
 function serviceLines({ schema_registry: schemas, connect }: ServiceAddresses, width = 9): readonly string[] {
   const services = [["Schemas", schemas] as const, ["Connect", connect] as const];
   return services.flatMap(([name, address]) => (address ? [`  ${name.padEnd(width)}  ${address}`] : []));
+}
+
+/** One line per client listener, with the bootstrap servers for its clients. */
+function kafkaLines(brokers: ReadyReport["brokers"]): readonly string[] {
+  const listeners = brokers[0]?.listeners;
+  if (listeners === undefined) return [`  Kafka      ${brokers.map((broker) => broker.kafka).join(",")}`];
+  return listeners.map(({ name }, index) => {
+    const addresses = (kind: "bound" | "advertised") => brokers.map((one) => one.listeners?.[index]?.[kind]).join(",");
+    return `  Kafka      ${addresses("advertised")}  (listener ${name}, bound to ${addresses("bound")})`;
+  });
 }
 
 function whereData({ dataDir, ephemeral }: Summary): string {

@@ -1,4 +1,5 @@
 /** Validates the options of `vitrine up` and fills in the defaults that do not depend on the data directory. */
+import { isIPv6 } from "node:net";
 import { readHostName, readOrigin, readPathPrefix } from "@vitrine/api";
 import type { RawAttachedOptions } from "./attached-specs.ts";
 import { parseConnectConfig, type RawConnectOptions } from "./connect/worker-properties.ts";
@@ -15,6 +16,8 @@ export interface UpOptions {
   /** Data in a temporary directory that goes with the cluster, left to the page cache; `dataDir` means nothing then. */
   readonly ephemeral: boolean;
   readonly host: string;
+  /** The host that brokers advertise to Kafka clients. null: the bound host, or this machine's name for a wildcard. */
+  readonly advertisedHost: string | null;
   /** Each broker's rack is this and its id. null: no racks. */
   readonly rackPrefix: string | null;
   readonly restartOnCrash: boolean;
@@ -52,6 +55,7 @@ export interface RawUpOptions extends RawHttpAccessOptions, RawAttachedOptions, 
   readonly dataDir?: string;
   readonly ephemeral?: boolean;
   readonly host?: string;
+  readonly advertisedHost?: string;
   /** true: the flag without a prefix. */
   readonly rackPerBroker?: boolean | string;
   readonly restart?: string;
@@ -91,6 +95,13 @@ export function parseUpOptions(raw: RawUpOptions): Outcome<UpOptions> {
         "bind to 127.0.0.1, or add --insecure to allow this.",
     );
   }
+  const advertisedHost = raw.advertisedHost?.replace(/^\[(.*)\]$/, "$1") ?? null;
+  if (advertisedHost !== null && !isAdvertisable(advertisedHost)) {
+    return refused(
+      "--advertised-host must be a host name or IP address that clients can connect to, without scheme or port, " +
+        `not ${raw.advertisedHost}.`,
+    );
+  }
   const httpAccess = parseHttpAccessOptions(raw);
   if (!httpAccess.ok) return httpAccess;
   const connectConfig = parseConnectConfig(raw);
@@ -114,6 +125,7 @@ export function parseUpOptions(raw: RawUpOptions): Outcome<UpOptions> {
       dataDir,
       ephemeral,
       host,
+      advertisedHost,
       rackPrefix,
       restartOnCrash,
       readyFile,
@@ -150,6 +162,10 @@ export function parseHttpAccessOptions(raw: RawHttpAccessOptions): Outcome<HttpA
   return { ok: true, value: { allowedHosts, allowedOrigins, pathPrefix } };
 }
 
+function isAdvertisable(host: string): boolean {
+  return (/^\w[\w.-]{0,252}$/.test(host) || isIPv6(host)) && host !== "0.0.0.0" && host !== "::";
+}
+
 /** null = not given, undefined = not a number in the range. */
 function wholeNumber(text: string | undefined, min: number, max: number): number | null | undefined {
   if (text === undefined) return null;
@@ -158,7 +174,7 @@ function wholeNumber(text: string | undefined, min: number, max: number): number
   return value >= min && value <= max ? value : undefined;
 }
 
-/** Whoever lets other machines in and names no host is called by whatever name leads there. */
+/** With a non-loopback host and no `--allowed-host`, any Host header is accepted. */
 export function acceptedHosts({ host, httpAccess }: Pick<UpOptions, "host" | "httpAccess">): readonly string[] {
   return isLoopback(host) || httpAccess.allowedHosts.length > 0 ? [host, ...httpAccess.allowedHosts] : ["*"];
 }

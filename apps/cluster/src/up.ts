@@ -1,7 +1,9 @@
 /** `vitrine up`: starts a cluster and shuts it down gracefully. */
 import { randomBytes } from "node:crypto";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import type { AttachedSpec } from "./attached-specs.ts";
+import { isListenerVariable } from "./broker-listeners.ts";
 import { childEnv } from "./child-env.ts";
 import { type DataDirectory, openDataDirectory } from "./data-directory.ts";
 import { prepareConsole } from "./console-build.ts";
@@ -10,6 +12,7 @@ import { endWith, type Stop } from "./end-with.ts";
 import { openEphemeralDirectory } from "./ephemeral-directory.ts";
 import { INSTALLATION } from "./installation.ts";
 import { hostPort, planLayout, reachable } from "./layout.ts";
+import type { ListenerPlan } from "./listener-plan.ts";
 import type { ManagedProcess } from "./managed-process.ts";
 import { choosePorts, type ClusterPorts, isPortTaken } from "./ports.ts";
 import { isAlive } from "./process-identity.ts";
@@ -39,11 +42,14 @@ export async function up(raw: RawUpOptions): Promise<void> {
   const { cluster } = directory.value;
   const isAlone = attached.value.length === 0;
   const inOneProcess = isAlone && ephemeral && cluster.brokers.length === 1 && cluster.controllers.length === 0;
-  const ports = await portsFor(options.value, directory.value, inOneProcess);
   const refuseAndRelease = (sentence: string) => {
     directory.value.release();
     refuse(progress, sentence);
   };
+  const listeners = await listenersFor(options.value, cluster.brokers.length);
+  if (!listeners.ok) return refuseAndRelease(listeners.sentence);
+  const choose = () => portsFor(options.value, directory.value, inOneProcess, listeners.value);
+  const ports = await choose();
   if (!ports.ok) return refuseAndRelease(ports.sentence);
   const kept = directory.value.keep();
   if (!kept.ok) return refuseAndRelease(kept.sentence);
@@ -51,11 +57,10 @@ export async function up(raw: RawUpOptions): Promise<void> {
   const littleRoom = tellLittleRoom(directory.value, ephemeral);
   if (littleRoom !== null) progress.line(littleRoom);
   await warnOfUnknownSettings(progress);
+  for (const note of listeners.value?.notes ?? []) progress.warn(note);
   const start = inOneProcess ? (await import("./one-process.ts")).runInOneProcess : run;
   const plan = { options: options.value, attached: attached.value, directory: directory.value, progress, startedAtMs };
-  await startWithRetries(start, { ...plan, ports: ports.value }, () =>
-    portsFor(options.value, directory.value, inOneProcess),
-  );
+  await startWithRetries(start, { ...plan, ports: ports.value, listeners: listeners.value }, choose);
 }
 
 async function startWithRetries(
@@ -117,12 +122,27 @@ function refuse(progress: Progress, sentence: string): void {
   process.exitCode = 1;
 }
 
+/** null for the default: one client listener per broker, advertised as it is bound. */
+async function listenersFor(
+  { host, advertisedHost }: UpOptions,
+  brokerCount: number,
+): Promise<Outcome<ListenerPlan | null>> {
+  const hasSettings = Object.keys(process.env).some(isListenerVariable);
+  if (!hasSettings && advertisedHost === null && reachable(host) === host) return { ok: true, value: null };
+  const { planListeners } = await import("./listener-plan.ts");
+  const properties = hasSettings
+    ? (await import("@vitrine/app-broker/config")).environmentSettings(process.env)
+    : new Map<string, string>();
+  return planListeners({ properties, host, advertisedHost, hostname: hostname(), brokerCount });
+}
+
 function portsFor(
   { port, host }: UpOptions,
   { cluster: { brokers, controllers } }: DataDirectory,
   sharesHttp: boolean,
+  listeners: ListenerPlan | null,
 ): Promise<Outcome<ClusterPorts>> {
-  return choosePorts({ port, host, brokers: brokers.length, controllers: controllers.length, sharesHttp });
+  return choosePorts({ port, host, brokers: brokers.length, controllers: controllers.length, sharesHttp, listeners });
 }
 
 async function leftoversGone(pids: readonly number[]): Promise<void> {
@@ -137,6 +157,7 @@ export interface Run {
   readonly attached: readonly AttachedSpec[];
   readonly directory: DataDirectory;
   readonly ports: ClusterPorts;
+  readonly listeners: ListenerPlan | null;
   readonly progress: Progress;
   readonly startedAtMs: number;
   readonly stop: Stop;
@@ -160,6 +181,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
     ports,
     dataDir: directory.path,
     host: options.host,
+    listeners: plan.listeners,
     rackPrefix: options.rackPrefix,
     allowedHosts: options.httpAccess.allowedHosts,
     ephemeral: options.ephemeral,
@@ -174,9 +196,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
     port: options.port,
     host: options.host,
     httpAccess: options.httpAccess,
-    bootstrap: layout.nodes.flatMap(({ host, ports: { kafka } }) =>
-      kafka === null ? [] : [{ host: reachable(host), port: kafka }],
-    ),
+    bootstrap: layout.internalBootstrap,
     commandConfig: null,
     connectConfig: options.connectConfig,
     logDir: join(directory.path, "logs"),

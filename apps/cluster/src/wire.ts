@@ -62,7 +62,7 @@ export async function openGateway({ start, processControl, onFatal }: GatewayPar
       clusterId: spec.clusterId,
       roles: { broker: false, controller: false },
       voters: spec.voters,
-      advertised: { client: nobody, peer: nobody, http: null },
+      advertised: { clients: [], peer: nobody, http: null },
       rack: null,
       incarnationId: randomUuid({ nextUint32: randomUint32 }),
       properties: new Map([["min.insync.replicas", String(spec.minInsyncReplicas)]]),

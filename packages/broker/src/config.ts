@@ -6,6 +6,11 @@ export interface HostPort {
   readonly port: number;
 }
 
+/** An entry of `listeners` or `advertised.listeners`. */
+export interface NamedEndpoint extends HostPort {
+  readonly name: string;
+}
+
 /** What this process is in the cluster (`process.roles`). With both false it is an observer: it follows the metadata log and nothing more. */
 export interface Roles {
   readonly broker: boolean;
@@ -20,7 +25,13 @@ export interface BrokerConfig {
   /** `controller.quorum.voters`: every controller with its peer listener. */
   readonly voters: readonly PeerEndpoint[];
   /** Addresses told to others. Required of a broker. */
-  readonly advertised: { readonly client: HostPort; readonly peer: HostPort; readonly http: HostPort | null };
+  readonly advertised: {
+    readonly clients: readonly NamedEndpoint[];
+    readonly peer: HostPort;
+    readonly http: HostPort | null;
+    /** Where gateways connect instead of the first client listener: an internal client listener, or `peer`. */
+    readonly internal?: HostPort;
+  };
   /** `broker.rack`. */
   readonly rack: string | null;
   /** New at every start: tells the controller one life of this process from the next. */

@@ -9,7 +9,7 @@
  * after it has caught up with what it knew to be committed, so that it can say which incarnation it follows (KIP-966): a process that
  * was killed but whose disk kept everything it had confirmed is as good as one that stopped in order.
  */
-import { errorFromCode, type Offset } from "@vitrine/core";
+import { HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER, errorFromCode, type Offset } from "@vitrine/core";
 import { METADATA_LOG } from "@vitrine/log";
 import { type MetadataImage, supportedFeatures } from "@vitrine/metadata";
 import {
@@ -140,8 +140,10 @@ export class Lifecycle {
       port: at.port,
       securityProtocol: 0,
     });
-    const listeners = [endpoint("CLIENT", config.advertised.client), endpoint("PEER", config.advertised.peer)];
-    if (config.advertised.http) listeners.push(endpoint("HTTP", config.advertised.http));
+    const { clients, peer, http, internal } = config.advertised;
+    const listeners = [...clients.map((client) => endpoint(client.name, client)), endpoint(PEER_LISTENER, peer)];
+    if (http) listeners.push(endpoint(HTTP_LISTENER, http));
+    if (internal) listeners.push(endpoint(INTERNAL_LISTENER, internal));
     const previousBrokerEpoch = this.#vouches ? (this.#metadata.image().brokers.get(config.nodeId)?.epoch ?? -1) : -1;
     const request = newBrokerRegistrationRequest({
       brokerId: config.nodeId,

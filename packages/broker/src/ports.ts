@@ -85,6 +85,8 @@ export interface BatchChecks {
 export interface RequestContext {
   /** "client": 909x and HTTP. "peer": 919x after the cluster secret. "local": this process (HTTP face, its own loops). */
   readonly listener: "client" | "peer" | "local";
+  /** The client listener that the request arrived on (B110). If absent, each broker's first client listener is used. */
+  readonly listenerName?: string | undefined;
   readonly connectionId: string;
   /** Remote address for logs and the console. */
   readonly remote: string;

@@ -3,7 +3,7 @@
  * `replica.selector.class`: the leader where it is in the consumer's rack, else the in-sync replica of that rack that has most, else the leader.
  */
 import type { NodeId } from "@vitrine/core";
-import { endpointOf, type MetadataImage } from "@vitrine/metadata";
+import { clientEndpointOf, type MetadataImage } from "@vitrine/metadata";
 import type { Partition, ReadCandidate } from "@vitrine/replication";
 
 export const RACK_AWARE_SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
@@ -12,13 +12,19 @@ export const RACK_AWARE_SELECTOR = "org.apache.kafka.common.replica.RackAwareRep
 export function preferredReadReplica(
   image: MetadataImage,
   partition: Partition,
-  asked: { readonly rackId: string; readonly fetchOffset: number; readonly nowMs: number },
+  asked: {
+    readonly rackId: string;
+    readonly fetchOffset: number;
+    readonly nowMs: number;
+    readonly listenerName?: string | undefined;
+  },
 ): NodeId | null {
   const { rackId } = asked;
   if (rackId === "" || !partition.isLeader || rackOf(image, partition.localId) === rackId) return null;
   let best: ReadCandidate | null = null;
   for (const candidate of partition.readCandidates(asked.fetchOffset, asked.nowMs)) {
-    if (rackOf(image, candidate.replicaId) !== rackId || !isReachable(image, candidate.replicaId)) continue;
+    if (rackOf(image, candidate.replicaId) !== rackId || !isReachable(image, candidate.replicaId, asked.listenerName))
+      continue;
     if (best === null || isBetter(candidate, best)) best = candidate;
   }
   return best?.replicaId ?? null;
@@ -36,7 +42,7 @@ function rackOf(image: MetadataImage, id: NodeId): string | null {
 }
 
 /** Whether clients can connect to it. */
-function isReachable(image: MetadataImage, id: NodeId): boolean {
+function isReachable(image: MetadataImage, id: NodeId, listenerName: string | undefined): boolean {
   const broker = image.brokers.get(id);
-  return broker !== undefined && !broker.fenced && endpointOf(broker, "CLIENT") !== undefined;
+  return broker !== undefined && !broker.fenced && clientEndpointOf(broker, listenerName) !== undefined;
 }

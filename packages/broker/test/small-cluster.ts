@@ -182,7 +182,11 @@ export class SmallCluster {
         clusterId: "test",
         roles,
         voters: VOTERS,
-        advertised: { client: { host: "node", port: 9090 + id }, peer: { host: "node", port: 9190 + id }, http: null },
+        advertised: {
+          clients: [{ name: "CLIENT", host: "node", port: 9090 + id }],
+          peer: { host: "node", port: 9190 + id },
+          http: null,
+        },
         rack: this.#racks[id] ?? null,
         incarnationId: randomUuid(random),
         properties: this.#properties,

@@ -36,7 +36,7 @@ export async function startBroker(): Promise<OneBroker> {
       clusterId: "ConnectClusterOfTests0",
       roles: { broker: true, controller: true },
       voters: [{ nodeId: 1, ...at }],
-      advertised: { client: at, peer: at, http: null },
+      advertised: { clients: [{ name: "CLIENT", ...at }], peer: at, http: null },
       rack: null,
       incarnationId: randomUuid(random),
       properties: new Map([

@@ -12,6 +12,7 @@ export * from "./group-partition.ts";
 export * from "./ids.ts";
 export * from "./invariant.ts";
 export * from "./lag-probe.ts";
+export * from "./listener-names.ts";
 export * from "./offset.ts";
 export * from "./principal.ts";
 export { parseProperties } from "./properties.ts";

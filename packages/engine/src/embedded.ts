@@ -23,7 +23,7 @@ import {
   type NodeId,
   type Uuid,
 } from "@vitrine/core";
-import { configOf, endpointOf } from "@vitrine/metadata";
+import { configOf, internalEndpointOf } from "@vitrine/metadata";
 import { embeddedHistory } from "./embedded-history.ts";
 import type { BrokerInfo, CallOptions, CallResult, Engine, MetadataPosition, QuotaState, TopicInfo } from "./engine.ts";
 import type { ClusterHistory } from "./history.ts";
@@ -216,10 +216,11 @@ class EmbeddedEngine implements Engine {
       );
       return;
     }
+    const clients = this.#clientNetworkFor(node);
     // A listener of clients believes nobody's word about who else asks: that goes between peers.
-    const network = (principal === ANONYMOUS ? this.#options.clients : undefined) ?? this.#options.peers;
+    const network = (principal === ANONYMOUS ? clients : undefined) ?? this.#options.peers;
     // A broker does not read a client's connection while a quota is used up: what is not about records does not wait behind that.
-    const isRecords = QUOTA_KINDS.has(apiKey) || this.#options.clients === undefined;
+    const isRecords = QUOTA_KINDS.has(apiKey) || clients === undefined;
     const lane: Lane = options.longPoll ? "poll" : isRecords ? "data" : "control";
     network.request(node, lane, onBehalf(request, principal), timeoutMs, (result) => settle(answered(result, node)));
   }
@@ -234,9 +235,16 @@ class EmbeddedEngine implements Engine {
     });
   }
 
+  /** undefined on brokers, and for a broker whose client listeners are only advertised at other addresses. */
+  #clientNetworkFor(node: NodeId): PeerNetwork | undefined {
+    const { clients } = this.#options;
+    const broker = clients && this.#broker.image.brokers.get(node);
+    return broker && internalEndpointOf(broker) === undefined ? undefined : clients;
+  }
+
   #clientEndpoints(): PeerEndpoint[] {
     return [...this.#broker.image.brokers.values()].flatMap((broker) => {
-      const at = endpointOf(broker, "CLIENT");
+      const at = internalEndpointOf(broker);
       return at ? [{ nodeId: broker.id, host: at.host, port: at.port }] : [];
     });
   }

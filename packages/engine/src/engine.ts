@@ -52,6 +52,10 @@ export interface BrokerInfo {
   readonly peerPort: number;
   /** 0 when the broker has no HTTP face. */
   readonly httpPort: number;
+  /** The host of `httpPort`, if it differs from `host`, which is advertised to Kafka clients and may be unreachable. */
+  readonly httpHost?: string;
+  /** A client listener for Vitrine's own clients, if they must not use `host` and `kafkaPort`. */
+  readonly internal?: { readonly host: string; readonly port: number };
   readonly rack: string | null;
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;

@@ -1,6 +1,14 @@
 /** An image of the metadata in the port's words. What did not change since the last question is the same object again. */
 import { isInternalTopic, type NodeId, type Uuid } from "@vitrine/core";
-import { endpointOf, minIsrOf, type BrokerRegistration, type MetadataImage, type TopicImage } from "@vitrine/metadata";
+import {
+  clientEndpointOf,
+  endpointOf,
+  internalEndpointOf,
+  minIsrOf,
+  type BrokerRegistration,
+  type MetadataImage,
+  type TopicImage,
+} from "@vitrine/metadata";
 import type { BrokerInfo, MetadataPosition, PartitionInfo, TopicInfo } from "./engine.ts";
 
 export class ImageReader {
@@ -73,14 +81,18 @@ export class ImageReader {
   #brokerInfo(broker: BrokerRegistration): BrokerInfo {
     const known = this.#brokers.get(broker);
     if (known) return known;
-    const client = endpointOf(broker, "CLIENT");
+    const client = clientEndpointOf(broker);
+    const http = endpointOf(broker, "HTTP");
+    const internal = internalEndpointOf(broker);
     const info: BrokerInfo = {
       id: broker.id,
       epoch: broker.epoch,
       host: client?.host ?? "",
       kafkaPort: client?.port ?? 0,
       peerPort: endpointOf(broker, "PEER")?.port ?? 0,
-      httpPort: endpointOf(broker, "HTTP")?.port ?? 0,
+      httpPort: http?.port ?? 0,
+      ...(http && http.host !== client?.host ? { httpHost: http.host } : {}),
+      ...(internal && internal !== client ? { internal: { host: internal.host, port: internal.port } } : {}),
       rack: broker.rack,
       fenced: broker.fenced,
       inControlledShutdown: broker.inControlledShutdown,

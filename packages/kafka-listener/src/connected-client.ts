@@ -68,7 +68,7 @@ export function refusedArrival(connectionId: string, socket: Socket, reason: str
   const nowMs = Date.now();
   return {
     connectionId,
-    remote: `${socket.remoteAddress ?? "?"}:${socket.remotePort ?? 0}`,
+    remote: remoteOf(socket),
     clientId: null,
     softwareName: null,
     softwareVersion: null,
@@ -89,4 +89,9 @@ export function refusedArrival(connectionId: string, socket: Socket, reason: str
 /** The address of `address:port`. */
 export function hostOf(remote: string): string {
   return remote.slice(0, remote.lastIndexOf(":"));
+}
+
+/** `host:port`. A socket bound to every interface reports IPv4 clients in their IPv6 form, which is undone here. */
+export function remoteOf({ remoteAddress = "?", remotePort = 0 }: Socket): string {
+  return `${remoteAddress.replace(/^::ffff:(?=\d+\.)/, "")}:${remotePort}`;
 }

@@ -18,7 +18,7 @@ import {
   type SaslHandshakeRequest,
 } from "@vitrine/protocol";
 import { ClientRecord } from "./client-record.ts";
-import type { ConnectedClient } from "./connected-client.ts";
+import { type ConnectedClient, remoteOf } from "./connected-client.ts";
 import type { BorrowedReads } from "./borrowed-reads.ts";
 import type { IncomingRequests } from "./incoming-requests.ts";
 import type { Receiver } from "./receiving-memory.ts";
@@ -77,7 +77,13 @@ export class Connection implements Receiver {
   #ending = false;
 
   /** `accepted` has read nothing yet. */
-  constructor(accepted: Socket, id: string, sasl: SaslServer | null, settings: ConnectionSettings) {
+  constructor(
+    accepted: Socket,
+    id: string,
+    sasl: SaslServer | null,
+    settings: ConnectionSettings,
+    listenerName?: string,
+  ) {
     this.#settings = settings;
     this.#cutter = new FrameCutter(settings.frameMemory, (sizeBytes, apiKey) => this.#mayReceive(sizeBytes, apiKey));
     const socket = settings.reads.attach(accepted, (chunk) => {
@@ -95,12 +101,13 @@ export class Connection implements Receiver {
     });
     this.#sasl = sasl;
     this.id = id;
-    this.remote = `${socket.remoteAddress ?? "?"}:${socket.remotePort ?? 0}`;
+    this.remote = remoteOf(socket);
     const noteRefusal = (reason: string) => this.#client.noteRefusal(reason);
     const { listener } = settings;
     const software = () => this.#client.software;
     this.#context = {
       listener,
+      listenerName,
       connectionId: id,
       remote: this.remote,
       principal: ANONYMOUS,

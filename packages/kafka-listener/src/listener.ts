@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import type { FrameMemory, Logger } from "@vitrine/kafka-connections";
 import { ApiKey, CLIENT_ADVERTISED, PEER_ADVERTISED, type Advertised } from "@vitrine/protocol/types";
@@ -9,59 +10,66 @@ import { IncomingRequests } from "./incoming-requests.ts";
 import { SaslServer } from "./sasl.ts";
 import { type Admission, DEFAULT_LIMITS, type ListenerLimits, type RequestHandler } from "./types.ts";
 
-export interface ListenerOptions {
-  /** "client": 909x, for everybody. "peer": 919x, for our own nodes, who give the cluster secret first. */
-  readonly listener: "client" | "peer";
+export interface ListenerAddress {
+  /** The Kafka listener name. Requests carry it, so that responses contain that listener's advertised addresses. */
+  readonly name?: string;
+  /** Empty for every interface. */
   readonly host: string;
-  /** 0: any free one. */
+  /** 0 picks a free port. */
   readonly port: number;
+}
+
+export interface ListenerOptions extends ListenerAddress {
+  /** "client" (909x) accepts any client. "peer" (919x) accepts only nodes that send the cluster secret first. */
+  readonly listener: "client" | "peer";
+  /** Further named listeners. All share the connection quotas, the accept queue and the memory limits. */
+  readonly otherAddresses?: readonly ListenerAddress[];
   readonly handler: RequestHandler;
-  /** The cluster secret; a peer listener needs it. */
+  /** The cluster secret, required for a peer listener. */
   readonly secret?: string;
   readonly logger?: Logger;
   readonly limits?: Partial<ListenerLimits>;
-  /** The log's own memory: produce requests are read into it, which spares a copy of their batches. */
+  /** Allocates the log's memory. Produce requests are read into it, which saves a copy of their batches. */
   readonly allocate?: (sizeBytes: number) => Uint8Array;
-  /** Whether produce requests must wait, because the disk is behind (T12). Asked again every few milliseconds while one waits. */
+  /** Whether produce requests must wait because the disk is behind (T12). Polled while a request waits. */
   readonly shouldPauseProduce?: () => boolean;
-  /** Who may connect; without it everybody up to the limit of connections. */
+  /** Connection quotas. Without them, only the connection limit applies. */
   readonly admission?: Admission;
-  /** The listener's own table unless told otherwise. */
+  /** The supported API versions. Defaults to the table for the listener's kind. */
   readonly advertised?: Advertised;
 }
 
-/** How long the sum of unread answers is taken for granted. */
+/** How long the total size of unread responses is cached. */
 const OUTPUT_CHECK_MS = 20;
-/** How soon a connection that waits for the disk is looked at again. */
+/** How often a connection that waits for the disk is retried. */
 const PAUSE_CHECK_MS = 5;
 const BACKLOG = 1024;
 
-/** A TCP server that speaks Kafka's protocol. */
+/** A TCP server for the Kafka protocol. `host` and `port` are those of its first address. */
 export interface Listener {
   readonly host: string;
   readonly port: number;
   readonly connectionCount: number;
-  /**
-   * Everybody who is connected, oldest first, then clients that were refused lately and are gone. Bounded by the limit of connections and a hundred.
-   */
+  /** Connected clients, oldest first, followed by up to 100 recently rejected ones. */
   clients(): readonly ConnectedClient[];
-  /** Bytes of answers that clients have not taken. */
+  /** Bytes of responses that clients have not read yet. */
   outputBytes(): number;
   /**
-   * On: every connection falls silent, old and new, and nobody is told (no RST, no FIN). Off: the silent ones end, because their streams
-   * have a hole; the other side connects again.
+   * On: existing and new connections go silent, without RST or FIN. Off: the silenced connections are closed because
+   * their streams have a gap, and the other side reconnects.
    */
   isolate(on: boolean): void;
-  /** No new connections, answers in hand go out, then all connections end. Resolves when they have. */
+  /** Stops accepting, sends pending responses and closes all connections. Resolves when they are closed. */
   close(): Promise<void>;
 }
 
-/** Opens a listener. Rejects with the operating system's error (EADDRINUSE, EACCES) when the port cannot be had. */
-export function listen(options: ListenerOptions): Promise<Listener> {
+/** Opens a listener. Rejects with the system error (EADDRINUSE, EACCES) if an address cannot be bound. */
+export async function listen(options: ListenerOptions): Promise<Listener> {
   const limits: ListenerLimits = { ...DEFAULT_LIMITS, ...options.limits };
   const logger = options.logger ?? (() => {});
   const connections = new Set<Connection>();
   const waiting = new Set<Connection>();
+  const listenerNames = new WeakMap<Socket, string | undefined>();
   const refused = new RefusedClients();
   let retryTimer: NodeJS.Timeout | null = null;
   let lastId = 0;
@@ -113,7 +121,7 @@ export function listen(options: ListenerOptions): Promise<Listener> {
   const accept = (socket: Socket) => {
     lastId += 1;
     const sasl = listener === "peer" && secret !== undefined ? new SaslServer(secret) : null;
-    const connection = new Connection(socket, `${listener}-${lastId}`, sasl, settings);
+    const connection = new Connection(socket, `${listener}-${lastId}`, sasl, settings, listenerNames.get(socket));
     connections.add(connection);
     if (isolated) connection.silence();
   };
@@ -139,50 +147,62 @@ export function listen(options: ListenerOptions): Promise<Listener> {
       connection.refuseToKeep("too many connections (max.connections)");
   };
   const stopWatching = admission?.onChange(endExcess);
-  const server = createServer(
-    { pauseOnConnect: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 },
-    (socket) => (arrivals === null ? accept(socket) : arrivals.add(socket)),
-  );
-  server.maxConnections = limits.connectionsMax;
-  server.on("drop", () =>
-    logger("warn", `a connection was refused: the ${listener} listener is at its limit of ${limits.connectionsMax}`),
-  );
-
-  return new Promise((resolve, reject) => {
-    server.once("error", reject);
-    server.listen({ host: options.host, port: options.port, backlog: BACKLOG }, () => {
-      server.off("error", reject);
-      server.on("error", (error) => logger("error", `the ${listener} listener failed: ${error.message}`));
-      const { port } = server.address() as AddressInfo;
-      resolve({
-        host: options.host,
-        port,
-        get connectionCount() {
-          return connections.size;
-        },
-        clients: () => [...[...connections].map((connection) => connection.describe()), ...refused.list()],
-        outputBytes,
-        isolate(on) {
-          isolated = on;
-          for (const connection of connections) {
-            if (on) connection.silence();
-            else connection.destroy();
-          }
-        },
-        close: () =>
-          new Promise((closed) => {
-            if (retryTimer) clearTimeout(retryTimer);
-            stopWatching?.();
-            arrivals?.close();
-            server.close(() => closed());
-            for (const connection of connections) {
-              if (isolated) connection.destroy();
-              else connection.end();
-            }
-          }),
-      });
-    });
+  const addresses = [options, ...(options.otherAddresses ?? [])];
+  const servers = addresses.map(({ name }) => {
+    const server = createServer(
+      { pauseOnConnect: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 },
+      (socket) => {
+        listenerNames.set(socket, name);
+        if (arrivals === null) accept(socket);
+        else arrivals.add(socket);
+      },
+    );
+    server.maxConnections = limits.connectionsMax;
+    return server.on("drop", () =>
+      logger("warn", `a connection was refused: the ${listener} listener is at its limit of ${limits.connectionsMax}`),
+    );
   });
+  const close = async () => {
+    if (retryTimer) clearTimeout(retryTimer);
+    stopWatching?.();
+    arrivals?.close();
+    const closed = servers.map((server) => new Promise((done) => server.close(done)));
+    for (const connection of connections) {
+      if (isolated) connection.destroy();
+      else connection.end();
+    }
+    await Promise.all(closed);
+  };
+
+  const bound = await Promise.allSettled(
+    servers.map(async (server, index) => {
+      const { host, port } = addresses[index]!;
+      await once(server.listen({ host, port, backlog: BACKLOG }), "listening");
+      server.on("error", (error) => logger("error", `the ${listener} listener failed: ${error.message}`));
+    }),
+  );
+  const failed = bound.find((result) => result.status === "rejected");
+  if (failed) {
+    await close();
+    throw failed.reason;
+  }
+  return {
+    host: options.host,
+    port: (servers[0]!.address() as AddressInfo).port,
+    get connectionCount() {
+      return connections.size;
+    },
+    clients: () => [...[...connections].map((connection) => connection.describe()), ...refused.list()],
+    outputBytes,
+    isolate(on) {
+      isolated = on;
+      for (const connection of connections) {
+        if (on) connection.silence();
+        else connection.destroy();
+      }
+    },
+    close,
+  };
 }
 
 function memoryForRequests(allocate: ListenerOptions["allocate"]): FrameMemory {

@@ -148,7 +148,7 @@ export class Producer {
     this.#hangUp();
     const broker = this.#engine.broker(node);
     if (broker === undefined) return null;
-    const { host, kafkaPort: port } = broker;
+    const { host, port } = broker.internal ?? { host: broker.host, port: broker.kafkaPort };
     const clientId = `lab ${this.plan.name}`;
     const connection = await ClientConnection.open({ host, port, clientId, connectTimeoutMs: CONNECT_MS }).catch(
       () => null,

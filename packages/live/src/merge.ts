@@ -262,7 +262,8 @@ function splitKey(key: string): { readonly table: string; readonly key: string }
 }
 
 function baseUrlOf(broker: BrokerInfo): string {
-  const host = broker.host.includes(":") ? `[${broker.host}]` : broker.host;
+  const { httpHost = broker.host } = broker;
+  const host = httpHost.includes(":") ? `[${httpHost}]` : httpHost;
   return `http://${host}:${broker.httpPort}`;
 }
 

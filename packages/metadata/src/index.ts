@@ -13,6 +13,7 @@ export { diffImages, sameCluster } from "./diff.ts";
 export * from "./effective-configs.ts";
 export * from "./features.ts";
 export * from "./group-configs.ts";
+export { clientEndpointOf, internalEndpointOf } from "./client-endpoint.ts";
 export * from "./image.ts";
 export * from "./loader.ts";
 export * from "./placement.ts";

@@ -203,7 +203,7 @@ export class SimNode {
       clusterId: "sim",
       roles,
       voters,
-      advertised: { client: at(9000 + nodeId), peer: at(9100 + nodeId), http: null },
+      advertised: { clients: [{ name: "CLIENT", ...at(9000 + nodeId) }], peer: at(9100 + nodeId), http: null },
       rack: null,
       incarnationId: randomUuid(chance.random),
       properties,

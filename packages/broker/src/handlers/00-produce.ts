@@ -155,7 +155,7 @@ function answer(
     reply(failed && from.listener === "client" ? "close" : null);
     return;
   }
-  const respond = () => reply(response(parts, answers));
+  const respond = () => reply(response(parts, answers, from.listenerName));
   if (waiting.length === 0) parts.runtime.afterThisTurn(respond);
   else park(parts, waiting, timeoutMs, respond);
 }
@@ -347,7 +347,7 @@ function leaderOf(parts: BrokerParts, topicId: Uuid, index: number) {
   );
 }
 
-function response(parts: BrokerParts, answers: readonly Answer[]): object {
+function response(parts: BrokerParts, answers: readonly Answer[], listenerName: string | undefined): object {
   const only = answers.length === 1 ? answers[0]! : null;
   if (only !== null && only.data.currentLeader.leaderId < 0)
     return newProduceResponse({
@@ -367,6 +367,6 @@ function response(parts: BrokerParts, answers: readonly Answer[]): object {
   }
   return newProduceResponse({
     responses: [...topics.values()],
-    nodeEndpoints: nodeEndpointsOf(parts.image(), leaders),
+    nodeEndpoints: nodeEndpointsOf(parts.image(), leaders, listenerName),
   });
 }

@@ -84,6 +84,7 @@ class FetchInProgress {
   readonly #tellsLeader: boolean;
   /** The leader's address comes with v16. */
   readonly #tellsEndpoints: boolean;
+  readonly #listenerName: string | undefined;
   readonly #reply: Reply;
   /** By what was asked. In a session only partitions in which something happened have one. */
   readonly #slots = new Map<FetchSpec, Slot>();
@@ -117,6 +118,7 @@ class FetchInProgress {
     this.#cannotReadZstd = isClient && apiVersion < 10;
     this.#tellsLeader = apiVersion < 0 || apiVersion >= 12;
     this.#tellsEndpoints = apiVersion < 0 || apiVersion >= 16;
+    this.#listenerName = asked.from.listenerName;
     this.#reply = reply;
     this.#quotaClient = asked.quotaClient;
     // An answer larger than all the quota's windows together would be throttled for ever.
@@ -213,7 +215,12 @@ class FetchInProgress {
     if (!runtime.settings.readsFromNearest || !this.#knowsReplicas || partition.checkLeaderEpoch(currentLeaderEpoch))
       return null;
     const { rackId } = this.#request;
-    return preferredReadReplica(this.#parts.image(), partition, { rackId, fetchOffset, nowMs: runtime.nowMs });
+    return preferredReadReplica(this.#parts.image(), partition, {
+      rackId,
+      fetchOffset,
+      nowMs: runtime.nowMs,
+      listenerName: this.#listenerName,
+    });
   }
 
   /** Takes what is in memory, and asks the disk for what is not. */
@@ -352,7 +359,7 @@ class FetchInProgress {
         if (slot.partition) this.#gaveReplica(slot.partition, slot.batches, bytes);
       } else if (bytes > 0 && this.#reader !== null) tellFetched(this.#parts, slot, bytes, this.#reader);
     }
-    const nodeEndpoints = this.#tellsEndpoints ? nodeEndpointsOf(this.#parts.image(), leaders) : [];
+    const nodeEndpoints = this.#tellsEndpoints ? nodeEndpointsOf(this.#parts.image(), leaders, this.#listenerName) : [];
     this.#reply(newFetchResponse({ sessionId, responses: [...topics.values()], nodeEndpoints }));
   }
 

@@ -10,7 +10,7 @@
  * - v10+: topic ids; v12+: also asked for by id.
  */
 import { checkTopicName, errorCode, isInternalTopic, ZERO_UUID, type ErrorName } from "@vitrine/core";
-import { endpointOf, type MetadataImage, type TopicImage } from "@vitrine/metadata";
+import { clientEndpointOf, type MetadataImage, type TopicImage } from "@vitrine/metadata";
 import {
   ApiKey,
   newCreateTopicsRequest,
@@ -36,11 +36,13 @@ export const metadata: Handler = (parts, request, from, reply) => {
   if (from.listener === "client" && aliveBrokers(image).length === 0) return reply("close");
   const wantsAll = body.topics === null || (request.apiVersion === 0 && body.topics.length === 0);
   if (wantsAll) {
+    const view = viewOf(image, request.apiVersion, from.listenerName);
     reply(
       describe(
         parts,
         body,
-        [...image.topicsByName.values()].map((topic) => topicOf(image, topic)),
+        view,
+        [...image.topicsByName.values()].map((topic) => topicOf(image, topic, view)),
       ),
     );
     return;
@@ -57,11 +59,13 @@ export const metadata: Handler = (parts, request, from, reply) => {
   const errors = new Map<string, ErrorName>();
   const answer = () => {
     const now = parts.image();
+    const view = viewOf(now, request.apiVersion, from.listenerName);
     reply(
       describe(
         parts,
         body,
-        topics.map((topic) => find(now, topic, errors, request.apiVersion)),
+        view,
+        topics.map((topic) => find(now, topic, errors, view)),
       ),
     );
   };
@@ -128,13 +132,14 @@ function find(
   image: MetadataImage,
   asked: { readonly name: string | null; readonly topicId: string },
   errors: ReadonlyMap<string, ErrorName>,
-  apiVersion: number,
+  view: ListenerView,
 ): MetadataResponseTopic {
+  const { apiVersion } = view;
   const byId = asked.topicId !== ZERO_UUID;
   const topic = byId
     ? image.topicsById.get(asked.topicId as TopicImage["id"])
     : image.topicsByName.get(asked.name ?? "");
-  if (topic) return topicOf(image, topic);
+  if (topic) return topicOf(image, topic, view);
   const name = asked.name ?? "";
   const hasNullNames = byId && (apiVersion < 0 || apiVersion >= 12);
   const error: ErrorName = byId
@@ -150,8 +155,25 @@ function find(
   });
 }
 
-function topicOf(image: MetadataImage, topic: TopicImage): MetadataResponseTopic {
-  const isAlive = (id: number) => image.brokers.get(id)?.fenced === false;
+/** The brokers that clients of one listener can connect to (B110). */
+interface ListenerView {
+  readonly apiVersion: number;
+  readonly brokers: ReturnType<typeof aliveBrokers>;
+  readonly ids: ReadonlySet<number>;
+}
+
+function viewOf(image: MetadataImage, apiVersion: number, listenerName: string | undefined): ListenerView {
+  const brokers = aliveBrokers(image, listenerName);
+  return { apiVersion, brokers, ids: new Set(brokers.map(({ nodeId }) => nodeId)) };
+}
+
+function missingLeaderError(image: MetadataImage, leader: number, apiVersion: number): ErrorName {
+  const lacksListener = image.brokers.get(leader)?.fenced === false;
+  return lacksListener && (apiVersion < 0 || apiVersion >= 6) ? "LISTENER_NOT_FOUND" : "LEADER_NOT_AVAILABLE";
+}
+
+function topicOf(image: MetadataImage, topic: TopicImage, view: ListenerView): MetadataResponseTopic {
+  const isAlive = (id: number) => view.ids.has(id);
   return newMetadataResponseMetadataResponseTopic({
     name: topic.name,
     topicId: topic.id,
@@ -159,7 +181,7 @@ function topicOf(image: MetadataImage, topic: TopicImage): MetadataResponseTopic
     partitions: [...topic.partitions].map(([partitionIndex, partition]) => {
       const hasLeader = partition.leader >= 0 && isAlive(partition.leader);
       return {
-        errorCode: errorCode(hasLeader ? "NONE" : "LEADER_NOT_AVAILABLE"),
+        errorCode: errorCode(hasLeader ? "NONE" : missingLeaderError(image, partition.leader, view.apiVersion)),
         partitionIndex,
         leaderId: hasLeader ? partition.leader : -1,
         leaderEpoch: partition.leaderEpoch,
@@ -171,9 +193,13 @@ function topicOf(image: MetadataImage, topic: TopicImage): MetadataResponseTopic
   });
 }
 
-function describe(parts: BrokerParts, asked: MetadataRequest, topics: MetadataResponseTopic[]): object {
+function describe(
+  parts: BrokerParts,
+  asked: MetadataRequest,
+  { brokers }: ListenerView,
+  topics: MetadataResponseTopic[],
+): object {
   const image = parts.image();
-  const brokers = aliveBrokers(image);
   if (asked.includeTopicAuthorizedOperations)
     for (const topic of topics) if (topic.errorCode === 0) topic.topicAuthorizedOperations = TOPIC_OPERATIONS;
   return newMetadataResponse({
@@ -188,10 +214,11 @@ function describe(parts: BrokerParts, asked: MetadataRequest, topics: MetadataRe
 /** Brokers a client may connect to. */
 export function aliveBrokers(
   image: MetadataImage,
+  listenerName?: string,
 ): { nodeId: number; host: string; port: number; rack: string | null }[] {
   const brokers: { nodeId: number; host: string; port: number; rack: string | null }[] = [];
   for (const broker of image.brokers.values()) {
-    const at = endpointOf(broker, "CLIENT");
+    const at = clientEndpointOf(broker, listenerName);
     if (!broker.fenced && at) brokers.push({ nodeId: broker.id, host: at.host, port: at.port, rack: broker.rack });
   }
   return brokers.toSorted((a, b) => a.nodeId - b.nodeId);

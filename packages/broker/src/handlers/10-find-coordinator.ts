@@ -6,7 +6,7 @@
  * - v4+: several keys in one request.
  */
 import { errorCode, errorInfo, type ErrorName } from "@vitrine/core";
-import { endpointOf } from "@vitrine/metadata";
+import { clientEndpointOf } from "@vitrine/metadata";
 import {
   newFindCoordinatorResponse,
   newFindCoordinatorResponseCoordinator as newCoordinator,
@@ -24,14 +24,14 @@ const CREATION_WAIT_MS = 1_000;
 const GROUP = 0;
 const TRANSACTION = 1;
 
-export const findCoordinator: Handler = (parts, request, _from, reply) => {
+export const findCoordinator: Handler = (parts, request, from, reply) => {
   const body = request.body as FindCoordinatorRequest;
   const isSingle = request.apiVersion >= 0 && request.apiVersion < 4;
   const keys = isSingle ? [body.key] : body.coordinatorKeys;
   const { runtime, purgatory } = parts;
   const kind = kindOf(parts, body.keyType);
   const tryComplete = (_nowMs: number, expired: boolean): boolean => {
-    const coordinators = keys.map((key) => find(parts, kind, key));
+    const coordinators = keys.map((key) => find(parts, kind, key, from.listenerName));
     const isKnown = coordinators.every(({ errorCode: code }) => code === 0);
     if (!isKnown && !expired && kind) return false;
     reply(isSingle ? single(coordinators[0]!) : newFindCoordinatorResponse({ coordinators }));
@@ -48,13 +48,13 @@ function kindOf({ groups, transactions }: BrokerParts, keyType: number): Groups 
   return keyType === TRANSACTION ? transactions : null;
 }
 
-function find(parts: BrokerParts, kind: Groups | Transactions | null, key: string): Coordinator {
+function find(parts: BrokerParts, kind: Groups | Transactions | null, key: string, listenerName?: string): Coordinator {
   if (!kind) return missing(key, "INVALID_REQUEST");
   const image = parts.image();
   const index = kind.partitionOf(key);
   const partition = index === null ? undefined : image.topicsByName.get(kind.topic.name)?.partitions.get(index);
   const broker = partition && image.brokers.get(partition.leader);
-  const at = broker && !broker.fenced ? endpointOf(broker, "CLIENT") : undefined;
+  const at = broker && !broker.fenced ? clientEndpointOf(broker, listenerName) : undefined;
   if (!broker || !at) return missing(key, "COORDINATOR_NOT_AVAILABLE");
   return newCoordinator({ key, nodeId: broker.id, host: at.host, port: at.port });
 }

@@ -1,19 +1,19 @@
 /** DescribeCluster, versions 0 to 2: cluster id, brokers with their client addresses, a broker that forwards to the controller. v1: brokers only, as nobody else answers here (KIP-919). v2: fenced brokers on request. */
 import { errorCode, type ErrorName } from "@vitrine/core";
-import { endpointOf } from "@vitrine/metadata";
+import { clientEndpointOf } from "@vitrine/metadata";
 import { newDescribeClusterResponse, type DescribeClusterRequest } from "@vitrine/protocol/types";
 import type { Handler } from "../request.ts";
 import { CLUSTER_OPERATIONS } from "./authorized-operations.ts";
 import { aliveBrokers, controllerFor } from "./03-metadata.ts";
 
-export const describeCluster: Handler = (parts, request, _from, reply) => {
+export const describeCluster: Handler = (parts, request, from, reply) => {
   const body = request.body as DescribeClusterRequest;
   if (body.endpointType !== BROKERS) {
     reply(otherEndpoints(body.endpointType));
     return;
   }
   const image = parts.image();
-  const alive = aliveBrokers(image);
+  const alive = aliveBrokers(image, from.listenerName);
   const brokers = alive.map((broker) => ({
     brokerId: broker.nodeId,
     host: broker.host,
@@ -23,7 +23,7 @@ export const describeCluster: Handler = (parts, request, _from, reply) => {
   }));
   if (body.includeFencedBrokers)
     for (const broker of image.brokers.values()) {
-      const at = endpointOf(broker, "CLIENT");
+      const at = clientEndpointOf(broker, from.listenerName);
       if (broker.fenced && at)
         brokers.push({ brokerId: broker.id, host: at.host, port: at.port, rack: broker.rack, isFenced: true });
     }

@@ -35,7 +35,7 @@ export async function passToBroker(
 ): Promise<FastifyReply> {
   try {
     return await passOn(request, reply, {
-      hostname: broker.host,
+      hostname: broker.httpHost ?? broker.host,
       port: broker.httpPort,
       path: request.raw.url ?? "/",
       headers: { [HOP]: "1" },

@@ -126,7 +126,7 @@ function brokerRows(context: HttpContext): BrokerSummary[] {
     epoch: broker.epoch,
     host: broker.host,
     kafka: `${broker.host}:${broker.kafkaPort}`,
-    http: broker.httpPort === 0 ? null : `http://${broker.host}:${broker.httpPort}`,
+    http: broker.httpPort === 0 ? null : `http://${broker.httpHost ?? broker.host}:${broker.httpPort}`,
     rack: broker.rack,
     controller: engine.controllerId() === broker.id,
     leaders: at(broker.id).leaders,

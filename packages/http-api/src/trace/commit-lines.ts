@@ -22,12 +22,12 @@ export function followCommits(
 }
 
 async function readLines(
-  { host, httpPort }: BrokerInfo,
+  { host, httpHost = host, httpPort }: BrokerInfo,
   { topic, partition, offset }: { readonly topic: string; readonly partition: number; readonly offset: number },
   tell: (mark: RecordMark) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const name = host.includes(":") ? `[${host}]` : host;
+  const name = httpHost.includes(":") ? `[${httpHost}]` : httpHost;
   const url = `http://${name}:${httpPort}/v1/topics/${topic}/partitions/${partition}/trace?behind=${offset}`;
   const response = await fetch(url, { headers: { [HOP]: "1" }, signal });
   if (!response.ok || response.body === null) return;

@@ -37,6 +37,10 @@ export function defineClusterCommands(program: Command): void {
     .optionsGroup("Network options:")
     .option("--port <p>", PORT, "8080")
     .option("--host <h>", HOST, "127.0.0.1")
+    .option(
+      "--advertised-host <name>",
+      "host that Kafka clients are told to connect to (default: --host; for 0.0.0.0, the host name)",
+    )
     .option("--insecure", INSECURE)
     .option("--allowed-host <name>", ALLOWED_HOST, collect)
     .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
