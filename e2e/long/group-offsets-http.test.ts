@@ -228,7 +228,7 @@ describe("lag, commits and resets", () => {
     expect((await cluster.control("/v1/brokers/2/kill")).ok).toBe(true);
     expect(await at(first, "GET", `/groups/roaming/members/${again.body.member}/records`)).toMatchObject({
       status: 503,
-      body: { side_effects: "none", detail: expect.stringContaining("broker 2 holds this member") },
+      body: { side_effects: "none", detail: expect.stringContaining("broker 2 hosts this member") },
     });
     expect((await cluster.control("/v1/brokers/2/restart")).ok).toBe(true);
   });
@@ -238,7 +238,7 @@ describe("lag, commits and resets", () => {
     expect((await call("POST", "/groups/away/members", { topics: ["elsewhere"], member: "here" })).status).toBe(201);
     const response = await fetch(new URL("/groups/away/members/here/records", cluster.ready.brokers[0]!.http));
     expect(response.status).toBe(404);
-    expect(((await response.json()) as { detail: string }).detail).toContain("held by another process");
+    expect(((await response.json()) as { detail: string }).detail).toContain("hosted by another process");
     expect((await call("DELETE", "/groups/away/members/here")).status).toBe(200);
   });
 });

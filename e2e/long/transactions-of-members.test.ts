@@ -62,7 +62,7 @@ test("who left the group commits nothing in a transaction, whoever has its parti
   const asItWas = { member_id: a.member_id, generation: a.generation, instance_id: "a" };
   expect(await run("left-done", { left: read }, { left: asItWas })).toMatchObject({
     status: 409,
-    body: { side_effects: "none", detail: expect.stringContaining("nothing of it counts") as string },
+    body: { side_effects: "none", detail: expect.stringContaining("nothing was committed") as string },
   });
   expect(await run("left-done", { left: read }, { left: "b" })).toMatchObject({
     status: 200,

@@ -1,4 +1,6 @@
-/** Who acts by a request, for the log of actions, and the engine that tells the controller so. */
+/**
+ * Identifies the caller of a request for the audit log, and wraps the engine to pass that identity to the controller.
+ */
 import { ANONYMOUS, principalText } from "@vitrine/core";
 import type { ActionChange, ActionType, Actor } from "@vitrine/core";
 import type { CallOptions, Engine } from "@vitrine/engine";

@@ -14,10 +14,11 @@ export function asyncApiDocument(version: string, pathPrefix = ""): Record<strin
   return {
     asyncapi: "3.0.0",
     info: {
-      title: "Vitrine live",
+      title: "Vitrine live API",
       version,
       description:
-        "One WebSocket carries record subscriptions (history: every record, credits, cursors) and live views (state: latest wins). A message is one JSON object or an array of them.",
+        "One WebSocket carries record subscriptions (every record, with credits and cursors) and live views " +
+        "(latest state only). A message is one JSON object or an array of objects.",
       license: { name: "Apache-2.0" },
     },
     servers: {
@@ -25,7 +26,7 @@ export function asyncApiDocument(version: string, pathPrefix = ""): Record<strin
         host: "localhost:8080",
         ...(pathPrefix === "" ? {} : { pathname: pathPrefix }),
         protocol: "ws",
-        description: "every broker serves it too, on its HTTP port",
+        description: "also served by every broker on its HTTP port",
       },
     },
     defaultContentType: "application/json",

@@ -9,9 +9,9 @@ export function refuseWhereAttached({ isAttached }: Engine, what: string): void 
     httpProblem({
       status: 501,
       slug: "attached",
-      title: "Not over an attached cluster",
-      detail: `${what}: this gateway is attached to an Apache Kafka`,
-      hint: "clusters of Vitrine have it",
+      title: "Not supported on an attached cluster",
+      detail: `${what}: this gateway is attached to an Apache Kafka cluster`,
+      hint: "this feature requires a Vitrine cluster",
     }),
   );
 }
@@ -26,7 +26,7 @@ export function refuseUnattached(engine: Engine): void {
     kafkaProblem("BROKER_NOT_AVAILABLE", `${reason} (since ${since})`, {
       retriable: true,
       down_since_ms: sinceMs,
-      hint: "it is tried again by itself; GET /clusters says when it is back",
+      hint: "the gateway reconnects automatically; GET /clusters shows the cluster's state",
     }),
   );
 }

@@ -1,4 +1,7 @@
-/** OpenMetrics families of one broker: what went in and out, its disk, the partitions it leads, its part in the quorum. Read when /metrics is asked. */
+/**
+ * A broker's OpenMetrics families: traffic, disk, the partitions it leads and its quorum role. Values are read on each
+ * scrape of /metrics.
+ */
 import type { ContainedErrors } from "@vitrine/core";
 import { Counter, Gauge } from "prom-client";
 import type { PushingClientReport } from "@vitrine/live";
@@ -86,13 +89,13 @@ export function brokerMetrics(registry: Metrics, read: () => BrokerReading, erro
   // Families are asked in the order in which they were made: the first one reads for all.
   new Gauge({
     name: "vitrine_broker_up",
-    help: "1 while the broker answers",
+    help: "1 if the broker's metrics could be read",
     registers: [registry],
     collect() {
-      const now = errors.run("metric", "the numbers of the broker", read);
+      const now = errors.run("metric", "broker metrics", read);
       this.set(now === undefined ? 0 : 1);
       if (now === undefined) return;
-      for (const show of shows) errors.run("metric", "the numbers of the broker", () => show(now));
+      for (const show of shows) errors.run("metric", "broker metrics", () => show(now));
     },
   });
   shows.push(
@@ -111,16 +114,16 @@ function trafficFamilies(registry: Metrics): Show {
   const pairs = (["records_in", "bytes_in", "records_out", "bytes_out"] as const).map((name) => ({
     field: FIELDS[name],
     broker: counter(registry, `vitrine_broker_${name}`, `${TEXTS[name]} all topics`),
-    topic: counter(registry, `vitrine_topic_${name}`, `${TEXTS[name]} a topic, through this broker`, ["topic"]),
+    topic: counter(registry, `vitrine_topic_${name}`, `${TEXTS[name]} a topic on this broker`, ["topic"]),
   }));
-  const replicated = counter(registry, "vitrine_broker_replication_bytes_out", "Bytes that followers fetched");
+  const replicated = counter(registry, "vitrine_broker_replication_bytes_out", "Bytes fetched by followers");
   const decoded = counter(
     registry,
     "vitrine_records_decoded",
-    "Records written anew on their way in, for the compression.type of their topic or a fault of their client",
+    "Records re-encoded on produce, to apply the topic's compression.type or to correct a client's batch",
   );
-  const requests = counter(registry, "vitrine_broker_requests", "Requests of Kafka's protocol", ["api"]);
-  const connections = gauge(registry, "vitrine_broker_connections", "Open connections of Kafka's protocol");
+  const requests = counter(registry, "vitrine_broker_requests", "Kafka protocol requests", ["api"]);
+  const connections = gauge(registry, "vitrine_broker_connections", "Open Kafka protocol connections");
   return (now) => {
     const byTopic = bounded(now.byTopic, named);
     for (const { field, broker, topic } of pairs) {
@@ -137,14 +140,18 @@ function trafficFamilies(registry: Metrics): Show {
 }
 
 function diskFamilies(registry: Metrics): Show {
-  const commits = counter(registry, "vitrine_disk_commits", "Transactions committed");
-  const committed = counter(registry, "vitrine_disk_committed_bytes", "Bytes of batches committed");
-  const seconds = gauge(registry, "vitrine_disk_commit_seconds", "Time of the newest commits", ["quantile"]);
-  const online = gauge(registry, "vitrine_disk_online", "1 while the log directory can be written");
-  const used = gauge(registry, "vitrine_disk_used_bytes", "Bytes of all logs of this broker");
-  const free = gauge(registry, "vitrine_disk_free_bytes", "Bytes free on the disk of the log directory");
-  const waiting = gauge(registry, "vitrine_disk_uncommitted_bytes", "Bytes that wait to be committed");
-  const waitingMax = gauge(registry, "vitrine_disk_uncommitted_bytes_max", "Bytes at which producers are not read");
+  const commits = counter(registry, "vitrine_disk_commits", "Storage transactions committed");
+  const committed = counter(registry, "vitrine_disk_committed_bytes", "Batch bytes committed to disk");
+  const seconds = gauge(registry, "vitrine_disk_commit_seconds", "Duration of recent disk commits", ["quantile"]);
+  const online = gauge(registry, "vitrine_disk_online", "1 if the log directory is writable");
+  const used = gauge(registry, "vitrine_disk_used_bytes", "Total size of this broker's logs in bytes");
+  const free = gauge(registry, "vitrine_disk_free_bytes", "Free bytes on the log directory's disk");
+  const waiting = gauge(registry, "vitrine_disk_uncommitted_bytes", "Bytes waiting to be committed to disk");
+  const waitingMax = gauge(
+    registry,
+    "vitrine_disk_uncommitted_bytes_max",
+    "Uncommitted bytes at which the broker stops reading from producers",
+  );
   return ({ disk }) => {
     set(commits, disk.commits);
     set(committed, disk.committedBytes);
@@ -163,7 +170,7 @@ function writeStageFamily(registry: Metrics): Show {
   let last: BrokerReading["writeStages"] = new Map();
   readHistogram(registry, {
     name: "vitrine_write_stage_seconds",
-    help: "Where the time of writes goes: of one write at a time, by stage",
+    help: "Write latency by stage, sampled one write at a time",
     label: "stage",
     read: () => last,
   });
@@ -174,11 +181,19 @@ function writeStageFamily(registry: Metrics): Show {
 
 function partitionFamilies(registry: Metrics): Show {
   const leaders = gauge(registry, "vitrine_broker_leaders", "Partitions that this broker leads");
-  const urp = gauge(registry, "vitrine_broker_under_replicated", "Led partitions with replicas out of sync");
-  const belowMin = gauge(registry, "vitrine_broker_below_min_isr", "Led partitions that refuse acks=all");
-  const isrSizes = gauge(registry, "vitrine_broker_isr_size", "Led partitions by number of in-sync replicas", ["size"]);
-  const lagMax = gauge(registry, "vitrine_replication_lag_records_max", "Most records that a follower is behind");
-  const lagHelp = "Most records that each follower is behind";
+  const urp = gauge(registry, "vitrine_broker_under_replicated", "Under-replicated partitions led by this broker");
+  const belowMin = gauge(
+    registry,
+    "vitrine_broker_below_min_isr",
+    "Partitions led by this broker that are below min.insync.replicas and reject acks=all",
+  );
+  const isrSizes = gauge(registry, "vitrine_broker_isr_size", "Partitions led by this broker, by ISR size", ["size"]);
+  const lagMax = gauge(
+    registry,
+    "vitrine_replication_lag_records_max",
+    "Maximum replication lag of any follower, in records",
+  );
+  const lagHelp = "Maximum replication lag per follower, in records";
   const lag = gauge(registry, "vitrine_replication_lag_records", lagHelp, ["follower"]);
   return ({ led }) => {
     leaders.set(led.length);
@@ -200,7 +215,8 @@ function partitionFamilies(registry: Metrics): Show {
 /** Metrics of clients keep their names as a label: what a client sends must not meet the broker's own families. */
 function clientFamilies(registry: Metrics): Show {
   const labels = ["client_id", "client_instance_id", "metric", "attributes"];
-  const help = "Metrics that clients pushed (KIP-714): gauges as last told, sums since their first report here";
+  const help =
+    "Metrics pushed by clients (KIP-714): latest gauge values, and sums since the first report to this broker";
   const values = gauge(registry, "vitrine_client_metric", help, labels);
   return ({ pushing = [] }) => {
     values.reset();
@@ -214,14 +230,22 @@ function clientFamilies(registry: Metrics): Show {
 }
 
 function cleanerFamilies(registry: Metrics): Show {
-  const compactions = counter(registry, "vitrine_cleaner_compactions", "Compactions of a partition");
-  const dirty = gauge(registry, "vitrine_cleaner_max_dirty_percent", "Dirty share of the log that has the largest");
-  const recopy = gauge(registry, "vitrine_cleaner_recopy_percent", "Bytes that stayed of those last compacted");
-  const buffer = gauge(registry, "vitrine_cleaner_max_buffer_utilization_percent", "How full the map of keys was");
-  const seconds = gauge(registry, "vitrine_cleaner_max_clean_time_seconds", "How long the last compaction took");
-  const help = "Partitions that cannot be compacted, because a batch is damaged";
+  const compactions = counter(registry, "vitrine_cleaner_compactions", "Partition compactions");
+  const dirty = gauge(registry, "vitrine_cleaner_max_dirty_percent", "Highest dirty percentage of any log");
+  const recopy = gauge(
+    registry,
+    "vitrine_cleaner_recopy_percent",
+    "Percentage of bytes retained by the last compaction",
+  );
+  const buffer = gauge(
+    registry,
+    "vitrine_cleaner_max_buffer_utilization_percent",
+    "Utilization of the cleaner's key map, in percent",
+  );
+  const seconds = gauge(registry, "vitrine_cleaner_max_clean_time_seconds", "Duration of the last compaction");
+  const help = "Partitions that cannot be compacted because a batch is corrupt";
   const uncleanable = gauge(registry, "vitrine_cleaner_uncleanable_partitions", help);
-  const age = gauge(registry, "vitrine_cleaner_since_last_run_seconds", "Since the cleaner last looked at its logs");
+  const age = gauge(registry, "vitrine_cleaner_since_last_run_seconds", "Time since the cleaner last checked its logs");
   return ({ cleaner }) => {
     set(compactions, cleaner.compactions);
     dirty.set(cleaner.maxDirtyPercent);
@@ -234,11 +258,13 @@ function cleanerFamilies(registry: Metrics): Show {
 }
 
 function quorumFamilies(registry: Metrics): Show {
-  const role = gauge(registry, "vitrine_quorum_role", "1 for the role in the metadata quorum", ["role"]);
+  const role = gauge(registry, "vitrine_quorum_role", "1 for this node's current role in the metadata quorum", [
+    "role",
+  ]);
   const epoch = gauge(registry, "vitrine_quorum_epoch", "Epoch of the metadata quorum");
-  const leader = gauge(registry, "vitrine_quorum_leader", "Id of the active controller; -1: none is known");
-  const logEnd = gauge(registry, "vitrine_quorum_log_end_offset", "End of the metadata log here");
-  const committed = gauge(registry, "vitrine_quorum_high_watermark", "Offset below which metadata is committed");
+  const leader = gauge(registry, "vitrine_quorum_leader", "Id of the active controller, or -1 if unknown");
+  const logEnd = gauge(registry, "vitrine_quorum_log_end_offset", "End offset of this node's metadata log");
+  const committed = gauge(registry, "vitrine_quorum_high_watermark", "High watermark of the metadata log");
   return ({ quorum }) => {
     for (const name of QUORUM_ROLES) role.set({ role: name }, quorum?.role === name ? 1 : 0);
     epoch.set(quorum?.epoch ?? -1);

@@ -44,6 +44,6 @@ function startingProblem(engine: Engine) {
   return kafkaProblem("BROKER_NOT_AVAILABLE", `${who} is starting and has not caught up with the cluster metadata`, {
     retriable: true,
     quorum,
-    hint: quorum ? "retry in a moment" : "it needs a majority of the controllers; start them and retry",
+    hint: quorum ? "retry in a moment" : "a majority of the controllers is required; start them and retry",
   });
 }

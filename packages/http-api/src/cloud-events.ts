@@ -1,8 +1,9 @@
 /**
- * CloudEvents 1.0.2 between HTTP and Kafka. Binary mode: attributes are headers, `ce-id` here and `ce_id` there, percent-encoded here and UTF-8
- * there, and the data's type is `content-type` in both. Structured mode: one JSON text, told by its content type. Kafka has no batches of them, so
- * each event of one becomes a record.
- * https://github.com/cloudevents/spec: http-protocol-binding 3.1 and 3.3, kafka-protocol-binding 3.2 and 3.3.
+ * Maps CloudEvents 1.0.2 between HTTP and Kafka. In binary mode, attributes are headers: percent-encoded `ce-id` in
+ * HTTP and UTF-8 `ce_id` in Kafka, with the data's type in `content-type` in both. In structured mode, the event is one
+ * JSON document, identified by its content type. The Kafka binding has no batch mode, so each event of a batch becomes
+ * one record. See https://github.com/cloudevents/spec: http-protocol-binding 3.1 and 3.3, kafka-protocol-binding 3.2
+ * and 3.3.
  */
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
@@ -44,8 +45,8 @@ function decodeAttribute(name: string, value: string): string {
         httpProblem({
           status: 400,
           slug: "invalid-attribute",
-          title: "Not an attribute of an event",
-          detail: `${encoded.slice(0, 100)} in ${name} is not UTF-8, percent-encoded`,
+          title: "Invalid CloudEvents attribute",
+          detail: `${encoded.slice(0, 100)} in ${name} is not percent-encoded UTF-8`,
         }),
       );
     }
@@ -87,14 +88,14 @@ export function eventsOfBatch(body: Uint8Array): { readonly events: readonly Uin
     const isList = body[text.start] === 0x5b;
     if (isList)
       walkArray(body, text.start, text.end, ({ start, end }) => {
-        if (body[start] !== 0x7b) refuse(noEvent(`/${events.length} is no event: it must be an object`));
+        if (body[start] !== 0x7b) refuse(noEvent(`/${events.length} is not a valid event: it must be an object`));
         events.push(body.subarray(start, end));
       });
-    else refuse(noEvent(`${EVENT_BATCH} is an array of events`));
+    else refuse(noEvent(`${EVENT_BATCH} must be an array of events`));
   });
   return { events, type: EVENT };
 }
 
 function noEvent(detail: string) {
-  return httpProblem({ status: 422, slug: "invalid-batch", title: "Not a batch of events", detail });
+  return httpProblem({ status: 422, slug: "invalid-batch", title: "Invalid CloudEvents batch", detail });
 }

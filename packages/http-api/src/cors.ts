@@ -1,6 +1,7 @@
 /**
- * What lets pages of allowed origins read the answers (Fetch standard, "CORS protocol"). Who may call is the guard's to say. No answer allows
- * credentials, and only therefore may `*` stand for all headers: cookies are the console's alone, a token goes in `Authorization`.
+ * CORS headers that let pages from allowed origins read responses (Fetch standard, "CORS protocol"). The guard decides
+ * which origins may call. No response allows credentials, which is why `*` can cover all headers: only the console uses
+ * cookies, and other clients send a token in `Authorization`.
  */
 import type { IncomingHttpHeaders } from "node:http";
 import type { AccessRules } from "./guard.ts";

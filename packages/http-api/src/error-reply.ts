@@ -1,4 +1,7 @@
-/** Every error leaves as a problem document: refusals, Fastify's own errors, unknown paths (404) and methods (405 with Allow). */
+/**
+ * Sends every error as a problem document: rejected requests, Fastify's own errors, unknown paths (404) and unsupported
+ * methods (405 with Allow).
+ */
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import type { ContainedErrors } from "@vitrine/core";
@@ -47,7 +50,7 @@ export function setErrorReplies(app: FastifyInstance, routes: RouteTable, errors
     const problem = toProblem(error);
     if (problem.status >= 500 && foreseenProblem(error) === null) {
       const route = `${request.method} ${request.routeOptions.url ?? "an unknown path"}`;
-      errors.take("answer", `the answer to ${route}`, error, { request: request.id });
+      errors.take("answer", `the response to ${route}`, error, { request: request.id });
     }
     if (reply.sent) return;
     if (problem.retriable && isEventSource(request)) void sendEnd(reply, problem);
@@ -90,7 +93,7 @@ export function breakFailedStreams(app: FastifyInstance, errors: ContainedErrors
   });
 }
 
-/** Knows the registered paths, so that a wrong method gets 405 with Allow and a wrong word gets a hint. */
+/** Tracks the registered paths, so that a wrong method gets 405 with Allow and a misspelled path gets a hint. */
 export class RouteTable {
   readonly #routes: { readonly segments: readonly string[]; readonly method: string }[] = [];
   readonly #words = new Set<string>();
@@ -121,8 +124,8 @@ export class RouteTable {
   #methodHint(path: string, method: string, allow: readonly string[]): string | null {
     if (method === "PUT" && allow.includes("POST")) return "curl -T sends a PUT: add -X POST";
     if (method === "POST" && this.methodsOf(`${path}/records`).includes("POST"))
-      return `records are written to ${path}/records or ${path}/values`;
-    if (method === "POST" && this.methodsOf(`${path}/NAME`).includes("PUT")) return `PUT ${path}/NAME makes a new one`;
+      return `produce records to ${path}/records or ${path}/values`;
+    if (method === "POST" && this.methodsOf(`${path}/NAME`).includes("PUT")) return `PUT ${path}/NAME creates one`;
     return null;
   }
 
@@ -131,21 +134,21 @@ export class RouteTable {
     const allow = this.methodsOf(path);
     if (allow.length > 0) {
       const list = allow.join(", ");
-      const detail = `${path} does not take ${request.method}; it takes ${list}`;
+      const detail = `${path} does not support ${request.method}; use ${list}`;
       const hint = this.#methodHint(path, request.method, allow);
       const problem = { status: 405, slug: "method-not-allowed", title: "Method not allowed", detail };
       return [httpProblem(hint === null ? problem : { ...problem, hint }), { allow: list }];
     }
     const word = path.split("/").find((part) => part !== "" && part !== "v1") ?? "";
     const near = closest(word, this.#words);
-    const first = near === undefined || near === word ? "GET / lists what there is" : `did you mean /${near}?`;
+    const first = near === undefined || near === word ? "GET / lists the endpoints" : `did you mean /${near}?`;
     const patterns = this.#routes.map(({ segments }) => segments);
     return [
       httpProblem({
         status: 404,
         slug: "unknown-path",
         title: "Unknown path",
-        detail: `nothing is served at ${JSON.stringify(path.slice(0, 200))}`,
+        detail: `no endpoint exists at ${JSON.stringify(path.slice(0, 200))}`,
         hint: pathHint(path, patterns) ?? first,
       }),
       {},

@@ -1,4 +1,4 @@
-/** Entity tags in conditional requests (RFC 9110, 8.8.3 and 13): the one place where they are read and compared. */
+/** Parses and compares entity tags for all conditional requests (RFC 9110, 8.8.3 and 13). */
 import type { FastifyReply, FastifyRequest } from "fastify";
 
 const TAGS = /(?:W\/)?"[^"]*"/g;

@@ -1,4 +1,7 @@
-/** What kafka-client fails with, in HTTP's words: a status, names of fields, and what to do in paths that can be typed. */
+/**
+ * Maps kafka-client failures to HTTP problems, with a status, JSON field names, and hints that name the endpoint to
+ * use.
+ */
 import { httpProblem, kafkaProblem, offsetOutOfRange, type Problem, type ProblemExtra } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
 import type { Failure, FailureReason } from "@vitrine/kafka-client";
@@ -13,18 +16,20 @@ export function problemOf(failure: Failure): Problem {
 
 /** Only clusters that are attached to have users. */
 const MORE_RIGHTS =
-  "everybody here acts as the user of --command-config: an administrator of the cluster gives it more rights with kafka-acls.sh --add";
+  "all requests run as the user in --command-config; a cluster administrator can grant it access with " +
+  "kafka-acls.sh --add";
 
 /** What to do about errors that mean one thing, whoever asked. */
 const HINTS: Partial<Record<ErrorName, string>> = {
   NON_EMPTY_GROUP:
-    "stop its members first (GET /groups/{group} lists them), or leave with DELETE /groups/{group}/members/{member}",
-  GROUP_ID_NOT_FOUND: "GET /groups lists those there are",
+    "stop the group's members first (GET /groups/{group} lists them), or leave with " +
+    "DELETE /groups/{group}/members/{member}",
+  GROUP_ID_NOT_FOUND: "GET /groups lists the existing groups",
   UNKNOWN_MEMBER_ID:
-    "the group has live members, which commit by themselves: stop them first, or commit as one of them",
-  GROUP_SUBSCRIBED_TO_TOPIC: "a member still subscribes to the topic: stop it first",
-  UNSTABLE_OFFSET_COMMIT: "ask again when it has ended: GET /transactions?open=1 names it",
-  TRANSACTIONAL_ID_NOT_FOUND: "GET /transactions lists those there are",
+    "the group has active members, which commit their own offsets: stop them first, or commit as one of them",
+  GROUP_SUBSCRIBED_TO_TOPIC: "a member is still subscribed to the topic: stop it first",
+  UNSTABLE_OFFSET_COMMIT: "retry after the transaction ends; GET /transactions?open=1 lists it",
+  TRANSACTIONAL_ID_NOT_FOUND: "GET /transactions lists the existing transactional ids",
   TOPIC_AUTHORIZATION_FAILED: MORE_RIGHTS,
   GROUP_AUTHORIZATION_FAILED: MORE_RIGHTS,
   CLUSTER_AUTHORIZATION_FAILED: MORE_RIGHTS,
@@ -46,10 +51,11 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
       return offsetOutOfRange({ topic, partition, offset, logStart, end });
     }
     case "no-key":
-      return say('compaction keeps the newest record of each key: give "key" in the envelope, or ?key=');
+      return say('compaction retains the latest record per key: set "key" in the envelope, or use ?key=');
     case "batch-too-large":
       return say(
-        "send many records as application/x-ndjson, which is cut into batches by the server; for one large record raise max.message.bytes",
+        "send many records as application/x-ndjson, which the server splits into batches; for one large record, " +
+          "raise max.message.bytes",
       );
     case "disk-full":
       return kafkaProblem(error, message, { ...extra, status: 507 });
@@ -58,38 +64,44 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
       const others = isr.filter((id) => id !== leader);
       if (others.length === 0)
         return say(
-          `no other replica is in sync: restore the files of broker ${leader} from a copy, or read on behind the batch`,
+          `no other replica is in sync: restore the files of broker ${leader} from a backup, or resume reading after ` +
+            "the batch",
           { status: 500 },
         );
       return say(
-        `in sync are also ${others.join(", ")}: stop broker ${leader}, so that another one leads, and read again`,
+        `other in-sync replicas: ${others.join(", ")}; stop broker ${leader} so that one of them becomes the ` +
+          "leader, then retry",
         { status: 503 },
       );
     }
     case "unreadable-batch":
-      return say("read on behind the batch", { status: 500 });
+      return say("resume reading after the batch", { status: 500 });
     case "identity-reused":
       return httpProblem({
         status: 422,
         slug: "idempotency-key-reused",
-        title: "The key names another request",
-        detail: `${topic}-${partition} has taken another body under Idempotency-Key ${reason.name}; nothing was written`,
-        hint: "a key belongs to one request: make a new one for each",
+        title: "Idempotency key reused",
+        detail:
+          `${topic}-${partition} already accepted a different body with Idempotency-Key ${reason.name}; ` +
+          "nothing was written",
+        hint: "use a new key for each distinct request",
       });
     case "newer-run":
       return say(
-        "another run of the program has taken over; to take over again raise Producer-Epoch and begin with Producer-Seq 0",
+        "a newer instance of this producer has taken over; to take over again, raise Producer-Epoch and restart " +
+          "at Producer-Seq 0",
         { status: 409 },
       );
     case "records-missing":
-      return say("send what is missing first", { status: 409 });
+      return say("send the missing records first", { status: 409 });
     case "member-not-committed":
       return say(
-        "GET .../records shows the assignment it has now; what was not committed is delivered again to whoever has it",
+        "GET .../records shows the member's current assignment; uncommitted records are redelivered to the " +
+          "partition's owner",
       );
     case "member-gone":
       return say(
-        `join again: curl -d '{"topics":["..."],"member":${JSON.stringify(member)}}' .../groups/${encodeURIComponent(group)}/members ; reading goes on at the committed offsets`,
+        `join again: curl -d '{"topics":["..."],"member":${JSON.stringify(member)}}' .../groups/${encodeURIComponent(group)}/members ; consumption resumes at the committed offsets`,
         { status: 404 },
       );
     case "unknown-producer":
@@ -98,10 +110,12 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
         slug: "unknown-producer",
         title: "Unknown producer",
         detail: message,
-        hint: "GET .../producers lists those it does",
+        hint: "GET .../producers lists the partition's known producers",
       });
     case "coordinated-transaction":
-      return say(`POST /transactions/${encodeURIComponent(failure.transactionalId ?? "")}/abort ends all of it`);
+      return say(
+        `POST /transactions/${encodeURIComponent(failure.transactionalId ?? "")}/abort aborts the whole transaction`,
+      );
   }
 }
 

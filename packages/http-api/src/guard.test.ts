@@ -110,12 +110,12 @@ function guard() {
 test("a proxy that does not pass the Host header on is named", () => {
   const headers = { host: "127.0.0.1:8080", origin: "https://vitrine.lan", "sec-fetch-site": "same-origin" };
   expect(checkHostAndOrigin(rules, { method: "POST", headers, upgrade: false })?.detail).toContain(
-    "pass the Host header on",
+    "forward the browser's Host header",
   );
 });
 
 test.each([
-  ["http://localhost:3000", "--allow-origin http://localhost:3000, of a single broker the setting"],
+  ["http://localhost:3000", "--allow-origin http://localhost:3000 (for a standalone broker, set"],
   ["null", "serve it over HTTP"],
 ])("a page of %s is told what to do", (origin, hint) => {
   const headers = { host: "127.0.0.1:8080", origin };

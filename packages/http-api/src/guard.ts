@@ -1,6 +1,7 @@
 /**
- * The door: which Host, Origin and Sec-Fetch-Site may come in, who may control processes, and the headers that keep
- * browsers honest. `checkHostAndOrigin` is pure and serves requests and WebSocket upgrades alike; curl sends none of the headers and passes.
+ * Access control: the Host, Origin and Sec-Fetch-Site checks, authorization for process control, and browser security
+ * headers. `checkHostAndOrigin` is pure and applies to both requests and WebSocket upgrades. curl sends no browser
+ * headers and passes.
  */
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
@@ -51,7 +52,8 @@ export function checkHostAndOrigin(rules: AccessRules, request: AccessRequest): 
       421,
       "wrong-host",
       "Unknown host",
-      `this server does not answer for the host ${quote(host)}; call it as localhost, or allow the name at its start: --allowed-host NAME, of a single broker the setting vitrine.http.allowed.hosts`,
+      `the host ${quote(host)} is not allowed; use localhost, or start the server with --allowed-host NAME (for ` +
+        "a standalone broker, set vitrine.http.allowed.hosts)",
     );
   const site = headers["sec-fetch-site"];
   const origin = headers.origin?.toLowerCase();
@@ -63,12 +65,12 @@ export function checkHostAndOrigin(rules: AccessRules, request: AccessRequest): 
     return refusal(
       403,
       "foreign-origin",
-      "Foreign origin",
-      `pages of ${quote(origin)} may not call this server; ${wayIn(rules, origin, host)}`,
+      "Origin not allowed",
+      `pages from ${quote(origin)} may not call this server; ${wayIn(rules, origin, host)}`,
     );
   }
   if (request.upgrade && site !== undefined)
-    return refusal(403, "foreign-origin", "Foreign origin", "a browser must send Origin with a WebSocket upgrade");
+    return refusal(403, "foreign-origin", "Origin not allowed", "a browser must send Origin with a WebSocket upgrade");
   if (foreign) {
     const navigates =
       (request.method === "GET" || request.method === "HEAD") && headers["sec-fetch-mode"] === "navigate";
@@ -77,8 +79,8 @@ export function checkHostAndOrigin(rules: AccessRules, request: AccessRequest): 
       return refusal(
         403,
         "foreign-origin",
-        "Foreign origin",
-        "a page of another site may link to this server, not call it",
+        "Origin not allowed",
+        "pages from other sites may link to this server but not call it",
       );
   }
   return null;
@@ -88,10 +90,11 @@ export function checkHostAndOrigin(rules: AccessRules, request: AccessRequest): 
 function wayIn(rules: AccessRules, origin: string, host: string): string {
   const page = hostName(origin.replace(/^https?:\/\//, ""));
   if (rules.hosts.has(page) && !LOOPBACK.has(page) && page !== hostName(host))
-    return `the request came with the host ${quote(host)}: a proxy in front of it must pass the Host header on as the browser sent it`;
+    return `the request has the host ${quote(host)}: a reverse proxy must forward the browser's Host header unchanged`;
   const name = readOrigin(origin);
-  if (name === null) return "a page opened as a file, or in a sandbox, has no origin to allow: serve it over HTTP";
-  return `allow them at its start: --allow-origin ${name}, of a single broker the setting vitrine.http.allowed.origins`;
+  if (name === null)
+    return "a page opened from a file or in a sandbox has no origin that can be allowed: serve it over HTTP";
+  return `start the server with --allow-origin ${name} (for a standalone broker, set vitrine.http.allowed.origins)`;
 }
 
 function refusal(status: number, slug: string, title: string, detail: string): Problem {
@@ -173,9 +176,10 @@ export function createGuard(options: GuardOptions, pathPrefix = ""): Guard {
       return httpProblem({
         status: 401,
         slug: "token-needed",
-        title: "Start-up token needed",
+        title: "Start-up token required",
         detail:
-          "process control needs the token that was printed at the start: -H 'Authorization: Bearer TOKEN'; a browser gets a session from a ticket, and sessions end with the gateway's process",
+          "process control requires the token printed at start-up: -H 'Authorization: Bearer TOKEN'; a browser " +
+          "exchanges a ticket for a session, which lasts until the gateway process exits",
         hint: "for a new ticket: curl -X POST -H 'Authorization: Bearer TOKEN' .../v1/tickets, then open /?ticket=TICKET within 30 s",
       });
     },

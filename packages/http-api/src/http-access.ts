@@ -1,3 +1,3 @@
-/** The door by itself, for services that have a port of their own and none of these routes. */
+/** Exports the Host and Origin check alone, for services that have their own port and do not use these routes. */
 export { corsHeaders, preflightHeaders } from "./cors.ts";
 export { checkHostAndOrigin, accessRules, SECURITY_HEADERS } from "./guard.ts";

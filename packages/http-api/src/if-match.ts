@@ -1,6 +1,7 @@
 /**
- * Conditional changes (RFC 9110, If-Match): a change is made only while the thing is as its caller last saw it. Kafka has no conditional commit or
- * alteration, so the tag is compared immediately before the change; two changes within the same moment can still both pass.
+ * Conditional changes (RFC 9110, If-Match): a change applies only if the resource is unchanged since the caller read
+ * it. Kafka has no conditional commit or config change, so the tag is compared immediately before the change, and two
+ * simultaneous changes can still both succeed.
  */
 import { createHash } from "node:crypto";
 import { httpProblem } from "@vitrine/api";
@@ -13,8 +14,7 @@ import { matchesTag } from "./etag.ts";
 export const IfMatchHeaders = Type.Object({
   "if-match": Type.Optional(
     Type.String({
-      description:
-        "ETag of the state that the change is meant for, several with commas, or * for any; 412 when it is another",
+      description: "expected ETag, a comma-separated list of ETags, or * for any; 412 if none matches",
     }),
   ),
 });
@@ -31,15 +31,15 @@ export function checkIfMatch(request: FastifyRequest, current: string | null, wh
   if (matchesTag(wanted, current, "strong")) return;
   const detail =
     current === null
-      ? `${what} do not exist, and If-Match asks for ${wanted}`
-      : `${what} are no longer those of ${wanted}: somebody changed them since`;
+      ? `${what} do not exist, but If-Match requires ${wanted}`
+      : `${what} have changed and no longer match ${wanted}`;
   refuse(
     httpProblem({
       status: 412,
       slug: "precondition-failed",
-      title: "Changed meanwhile",
+      title: "Precondition failed",
       detail,
-      hint: "read them again, decide anew, and send the new ETag",
+      hint: "read the current state, then retry with the new ETag",
       extra: { etag: current },
     }),
   );

@@ -1,6 +1,7 @@
 /**
- * The SSE twin of the socket's views: `GET /live?view=cluster&view=topic:orders&hz=4` and `GET /cluster/events`, both also under `/v1`.
- * Bodies are the WebSocket's messages without `t` and `id`. Asked for JSON, `/live` gives one snap and `/cluster/events` a list.
+ * Live views over SSE: `GET /live?view=cluster&view=topic:orders&hz=4` and `GET /cluster/events`, both also under
+ * `/v1`. Event bodies are the WebSocket frames without `t` and `id`. With a JSON Accept header, `/live` returns one
+ * snapshot and `/cluster/events` a list.
  */
 import { describeEvent, httpProblem, parseView, type ViewSpec } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
@@ -36,20 +37,21 @@ const LiveQuery = Type.Object({
   view: Type.Optional(
     Type.Array(Type.String(), {
       description:
-        "clusters, cluster, metrics, events, topics, topic:NAME, topic:*, partition:NAME/N, quorum, groups, group:ID, clients, client-metrics:ID, transactions; several are possible",
+        "clusters, cluster, metrics, events, topics, topic:NAME, topic:*, partition:NAME/N, quorum, groups, " +
+        "group:ID, clients, client-metrics:ID, transactions; may be repeated",
     }),
   ),
-  hz: Type.Optional(Type.Number({ description: "frames a second wished for" })),
-  from: Type.Optional(Type.String({ description: "event cursor to resume from; Last-Event-ID wins" })),
-  accept: Type.Optional(Type.String({ description: "as the header, for EventSource and address bars" })),
-  at: Type.Optional(
-    Type.String({ description: "JSON: as it was then; a time, an age or a position in the metadata log" }),
+  hz: Type.Optional(Type.Number({ description: "requested frames per second" })),
+  from: Type.Optional(Type.String({ description: "event cursor to resume from; Last-Event-ID takes precedence" })),
+  accept: Type.Optional(
+    Type.String({ description: "overrides the Accept header, for EventSource and browser address bars" }),
   ),
+  at: Type.Optional(Type.String({ description: "JSON only: the state at a past time, age or metadata log offset" })),
 });
 const EventsQuery = Type.Object({
   from: Type.Optional(Type.String({ description: "event cursor, earliest, or -N for the last N" })),
   limit: Type.Optional(Type.Integer({ minimum: 1, maximum: 10_000 })),
-  follow: Type.Optional(Type.Boolean({ description: "NDJSON: stay and send what happens" })),
+  follow: Type.Optional(Type.Boolean({ description: "NDJSON: keep the connection open and stream new events" })),
   accept: Type.Optional(Type.String()),
 });
 
@@ -104,9 +106,11 @@ export function registerLiveRoutes(
           hide,
           tags: ["cluster"],
           operationId: "clusterEvents",
-          summary: "Events of the cluster, as SSE, NDJSON or a list",
+          summary: "Cluster events, as SSE, NDJSON or a list",
           description:
-            'As text/event-stream it is the view `events`: a snap first, whose id is the cursor to resume from (with Last-Event-ID or from: what happened since, then the snap), then every event at once. As NDJSON with follow=1 the same without the snap: lines are events, or {"gap": ...} where events were lost.',
+            "As text/event-stream, this is the `events` view: first a snap, whose id is the cursor to resume from, then " +
+            "each event as it happens. With Last-Event-ID or from, missed events precede the snap. NDJSON with follow=1 " +
+            'omits the snap: each line is an event, or {"gap": ...} if events were lost.',
           querystring: EventsQuery,
           response: replies({ 200: EventsReply }, [406, 422, 503]),
         },
@@ -135,9 +139,10 @@ interface Parts {
 function live(request: FastifyRequest, reply: FastifyReply, parts: Parts): FastifyReply | Promise<FastifyReply> {
   const query = new Query(request, ["view", "hz", "from", "accept", "at"]);
   const names = query.all("view");
-  if (names.length === 0) refuse(parameterProblem([{ pointer: "?view", detail: "is missing", hint: "?view=cluster" }]));
+  if (names.length === 0)
+    refuse(parameterProblem([{ pointer: "?view", detail: "is required", hint: "?view=cluster" }]));
   if (names.length > VIEWS_MAX)
-    refuse(parameterProblem([{ pointer: "?view", detail: `may be given ${VIEWS_MAX} times` }]));
+    refuse(parameterProblem([{ pointer: "?view", detail: `may be specified at most ${VIEWS_MAX} times` }]));
   const views = names.map((name) => parseView(name) ?? refuse(unknownView(name)));
   const hz = query.number("hz", 0.1, 60);
   const type = negotiate(request.headers.accept, query.one("accept"), [JSON_TYPE, SSE]);
@@ -149,7 +154,7 @@ function live(request: FastifyRequest, reply: FastifyReply, parts: Parts): Fasti
   if (at !== undefined)
     refuse(
       parameterProblem([
-        { pointer: "?at", detail: "is for one snapshot: the past does not move", hint: "add accept=application/json" },
+        { pointer: "?at", detail: "applies only to snapshots, not to streams", hint: "add accept=application/json" },
       ]),
     );
   const from = cursorOf(request, query, parts.source);
@@ -266,7 +271,7 @@ function eventLine(entry: RingEntry): string {
 function openStream(request: FastifyRequest, reply: FastifyReply, parts: Parts, type: string = SSE): StreamReply {
   const { streams, context } = parts;
   if (streams.open >= streams.max) {
-    const detail = `this process serves ${streams.max} live streams, the most it takes; try again later or use the WebSocket`;
+    const detail = `this process has reached its limit of ${streams.max} live streams; retry later or use the WebSocket`;
     refuse(httpProblem({ status: 503, slug: "too-many-streams", title: "Too many streams", detail, retriable: true }));
   }
   const stream = new StreamReply(request, reply, type);
@@ -319,8 +324,8 @@ class Query {
       parameterProblem(
         unknown.map((name) => ({
           pointer: `?${name}`,
-          detail: "is not a parameter of this path",
-          hint: `this path takes ${names.join(", ")}`,
+          detail: "is not a known parameter",
+          hint: `this endpoint accepts ${names.join(", ")}`,
         })),
       ),
     );
@@ -334,7 +339,7 @@ class Query {
 
   one(name: string): string | undefined {
     const values = this.all(name);
-    if (values.length > 1) refuse(parameterProblem([{ pointer: `?${name}`, detail: "is given more than once" }]));
+    if (values.length > 1) refuse(parameterProblem([{ pointer: `?${name}`, detail: "is specified more than once" }]));
     return values[0];
   }
 

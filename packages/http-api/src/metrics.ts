@@ -1,4 +1,4 @@
-/** Numbers of the HTTP face for /metrics (OpenMetrics): requests by route and status, durations, bytes in flight. */
+/** HTTP API metrics for /metrics (OpenMetrics): requests by route and status, durations and bytes in flight. */
 import type { FastifyInstance } from "fastify";
 import { Counter, Gauge, Histogram } from "prom-client";
 import { isCatchingUp } from "./catching-up.ts";
@@ -14,13 +14,13 @@ export function instrument(app: FastifyInstance, context: HttpContext): void {
   const { registry } = context;
   const requests = new Counter({
     name: "vitrine_http_requests",
-    help: "HTTP requests answered",
+    help: "Completed HTTP requests",
     labelNames: ["method", "route", "status"],
     registers: [registry],
   });
   const durations = new Histogram({
     name: "vitrine_http_request_duration_seconds",
-    help: "Time to the end of the answer, without tails and streams",
+    help: "HTTP request duration, excluding tails and streams",
     labelNames: ["method", "route"],
     buckets: [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
     registers: [registry],
@@ -60,7 +60,7 @@ export function clusterGauges(context: HttpContext, gauges: HttpGauges): void {
     "Brokers that are not fenced",
     () => engine.brokers().filter((broker) => !broker.fenced).length,
   );
-  ofMetadata("vitrine_brokers_registered", "Brokers in the metadata", () => engine.brokers().length);
+  ofMetadata("vitrine_brokers_registered", "Registered brokers", () => engine.brokers().length);
   ofMetadata("vitrine_topics", "Topics", () => [...engine.topics()].length);
   ofMetadata(
     "vitrine_partitions",
@@ -77,19 +77,19 @@ export function clusterGauges(context: HttpContext, gauges: HttpGauges): void {
     "Partitions without a leader",
     count((p) => p.leader === -1),
   );
-  gauge("vitrine_controller_quorum", "1 while a majority of the controllers can be heard", () =>
+  gauge("vitrine_controller_quorum", "1 if a majority of the controllers is reachable", () =>
     engine.hasQuorum() ? 1 : 0,
   );
   gauge(
     "vitrine_metadata_offset",
-    "Metadata log position applied by this process",
+    "Metadata log offset applied by this process",
     () => engine.metadataPosition().offset,
   );
-  gauge("vitrine_http_produce_queue_bytes", "Bytes waiting or in flight to be produced", gauges.produceQueueBytes);
-  gauge("vitrine_http_open_tails", "Long polls and tails that are open", gauges.openTails);
+  gauge("vitrine_http_produce_queue_bytes", "Produce bytes queued or in flight", gauges.produceQueueBytes);
+  gauge("vitrine_http_open_tails", "Open long polls and tails", gauges.openTails);
   new Counter({
     name: "vitrine_contained_errors",
-    help: "Errors that cost an answer, a view, a number or news, and nothing else; the log has the details",
+    help: "Contained errors, each affecting only one response, view, metric or notification; see the log for details",
     labelNames: ["lost"],
     registers: [registry],
     collect() {
@@ -117,17 +117,17 @@ function processMetrics(
   });
   gauge("process_resident_memory_bytes", "Resident memory", () => process.memoryUsage.rss());
   const startSeconds = Date.now() / 1000 - process.uptime();
-  gauge("process_start_time_seconds", "When the process began, seconds since 1970", () => startSeconds);
+  gauge("process_start_time_seconds", "Process start time in seconds since 1970", () => startSeconds);
   gauge("nodejs_heap_size_used_bytes", "JavaScript heap in use", () => process.memoryUsage().heapUsed);
-  gauge("nodejs_heap_size_total_bytes", "JavaScript heap that V8 has taken", () => process.memoryUsage().heapTotal);
+  gauge("nodejs_heap_size_total_bytes", "JavaScript heap allocated by V8", () => process.memoryUsage().heapTotal);
   gauge(
     "nodejs_external_memory_bytes",
-    "Memory outside of the JavaScript heap that its objects hold, buffers among it",
+    "Memory held by JavaScript objects outside the heap, including buffers",
     () => process.memoryUsage().external,
   );
   new Gauge({
     name: "nodejs_active_resources",
-    help: "Sockets, timers and whatever else keeps the event loop busy",
+    help: "Sockets, timers and other resources that keep the event loop alive",
     labelNames: ["type"],
     registers: [registry],
     collect() {

@@ -1,4 +1,7 @@
-/** Accept: which of the types a route offers the caller gets. A type named in the header wins, then `?accept=`, then wildcards; else 406. */
+/**
+ * Content negotiation. A type named in the Accept header takes precedence, then `?accept=`, then wildcards; otherwise
+ * the response is 406.
+ */
 import { httpProblem } from "@vitrine/api";
 import { refuse } from "./problem-error.ts";
 
@@ -34,7 +37,7 @@ export function negotiate<Type extends string>(
       status: 406,
       slug: "not-acceptable",
       title: "Not acceptable",
-      detail: `this path answers with ${offered.join(", ")}; asked for was ${JSON.stringify((override ?? header ?? "").slice(0, 200))}`,
+      detail: `this endpoint returns ${offered.join(", ")}, but the request accepts only ${JSON.stringify((override ?? header ?? "").slice(0, 200))}`,
     }),
   );
 }

@@ -1,4 +1,4 @@
-/** OpenAPI 3.1 from the route schemas: what the validators check is what the document says. */
+/** Generates OpenAPI 3.1 from the route schemas, so the document matches what the validators check. */
 import swagger from "@fastify/swagger";
 import type { FastifyInstance } from "fastify";
 import { ProblemSchema } from "@vitrine/api";
@@ -18,13 +18,16 @@ export async function addOpenApi(app: FastifyInstance, context: HttpContext): Pr
       },
       servers: [{ url: context.pathPrefix || "/" }],
       tags: [
-        { name: "records", description: "Writing and reading" },
-        { name: "transactions", description: "Writing all or nothing, and whatever transactions are open" },
+        { name: "records", description: "Produce and consume records" },
+        { name: "transactions", description: "Atomic writes and open transactions" },
         { name: "groups", description: "Consumer groups, their members and offsets" },
         { name: "topics", description: "Topics and their configuration" },
         { name: "cluster", description: "Brokers, controller, metadata" },
-        { name: "process control", description: "Stop, kill, freeze, isolate, restart; needs the start-up token" },
-        { name: "lab", description: "Scenarios that break the cluster to learn from it; needs the start-up token" },
+        {
+          name: "process control",
+          description: "Stop, kill, freeze, isolate and restart processes; requires the start-up token",
+        },
+        { name: "lab", description: "Guided failure scenarios; requires the start-up token" },
         { name: "live", description: "Live views and events as SSE" },
         { name: "health", description: "Health and metrics" },
       ],

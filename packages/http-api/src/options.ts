@@ -1,4 +1,4 @@
-/** What the HTTP face is given: a cluster to speak for, a guard for the door, and the faces that others add. */
+/** Options of the HTTP API: the cluster it serves, the access guard, and endpoints that other packages add. */
 import type { ServiceAddresses } from "./services/service-routes.ts";
 import type { Compaction, LabLine, LabScenarioName, ProcessReply, ProcessRow, ProcessAction } from "@vitrine/api";
 import type { ContainedErrors } from "@vitrine/core";

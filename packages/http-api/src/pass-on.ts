@@ -1,4 +1,4 @@
-/** A request that another process answers: it is sent on as it came, and what comes is given back. */
+/** Proxies a request to another process unchanged and relays the response. */
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { discardRest } from "./body/linger.ts";
@@ -69,7 +69,7 @@ function ask({ raw, method }: FastifyRequest, onward: Onward): Promise<IncomingM
       if (socket.connecting) socket.once("connect", () => (wasConnected = true));
       else wasConnected = true;
     });
-    outgoing.once("timeout", () => outgoing.destroy(new Error(`no answer within ${silenceMs / 1_000} s`)));
+    outgoing.once("timeout", () => outgoing.destroy(new Error(`no response within ${silenceMs / 1_000} s`)));
     outgoing.on("error", (error) => reject(new NoAnswer(error.message, wasConnected)));
     if (body !== undefined) {
       outgoing.end(body);

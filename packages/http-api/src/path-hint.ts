@@ -1,4 +1,4 @@
-/** What to do about a path that nobody serves: the place at which it leaves those that are, and what there is. */
+/** Builds the hint for an unknown path: where it diverges from the registered paths, and what is available there. */
 import { closest } from "@vitrine/kafka-client";
 
 /** More than any path of ours has. */
@@ -18,15 +18,16 @@ export function pathHint(path: string, patterns: readonly Pattern[]): string | n
     const word = segments[known];
     if (word === undefined) {
       const longer = below.toSorted((a, b) => a.length - b.length)[0];
-      if (longer !== undefined) return `paths there go on, as in ${place}/${longer.slice(known).map(shown).join("/")}`;
+      if (longer !== undefined)
+        return `the path is incomplete; try ${place}/${longer.slice(known).map(shown).join("/")}`;
     } else if (
       word === "" &&
       patterns.some((pattern) => pattern.length === known && begins(pattern, segments.slice(0, known)))
     )
-      return `without the slash at its end it is ${place}`;
+      return `remove the trailing slash: ${place}`;
     else if (words.length > 0) {
       const near = closest(word, words);
-      if (near === undefined) return `below ${place} there are ${words.join(", ")}`;
+      if (near === undefined) return `endpoints under ${place}: ${words.join(", ")}`;
       return `did you mean ${[place, near, ...segments.slice(known + 1)].join("/").slice(0, 300)}?`;
     }
   }

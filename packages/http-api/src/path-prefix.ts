@@ -1,6 +1,7 @@
 /**
- * Vitrine below a path of another server, such as `/kafka`. Some proxies take the prefix off before they pass a request on, some don't, so a
- * request is served in both forms; routes know of no prefix. Whatever an answer says about where things are has it: headers and pages get it here.
+ * Serves Vitrine under a path prefix of another server, such as `/kafka`. Some proxies strip the prefix and some do
+ * not, so both forms are accepted; routes never see it. This module adds the prefix to the locations in response
+ * headers and pages.
  */
 import type { FastifyInstance } from "fastify";
 

@@ -1,4 +1,7 @@
-/** The Fastify plugin: the door, then the routes at `/` and under `/v1`, then the faces of others (WebSocket, views), then the console's files. */
+/**
+ * The Fastify plugin. Registers, in order: the access guard, the routes at `/` and `/v1`, the live endpoints
+ * (WebSocket, views) and the console's files.
+ */
 import { ContainedErrors, VERSION } from "@vitrine/core";
 import type { FastifyInstance } from "fastify";
 import { Registry } from "prom-client";
@@ -119,7 +122,7 @@ export async function httpApi(app: FastifyInstance, options: HttpApiOptions): Pr
   // Without the prefix, which a proxy may have taken off, a path would lose its own beginning.
   const [, first = ""] = withoutCluster(`${context.pathPrefix}/`).split("/");
   if (table.knows(first))
-    throw new Error(`the path prefix ${context.pathPrefix} begins like a path of the API itself; choose another`);
+    throw new Error(`the path prefix ${context.pathPrefix} conflicts with an API path; choose a different prefix`);
 }
 
 function openMetrics(): Registry<OpenMetricsContentType> {

@@ -1,11 +1,11 @@
-/** A refusal as a problem document, from any depth: whoever asked gets it, over HTTP, SSE or WebSocket. */
+/** Rejects a request with a problem document from any call depth, over HTTP, SSE or WebSocket. */
 import { STATUS_CODES } from "node:http";
 import { httpProblem } from "@vitrine/api";
 import type { Problem, SideEffects } from "@vitrine/api";
 import { KafkaError } from "@vitrine/kafka-client";
 import { problemOf } from "./failure-problems.ts";
 
-/** Thrown by handlers at any depth; the error handler of the plugin answers with the document. */
+/** Thrown by handlers at any depth; the plugin's error handler responds with the problem document. */
 export class ProblemError extends Error {
   override readonly name = "ProblemError";
   readonly problem: Problem;
@@ -52,13 +52,13 @@ export function toProblem(error: unknown): Problem {
       status,
       slug: known.code.slice(4).toLowerCase().replaceAll("_", "-"),
       title: STATUS_CODES[status] ?? "Bad request",
-      detail: known.message ?? "the request cannot be read",
+      detail: known.message ?? "the request is malformed",
     });
   return httpProblem({
     status: 500,
     slug: "internal-error",
     title: "Internal error",
-    detail: "this server failed while it worked on the request; its log has the details under this instance",
+    detail: "the server failed while processing the request; search its log for this instance id",
     sideEffects: "possible",
   });
 }

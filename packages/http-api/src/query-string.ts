@@ -1,4 +1,7 @@
-/** The query of an address, read as browsers write it, save that bytes which are no UTF-8 are not guessed at: a key would be written as another. */
+/**
+ * Parses a URL query as browsers encode it, except that invalid UTF-8 is not replaced, since that would change a record
+ * key.
+ */
 import { isUtf8 } from "node:buffer";
 import { parse, type ParsedUrlQuery } from "node:querystring";
 

@@ -24,14 +24,14 @@ test("text becomes the type of the schema, and nothing else", () => {
 });
 
 test.each([
-  [{ limit: "7.0" }, "?limit is not a whole number"],
+  [{ limit: "7.0" }, "?limit is not an integer"],
   [{ limit: "0" }, "?limit must be at least 1"],
   [{ limit: "11" }, "?limit must be at most 10"],
-  [{ limit: ["1", "2"] }, "?limit is given more than once"],
+  [{ limit: ["1", "2"] }, "?limit is specified more than once"],
   [{ internal: "yes" }, "?internal must be 1 or 0"],
   [{ acks: "2" }, "?acks must be one of 0, 1, all"],
   [{ wait: "soon" }, "?wait is not a duration"],
-  [{ limt: "1" }, "?limt is not a parameter of this path"],
+  [{ limt: "1" }, "?limt is not a known parameter"],
 ])("%j is refused", (given, detail) => {
   const result = parse(given);
   const problem =
@@ -45,7 +45,7 @@ test("a misspelt name gets the nearest one, a strange one the list", () => {
     return "error" in result && result.error instanceof ProblemError ? result.error.problem.hint : "";
   };
   expect(hint({ limti: "1" })).toBe("did you mean limit?");
-  expect(hint({ zzz: "1" })).toBe("this path takes limit, internal, acks, wait");
+  expect(hint({ zzz: "1" })).toBe("this endpoint accepts limit, internal, acks, wait");
 });
 
 test.each([

@@ -1,6 +1,7 @@
 /**
- * Query and path parameters: text in, typed values out, strictly. Unknown names are refused with a hint; a value that is not exactly of its
- * type is refused, never bent. The route schemas (TypeBox) are the only description, so OpenAPI says what is checked.
+ * Strictly parses query and path parameters into typed values. Unknown names are rejected with a hint, and values of
+ * the wrong type are rejected, never coerced. The TypeBox route schemas are the only definition, so OpenAPI matches the
+ * validation.
  */
 import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
@@ -58,7 +59,7 @@ export function parameterParser(
       const pointer = place === "querystring" ? `?${name}` : name;
       if (known === undefined) {
         if (!open) errors.push(unknown(name, pointer, fields.keys()));
-      } else if (typeof text !== "string") errors.push({ pointer, detail: "is given more than once" });
+      } else if (typeof text !== "string") errors.push({ pointer, detail: "is specified more than once" });
       else {
         const parsed = parse(text, known.field, known.pattern);
         if ("wrong" in parsed) {
@@ -69,7 +70,7 @@ export function parameterParser(
     }
     for (const name of required)
       if (ownValue(given, name) === undefined)
-        errors.push({ pointer: place === "querystring" ? `?${name}` : name, detail: "is missing" });
+        errors.push({ pointer: place === "querystring" ? `?${name}` : name, detail: "is required" });
     return errors.length === 0
       ? { value: objectOf(values) }
       : { error: new ProblemError(parameterProblem(errors, kafka)) };
@@ -79,10 +80,10 @@ export function parameterParser(
 function unknown(name: string, pointer: string, names: Iterable<string>): FieldError {
   const list = [...names];
   const near = closest(name, list);
-  const all = list.length === 0 ? "this path takes no parameters" : `this path takes ${list.join(", ")}`;
+  const all = list.length === 0 ? "this endpoint accepts no parameters" : `this endpoint accepts ${list.join(", ")}`;
   return {
     pointer,
-    detail: "is not a parameter of this path",
+    detail: "is not a known parameter",
     hint: near === undefined ? all : `did you mean ${near}?`,
   };
 }
@@ -107,7 +108,7 @@ function parse(text: string, field: FieldSchema, pattern: RegExp | null): Parsed
   switch (field.type) {
     case "integer": {
       const value = Number(text);
-      if (!/^-?\d+$/.test(text) || !Number.isSafeInteger(value)) return { wrong: "is not a whole number" };
+      if (!/^-?\d+$/.test(text) || !Number.isSafeInteger(value)) return { wrong: "is not an integer" };
       if (field.minimum !== undefined && value < field.minimum) return { wrong: `must be at least ${field.minimum}` };
       if (field.maximum !== undefined && value > field.maximum) return { wrong: `must be at most ${field.maximum}` };
       return { value };
@@ -120,7 +121,7 @@ function parse(text: string, field: FieldSchema, pattern: RegExp | null): Parsed
       if (field.enum !== undefined && !field.enum.includes(text))
         return { wrong: `must be one of ${field.enum.join(", ")}`, kafka: field["x-kafka-error"] };
       if (field.maxLength !== undefined && text.length > field.maxLength)
-        return { wrong: `is longer than ${field.maxLength}` };
+        return { wrong: `is longer than ${field.maxLength} characters` };
       if (pattern !== null && !pattern.test(text))
         return { wrong: field.errorMessage ?? `does not match ${field.pattern}` };
       return { value: text };

@@ -1,4 +1,7 @@
-/** A histogram that somebody else fills: prom-client's own is fed with one observation at a time, this one is read with each scrape. */
+/**
+ * A histogram whose data is collected elsewhere and read on each scrape. prom-client's histogram only accepts
+ * individual observations.
+ */
 import type { Metric, OpenMetricsContentType, Registry } from "prom-client";
 
 export interface HistogramReading {

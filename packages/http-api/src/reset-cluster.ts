@@ -1,4 +1,4 @@
-/** Takes a cluster back to its birth, in Kafka's own requests: what tests want between two of them. */
+/** Resets a cluster to its initial state with standard Kafka requests, for use between tests. */
 import type { Engine } from "@vitrine/engine";
 import {
   ApiKey,
@@ -60,7 +60,7 @@ async function forgetSettings(engine: Engine): Promise<void> {
     passing(r.responses[0]?.errorCode ?? 0),
   );
   for (const { resourceName, errorCode, errorMessage } of answer.responses)
-    check(errorCode, errorMessage, `the settings of ${resourceName || "all brokers"} cannot be taken away`);
+    check(errorCode, errorMessage, `the settings of ${resourceName || "all brokers"} cannot be removed`);
 }
 
 /** What the brokers were started with, below what was changed since. */
@@ -90,8 +90,7 @@ async function forgetQuotas(engine: Engine): Promise<void> {
   const answer = await controllerCall(engine, ApiKey.AlterClientQuotas, body, (r) =>
     passing(r.entries[0]?.errorCode ?? 0),
   );
-  for (const { errorCode, errorMessage } of answer.entries)
-    check(errorCode, errorMessage, "a quota cannot be taken away");
+  for (const { errorCode, errorMessage } of answer.entries) check(errorCode, errorMessage, "a quota cannot be removed");
 }
 
 async function forgetAccounts(engine: Engine): Promise<void> {
@@ -108,5 +107,5 @@ async function forgetAccounts(engine: Engine): Promise<void> {
     passing(r.results[0]?.errorCode ?? 0),
   );
   for (const { user, errorCode, errorMessage } of answer.results)
-    check(errorCode, errorMessage, `the credentials of ${user} cannot be taken away`);
+    check(errorCode, errorMessage, `the credentials of ${user} cannot be removed`);
 }

@@ -1,4 +1,4 @@
-/** What the check of a schema finds wrong in a value. */
+/** Formats the errors from validating a value against a schema. */
 export interface SchemaFault {
   readonly keyword: string;
   readonly schemaPath: string;

@@ -1,4 +1,7 @@
-/** The Fastify instance under the plugin: limits of sockets, headers and paths, and problem documents for what never becomes a request. */
+/**
+ * Creates the Fastify instance, with socket, header and path limits, and problem documents for input that cannot be
+ * parsed as a request.
+ */
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import Fastify from "fastify";
@@ -91,7 +94,7 @@ function refuseSocket(error: NodeJS.ErrnoException, socket: Socket): void {
   if (refused.has(socket)) return;
   refused.add(socket);
   // In the middle of a body: its reader finishes the reply that has begun (receipts say what was taken), then the socket ends.
-  if (socket.writable && cutBody(socket, "the connection broke before the body ended")) {
+  if (socket.writable && cutBody(socket, "the connection closed before the body was complete")) {
     afterReply(socket, () => {
       socket.end();
       setTimeout(() => socket.destroy(), LINGER_MS).unref();
@@ -116,9 +119,9 @@ function refuseSocket(error: NodeJS.ErrnoException, socket: Socket): void {
     : timeout
       ? "the request's headers did not arrive within 10 s"
       : isAddress
-        ? "the address has letters that must be percent-encoded there: ë, for example, is %C3%AB"
+        ? "the URL contains characters that must be percent-encoded: ë, for example, is %C3%AB"
         : "the bytes received are not an HTTP/1.1 request";
-  const hint = isAddress ? { hint: "curl encodes them so: curl -G --data-urlencode 'key=Zoë' ADDRESS" } : {};
+  const hint = isAddress ? { hint: "curl can encode them: curl -G --data-urlencode 'key=Zoë' URL" } : {};
   const body = problemText(httpProblem({ status, slug: "bad-request", title, detail, ...hint }));
   socket.end(
     `HTTP/1.1 ${status} ${title}\r\ncontent-type: application/problem+json\r\ncontent-length: ${Buffer.byteLength(body)}\r\nconnection: close\r\n\r\n${body}`,

@@ -1,6 +1,6 @@
 /**
- * A reply written piece by piece (receipts, SSE, NDJSON): headers at once, then text, with the socket's back-pressure made visible.
- * The reply is taken from Fastify; headers set so far (security, ids) go out with it.
+ * A streamed response (receipts, SSE, NDJSON) that sends its headers immediately and exposes the socket's backpressure.
+ * It takes the reply over from Fastify, keeping the headers already set (security, ids).
  */
 import type { FastifyReply, FastifyRequest } from "fastify";
 

@@ -1,4 +1,6 @@
-/** Counts long polls and tails: beyond the bound new ones are told to come later. Knows when a caller is gone. */
+/**
+ * Limits concurrent long polls and tails, rejecting new ones with a retriable error, and detects client disconnects.
+ */
 import type { FastifyReply } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import { refuse } from "./problem-error.ts";
@@ -38,7 +40,7 @@ export class TailGate {
           status: 503,
           slug: "too-many-tails",
           title: "Too many tails",
-          detail: `${this.#max} long polls and tails are open already`,
+          detail: `the limit of ${this.#max} open long polls and tails has been reached`,
           retriable: true,
         }),
       );

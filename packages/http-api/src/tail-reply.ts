@@ -1,4 +1,7 @@
-/** Tails over plain HTTP: records as SSE, as NDJSON, or bare values line by line. One batch is written, then the socket is waited for. */
+/**
+ * Tails over plain HTTP: records as SSE or NDJSON, or bare values as lines. Waits for the socket to drain after each
+ * batch.
+ */
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, formatPosition, lagOf } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";

@@ -1,6 +1,7 @@
 /**
- * Which requests leave HTTP. Only a WebSocket offered at its own path does; any other offer (Java's HttpClient and `curl --http2` send
- * `Upgrade: h2c`) may be ignored (RFC 9110, 7.8), and the request is served as ordinary HTTP/1.1, with its body.
+ * Decides which requests are upgraded: only WebSocket requests at the WebSocket path. Other upgrade offers may be
+ * ignored (RFC 9110, 7.8), such as `Upgrade: h2c` from Java's HttpClient and `curl --http2`. Those requests are served
+ * as ordinary HTTP/1.1, including their body.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import websocket from "@fastify/websocket";
@@ -33,7 +34,7 @@ export function isUpgrade(request: IncomingMessage, pathPrefix: string): boolean
 /** The problem for a WebSocket that is offered where none is served, or null. */
 export function misplacedWebSocket(request: RequestLine): Problem | null {
   if (!offersWebSocket(request) || isWebSocketPath(request)) return null;
-  const detail = `no WebSocket is served at ${JSON.stringify(pathOf(request).slice(0, 100))}; it is at ${WS_PATHS[0]}`;
+  const detail = `no WebSocket endpoint exists at ${JSON.stringify(pathOf(request).slice(0, 100))}; use ${WS_PATHS[0]}`;
   return httpProblem({ status: 404, slug: "unknown-path", title: "Unknown path", detail });
 }
 
@@ -58,7 +59,7 @@ export async function acceptWebSockets(app: FastifyInstance): Promise<void> {
     errorHandler(error, socket, request) {
       // A fault on the line has closed it already, with its code; one of ours has not.
       if (socket.readyState !== WebSocket.OPEN) return;
-      request.log.error({ err: error }, "a WebSocket failed");
+      request.log.error({ err: error }, "WebSocket error");
       socket.terminate();
     },
   });

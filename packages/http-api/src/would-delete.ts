@@ -1,4 +1,7 @@
-/** What a topic would lose at once under other settings of retention, asked of the leaders, who know sizes and times of every batch. */
+/**
+ * Computes what a retention change would delete immediately, by querying the leaders, which know each batch's size and
+ * timestamp.
+ */
 import type { WouldDelete } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { jsonTag, newListOffsetsRequest, RETENTION_TAG, tagJson } from "@vitrine/protocol/types";

@@ -1,4 +1,6 @@
-/** `/v1/ws`: the upgrade at the server's door, and all sessions of the process. Views and records ride on one socket per page. */
+/**
+ * `/v1/ws`: the WebSocket upgrade and all sessions of this process. A page uses one socket for both views and records.
+ */
 import { randomInt } from "node:crypto";
 import { CLOSE, httpProblem, type Problem, WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";
 // For `hide`, which it adds to a route's schema.
@@ -96,11 +98,11 @@ function sayTooLarge(socket: WebSocket): void {
 function refusal({ headers }: FastifyRequest, full: boolean): Problem | null {
   const offered = (headers["sec-websocket-protocol"] ?? "").split(",").map((name) => name.trim());
   if (!offered.includes(WS_SUBPROTOCOL)) {
-    const detail = `the subprotocol ${WS_SUBPROTOCOL} is spoken here; send it in Sec-WebSocket-Protocol`;
+    const detail = `this endpoint requires the subprotocol ${WS_SUBPROTOCOL}; send it in Sec-WebSocket-Protocol`;
     return httpProblem({ status: 400, slug: "unknown-subprotocol", title: "Unknown subprotocol", detail });
   }
   if (!full) return null;
-  const detail = "this process has as many WebSockets as it takes; try again later";
+  const detail = "this process has reached its WebSocket limit; retry later";
   return httpProblem({ status: 503, slug: "too-many-sockets", title: "Too many sockets", detail, retriable: true });
 }
 
@@ -108,8 +110,8 @@ function upgradeNeeded(): Problem {
   return httpProblem({
     status: 426,
     slug: "upgrade-needed",
-    title: "Upgrade needed",
-    detail: `/v1/ws speaks WebSocket, subprotocol ${WS_SUBPROTOCOL}; the same views are at /v1/live for plain HTTP`,
+    title: "Upgrade required",
+    detail: `/v1/ws is a WebSocket endpoint (subprotocol ${WS_SUBPROTOCOL}); /v1/live serves the same views over plain HTTP`,
   });
 }
 

@@ -16,7 +16,7 @@ test("create, ensure, refuse to differ, describe, grow, delete", async () => {
   expect((await h.ask("PUT", "/topics/b", { partitions: 6 })).status).toBe(200);
   expect(await h.ask("PUT", "/topics/b", { partitions: 5 })).toMatchObject({
     status: 409,
-    json: { detail: "b exists and differs: it has 6 partitions, not 5" },
+    json: { detail: "b already exists with different settings: it has 6 partitions, not 5" },
   });
   expect((await h.ask("GET", "/topics/b")).json).toMatchObject({
     name: "b",
@@ -44,7 +44,7 @@ test("a topic is as described when what is in effect is, however it is written; 
     status: 409,
     json: {
       detail:
-        'a exists and differs: its replication is 3, not 1, its min.insync.replicas is "2" (the default), not "1", its cleanup.policy is "compact,delete", not "delete"',
+        'a already exists with different settings: its replication factor is 3, not 1, its min.insync.replicas is "2" (the default), not "1", its cleanup.policy is "compact,delete", not "delete"',
     },
   });
   expect(await h.ask("PUT", "/topics/a", { config: { "retension.ms": "1" } })).toMatchObject({
@@ -167,7 +167,7 @@ test("paths: 404 with a hint, 405 with Allow, the same under /v1, an index for p
   const h = await serve();
   expect((await h.ask("GET", "/topcs")).json).toMatchObject({ status: 404, hint: "did you mean /topics?" });
   expect(await h.ask("POST", "/v1/topics")).toMatchObject({ status: 405, headers: { allow: "GET, HEAD" } });
-  expect((await h.ask("POST", "/topics")).json).toMatchObject({ hint: "PUT /topics/NAME makes a new one" });
+  expect((await h.ask("POST", "/topics")).json).toMatchObject({ hint: "PUT /topics/NAME creates one" });
   expect(await h.ask("GET", "/brokers/1/kill")).toMatchObject({ status: 405, headers: { allow: "POST" } });
   expect(await h.ask("GET", "/transactions:run")).toMatchObject({ status: 405, headers: { allow: "POST" } });
   expect((await h.ask("GET", "/transactions:ran")).json).toMatchObject({ hint: "did you mean /transactions:run?" });
@@ -177,7 +177,7 @@ test("paths: 404 with a hint, 405 with Allow, the same under /v1, an index for p
   });
   expect((await h.ask("POST", "/topics/t")).json).toMatchObject({
     status: 405,
-    hint: "records are written to /topics/t/records or /topics/t/values",
+    hint: "produce records to /topics/t/records or /topics/t/values",
   });
   expect((await h.ask("GET", "/")).json).toMatchObject({ name: "vitrine", links: { topics: "/v1/topics" } });
   expect((await h.ask("GET", "/%")).status).toBe(400);
@@ -384,6 +384,6 @@ test("a broker's own HTTP face sends process control to the gateway", async () =
   const h = await serve({ role: "broker" });
   expect(await h.ask("POST", "/brokers/1/kill", undefined, { authorization: `Bearer ${TOKEN}` })).toMatchObject({
     status: 501,
-    json: { detail: expect.stringContaining("ask the gateway") as string },
+    json: { detail: expect.stringContaining("use the gateway") as string },
   });
 });

@@ -1,4 +1,4 @@
-/** The tables `clients` and `producers`: what a broker tells, what the gateway makes of several, and the views over them. */
+/** The `clients` and `producers` tables: a broker's reports, the gateway's merge of them, and their views. */
 import {
   clientColumns,
   clientMetricColumns,

@@ -1,4 +1,4 @@
-/** CloudEvents over HTTP, and as the Kafka binding has them in the log. */
+/** CloudEvents over HTTP, and their Kafka binding in the log. */
 import { expect, test } from "vitest";
 import { serve } from "./harness.ts";
 import type { Harness } from "./harness.ts";
@@ -48,7 +48,7 @@ test.each([
 test("encoded bytes that are not UTF-8 are refused", async () => {
   const h = await serve();
   const answer = await h.ask("POST", "/topics/t/values", "x", { ...EVENT, "ce-subject": "%C0%A0" });
-  expect(answer).toMatchObject({ status: 400, json: { detail: "%C0%A0 in ce-subject is not UTF-8, percent-encoded" } });
+  expect(answer).toMatchObject({ status: 400, json: { detail: "%C0%A0 in ce-subject is not percent-encoded UTF-8" } });
 });
 
 test("an event without data is a record without a value, and comes back", async () => {

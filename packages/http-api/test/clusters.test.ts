@@ -1,4 +1,4 @@
-/** Several clusters on one server, each behind its name. */
+/** Several clusters on one server, each under its own path. */
 import { once } from "node:events";
 import { WS_SUBPROTOCOL } from "@vitrine/api";
 import type { Outage } from "@vitrine/engine";

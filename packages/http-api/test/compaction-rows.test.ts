@@ -1,4 +1,4 @@
-/** Compaction in the live views: a broker's rows, and what the gateway makes of all brokers'. */
+/** Compaction in the live views: one broker's rows, and the gateway's merge of all brokers' rows. */
 import { LiveTables } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { BrokerRows, CompactionRows, topicCompaction, NodeBoard } from "@vitrine/live";

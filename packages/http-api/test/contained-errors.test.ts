@@ -1,4 +1,4 @@
-/** Views, numbers and answers that fail, one at a time: what else there is must not notice. */
+/** A failing view, metric or response must not affect any other. */
 import { coordinatedColumns, parseView } from "@vitrine/api";
 import { ContainedErrors, invariant } from "@vitrine/core";
 import { expect, test } from "vitest";
@@ -89,7 +89,7 @@ test("B57 an answer that fails, also for what may never be, is 500 and in the lo
   const { status, json } = await h.ask("GET", "/topics");
   expect(status).toBe(500);
   expect(logger).toMatchObject([
-    ["an error was contained in the answer to GET /topics: InvariantViolation: no such thing", {}],
+    ["an error was contained in the response to GET /topics: InvariantViolation: no such thing", {}],
   ]);
   expect(json["instance"]).toBe(`/v1/requests/${logger[0]![1]["request"] as string}`);
   expect((await h.ask("GET", "/")).status).toBe(200);

@@ -1,4 +1,4 @@
-/** The server's own OpenAPI document as a judge of its answers: status, content type and body are what it says. */
+/** Validates the status, content type and body of responses against the server's own OpenAPI document. */
 import { Ajv2020, type ValidateFunction } from "ajv/dist/2020.js";
 
 interface Operation {

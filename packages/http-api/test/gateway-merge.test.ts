@@ -1,4 +1,4 @@
-/** The live state of a gateway, from what every broker tells of what it leads. */
+/** A gateway's live state, merged from each broker's reports on the partitions it leads. */
 import { openNodeLine } from "@vitrine/live-client";
 import { partitionColumns } from "@vitrine/api";
 import {

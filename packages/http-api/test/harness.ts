@@ -1,4 +1,4 @@
-/** A server on the memory engine: requests by injection where the answer has an end, over a socket where it has none. */
+/** A server on the memory engine. Finite requests are injected; streams use a real socket. */
 import type { FastifyInstance, InjectOptions } from "fastify";
 import { afterAll } from "vitest";
 import { createHttpServer } from "../src/index.ts";

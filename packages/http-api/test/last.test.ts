@@ -1,4 +1,4 @@
-/** "The last N" of a log with holes and markers are N records, whichever way they are read. */
+/** "The last N" returns N records from a log with gaps and markers, on every read path. */
 import { buildBatch, buildControlBatch, patchBatch } from "@vitrine/protocol";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { serve } from "./harness.ts";

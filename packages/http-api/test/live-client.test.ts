@@ -1,4 +1,7 @@
-/** The client package against real servers: views that fold themselves, records through reconnects, SSE where WebSockets are blocked, the gateway's merge. */
+/**
+ * The client package against real servers: self-updating views, records across reconnects, the SSE fallback and the
+ * gateway's merge.
+ */
 import type { LiveEvent } from "@vitrine/api";
 import {
   LiveSocket,

@@ -1,4 +1,4 @@
-/** A server with live faces on loopback, and a raw WebSocket to speak to it frame by frame. */
+/** A server with live endpoints on loopback, and a raw WebSocket client for frame-level tests. */
 import type { AddressInfo } from "node:net";
 import { WS_SUBPROTOCOL } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
@@ -50,7 +50,7 @@ export async function liveServer(
 
 export type Frame = Record<string, unknown> & { readonly t: string };
 
-/** One socket; frames are kept in order until they are asked for. */
+/** One socket that queues received frames until the test takes them. */
 export class Line {
   readonly socket: WebSocket;
   readonly #frames: Frame[] = [];

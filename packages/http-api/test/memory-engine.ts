@@ -1,6 +1,6 @@
 /**
- * The engine port over plain maps, for tests of this package: real batches, real offsets, one log per partition, leaders that can be taken away.
- * No replication: what a partition's `fault` says is what its leader answers.
+ * An in-memory engine for this package's tests, with real batches and offsets, one log per partition, and removable
+ * leaders. There is no replication; a partition's `fault` sets the error that its leader returns.
  */
 import { errorCode, randomUuid, seededRandom } from "@vitrine/core";
 import type { Action, ActionChange, ActionType, Actor, ErrorName, Uuid } from "@vitrine/core";

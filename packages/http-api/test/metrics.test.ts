@@ -1,4 +1,4 @@
-/** /metrics of a broker: OpenMetrics, names and types as dashboards expect them, bounded in series. */
+/** A broker's /metrics: OpenMetrics format, the names and types that dashboards expect, and bounded cardinality. */
 import { expect, test } from "vitest";
 import type { BrokerReading } from "../src/index.ts";
 import { serve } from "./harness.ts";

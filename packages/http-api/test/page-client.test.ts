@@ -1,4 +1,4 @@
-/** The client for pages against a real server, and the file in which it comes. */
+/** The browser client against a real server, and the `/client.js` file that serves it. */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** `?at=` on the reads, over a history that a test makes of the same engine's earlier answers. */
+/** Reads with `?at=`, over a history that the test builds from the engine's earlier responses. */
 import { newClusterView, foldFrame, partitionColumns, topicColumns, type SnapFrame } from "@vitrine/api";
 import type { ClusterHistory, ClusterStep, Engine, PastCluster } from "@vitrine/engine";
 import { Offset } from "@vitrine/core";
@@ -73,9 +73,9 @@ test("a read with at tells what was then, by position, by time and by age", asyn
 test("what is no moment, not known any more, or yet to come is refused with its reason", async () => {
   const before = await get("/cluster?at=2025-01-02T11:59:59Z");
   expect(before.status).toBe(410);
-  expect(before.body["detail"]).toContain("2025-01-02T12:00:00.000Z, position 10");
+  expect(before.body["detail"]).toContain("2025-01-02T12:00:00.000Z (metadata offset 10)");
   expect((await get("/cluster?at=9")).status).toBe(410);
-  expect((await get("/cluster?at=13")).body["detail"]).toBe("the metadata log ends at position 12");
+  expect((await get("/cluster?at=13")).body["detail"]).toBe("the metadata log ends at offset 12");
   expect((await get("/topics?at=2999-01-01")).status).toBe(422);
   expect((await get("/topics?at=yesterday")).status).toBe(422);
 });
@@ -97,7 +97,7 @@ test("a live view with at has the rows of then, and null for what is not kept", 
     counts: { brokers_online: 2, urp: 1 },
     process_control: false,
   });
-  expect((await get("/live?view=groups&at=11")).body["detail"]).toContain("is not kept");
+  expect((await get("/live?view=groups&at=11")).body["detail"]).toContain("no history is stored for the view groups");
 });
 
 test("where the quorum of a moment is unknown, the cluster is not called healthy", async () => {

@@ -29,5 +29,5 @@ test.each(["", "/ops/kafka"])("whatever an answer says about places has the pref
 });
 
 test("a prefix that begins like the API is refused: a proxy may have taken it off already", async () => {
-  await expect(serve({ pathPrefix: "/topics" })).rejects.toThrow("begins like a path of the API itself");
+  await expect(serve({ pathPrefix: "/topics" })).rejects.toThrow("conflicts with an API path");
 });

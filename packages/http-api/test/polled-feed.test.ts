@@ -1,4 +1,4 @@
-/** What live views cost a cluster that has to be asked: counted in requests. */
+/** The number of requests that live views send to a polled cluster. */
 import { ContainedErrors } from "@vitrine/core";
 import type { CallResult } from "@vitrine/engine";
 import { LiveCluster, PolledFeed } from "@vitrine/live";

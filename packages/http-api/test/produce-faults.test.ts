@@ -1,4 +1,4 @@
-/** Writes that a cluster with a fault refuses, or takes late: each is told with its reason. */
+/** Writes that a degraded cluster rejects or delays, each reported with its reason. */
 import { expect, test } from "vitest";
 import { serve, valuesOf } from "./harness.ts";
 import { MemoryEngine } from "./memory-engine.ts";

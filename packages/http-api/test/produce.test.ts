@@ -189,7 +189,7 @@ test("wrong types and unknown parameters are told, not guessed", async () => {
   const h = await serve();
   expect(await h.ask("POST", "/topics/t/records", "<a/>", { "content-type": "text/xml" })).toMatchObject({
     status: 415,
-    json: { hint: "did you mean /values, which takes any type?" },
+    json: { hint: "did you mean /values, which accepts any type?" },
   });
   expect((await h.ask("POST", "/topics/t/values?split=lines", "x", { "content-type": "image/png" })).status).toBe(415);
   expect(await h.ask("POST", "/topics/t/values?ack=1", "x")).toMatchObject({
@@ -214,7 +214,7 @@ test("writing to a topic that does not exist creates it; where that is off it is
   h.engine.autoCreate = false;
   expect(await h.ask("POST", "/topics/other/values", "x")).toMatchObject({
     status: 404,
-    json: { retriable: false, detail: expect.stringContaining("auto.create.topics.enable is off") as string },
+    json: { retriable: false, detail: expect.stringContaining("auto.create.topics.enable is false") as string },
   });
 });
 

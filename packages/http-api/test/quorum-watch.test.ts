@@ -1,4 +1,4 @@
-/** When the live views say that the quorum is lost: not for the moment of an election, at once when its processes are gone. */
+/** The live views report a lost quorum immediately when its processes are down, but not during an election. */
 import { topicColumns } from "@vitrine/api";
 import type { LiveEvent, ProcessRow } from "@vitrine/api";
 import { expect, test } from "vitest";

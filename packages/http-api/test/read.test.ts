@@ -173,14 +173,14 @@ test("a leader that is starting does not know its topics yet: that is no 404", a
 test.each([
   ["/topics/t/record", "did you mean /topics/t/records?"],
   ["/v1/topics/t/partition/0/values", "did you mean /v1/topics/t/partitions/0/values?"],
-  ["/topics/t/partitions", /^paths there go on, as in \/topics\/t\/partitions\/PARTITION\/[a-z]+$/],
-  ["/topics/t/messages", /^below \/topics\/t there are .*records.* values$/],
-  ["/topics/t/", "without the slash at its end it is /topics/t"],
+  ["/topics/t/partitions", /^the path is incomplete; try \/topics\/t\/partitions\/PARTITION\/[a-z]+$/],
+  ["/topics/t/messages", /^endpoints under \/topics\/t: .*records.* values$/],
+  ["/topics/t/", "remove the trailing slash: /topics/t"],
   ["/topic/t", "did you mean /topics?"],
-  ["/nothing", "GET / lists what there is"],
+  ["/nothing", "GET / lists the endpoints"],
 ])("%s is served nowhere, and the answer says what is", async (url, hint) => {
   const { status, json } = await h.ask("GET", url);
-  expect([status, json["detail"]]).toEqual([404, `nothing is served at "${url}"`]);
+  expect([status, json["detail"]]).toEqual([404, `no endpoint exists at "${url}"`]);
   expect(json["hint"]).toEqual(typeof hint === "string" ? hint : expect.stringMatching(hint));
 });
 
@@ -191,11 +191,11 @@ test.each([
   ["/topics/t/partitions/2/records", 404, "t has no partition 2"],
   ["/topics/a%20b/records", 422, "Topic name is invalid"],
   ["/topics/t/records?offset=soon", 422, "?offset must be a number"],
-  ["/topics/t/records?offset=1&since=1h", 422, "?since excludes offset"],
-  ["/topics/t/records?cursor=abc", 422, "?cursor is not a cursor"],
+  ["/topics/t/records?offset=1&since=1h", 422, "?since cannot be combined with offset"],
+  ["/topics/t/records?cursor=abc", 422, "?cursor is not a valid cursor"],
   ["/topics/t/records?limit=0", 422, "?limit must be at least 1"],
-  ["/topics/t/records?follow=1&wait=1s", 422, "?wait means nothing on a tail"],
-  ["/topics/t/partitions/x/records", 422, "partition is not a whole number"],
+  ["/topics/t/records?follow=1&wait=1s", 422, "?wait cannot be used on a tail"],
+  ["/topics/t/partitions/x/records", 422, "partition is not an integer"],
 ])("%s is %d", async (url, status, detail) => {
   const answer = await h.ask("GET", url);
   expect(answer.status).toBe(status);

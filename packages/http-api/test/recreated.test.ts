@@ -1,4 +1,6 @@
-/** A topic that is deleted and created again: its readers go on at the first record of the new one, and are told, whichever way they read. */
+/**
+ * When a topic is deleted and recreated, every kind of reader is notified and resumes at the new topic's first record.
+ */
 import { LiveSocket } from "@vitrine/live-client";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { serve } from "./harness.ts";

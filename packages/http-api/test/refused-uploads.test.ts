@@ -1,4 +1,4 @@
-/** Answers that go out while the caller still sends: they arrive whole, and the connection ends in peace. */
+/** Responses sent while the client is still uploading arrive complete, and the connection closes cleanly. */
 import { connect } from "node:net";
 import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";

@@ -1,4 +1,7 @@
-/** Over an Apache Kafka with users: what ours may not do is told as that, and not as something that is missing or broken. */
+/**
+ * On an Apache Kafka cluster with ACLs, a denied operation is reported as an authorization error, not as a missing
+ * resource or a failure.
+ */
 import { errorCode } from "@vitrine/core";
 import {
   ApiKey,

@@ -39,13 +39,13 @@ test("a service beside the cluster is reached through its gateway, with method, 
   expect((await h.ask("GET", `/services/connect${elsewhere}`)).json).toMatchObject({ url: elsewhere });
   other.close();
   expect((await h.ask("GET", "/services/other/x")).status).toBe(404);
-  expect((await h.ask("GET", "/services/taken/x")).json["detail"]).toContain("its port was taken at the start");
+  expect((await h.ask("GET", "/services/taken/x")).json["detail"]).toContain("its port was in use at start-up");
   server.close();
   server.closeAllConnections();
   await once(server, "close");
   expect(await h.ask("GET", "/services/connect/")).toMatchObject({
     status: 503,
-    json: { title: "The service does not answer" },
+    json: { title: "Service not responding" },
   });
 });
 

@@ -219,7 +219,7 @@ test.each([
 
 test("letters that nobody encoded in an address are said to be that", async () => {
   const text = await raw("GET /topics/t/records?key=Zoë HTTP/1.1\r\nHost: localhost\r\n\r\n", "half");
-  expect(text).toContain("must be percent-encoded there: ë, for example, is %C3%AB");
+  expect(text).toContain("must be percent-encoded: ë, for example, is %C3%AB");
 });
 
 test("an EventSource that comes too early is told so, and comes again; others get the status", async () => {

@@ -195,7 +195,10 @@ test("split=none keeps a CSV as it is, in one record with its type", async () =>
   const { json } = await h.ask("GET", "/topics/t/records");
   expect(json["records"]).toMatchObject([{ key: "k", headers: [["content-type", "text/csv"]], value: "a,b\n1,2\n" }]);
   const other = await h.ask("POST", "/topics/t/values?split=rows", "{}", { "content-type": "application/json" });
-  expect(other).toMatchObject({ status: 415, json: { detail: 'split=rows takes text/csv, not "application/json"' } });
+  expect(other).toMatchObject({
+    status: 415,
+    json: { detail: 'split=rows requires text/csv, not "application/json"' },
+  });
 });
 
 test("an event whose data is a CSV is one record", async () => {
@@ -217,6 +220,6 @@ test("what is said of a CSV is refused where there is none", async () => {
     await h.ask("POST", "/topics/t/records?types=infer", "{}", { "content-type": "application/json" }),
   ).toMatchObject({
     status: 422,
-    json: { detail: "?types is for rows of text/csv" },
+    json: { detail: "?types applies only to text/csv rows" },
   });
 });

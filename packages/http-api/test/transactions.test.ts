@@ -157,7 +157,7 @@ test("transactions are listed with their partitions, and described with how far 
   });
   expect(await ask("GET", "/transactions/nobody")).toMatchObject({
     status: 404,
-    json: { kafka_error: "TRANSACTIONAL_ID_NOT_FOUND", hint: "GET /transactions lists those there are" },
+    json: { kafka_error: "TRANSACTIONAL_ID_NOT_FOUND", hint: "GET /transactions lists the existing transactional ids" },
   });
   silent.add(3);
   expect((await ask("GET", "/transactions")).headers["vitrine-unavailable"]).toBe("3");
@@ -186,7 +186,7 @@ test("only a transaction that no coordinator knows is ended in one partition alo
   });
   expect(await ask("POST", `${producers}/7/abort`)).toMatchObject({
     status: 409,
-    json: { transactional_id: "till 1/a", hint: "POST /transactions/till%201%2Fa/abort ends all of it" },
+    json: { transactional_id: "till 1/a", hint: "POST /transactions/till%201%2Fa/abort aborts the whole transaction" },
   });
   expect((await ask("POST", `${producers}/8/abort`)).status).toBe(409);
   expect((await ask("POST", `${producers}/10/abort`)).status).toBe(404);

@@ -1,4 +1,4 @@
-/** Partitions that no waiting makes readable: every reader is told, and none is left to believe that there is nothing. */
+/** Permanently unreadable partitions produce an error for every reader, never an empty result. */
 import { errorCode } from "@vitrine/core";
 import { writeAssignment } from "@vitrine/group-member";
 import {

@@ -54,5 +54,5 @@ test("what was sent with an offer is stored as sent", async () => {
 test("a WebSocket offered where none is served is told where it is", async () => {
   const [text] = await exchange(`GET /topics HTTP/1.1\r\n${offer("websocket")}\r\n`);
   expect(text).toMatch(/^HTTP\/1\.1 404 /);
-  expect(text).toContain("it is at /v1/ws");
+  expect(text).toContain("; use /v1/ws");
 });

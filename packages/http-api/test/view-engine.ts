@@ -1,4 +1,4 @@
-/** The engine port with metadata that a test sets piece by piece, for the live views; it carries no requests. */
+/** An engine whose metadata the test sets directly, for live view tests. It does not serve requests. */
 import { Offset, randomUuid, seededRandom, type Action } from "@vitrine/core";
 import type { BrokerInfo, CallResult, Engine, PartitionInfo, TopicInfo } from "@vitrine/engine";
 

@@ -1,4 +1,4 @@
-/** A topic of 800 partitions: its positions are longer than headers and addresses may be. */
+/** A topic with 800 partitions, whose cursor exceeds header and URL size limits. */
 import { beforeAll, expect, test } from "vitest";
 import { LiveSocket } from "@vitrine/live-client";
 import { POSITION_HEADERS_MAX } from "../src/read/position-headers.ts";

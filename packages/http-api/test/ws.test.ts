@@ -161,7 +161,7 @@ describe("a bad subscription is an error, never a close", () => {
     [{ t: "sub", id: 7, topics: [] }, "/problems/invalid-frame", ""],
     [{ t: "sub", id: 7, topics: ["orders"], mode: "sample" }, "/problems/invalid-frame", ""],
     [{ t: "sub", id: 7, topics: ["no-such-topic"] }, "/problems/unknown-topic-or-partition", ""],
-    [{ t: "subscribe", id: 7 }, "/problems/unknown-frame", "frames are"],
+    [{ t: "subscribe", id: 7 }, "/problems/unknown-frame", "valid frame types are"],
     [{ t: "unsup", id: 7 }, "/problems/unknown-frame", "did you mean unsub?"],
   ])("%o", async (frame, type, hint) => {
     const line = await Line.ready(server.port);
@@ -278,10 +278,10 @@ test("AsyncAPI describes every frame, and refers only to what it holds", () => {
 });
 
 test.each([
-  [{ topics: ["orders"], view: "cluster" }, "a sub names either topics or a view, not both"],
-  [{ from: "earliest" }, "a sub names topics, for records, or a view"],
-  [{ view: "cluster", topic: ["orders"] }, "sub: /topic is not a member of a sub to a view"],
-  [{ topics: ["orders"], hz: 4 }, "sub: /hz is not a member of a sub to records"],
+  [{ topics: ["orders"], view: "cluster" }, "a sub frame must have either topics or a view, not both"],
+  [{ from: "earliest" }, "a sub frame must have either topics (for records) or a view"],
+  [{ view: "cluster", topic: ["orders"] }, "sub: /topic is not a field of a view subscription"],
+  [{ topics: ["orders"], hz: 4 }, "sub: /hz is not a field of a record subscription"],
 ])("%j is told in words", async (members, detail) => {
   const line = await Line.ready(server.port);
   line.send({ t: "sub", id: 1, ...members });

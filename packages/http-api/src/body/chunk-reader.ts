@@ -1,4 +1,7 @@
-/** A stream read by hand: what is there already costs no promise, timer or listener; only who waits for more has them. */
+/**
+ * Reads a stream chunk by chunk. Buffered data is returned without a promise, timer or listener; those are created only
+ * to wait for more data.
+ */
 import type { Readable } from "node:stream";
 
 export class ChunkReader {
@@ -30,7 +33,7 @@ export class ChunkReader {
       if (chunk !== null) return chunk;
       if (this.#failure !== null) throw this.#failure;
       if (this.#source.readableEnded) return null;
-      if (this.#source.destroyed) throw this.#source.errored ?? new Error("the stream was closed before its end");
+      if (this.#source.destroyed) throw this.#source.errored ?? new Error("the stream closed prematurely");
       await this.#event();
     }
   }

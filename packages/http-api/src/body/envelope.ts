@@ -1,4 +1,7 @@
-/** The records of a `/records` body: envelopes whose values are spliced out as bytes. Unknown members are refused, with a hint. */
+/**
+ * Parses the record envelopes of a `/records` body, extracting values as raw bytes. Unknown fields are rejected with a
+ * hint.
+ */
 import { ENVELOPE_MEMBERS, httpProblem } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
 import { closest } from "@vitrine/kafka-client";
@@ -50,7 +53,8 @@ export function parseRecordsBody(bytes: Uint8Array, now: number): Envelope[] {
       if (name === "records") list = value;
     });
     if (list === null) return [parseEnvelope(bytes, text, now, "")];
-    if (members > 1) throw wrong("", "has members beside records", "put key, headers and partition into each record");
+    if (members > 1)
+      throw wrong("", "has other fields besides records", "put key, headers and partition into each record");
     const span: Span = list;
     if (bytes[span.start] !== OPEN_BRACKET) throw wrong("/records", "must be an array");
     return parseList(bytes, span, now, "/records");
@@ -63,7 +67,7 @@ function scanRecords(bytes: Uint8Array): Span {
     return scanText(bytes);
   } catch (error) {
     if (!(error instanceof JsonSyntaxError) || error.at !== skipSpace(bytes, 0, bytes.length)) throw error;
-    const hint = "the rows of a CSV go as Content-Type: text/csv; other text goes to /values";
+    const hint = "send CSV rows with Content-Type: text/csv, and other text to /values";
     throw new JsonSyntaxError(error.message, error.at, hint);
   }
 }
@@ -73,7 +77,7 @@ export function parseRecordLine(bytes: Uint8Array, now: number): Envelope {
   return withPosition(bytes, () => {
     const text = scanText(bytes);
     if (bytes[text.start] === OPEN_BRACKET)
-      throw wrong("", "must be an envelope object", "an array of envelopes goes as Content-Type: application/json");
+      throw wrong("", "must be an envelope object", "send an array of envelopes with Content-Type: application/json");
     return parseEnvelope(bytes, text, now, "");
   });
 }
@@ -125,7 +129,7 @@ function readEnvelope(bytes: Uint8Array, span: Span, pointer: string, known: rea
   const members = new Map<string, Span>();
   walkObject(bytes, span.start, span.end, (name, value) => {
     if (!known.includes(name)) throw unknownMember(pointer, name);
-    if (members.has(name)) throw wrong(`${pointer}/${name}`, "is given twice");
+    if (members.has(name)) throw wrong(`${pointer}/${name}`, "is specified twice");
     members.set(name, value);
   });
   return new EnvelopeReader(bytes, members, pointer);
@@ -154,7 +158,8 @@ class EnvelopeReader {
   key(): Uint8Array | null {
     const plain = this.#members.get("key");
     const base64 = this.#members.get("key_b64");
-    if (plain !== undefined && base64 !== undefined) throw wrong(`${this.#pointer}/key_b64`, "excludes key");
+    if (plain !== undefined && base64 !== undefined)
+      throw wrong(`${this.#pointer}/key_b64`, "cannot be combined with key");
     if (base64 !== undefined) return this.#base64("key_b64", base64);
     if (plain === undefined || this.#isWord(plain, "null")) return null;
     return this.#isString(plain) ? this.#textBytes(plain) : this.#raw(plain);
@@ -168,11 +173,11 @@ class EnvelopeReader {
 
   value(): Uint8Array | null {
     const given = ["value", "value_text", "value_b64"].filter((name) => this.#members.has(name));
-    if (given.length > 1) throw wrong(`${this.#pointer}/${given[1]!}`, `excludes ${given[0]!}`);
+    if (given.length > 1) throw wrong(`${this.#pointer}/${given[1]!}`, `cannot be combined with ${given[0]!}`);
     const value = this.#members.get("value");
     if (this.#flag("tombstone")) {
       if (given.length > 0 && (value === undefined || !this.#isWord(value, "null")))
-        throw wrong(`${this.#pointer}/tombstone`, "a tombstone has no value");
+        throw wrong(`${this.#pointer}/tombstone`, "cannot be true for a record with a value");
       return null;
     }
     if (value !== undefined) return this.#raw(value);
@@ -186,7 +191,7 @@ class EnvelopeReader {
     throw wrong(
       this.#pointer,
       "has no value",
-      'give "value", "value_text" or "value_b64", or "tombstone": true; or did you mean /values?',
+      'specify "value", "value_text", "value_b64" or "tombstone": true; or did you mean /values?',
     );
   }
 
@@ -253,7 +258,7 @@ class EnvelopeReader {
       throw wrong(
         `${this.#pointer}/headers/${name}`,
         "must be a string or null",
-        "header values are bytes: send JSON as text",
+        "header values are bytes: send JSON as a string",
       );
     return this.#textBytes(span);
   }
@@ -269,7 +274,7 @@ class EnvelopeReader {
 
   #base64(name: string, span: Span): Uint8Array {
     const text = this.#string(name, span);
-    if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text)) throw wrong(`${this.#pointer}/${name}`, "is not base64");
+    if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text)) throw wrong(`${this.#pointer}/${name}`, "is not valid base64");
     return Buffer.from(text, "base64");
   }
 
@@ -304,7 +309,7 @@ export function wrong(pointer: string, detail: string, hint?: string): ProblemEr
     httpProblem({
       status: 422,
       slug: "invalid-envelope",
-      title: "Not a record envelope",
+      title: "Invalid record envelope",
       detail: `${pointer === "" ? "the body" : pointer} ${detail}`,
       ...(hint === undefined ? {} : { hint }),
       errors: [error],
@@ -318,10 +323,11 @@ const READ_MEMBERS = new Set(["offset", "encoding", "p", "o", "ts", "k", "h", "v
 function unknownMember(pointer: string, name: string): ProblemError {
   const near = closest(name, ENVELOPE_MEMBERS);
   const hint = READ_MEMBERS.has(name)
-    ? "this is how reads tell records; GET .../search?order=oldest&download=ndjson gives them as envelopes, to be written again. A value of your own goes to /values"
-    : `${near === undefined ? "" : `did you mean ${near}? `}/records takes envelopes: did you mean /values, or wrap in value?`;
+    ? "this is the format of read responses; GET .../search?order=oldest&download=ndjson exports envelopes that " +
+      "can be produced again. Send bare values to /values"
+    : `${near === undefined ? "" : `did you mean ${near}? `}/records takes envelopes: did you mean /values, or wrap the data in "value"?`;
   const path = `${pointer}/${name.slice(0, 100).replaceAll("~", "~0").replaceAll("/", "~1")}`;
-  return wrong(path, "is not a member of an envelope", hint);
+  return wrong(path, "is not an envelope field", hint);
 }
 
 /** The value of a JSON body for `/values`, without the white space around it. 400 with the position when it is not JSON. */

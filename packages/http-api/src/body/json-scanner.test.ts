@@ -84,19 +84,19 @@ test("splices members and elements out as they were sent: JSON.parse of the piec
 });
 
 const FAULTS: readonly [string, number, string][] = [
-  ["", 0, "the text ends where a value should follow"],
-  ['{"a":1,}', 7, "found '}' where a member name in double quotes should be"],
-  ["[1,]", 3, "found ']' where a value should be"],
-  ['{"a" 1}', 5, "found '1' where a colon should be"],
-  ["{a:1}", 1, "found 'a' where a member name in double quotes should be"],
-  ["[1 2]", 3, "found '2' where a comma or ] should be"],
-  ["01", 1, "found '1' where the end of the text should be"],
-  ["1.", 2, "the text ends where a digit should follow"],
-  ["tru", 3, "the text ends where true should follow"],
+  ["", 0, "expected a value but the input ended"],
+  ['{"a":1,}', 7, "expected a property name in double quotes but found '}'"],
+  ["[1,]", 3, "expected a value but found ']'"],
+  ['{"a" 1}', 5, "expected a colon but found '1'"],
+  ["{a:1}", 1, "expected a property name in double quotes but found 'a'"],
+  ["[1 2]", 3, "expected a comma or ] but found '2'"],
+  ["01", 1, "expected the end of the input but found '1'"],
+  ["1.", 2, "expected a digit but the input ended"],
+  ["tru", 3, "expected true but the input ended"],
   ['"a\nb"', 2, "a control character inside a string must be escaped"],
-  ['"\\x"', 1, "not a legal escape"],
-  ['"abc', 0, "the string is not closed"],
-  ["\ufeff1", 0, "found byte 0xef where a value should be"],
+  ['"\\x"', 1, "invalid escape sequence"],
+  ['"abc', 0, "unterminated string"],
+  ["\ufeff1", 0, "expected a value but found byte 0xef"],
 ];
 test.each(FAULTS)("%j fails at byte %d", (text, at, message) => {
   try {

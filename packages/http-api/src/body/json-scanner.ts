@@ -1,10 +1,11 @@
 /**
- * JSON syntax (RFC 8259) over bytes: says where a value ends without making it. Values of records are spliced out as the bytes that were sent,
- * so 64-bit numbers, key order and spacing survive. Strict as JSON.parse is; faults carry byte, line and column.
+ * A JSON scanner (RFC 8259) over bytes that finds the end of a value without building it. Record values are extracted
+ * as the bytes that were sent, which preserves 64-bit numbers, key order and spacing. It is as strict as JSON.parse;
+ * errors report byte, line and column.
  */
 import { firstNotUtf8 } from "./not-utf8.ts";
 
-/** A fault in the text; `at` is its byte. */
+/** A JSON syntax error at byte offset `at`. */
 export class JsonSyntaxError extends Error {
   override readonly name = "JsonSyntaxError";
   readonly at: number;
@@ -59,7 +60,7 @@ export function scanValue(bytes: Uint8Array, at: number, end: number): number {
     // A value begins at `at`.
     const byte = at < end ? bytes[at]! : -1;
     if (byte === OPEN_BRACE || byte === OPEN_BRACKET) {
-      if (depth >= JSON_DEPTH_MAX) throw new JsonSyntaxError(`nested deeper than ${JSON_DEPTH_MAX}`, at);
+      if (depth >= JSON_DEPTH_MAX) throw new JsonSyntaxError(`nested deeper than ${JSON_DEPTH_MAX} levels`, at);
       at = skipSpace(bytes, at + 1, end);
       const close = byte === OPEN_BRACE ? CLOSE_BRACE : CLOSE_BRACKET;
       if (at >= end || bytes[at] !== close) {
@@ -89,7 +90,7 @@ export function scanValue(bytes: Uint8Array, at: number, end: number): number {
 
 /** A member's name and its colon; gives the index where the value begins. */
 function scanName(bytes: Uint8Array, at: number, end: number): number {
-  if (at >= end || bytes[at] !== QUOTE) throw unexpected(bytes, at, end, "a member name in double quotes");
+  if (at >= end || bytes[at] !== QUOTE) throw unexpected(bytes, at, end, "a property name in double quotes");
   at = skipSpace(bytes, scanString(bytes, at, end), end);
   if (at >= end || bytes[at] !== COLON) throw unexpected(bytes, at, end, "a colon");
   return skipSpace(bytes, at + 1, end);
@@ -123,7 +124,7 @@ export function scanString(bytes: Uint8Array, at: number, end: number): number {
       if (STOPS[byte] === 1) break;
       bits |= byte;
     }
-    if (at >= end) throw new JsonSyntaxError("the string is not closed", start);
+    if (at >= end) throw new JsonSyntaxError("unterminated string", start);
     stringBits |= bits;
     if (byte === QUOTE) return at + 1;
     if (byte !== BACKSLASH) throw new JsonSyntaxError("a control character inside a string must be escaped", at);
@@ -150,7 +151,7 @@ function scanEscape(bytes: Uint8Array, at: number, end: number): number {
       return at + 6;
     default:
   }
-  throw new JsonSyntaxError("not a legal escape", at);
+  throw new JsonSyntaxError("invalid escape sequence", at);
 }
 
 function scanNumber(bytes: Uint8Array, at: number, end: number): number {
@@ -188,11 +189,11 @@ function isHex(byte: number): boolean {
 }
 
 function unexpected(bytes: Uint8Array, at: number, end: number, wanted: string): JsonSyntaxError {
-  if (at >= end) return new JsonSyntaxError(`the text ends where ${wanted} should follow`, end);
+  if (at >= end) return new JsonSyntaxError(`expected ${wanted} but the input ended`, end);
   const byte = bytes[at]!;
   const found =
     byte > 0x20 && byte < 0x7f ? `'${String.fromCharCode(byte)}'` : `byte 0x${byte.toString(16).padStart(2, "0")}`;
-  return new JsonSyntaxError(`found ${found} where ${wanted} should be`, at);
+  return new JsonSyntaxError(`expected ${wanted} but found ${found}`, at);
 }
 
 export interface Span {
@@ -207,12 +208,12 @@ export function scanText(bytes: Uint8Array, start = 0, end = bytes.length): Span
   const to = scanValue(bytes, from, end);
   const rest = skipSpace(bytes, to, end);
   if (rest < end) {
-    const error = unexpected(bytes, rest, end, "the end of the text");
+    const error = unexpected(bytes, rest, end, "the end of the input");
     if (bytes[rest] !== OPEN_BRACE && bytes[rest] !== OPEN_BRACKET) throw error;
     throw new JsonSyntaxError(
       error.message,
       rest,
-      "JSON texts that follow each other, one a line, are application/x-ndjson",
+      "send multiple JSON documents, one per line, as application/x-ndjson",
     );
   }
   // Outside of strings nothing else than ASCII gets this far.
@@ -310,7 +311,7 @@ export function decodeString(bytes: Uint8Array, start: number, end: number): str
   const raw = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString("utf8");
   if (!raw.includes("\\")) return raw.slice(1, -1);
   const text = JSON.parse(raw) as string;
-  if (!text.isWellFormed()) throw new JsonSyntaxError("the string holds half of a surrogate pair", start);
+  if (!text.isWellFormed()) throw new JsonSyntaxError("the string contains an unpaired surrogate", start);
   return text;
 }
 

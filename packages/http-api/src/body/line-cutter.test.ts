@@ -64,7 +64,7 @@ test.each(["[\n1,\n2\n]", '\n [{"id":1},\r\n{"id":2}]\n'])(
   "a JSON array over several lines is refused as a whole: %j",
   (text) => {
     for (const chunks of [[Buffer.from(text)], ...halves(text).slice(4, 5)])
-      expect(() => cut(NDJSON, chunks)).toThrow("one JSON array over several lines");
+      expect(() => cut(NDJSON, chunks)).toThrow("one JSON array spanning several lines");
   },
 );
 

@@ -1,4 +1,7 @@
-/** A streamed body as lines: converted to UTF-8 where it is text, cut, and refused as a whole where its form shows that its lines are none. */
+/**
+ * Splits a streamed body into lines, converting text to UTF-8. Rejects the whole body if it is evidently not
+ * line-delimited.
+ */
 import { httpProblem } from "@vitrine/api";
 import { refuse } from "../problem-error.ts";
 import { opensArray, skipSpace } from "./json-scanner.ts";
@@ -82,15 +85,15 @@ function withoutMark(line: Uint8Array): Uint8Array {
 const ARRAY = httpProblem({
   status: 400,
   slug: "array-in-lines",
-  title: "A JSON array, not lines",
-  detail: "the body is one JSON array over several lines; NDJSON has a whole JSON text on each line",
-  hint: "send it as Content-Type: application/json, or write one element a line, as jq -c '.[]' does",
+  title: "JSON array instead of NDJSON",
+  detail: "the body is one JSON array spanning several lines; NDJSON requires a complete JSON value on each line",
+  hint: "send it with Content-Type: application/json, or write one element per line, as jq -c '.[]' does",
 });
 
 const CR_ALONE = httpProblem({
   status: 400,
   slug: "lines-end-in-cr",
-  title: "The lines end in CR alone",
-  detail: "the text has no LF, which separates lines, but it has CRs, as old Macs and some exports write them",
-  hint: "add split=newlines: LF, CR LF and CR end a line then",
+  title: "CR-only line endings",
+  detail: "the text has no LF line separators, only CRs, as written by classic Mac OS and some export tools",
+  hint: "add split=newlines to accept LF, CR LF and CR as line endings",
 });

@@ -1,4 +1,4 @@
-/** Makes LF of other ways to end a line: CR LF (Windows) and CR alone (old Macs, some exports). */
+/** Converts CR LF (Windows) and lone CR (classic Mac OS, some exports) line endings to LF. */
 const LF = 0x0a;
 const CR = 0x0d;
 

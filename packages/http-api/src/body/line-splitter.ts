@@ -1,6 +1,7 @@
 /**
- * Cuts a stream of chunks into records: LF separates and a CR before it stays with the record; a last line without LF counts. The same cutter
- * serves RFC 7464 (json-seq), where RS begins a record. Holds at most one unfinished record; one over the limit ends the cutting.
+ * Splits a stream of chunks into records at LF. A CR before the LF stays in the record, and a last line without LF
+ * counts. Also handles RFC 7464 (json-seq), where RS starts a record. Buffers at most one incomplete record, and stops
+ * at a record over the size limit.
  */
 export type SplitMode = "lines" | "json-seq";
 

@@ -1,6 +1,7 @@
 /**
- * The rest of a body that nobody wants any more is read and thrown away before its connection ends: closing a socket with unread bytes resets it,
- * and the reset destroys the answer in the caller's hands (RFC 9112 9.6). Bounded in bytes, silence and time; who sends on after that is cut off.
+ * Lingering close: reads and discards the rest of an unwanted request body before closing the connection. Closing a
+ * socket with unread bytes resets it, which can destroy the response before the client reads it (RFC 9112 9.6). Bytes,
+ * idle time and total time are limited; a client that exceeds a limit is disconnected.
  */
 import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";

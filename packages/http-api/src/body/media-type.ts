@@ -1,4 +1,4 @@
-/** A Content-Type header, as far as routes decide by it. */
+/** Parses the parts of a Content-Type header that routes use. */
 export interface MediaType {
   /** Lower case, without parameters; "" when there is none. */
   readonly name: string;

@@ -1,10 +1,10 @@
-/** Text that is neither UTF-8 nor says what it is: where it begins to be something else, and what its sender can do. */
+/** Errors for text that is not UTF-8 and declares no encoding: the position of the first invalid byte, and the fix. */
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
 import { refuse } from "../problem-error.ts";
 
-export const BYTES_HINT = "bytes that are no text go to /values as application/octet-stream";
-export const ENCODING_HINT = `save it as UTF-8, or name its encoding in the Content-Type, for example charset=windows-1252; ${BYTES_HINT}`;
+export const BYTES_HINT = "send binary data to /values as application/octet-stream";
+export const ENCODING_HINT = `save it as UTF-8, or specify its encoding in the Content-Type, for example charset=windows-1252; ${BYTES_HINT}`;
 
 /** Index of the first byte that is not UTF-8; -1 when all are. */
 export function firstNotUtf8(bytes: Uint8Array): number {

@@ -1,4 +1,7 @@
-/** Bodies, decoded (gzip, deflate, br, zstd) and bounded: whole, or chunk by chunk. Every bound answers with a sentence; none is silent. */
+/**
+ * Reads request bodies, whole or in chunks, with decompression (gzip, deflate, br, zstd) and limits. Exceeding a limit
+ * always produces an error message.
+ */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Readable, Transform } from "node:stream";
 import { createBrotliDecompress, createGunzip, createInflate, createZstdDecompress } from "node:zlib";
@@ -43,7 +46,7 @@ export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits):
   const source = decoded(request, codings);
   const { socket } = request;
   const cut = (why: string) => reader.fail(new BodyCut(why));
-  const reader = new ChunkReader(source, limits.idleMs, () => cut(`nothing came for ${limits.idleMs / 1000} s`));
+  const reader = new ChunkReader(source, limits.idleMs, () => cut(`no data received for ${limits.idleMs / 1000} s`));
   openBodies.set(socket, cut);
   let total = 0;
   try {
@@ -58,8 +61,8 @@ export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits):
     }
   } catch (error) {
     if (error instanceof ProblemError || error instanceof BodyCut) throw error;
-    if (isZlibError(error)) throw new BodyCut(`the ${codings.join(", ")} coding of the body is damaged`, false);
-    throw new BodyCut("the connection broke before the body ended");
+    if (isZlibError(error)) throw new BodyCut(`the body is not valid ${codings.join(", ")} data`, false);
+    throw new BodyCut("the connection closed before the body was complete");
   } finally {
     reader.stop();
     openBodies.delete(socket);
@@ -89,7 +92,10 @@ function letEnd(request: IncomingMessage): void {
   request.resume();
 }
 
-/** The body ended before its end: broken connection, silence, damaged coding. What came before it was good. */
+/**
+ * The body ended early because of a closed connection, an idle timeout or corrupt compression. The data before that
+ * point is valid.
+ */
 export class BodyCut extends Error {
   override readonly name = "BodyCut";
   /** False for a damaged coding: the same bytes are as damaged the next time. */
@@ -117,8 +123,8 @@ export async function readBody(
       httpProblem({
         status: 400,
         slug: "body-cut",
-        title: "The body is not whole",
-        detail: `${error.message}; nothing was done`,
+        title: "Incomplete body",
+        detail: `${error.message}; no changes were made`,
         retriable: error.retriable,
       }),
       { connection: "close" },
@@ -132,8 +138,10 @@ function tooLarge(bytesMax: number): never {
     httpProblem({
       status: 413,
       slug: "body-too-large",
-      title: "The body is too large",
-      detail: `a body that is read whole may have ${bytesMax} bytes, decompressed; send many records as application/x-ndjson or text/plain with split=lines: those have no limit in total`,
+      title: "Body too large",
+      detail:
+        `a buffered body is limited to ${bytesMax} bytes after decompression; stream many records as ` +
+        "application/x-ndjson, or as text/plain with split=lines, which have no total limit",
     }),
     { connection: "close" },
   );
@@ -159,7 +167,7 @@ function decoded(request: IncomingMessage, codings: readonly string[]): Readable
     const before = source;
     before.on("error", (error: Error) => decoder.destroy(error));
     before.on("close", () => {
-      if (!before.readableEnded) decoder.destroy(new Error("the connection broke"));
+      if (!before.readableEnded) decoder.destroy(new Error("the connection closed"));
     });
     decoder.on("close", () => {
       if (before !== request) before.destroy();
@@ -191,7 +199,7 @@ function unsupportedCoding(coding: string): never {
       status: 415,
       slug: "unsupported-coding",
       title: "Unsupported content coding",
-      detail: `Content-Encoding ${JSON.stringify(coding)} is not known; use gzip, deflate, br or zstd`,
+      detail: `Content-Encoding ${JSON.stringify(coding)} is not supported; use gzip, deflate, br or zstd`,
     }),
     { "accept-encoding": "gzip, deflate, br, zstd" },
   );

@@ -1,4 +1,7 @@
-/** JSON bodies of admin routes: any content type that people send by mistake, checked against the schema, never stripped or bent. */
+/**
+ * Reads the JSON bodies of admin routes. Accepts content types that are commonly sent by mistake, validates against the
+ * schema, and never strips or coerces fields.
+ */
 import type { IncomingMessage } from "node:http";
 import { httpProblem } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
@@ -40,7 +43,7 @@ export async function readJson<Schema extends TSchema>(
         status: 415,
         slug: "unsupported-media-type",
         title: "Unsupported media type",
-        detail: `this path takes application/json, not ${JSON.stringify(type.name)}`,
+        detail: `this endpoint accepts application/json, not ${JSON.stringify(type.name)}`,
       }),
     );
   const bytes = await readBody(request, { bytesMax: options.bytesMax ?? ADMIN_BODY_BYTES_MAX, idleMs: options.idleMs });
@@ -99,7 +102,7 @@ function schemaProblem(schema: object, faults: readonly SchemaFault[]) {
       for (const name of extra)
         errors.push({
           pointer: `${fault.instancePath}/${name.replaceAll("~", "~0").replaceAll("/", "~1")}`,
-          detail: "is not a member of this body",
+          detail: "is not a known field",
           ...(fault.instancePath === "" ? { hint: memberHint(name, names) } : {}),
         });
     else if (fault.keyword !== "boolean") errors.push({ pointer: fault.instancePath, detail: fault.message });
@@ -120,12 +123,12 @@ function forbiddenMember(name: string) {
   return httpProblem({
     status: 400,
     slug: "forbidden-member",
-    title: "Forbidden member",
-    detail: `the member ${JSON.stringify(name)} is not allowed`,
+    title: "Forbidden field",
+    detail: `the field ${JSON.stringify(name)} is not allowed`,
   });
 }
 
 function memberHint(name: string, names: readonly string[]): string {
   const near = closest(name, names);
-  return near === undefined ? `members are ${names.join(", ")}` : `did you mean ${near}?`;
+  return near === undefined ? `valid fields are ${names.join(", ")}` : `did you mean ${near}?`;
 }

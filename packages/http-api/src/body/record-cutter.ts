@@ -1,4 +1,4 @@
-/** What turns the chunks of a streamed body into pieces, one for each record: lines, texts of a sequence, rows of a table. */
+/** The interface for splitting the chunks of a streamed body into records: lines, json-seq items or CSV rows. */
 export interface RecordCutter<Piece> {
   /** Pieces that the chunk completes. Throws ProblemError when nothing of the rest can be read. */
   push(chunk: Uint8Array): readonly Piece[] | Promise<readonly Piece[]>;

@@ -1,6 +1,7 @@
 /**
- * Text as people save it, as UTF-8. A byte-order mark says the encoding and is no data; else the charset of the content type does; else the text
- * has to be UTF-8, and goes through as it is. Encodings and their names are those of the Encoding standard (https://encoding.spec.whatwg.org).
+ * Converts text bodies to UTF-8. A byte-order mark determines the encoding and is removed; otherwise the content type's
+ * charset does; otherwise the text must be UTF-8 and passes through unchanged. Encodings and their names follow the
+ * Encoding standard (https://encoding.spec.whatwg.org).
  */
 import { TextDecoder } from "node:util";
 import { httpProblem } from "@vitrine/api";
@@ -34,17 +35,17 @@ const BEGINNINGS: readonly Beginning[] = [
   { bytes: [0xfe, 0xff], encoding: "utf-16be", markBytes: 2 },
   { bytes: [ASCII, 0, ASCII, 0], encoding: "utf-16le", markBytes: 0 },
   { bytes: [0, ASCII, 0, ASCII], encoding: "utf-16be", markBytes: 0 },
-  { bytes: [0x1f, 0x8b], file: "a gzip file", hint: "say so: Content-Encoding: gzip" },
+  { bytes: [0x1f, 0x8b], file: "a gzip file", hint: "add the header Content-Encoding: gzip" },
   {
     bytes: [0x50, 0x4b, 3, 4],
-    file: "a ZIP file, as spreadsheets are (.xlsx, .ods)",
-    hint: "save the table as CSV, or unpack the file, and send that",
+    file: "a ZIP file, such as a spreadsheet (.xlsx, .ods)",
+    hint: "export the table as CSV, or extract the archive, and send the result",
   },
 ];
 /** Names of encodings that are UTF-8, or part of it. The standard takes ASCII for windows-1252, which would bend UTF-8 that is called ASCII. */
 const UTF8_NAMES = new Set(["utf-8", "utf8", "us-ascii", "ascii"]);
 
-/** Converts a body chunk by chunk; holds a few bytes at most. Plain UTF-8 costs a look at its first bytes. */
+/** Converts a body chunk by chunk, buffering only a few bytes. For plain UTF-8 it only inspects the first bytes. */
 export class Utf8Converter {
   /** null: the text is UTF-8 already, or says so. */
   #decoder: TextDecoder | null;
@@ -129,8 +130,10 @@ function decoderOf(name: string): TextDecoder {
         status: 415,
         slug: "unsupported-charset",
         title: "Unsupported encoding",
-        detail: `text in ${JSON.stringify(name.slice(0, 100))} cannot be read here`,
-        hint: "save it as UTF-8, or name its encoding as the Encoding standard does: windows-1252, iso-8859-2, shift_jis, utf-16le",
+        detail: `the encoding ${JSON.stringify(name.slice(0, 100))} is not supported`,
+        hint:
+          "save it as UTF-8, or use an encoding name from the Encoding standard: windows-1252, iso-8859-2, " +
+          "shift_jis, utf-16le",
       }),
     );
   }
@@ -146,20 +149,22 @@ function decode(decoder: TextDecoder, chunk: Uint8Array | null): Uint8Array {
       httpProblem({
         status: 400,
         slug: "wrong-encoding",
-        title: "Not in the encoding it names",
-        detail: `the text is not valid ${decoder.encoding}, as its ${chunk === null ? "end" : "bytes"} show; its byte-order mark or the charset of the content type says that it is`,
-        hint: "save it as UTF-8, or name the encoding it was saved in: Content-Type: ...; charset=...",
+        title: "Encoding mismatch",
+        detail:
+          `the text is not valid ${decoder.encoding}, which its byte-order mark or charset declares: ` +
+          `${chunk === null ? "it ends in the middle of a character" : "it contains invalid bytes"}`,
+        hint: "save it as UTF-8, or specify its actual encoding: Content-Type: ...; charset=...",
       }),
     );
   }
 }
 
 function noText({ file, hint }: FileBeginning): Problem {
-  const detail = `the body is ${file}, where text is expected`;
+  const detail = `expected text, but the body is ${file}`;
   return httpProblem({
     status: 415,
     slug: "no-text",
-    title: "A file, not text",
+    title: "Binary file instead of text",
     detail,
     hint: `${hint}; ${BYTES_HINT}`,
   });
@@ -171,6 +176,6 @@ function unmarked(encoding: string): Problem {
     slug: "not-utf-8",
     title: "Not UTF-8",
     detail: `the text looks like ${encoding.toUpperCase()} without a byte-order mark: every second byte is 0`,
-    hint: `say so with charset=${encoding} in the Content-Type, or save it as UTF-8; ${BYTES_HINT}`,
+    hint: `add charset=${encoding} to the Content-Type, or save it as UTF-8; ${BYTES_HINT}`,
   });
 }

@@ -1,4 +1,7 @@
-/** Several clusters on one server: what is behind `/clusters/NAME` is for the instance of that cluster, and the rest is for the first. */
+/**
+ * Routes requests when one server serves several clusters: paths under `/clusters/NAME` go to that cluster's instance,
+ * and all others to the first cluster.
+ */
 import type { ServedCluster } from "@vitrine/api";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { readClusterPath } from "./cluster-path.ts";

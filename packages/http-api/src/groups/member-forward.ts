@@ -1,4 +1,7 @@
-/** Requests of a member that another process holds: its name says which broker that is, so whoever is asked passes them on, once at most. */
+/**
+ * Forwards requests for a member that another process hosts. The member name identifies the broker, and a request is
+ * forwarded at most once.
+ */
 import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { BrokerInfo, Engine } from "@vitrine/engine";
 import type { FastifyReply, FastifyRequest } from "fastify";
@@ -20,7 +23,7 @@ export function holderOf(engine: Engine, member: string, request: FastifyRequest
 
 interface PassedOn {
   /** Why it is that broker's to answer. */
-  readonly has?: "holds this member" | "leads the partition";
+  readonly has?: "hosts this member" | "leads the partition";
   readonly broker: BrokerInfo;
   readonly signal: AbortSignal;
   /** Where it was read already, unpacked. */
@@ -31,7 +34,7 @@ interface PassedOn {
 export async function passToBroker(
   request: FastifyRequest,
   reply: FastifyReply,
-  { broker, signal, body, has = "holds this member" }: PassedOn,
+  { broker, signal, body, has = "hosts this member" }: PassedOn,
 ): Promise<FastifyReply> {
   try {
     return await passOn(request, reply, {
@@ -53,13 +56,13 @@ export async function passToBroker(
 type Has = NonNullable<PassedOn["has"]>;
 
 function unreachable({ id }: BrokerInfo, has: Has) {
-  return kafkaProblem("BROKER_NOT_AVAILABLE", `broker ${id} ${has} and cannot be reached over HTTP`, {
+  return kafkaProblem("BROKER_NOT_AVAILABLE", `broker ${id} ${has} but is unreachable over HTTP`, {
     retriable: true,
     side_effects: "none",
     hint:
-      has === "holds this member"
-        ? "if it is gone, join again: reading goes on at the committed offsets"
-        : "if it is gone, another broker leads in a moment: ask again",
+      has === "hosts this member"
+        ? "if the broker is down, join again; consumption resumes at the committed offsets"
+        : "if the broker is down, a new leader will be elected shortly; retry",
   });
 }
 
@@ -67,9 +70,9 @@ function brokeOff({ id }: BrokerInfo, has: Has) {
   return httpProblem({
     status: 502,
     slug: "answer-lost",
-    title: "The answer was lost",
-    detail: `broker ${id}, which ${has}, took the request and did not answer it`,
+    title: "Response lost",
+    detail: `broker ${id}, which ${has}, received the request but did not respond`,
     sideEffects: "possible",
-    hint: has === "holds this member" ? "poll again: what was delivered and not committed comes again" : "ask again",
+    hint: has === "hosts this member" ? "poll again; uncommitted records are redelivered" : "retry the request",
   });
 }

@@ -1,4 +1,7 @@
-/** The REST members that this process holds: found by group and name, bounded, and all gone when it closes. */
+/**
+ * The REST group members that this process hosts, by group and name. Their number is limited, and all leave on
+ * shutdown.
+ */
 import { randomBytes } from "node:crypto";
 import { httpProblem, type JoinGroupBody } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
@@ -12,7 +15,7 @@ export const MEMBERS_MAX = 1_000;
 /** Names of members that are gone and why, to be told; the oldest is forgotten first. */
 const GONE_MAX = 1_000;
 
-/** Counts what all callers of this process hold together. */
+/** Counts the members that this process hosts across all callers. */
 export class MemberRoom {
   #held = 0;
 
@@ -23,7 +26,7 @@ export class MemberRoom {
           status: 503,
           slug: "too-many-members",
           title: "Too many members",
-          detail: `this process is ${MEMBERS_MAX} group members already, the most it can be: let some leave, or ask another broker`,
+          detail: `this process already hosts the maximum of ${MEMBERS_MAX} group members; remove some, or use another broker`,
           retriable: true,
         }),
       );
@@ -39,7 +42,10 @@ export class MemberRoom {
   }
 }
 
-/** One per process. Names of members that are gone are kept a while, so that their callers are told why. */
+/**
+ * One instance per process. Names of departed members are retained for a while so that their callers can be given the
+ * reason.
+ */
 export class MemberSessions {
   readonly #context: HttpContext;
   readonly #room: MemberRoom;
@@ -122,13 +128,16 @@ export class MemberSessions {
     const home = /^(gateway|broker(\d+))-[0-9a-f]{10}$/.exec(member);
     if (home !== null && !member.startsWith(this.#prefix())) {
       const where = home[2] === undefined ? "the gateway" : `broker ${home[2]}`;
-      return `${where} holds it, if it still runs: poll there`;
+      return `${where} hosts it, if that process is still running; poll there`;
     }
     const there = await findGroup(this.#context.engine, group).catch(() => null);
     const other = there?.members.find((row) => row.instance_id === member);
     if (other !== undefined)
-      return `the group has a member of that name (client ${other.client_id} at ${other.host}), held by another process, which may be gone: poll where you joined, or join here, which takes its place`;
-    return `${this.servedBy} knows no such member; it may have been restarted, which ends the members it holds`;
+      return (
+        `the group has a member with that name (client ${other.client_id} at ${other.host}), hosted by another ` +
+        "process that may have stopped; poll where you joined, or join here to replace it"
+      );
+    return `${this.servedBy} does not host this member; it may have restarted, which removes its members`;
   }
 }
 

@@ -1,4 +1,7 @@
-/** Where a reset sends a group: each partition's offset by name, number, time or shift, held within its log. As `kafka-consumer-groups` has it. */
+/**
+ * Computes the target offsets of a group reset from a keyword, offset, time or shift, clamped to each partition's log,
+ * as `kafka-consumer-groups` does.
+ */
 import { httpProblem, type ResetOffset, type ResetOffsetsBody } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { fail, listOffsets, unreadable, findTopic, endsOf } from "@vitrine/kafka-client";
@@ -16,15 +19,17 @@ const TIMES_MS = 5_000;
 
 /** Reads `to` and `shift`. Fails with 422 when they say nothing, or two things. */
 export function resetTarget(body: ResetOffsetsBody, nowMs: number): ResetTarget {
-  if (body.shift !== undefined && body.to !== undefined) refuse(badTarget("/shift", "excludes to: say one of them"));
+  if (body.shift !== undefined && body.to !== undefined)
+    refuse(badTarget("/shift", "cannot be combined with to; specify only one"));
   if (body.shift !== undefined) return { to: "shift", by: body.shift };
-  if (body.to === undefined) return refuse(badTarget("/to", "is missing: earliest, latest, an offset, a time, or 15m"));
+  if (body.to === undefined)
+    return refuse(badTarget("/to", "is required: earliest, latest, an offset, a time, or a duration such as 15m"));
   if (typeof body.to === "number") return { to: "offset", offset: body.to };
   return targetOf(body.to, nowMs) ?? refuse(badTarget("/to", WANTED));
 }
 
 const WANTED =
-  "is none of earliest, latest, an offset, a time (2026-11-20T09:00:00Z), or a duration back from now (15m, 2h, PT15M)";
+  "must be earliest, latest, an offset, a time (2026-11-20T09:00:00Z), or a duration before now (15m, 2h, PT15M)";
 
 function targetOf(text: string, nowMs: number): ResetTarget | null {
   if (text === "earliest" || text === "latest") return { to: text };
@@ -75,7 +80,7 @@ export async function resetScope(
     const topic = await findTopic(engine, name);
     const strange = partitions.find((partition) => topic.partitions[partition] === undefined);
     if (strange !== undefined) {
-      const detail = `${name} has ${topic.partitions.length} partitions, ${strange} is none of them`;
+      const detail = `${name} has ${topic.partitions.length} partitions; partition ${strange} does not exist`;
       refuse(badTarget(`/partitions/${name}`, detail));
     }
     scope.set(name, new Set(partitions));

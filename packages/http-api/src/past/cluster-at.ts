@@ -1,4 +1,4 @@
-/** `?at=`: the cluster as it was at a moment, in place of the present one. */
+/** `?at=`: serves a past state of the cluster instead of the current one. */
 import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { ClusterHistory, ClusterMoment, Engine, PastCluster, TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
@@ -12,8 +12,7 @@ export const AtQuery = {
   at: Type.Optional(
     Type.String({
       maxLength: 40,
-      description:
-        "as it was then: a time (2026-11-20T09:30:00Z), an age (-10m), or a position in the metadata log (1042)",
+      description: "return the state at a past time (2026-11-20T09:30:00Z), age (-10m) or metadata log offset (1042)",
     }),
   ),
 };
@@ -38,14 +37,17 @@ export async function topicAt({ engine }: HttpContext, name: string, at: string 
   return (
     topic ??
     refuse(
-      kafkaProblem("UNKNOWN_TOPIC_OR_PARTITION", `there was no topic ${name} then`, { topic: name, retriable: false }),
+      kafkaProblem("UNKNOWN_TOPIC_OR_PARTITION", `topic ${name} did not exist at that time`, {
+        topic: name,
+        retriable: false,
+      }),
     )
   );
 }
 
 /** Refuses with a reason what is no moment, what is not known any more, and what has not happened yet. */
 export function clusterAt(engine: Engine, at: string): PastCluster {
-  refuseWhereAttached(engine, "what the cluster was is told to no client");
+  refuseWhereAttached(engine, "cluster history is not available to Kafka clients");
   const { history } = engine;
   const [first, last] = [history?.first() ?? null, history?.last() ?? null];
   if (history === undefined || first === null || last === null)
@@ -54,7 +56,7 @@ export function clusterAt(engine: Engine, at: string): PastCluster {
         status: 503,
         slug: "no-history",
         title: "No history",
-        detail: "this process has not read the metadata log yet: what the cluster was is not known here",
+        detail: "cluster history is unavailable because this process has not read the metadata log yet",
         retriable: true,
       }),
     );
@@ -65,7 +67,7 @@ export function clusterAt(engine: Engine, at: string): PastCluster {
 function momentOf(history: ClusterHistory, at: string, last: ClusterMoment): PastCluster | null {
   if (/^\d{1,15}$/.test(at)) {
     const offset = Number(at);
-    if (offset > last.offset) refuse(notYet(`the metadata log ends at position ${last.offset}`));
+    if (offset > last.offset) refuse(notYet(`the metadata log ends at offset ${last.offset}`));
     return history.atOffset(offset);
   }
   const timestampMs = timeOf(at, Date.now());
@@ -74,12 +76,12 @@ function momentOf(history: ClusterHistory, at: string, last: ClusterMoment): Pas
       parameterProblem([
         {
           pointer: "?at",
-          detail: "is no moment",
-          hint: "a time such as 2026-11-20T09:30:00Z, an age such as -10m, or a position in the metadata log such as 1042",
+          detail: "is not a valid point in time",
+          hint: "use a time such as 2026-11-20T09:30:00Z, an age such as -10m, or a metadata log offset such as 1042",
         },
       ]),
     );
-  if (timestampMs > Date.now() + CLOCKS_DIFFER_MS) refuse(notYet("that time has not come yet"));
+  if (timestampMs > Date.now() + CLOCKS_DIFFER_MS) refuse(notYet("that time is in the future"));
   return history.atTime(timestampMs);
 }
 
@@ -94,9 +96,9 @@ function notYet(detail: string) {
   return httpProblem({
     status: 422,
     slug: "not-yet",
-    title: "Not yet",
+    title: "After the end of history",
     detail,
-    hint: "without at the answer is of now",
+    hint: "omit at to get the current state",
   });
 }
 
@@ -106,9 +108,11 @@ function beforeHistory({ offset, timestampMs }: ClusterMoment) {
   return httpProblem({
     status: 410,
     slug: "before-history",
-    title: "Before what is kept",
-    detail: `what the cluster was is known here since ${since}, position ${offset} of the metadata log: what lies before was before the cluster, or went with a snapshot`,
-    hint: `at=${offset} is the first moment`,
+    title: "Before the start of history",
+    detail:
+      `cluster history starts at ${since} (metadata offset ${offset}); earlier times predate the cluster or were ` +
+      "removed by a snapshot",
+    hint: `the earliest available point is at=${offset}`,
     extra: { first: { at: offset, ts: timestampMs } },
   });
 }

@@ -1,4 +1,7 @@
-/** Live views of a moment that has passed: the same rows, made of the metadata of then. What is not in the metadata log is null, never today's. */
+/**
+ * Live views of a past point in time, built from the metadata of that time. Values that are not in the metadata log are
+ * null, never current values.
+ */
 import { httpProblem, type Row, unknownColumns, viewCols, viewName, type ViewSpec } from "@vitrine/api";
 import type { PastCluster } from "@vitrine/engine";
 import { refuse } from "../problem-error.ts";
@@ -20,7 +23,7 @@ export class PastViews {
     const key = `${past.offset}/${past.timestampMs}/${past.hasQuorum}`;
     const known = this.#held.get(key);
     if (known !== undefined) return known;
-    const made = this.#source.past?.(past) ?? refuse(notKept("the live views of a moment that has passed"));
+    const made = this.#source.past?.(past) ?? refuse(notKept("live views"));
     this.#held.set(key, made);
     for (const oldest of this.#held.keys()) if (this.#held.size > MOMENTS_HELD) this.#held.delete(oldest);
     return made;
@@ -38,7 +41,7 @@ function notKept(what: string) {
   return httpProblem({
     status: 422,
     slug: "not-kept",
-    title: "Not kept",
-    detail: `${what} is not kept: of the past there are brokers, topics, partitions and settings`,
+    title: "No history for this view",
+    detail: `no history is stored for ${what}; history covers brokers, topics, partitions and settings`,
   });
 }

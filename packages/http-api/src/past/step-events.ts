@@ -1,4 +1,4 @@
-/** A step of the metadata log as the events that the live timeline tells of it. */
+/** Converts one step of the metadata log into the events that the live timeline shows for it. */
 import type { ConfigEvent, LiveEvent, NodeState } from "@vitrine/api";
 import type { BrokerInfo, Changed, ClusterStep, TopicInfo } from "@vitrine/engine";
 import { brokerEvent, configEvent, partitionEvent, topicDeletedEvent, topicEvent } from "@vitrine/live";

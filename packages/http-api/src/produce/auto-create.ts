@@ -1,4 +1,7 @@
-/** Topics that come to be by being written to, where auto.create.topics.enable says so: asked of the controller, which says why not in its own words. */
+/**
+ * Creates topics on first write if auto.create.topics.enable is set. The controller creates the topic and supplies the
+ * error message if it cannot.
+ */
 import { kafkaProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { errorFromCode, errorInfo, isInternalTopic } from "@vitrine/core";
@@ -45,7 +48,7 @@ export class TopicMaker {
     if (known === undefined) checkName(name);
     if (isInternalTopic(name))
       refuse(
-        kafkaProblem("TOPIC_AUTHORIZATION_FAILED", `${name} belongs to the cluster; clients do not write to it`, {
+        kafkaProblem("TOPIC_AUTHORIZATION_FAILED", `${name} is an internal topic; clients cannot produce to it`, {
           topic: name,
         }),
       );
@@ -80,7 +83,7 @@ export class TopicMaker {
       refuse(
         kafkaProblem(
           "UNKNOWN_TOPIC_OR_PARTITION",
-          `there is no topic ${name}, and writing creates none: ${setting} is off`,
+          `topic ${name} does not exist and is not created automatically because ${setting} is false`,
           {
             topic: name,
             retriable: false,
@@ -108,9 +111,9 @@ export class TopicMaker {
   #notInTime(name: string, timeoutMs: number): Problem {
     const engine = this.#engine;
     const why = engine.hasQuorum()
-      ? `no controller did it within ${timeoutMs} ms`
-      : "the controller quorum is lost until a majority of the controllers is back";
-    return kafkaProblem("LEADER_NOT_AVAILABLE", `there is no topic ${name}, and it cannot be created: ${why}`, {
+      ? `the controller did not create it within ${timeoutMs} ms`
+      : "the controller quorum is lost until a majority of the controllers is available";
+    return kafkaProblem("LEADER_NOT_AVAILABLE", `topic ${name} does not exist and cannot be created: ${why}`, {
       topic: name,
       quorum: engine.hasQuorum(),
     });

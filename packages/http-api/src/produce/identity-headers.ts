@@ -1,4 +1,4 @@
-/** Who writes, as the headers of a request say it. */
+/** Reads the producer identity from the request headers. */
 import type { IncomingHttpHeaders } from "node:http";
 import { type Principal, principalText } from "@vitrine/core";
 import Type from "typebox";
@@ -11,19 +11,21 @@ export const WriteIdentityHeaders = Type.Object({
   "idempotency-key": Type.Optional(
     Type.String({
       description:
-        "names the request: sent again with the same body it writes nothing, and is answered with the same offsets",
+        "identifies the request: a retry with the same key and body writes nothing and returns the same offsets",
     }),
   ),
   "producer-id": Type.Optional(
-    Type.String({ description: "names a program that writes to one partition; with Producer-Epoch and Producer-Seq" }),
+    Type.String({
+      description: "identifies a producer that writes to one partition; requires Producer-Epoch and Producer-Seq",
+    }),
   ),
   "producer-epoch": Type.Optional(
     Type.String({
-      description: "a number that the program raises when it begins anew; what has an older one is refused",
+      description: "a number that the producer raises on each restart; requests with an older epoch are rejected",
     }),
   ),
   "producer-seq": Type.Optional(
-    Type.String({ description: "number of the body's first record, counted by the program from 0 in each epoch" }),
+    Type.String({ description: "sequence number of the body's first record, starting at 0 in each epoch" }),
   ),
 });
 
@@ -39,7 +41,7 @@ export function writeIdentity(headers: IncomingHttpHeaders, principal: Principal
   const sequence = headers["producer-seq"]?.toString();
   const given = [id, epoch, sequence].filter((value) => value !== undefined).length;
   if (key === undefined && given === 0) return null;
-  if (key !== undefined && given > 0) wrong("Producer-Id", "excludes Idempotency-Key");
+  if (key !== undefined && given > 0) wrong("Producer-Id", "cannot be combined with Idempotency-Key");
   const owner = principalText(principal);
   if (key !== undefined) {
     // The draft has it in quotes; people leave them out.
@@ -47,7 +49,7 @@ export function writeIdentity(headers: IncomingHttpHeaders, principal: Principal
     return { kind: "key", name, producerId: producerIdOf("key", owner, name) };
   }
   if (id === undefined || epoch === undefined || sequence === undefined)
-    wrong("Producer-Id", "goes together with Producer-Epoch and Producer-Seq");
+    wrong("Producer-Id", "must be sent together with Producer-Epoch and Producer-Seq");
   const name = nameOf("Producer-Id", id);
   return {
     kind: "producer",

@@ -1,7 +1,7 @@
 /**
- * Receipts on their way to the caller: a line per record as long as somebody reads, however slowly. Most HTTP clients read only when they have
- * sent all, so waiting for them would wait for ever: once `unreadBytes` lie here and nothing was taken for RETRY_TIMEOUT_MS, what follows is summed
- * up, until the caller has read what lies here.
+ * Sends receipts to the client, one line per record as long as the client reads, however slowly. Most HTTP clients read
+ * only after sending the whole body, so waiting for them would deadlock. Once `unreadBytes` are buffered and nothing
+ * has been read for RETRY_TIMEOUT_MS, further receipts are summarized until the client drains the buffer.
  */
 import type { Problem } from "@vitrine/api";
 import type { StreamReply } from "../stream-reply.ts";

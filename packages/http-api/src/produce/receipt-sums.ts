@@ -1,7 +1,7 @@
 /**
- * Receipts that nobody takes, summed up: neighbouring records become one line, which reads as the receipt of its first record and says in
- * `last_n`, `last_offset` and `records` how far it goes. Bounded: beyond ROWS_MAX there is one line per partition, beyond FAULTS_MAX one for all
- * refused records; those count what lies between other lines too, and `records` is the truth.
+ * Summarizes unread receipts. Adjacent records become one line: the first record's receipt, with `last_n`,
+ * `last_offset` and `records` giving its extent. Beyond ROWS_MAX there is one line per partition, and beyond FAULTS_MAX
+ * one line for all rejected records. The ranges of those lines overlap other lines, so only `records` is exact.
  */
 import type { Problem } from "@vitrine/api";
 import type { Place, ReceiptSink } from "./receipts.ts";

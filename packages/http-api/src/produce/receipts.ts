@@ -1,4 +1,4 @@
-/** What becomes of the records of a streamed body, told in the order of the body. */
+/** The outcome of each record of a streamed body, reported in body order. */
 import type { Problem } from "@vitrine/api";
 import type { ProduceOutcome } from "@vitrine/kafka-client";
 import { problemOf } from "../failure-problems.ts";
@@ -16,7 +16,7 @@ export interface Place {
   readonly timestamp: number | null;
 }
 
-/** Records of one body that are sent together to one partition; their outcome may come in parts. */
+/** Records of one body that are sent together to one partition. Their outcome may arrive in parts. */
 export class Fate {
   readonly partition: number;
   /** Records in it. */
@@ -57,7 +57,7 @@ type Entry =
   | { readonly n: number; readonly fate: Fate; readonly index: number; count: number }
   | { readonly n: number; readonly problem: Problem };
 
-/** Keeps the order of the body: a record is reported once all before it are. */
+/** Preserves body order: a record is reported only after all earlier records. */
 export class ReceiptBook {
   readonly #sink: ReceiptSink;
   #entries: Entry[] = [];

@@ -1,4 +1,6 @@
-/** One streamed body on its way into a topic: what is read, what is in flight, and when to read on. */
+/**
+ * Produces one streamed body to a topic, tracking what has been read and what is in flight, and applying backpressure.
+ */
 import type { FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
@@ -154,7 +156,7 @@ export class StreamRun<Piece> {
     return this.#ended(
       413,
       "record-too-large",
-      "A record is too large",
+      "Record too large",
       `record ${this.records} is longer than ${limit} bytes`,
     );
   }
@@ -162,20 +164,20 @@ export class StreamRun<Piece> {
   #cutProblem(error: unknown): Problem {
     const problem = foreseenProblem(error);
     if (problem !== null) return this.#afterRecords(problem);
-    if (error instanceof BodyCut) return this.#ended(400, "body-cut", "The body is not whole", error.message);
+    if (error instanceof BodyCut) return this.#ended(400, "body-cut", "Incomplete body", error.message);
     throw error;
   }
 
   /** A fault of the whole body that showed only after some records. */
   #afterRecords(problem: Problem): Problem {
     if (this.records === 0) return problem;
-    const detail = `${problem.detail}; the records before it were produced, as their receipts say`;
+    const detail = `${problem.detail}; the preceding records were produced as their receipts show`;
     return { ...problem, detail, side_effects: "applied" };
   }
 
   #ended(status: number, slug: string, title: string, what: string): Problem {
     const none = this.records === 0;
-    const detail = `${what}; ${none ? "no record came before it" : "the records before it were produced, as their receipts say"}`;
+    const detail = `${what}; ${none ? "no records preceded it" : "the preceding records were produced as their receipts show"}`;
     return httpProblem({ status, slug, title, detail, sideEffects: none ? "none" : "applied" });
   }
 }

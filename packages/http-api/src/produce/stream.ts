@@ -1,7 +1,8 @@
 /**
- * A streamed body (NDJSON, lines, json-seq, CSV): records are produced as they arrive, in batches that grow while earlier ones are in flight, and
- * receipts go back one line each, in order; to callers who do not read them, as sums. Each record stands for itself. No limit in total; per
- * record, in flight and in silence there is one. A body that is cut off ends with a line that says so: what came whole before it is produced.
+ * Handles a streamed body (NDJSON, lines, json-seq, CSV). Records are produced as they arrive, in batches that grow
+ * while earlier ones are in flight. Receipts are returned in order, one per line, or summarized if the client does not
+ * read them. Each record succeeds or fails independently. Record size, bytes in flight and idle time are limited; total
+ * size is not. If the body is truncated, the complete records are produced and a final line reports the error.
  */
 import type { IncomingMessage } from "node:http";
 import type { FastifyReply, FastifyRequest } from "fastify";

@@ -1,4 +1,4 @@
-/** The one sum of a streamed body whose caller asked for no receipts (`Prefer: return=minimal`). */
+/** The single summary for a streamed body whose client requested no receipts (`Prefer: return=minimal`). */
 import type { Problem, ProducedRange } from "@vitrine/api";
 import type { Place, ReceiptSink } from "./receipts.ts";
 

@@ -1,4 +1,7 @@
-/** A body that was read whole: one batch per partition; all of a partition is written or none of it, and the answer names the records at fault. */
+/**
+ * Produces a buffered body as one batch per partition. Each partition's records are written atomically, and the
+ * response identifies the invalid records.
+ */
 import type { Problem, ProducedRange } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import { partitionOfKey } from "@vitrine/protocol";
@@ -66,15 +69,20 @@ export async function produceWhole(producer: Producer, reply: FastifyReply, writ
 function checkIdentity(identity: WriteIdentity, acks: Acks, partitionCount: number): void {
   if (acks === "0")
     refuse(
-      parameterProblem([{ pointer: "?acks", detail: "is 0, and so nobody would hear whether it was written before" }]),
+      parameterProblem([
+        {
+          pointer: "?acks",
+          detail: "cannot be 0 for an idempotent write, because the response could not report a duplicate",
+        },
+      ]),
     );
   if (identity.kind === "producer" && partitionCount > 1)
     refuse(
       parameterProblem([
         {
           pointer: "Producer-Seq",
-          detail: `counts the records of one partition, and this body goes to ${partitionCount}`,
-          hint: "name it: POST .../partitions/0/records, or ?partition=0",
+          detail: `applies to one partition, but this body goes to ${partitionCount} partitions`,
+          hint: "specify the partition: POST .../partitions/0/records, or ?partition=0",
         },
       ]),
     );
@@ -99,7 +107,7 @@ function problemOfGroup(group: readonly Envelope[], { failure, faults = [] }: Re
   const errors = faults
     .slice(0, FAULTS_MAX)
     .map(({ index, failure: { message } }) => ({ pointer: group[index]!.pointer, detail: message }));
-  const detail = `${errors[0]!.pointer}: ${problem.detail}; none of the ${group.length} records that go with it was written`;
+  const detail = `${errors[0]!.pointer}: ${problem.detail}; none of the ${group.length} records in its batch were written`;
   return { ...problem, detail, errors };
 }
 

@@ -1,4 +1,4 @@
-/** Query parameters of the routes that write records, and the partition a record goes to. */
+/** Query parameters of the produce routes, and partition selection. */
 import { kafkaProblem } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import { partitionOfKey } from "@vitrine/protocol";
@@ -17,22 +17,25 @@ export const WriteQuery = Type.Object(
         enum: ["0", "1", "all", "-1"],
         "x-kafka-error": "INVALID_REQUIRED_ACKS",
         description:
-          "who must have the records on disk before the answer: nobody, the leader, all in-sync replicas (default)",
+          "replicas that must have the records on disk before the response: none (0), the leader (1), or all " +
+          "in-sync replicas (all, the default)",
       }),
     ),
-    timeout: Type.Optional(Type.String({ ...DURATION, description: "how long to try; default 30s, at most 120s" })),
+    timeout: Type.Optional(
+      Type.String({ ...DURATION, description: "how long to keep retrying; default 30s, at most 120s" }),
+    ),
     partition: Type.Optional(
-      Type.Integer({ minimum: 0, maximum: 2_147_483_647, description: "instead of the key's partition" }),
+      Type.Integer({ minimum: 0, maximum: 2_147_483_647, description: "overrides the partition derived from the key" }),
     ),
     key: Type.Optional(
       Type.String({
-        description: "key of every record of the body, as UTF-8; of text/csv the column that has each row's key",
+        description: "key for every record in the body, as UTF-8; for text/csv, the name of the key column",
       }),
     ),
     separator: Type.Optional(
       Type.String({
         enum: Object.keys(SEPARATORS),
-        description: "text/csv: what stands between cells; without it the first rows tell",
+        description: "text/csv: the cell separator; detected from the first rows by default",
       }),
     ),
     header_line: Type.Optional(
@@ -40,36 +43,40 @@ export const WriteQuery = Type.Object(
         minimum: 1,
         maximum: 1_000,
         description:
-          "text/csv: the line that has the column names; what stands above it is left out. Default: the first that holds anything",
+          "text/csv: number of the header line; earlier lines are skipped. Default: the first non-empty line",
       }),
     ),
     schema: Type.Optional(
       Type.String({
         maxLength: 300,
         description:
-          "validates values with this schema and writes them as a serializer does: latest of the subject TOPIC-value, an id, or SUBJECT:VERSION. Values are JSON, or CSV rows whose cells take the schema's types",
+          "validate and serialize values with this schema: latest (of the subject TOPIC-value), an id, or " +
+          "SUBJECT:VERSION. Values are JSON, or CSV rows whose cells are converted to the schema's types",
       }),
     ),
     message: Type.Optional(
       Type.String({
         maxLength: 1_000,
         description:
-          "with a Protobuf schema: the message's full name, `schema.name` of a read; default the first of the file",
+          "with a Protobuf schema: the message's full name (`schema.name` in a read response); default: the first " +
+          "message in the file",
       }),
     ),
     key_schema: Type.Optional(
       Type.String({
         maxLength: 300,
         description:
-          "as schema, for keys; latest is that of TOPIC-key. An envelope's key is then JSON, `key_json` of a read",
+          "like schema, for keys; latest refers to the subject TOPIC-key. The envelope's key is then JSON " +
+          "(`key_json` in a read response)",
       }),
     ),
-    key_message: Type.Optional(Type.String({ maxLength: 1_000, description: "as message, for keys" })),
+    key_message: Type.Optional(Type.String({ maxLength: 1_000, description: "like message, for keys" })),
     types: Type.Optional(
       Type.String({
         enum: ["text", "infer"],
         description:
-          "text/csv: text (default) keeps every value a string; infer makes JSON of numbers and booleans that lose nothing by it. With a schema, this applies only to columns that allow both",
+          "text/csv: text (default) keeps every value a string; infer converts numbers and booleans to JSON types " +
+          "when that is lossless. With a schema, this applies only to columns that allow both",
       }),
     ),
   },
@@ -83,7 +90,9 @@ export const ValuesQuery = Type.Object(
       Type.String({
         enum: ["lines", "newlines", "rows", "none"],
         description:
-          "lines, newlines: each line of the body is a record. lines: LF separates, a CR before it stays; newlines: LF, CR LF and CR end a line and are no part of it. rows: each row of text/csv, as on /records. none: the body is one record, whatever its type",
+          "lines: one record per line, split at LF; a preceding CR is kept. newlines: one record per line, split at " +
+          "LF, CR LF or CR, which are removed. rows: one record per text/csv row, as on /records. none: the whole " +
+          "body is one record, regardless of its type",
       }),
     ),
   },

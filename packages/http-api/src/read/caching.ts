@@ -1,6 +1,6 @@
 /**
- * Caching of reads: what cannot grow any more has an ETag and is asked for again each time, for a topic can be deleted and created again under the
- * same address, compacted, or cut back; everything else is not stored.
+ * Cache headers for reads. A range that can no longer grow gets an ETag but is always revalidated, because a topic can
+ * be recreated under the same URL, compacted or truncated. Other responses are not cached.
  */
 import { createHash } from "node:crypto";
 import type { FastifyReply } from "fastify";

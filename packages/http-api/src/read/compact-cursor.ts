@@ -1,6 +1,6 @@
 /**
- * The packed form of a cursor, for ids of streams over many partitions: `b:` and base64url of varints (partition, offset, epoch + 1), then `~` and
- * the beginning of the topic's id, as in the text form.
+ * The compact cursor form, used for event ids of streams with many partitions: `b:` and base64url-encoded varints
+ * (partition, offset, epoch + 1), then `~` and a prefix of the topic id, as in the text form.
  */
 import { type Cursor, isOnTheWire, type Position, positionsByTopic, splitTopic } from "@vitrine/api";
 

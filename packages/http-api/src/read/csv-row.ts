@@ -1,4 +1,4 @@
-/** Records as rows of a CSV (RFC 4180) that people open in a spreadsheet. */
+/** Formats records as CSV rows (RFC 4180) for spreadsheets. */
 import { isUtf8 } from "node:buffer";
 import { headersJson } from "./format.ts";
 import { type DecodedRecord, jsonOf } from "../schemas/decoded-records.ts";

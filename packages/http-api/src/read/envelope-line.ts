@@ -1,4 +1,4 @@
-/** A record as the envelope that `/records` takes, so that what was read can be written again, byte for byte. */
+/** Formats a record as a `/records` envelope, so that it can be produced again byte for byte. */
 import { isUtf8 } from "node:buffer";
 import { headersJson, oneLine, textOrNull, valueText } from "./format.ts";
 import { type DecodedRecord, jsonOf } from "../schemas/decoded-records.ts";

@@ -1,6 +1,7 @@
 /**
- * Parts of records as JSON text. Values are spliced, never parsed: a value that is valid JSON goes out as the bytes that came in (line breaks between
- * tokens become spaces, so that one record is one line); other values become a string or base64, and the record says which.
+ * Formats record fields as JSON text. Values are spliced in, never parsed: valid JSON is sent as stored, except that
+ * line breaks between tokens become spaces to keep each record on one line. Other values become a string or base64, and
+ * the record states the encoding.
  */
 import { isUtf8 } from "node:buffer";
 import { isJson } from "../body/json-scanner.ts";

@@ -1,6 +1,6 @@
 /**
- * JSON text that is written as bytes. Values and keys of records are bytes already, and nearly all of them stay as they are: JSON goes out as it came in,
- * plain text between quotes. To make each of them a string first costs four times as much.
+ * Writes JSON text directly as bytes. Record keys and values are already bytes and nearly all can be copied unchanged:
+ * JSON as is, plain text between quotes. Converting each to a string first is four times as expensive.
  */
 import { isJson } from "../body/json-scanner.ts";
 import { textOrNull, type ValueEncoding, type ValueFormat, valueText } from "./format.ts";

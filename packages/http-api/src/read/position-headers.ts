@@ -1,6 +1,7 @@
 /**
- * The headers in which a read says where it ended. They grow with the partitions, and what is in front of a caller takes little: nginx 4 KiB of
- * headers in an answer, Node's `fetch` 16 KiB. So they share a bound, and what has no room is left out; JSON bodies always have all of it.
+ * Response headers that report where a read ended. They grow with the partition count, and header limits are small (4
+ * KiB in nginx, 16 KiB in Node's `fetch`). They therefore share one size limit, and headers that do not fit are
+ * omitted. JSON bodies always contain the full position.
  */
 import { formatCursor } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";

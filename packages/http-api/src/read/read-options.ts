@@ -1,4 +1,4 @@
-/** Query parameters of the routes that read records, and what they mean. */
+/** Query parameters of the read routes, and their interpretation. */
 import { httpProblem, isInTopic, parseCursor } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
@@ -20,64 +20,74 @@ export const ReadQuery = Type.Object(
         description: "a number, -N (the last N per partition), earliest (default; a tail starts at latest) or latest",
       }),
     ),
-    since: Type.Optional(Type.String({ ...DURATION, description: "records of the last 15m, 2h, 7d" })),
+    since: Type.Optional(Type.String({ ...DURATION, description: "start this long ago, for example 15m, 2h or 7d" })),
     timestamp: Type.Optional(
-      Type.String({ maxLength: 40, description: "ISO 8601 or milliseconds since 1970: records at or after it" }),
+      Type.String({ maxLength: 40, description: "start at this time, in ISO 8601 or milliseconds since 1970" }),
     ),
     cursor: Type.Optional(
       Type.String({
         maxLength: 400_000,
         description:
-          "`next` of an earlier read: partition:offset@leaderEpoch, joined by commas, and ~ with the beginning of the topic's id",
+          "`next` from an earlier read: comma-separated partition:offset@leaderEpoch, then ~ and a prefix of the topic id",
       }),
     ),
     until: Type.Optional(
-      Type.Integer({ minimum: 0, description: "stop before this offset: a closed range, which can be cached" }),
+      Type.Integer({ minimum: 0, description: "stop before this offset; such a closed range can be cached" }),
     ),
-    limit: Type.Optional(Type.Integer({ minimum: 1, maximum: 10_000, description: "records at most; default 500" })),
+    limit: Type.Optional(
+      Type.Integer({ minimum: 1, maximum: 10_000, description: "maximum number of records; default 500" }),
+    ),
     max_bytes: Type.Optional(
       Type.Integer({
         minimum: 1,
         maximum: 16_777_216,
-        description: "bytes at most, but always one record; default 1048576",
+        description: "maximum bytes, but at least one record is returned; default 1048576",
       }),
     ),
     wait: Type.Optional(
       Type.String({
         ...DURATION,
-        description: "long poll: wait for the first record, at most 60s; also Prefer: wait=30",
+        description: "long poll: how long to wait for the first record, at most 60s; or send Prefer: wait=30",
       }),
     ),
     partitions: Type.Optional(
-      Type.String({ pattern: "^\\d{1,9}(,\\d{1,9})*$", errorMessage: "must be partition numbers, joined by commas" }),
+      Type.String({ pattern: "^\\d{1,9}(,\\d{1,9})*$", errorMessage: "must be comma-separated partition numbers" }),
     ),
     value_format: Type.Optional(
       Type.String({
         enum: [...VALUE_FORMATS],
         description:
-          "auto (default): JSON as it is, else text, else base64; schema: a value that was written with a registered schema comes as JSON, and such a key also as key_json",
+          "auto (default): JSON unchanged, otherwise text, otherwise base64. schema: values written with a " +
+          "registered schema are decoded to JSON, and such keys are also returned as key_json",
       }),
     ),
     isolation: Type.Optional(
       Type.String({
         enum: ["committed", "uncommitted"],
         description:
-          "committed (default): without what was aborted, up to the first transaction that is open; uncommitted: everything",
+          "committed (default): skip aborted records and stop at the first open transaction; uncommitted: all records",
       }),
     ),
     clamp: Type.Optional(
-      Type.Boolean({ description: "an offset outside the log goes to its nearest end instead of 410 or 416" }),
+      Type.Boolean({
+        description: "move an out-of-range offset to the nearest end of the log instead of returning 410 or 416",
+      }),
     ),
-    follow: Type.Optional(Type.Boolean({ description: "go on with new records as they come (NDJSON, lines)" })),
+    follow: Type.Optional(Type.Boolean({ description: "keep streaming new records as they arrive (NDJSON, lines)" })),
     ids: Type.Optional(Type.Boolean({ description: "SSE: send cursors as ids; default 1" })),
-    accept: Type.Optional(Type.String({ maxLength: 200, description: "instead of Accept, for address bars" })),
+    accept: Type.Optional(
+      Type.String({ maxLength: 200, description: "overrides the Accept header, for browser address bars" }),
+    ),
   },
   { additionalProperties: false },
 );
 export type ReadQuery = Static<typeof ReadQuery>;
 
 export const ValuesReadQuery = Type.Object(
-  { ...ReadQuery.properties, raw: Type.Optional(Type.Boolean({ description: "values with nothing between them" })) },
+  {
+    ...ReadQuery.properties,
+    raw: Type.Optional(Type.Boolean({ description: "concatenate values without separators" })),
+  },
   { additionalProperties: false },
 );
 export type ValuesReadQuery = Static<typeof ValuesReadQuery>;
@@ -135,7 +145,9 @@ export function readOptions(
 function partitionsOf(topic: TopicInfo, partition: number | null, listed: string | undefined): readonly number[] {
   if (partition !== null) {
     if (listed !== undefined)
-      refuse(parameterProblem([{ pointer: "?partitions", detail: "says nothing where the path names the partition" }]));
+      refuse(
+        parameterProblem([{ pointer: "?partitions", detail: "cannot be used when the path specifies a partition" }]),
+      );
     if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
     return [partition];
   }
@@ -159,20 +171,23 @@ function startOf(
   if (context.resume !== undefined && context.resume !== "")
     return cursorStart(context.resume, "Last-Event-ID", context, partitions);
   const given = POSITIONS.filter((name) => query[name] !== undefined);
-  if (given.length > 1) refuse(parameterProblem([{ pointer: `?${given[1]!}`, detail: `excludes ${given[0]!}` }]));
+  if (given.length > 1)
+    refuse(parameterProblem([{ pointer: `?${given[1]!}`, detail: `cannot be combined with ${given[0]!}` }]));
   if (query.cursor !== undefined) return cursorStart(query.cursor, "?cursor", context, partitions);
   if (query.since !== undefined)
     return { from: "timestamp", timestampMs: Math.max(0, Date.now() - (durationMs(query.since) ?? 0)) };
   if (query.timestamp !== undefined) {
     const ms = /^\d{1,16}$/.test(query.timestamp) ? Number(query.timestamp) : Date.parse(query.timestamp);
     if (!Number.isSafeInteger(ms))
-      refuse(parameterProblem([{ pointer: "?timestamp", detail: "is neither ISO 8601 nor milliseconds since 1970" }]));
+      refuse(
+        parameterProblem([{ pointer: "?timestamp", detail: "must be an ISO 8601 time or milliseconds since 1970" }]),
+      );
     return { from: "timestamp", timestampMs: ms };
   }
   const offset = query.offset ?? context.fallback;
   if (offset === "earliest" || offset === "latest") return { from: offset };
   const number = Number(offset);
-  if (!Number.isSafeInteger(number)) refuse(parameterProblem([{ pointer: "?offset", detail: "is beyond 2^53" }]));
+  if (!Number.isSafeInteger(number)) refuse(parameterProblem([{ pointer: "?offset", detail: "exceeds 2^53" }]));
   if (offset.startsWith("-")) return { from: "last", count: -number };
   return {
     from: "cursor",
@@ -192,8 +207,8 @@ function cursorStart(
       parameterProblem([
         {
           pointer,
-          detail: "cannot say where this stream was: it has too many partitions",
-          hint: "POST the cursor that your program kept to .../records/read, name fewer partitions, or use the WebSocket",
+          detail: "cannot resume this stream because it has too many partitions",
+          hint: "POST your stored cursor to .../records/read, select fewer partitions, or use the WebSocket",
         },
       ]),
     );
@@ -203,8 +218,8 @@ function cursorStart(
       parameterProblem([
         {
           pointer,
-          detail: "is not a cursor",
-          hint: "take `next` of an earlier answer; by hand it is partition:offset, joined by commas",
+          detail: "is not a valid cursor",
+          hint: "use `next` from an earlier response, or comma-separated partition:offset pairs",
         },
       ]),
     );
@@ -232,7 +247,7 @@ export function refuseClosedParameters(query: ReadQuery): void {
         status: 422,
         slug: "invalid-parameter",
         title: "Invalid parameter",
-        detail: `?${closed[0]!} means nothing on a tail: it has no end`,
+        detail: `?${closed[0]!} cannot be used on a tail, which has no end`,
       }),
     );
 }

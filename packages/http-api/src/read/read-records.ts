@@ -1,4 +1,7 @@
-/** One closed read: fetches from the leaders until the limit, the end of the log, or (long poll) the first record that comes. */
+/**
+ * A bounded read: fetches from the leaders until it reaches the limit or the log end or, in a long poll, until the
+ * first record arrives.
+ */
 import { kafkaProblem, offsetOutOfRange } from "@vitrine/api";
 import type { Position, Problem } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
@@ -262,12 +265,13 @@ class ClosedRead {
     refuse(
       kafkaProblem(
         "OFFSET_OUT_OF_RANGE",
-        `the log of ${this.#topic.name}-${part.partition} was cut at offset ${at}, below the cursor ${part.next.offset}@${part.next.epoch}: what was read from ${at} on is not in the log any more`,
+        `the log of ${this.#topic.name}-${part.partition} was truncated at offset ${at}, below the cursor ` +
+          `${part.next.offset}@${part.next.epoch}: records read from offset ${at} onwards are no longer in the log`,
         {
           status: 410,
           partition: part.partition,
           truncated_to: at,
-          hint: `undo what was read from offset ${at} on and read from there, or add clamp=1`,
+          hint: `discard the records read from offset ${at} onwards and resume there, or add clamp=1`,
         },
       ),
     );

@@ -1,4 +1,7 @@
-/** Records as JSON objects: with short names for streams and the WebSocket, with long ones for `Accept: application/json`. */
+/**
+ * Formats records as JSON objects, with short field names for streams and the WebSocket and long ones for `Accept:
+ * application/json`.
+ */
 import type { DecodedRecord } from "../schemas/decoded-records.ts";
 import { headersJson, type ValueEncoding, oneLine, type ValueFormat } from "./format.ts";
 import { JsonBytes, type Piece, pieceOf } from "./json-bytes.ts";

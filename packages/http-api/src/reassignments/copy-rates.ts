@@ -1,4 +1,4 @@
-/** How fast replicas arrive, from what earlier questions found: the mean of the last ten seconds. */
+/** Estimates the replica copy rate from earlier progress requests, averaged over the last ten seconds. */
 const WINDOW_MS = 10_000;
 /** Two looks that are closer together say nothing. */
 const APART_MS = 200;

@@ -1,6 +1,7 @@
 /**
- * Which brokers hold a partition after a reassignment: pure, and as few moves as do it. A replica stays where it may stay; what is new goes to racks
- * without a replica first, then to brokers that carry little. `spread-replicas.ts` evens out what the brokers carry.
+ * Plans replica placement with as few moves as possible, as a pure function. Existing replicas stay where they are
+ * allowed to. New replicas go to racks without one first, then to the least loaded brokers. `spread-replicas.ts`
+ * balances the brokers.
  */
 import type { NodeId } from "@vitrine/core";
 import { leastOf, ReplicaBoard } from "./replica-board.ts";

@@ -1,4 +1,4 @@
-/** How far each reassignment has come: what its new replicas lack of their leader's size, and how fast they grow. */
+/** Reassignment progress: the bytes that new replicas still lack relative to their leader, and the copy rate. */
 import type { PartitionUnderWay, ReassignmentsUnderWay } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import type { CopyRates } from "./copy-rates.ts";

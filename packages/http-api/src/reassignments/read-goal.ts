@@ -1,4 +1,7 @@
-/** Reads a reassignment's body: which partitions it is about, and the replicas that each is to have. Refuses in words what cannot be done. */
+/**
+ * Parses a reassignment request into the selected partitions and their target replicas. Impossible requests are
+ * rejected with a reason.
+ */
 import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { ReassignablePartition, ReassignBody } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/engine";
@@ -87,7 +90,8 @@ function explicitReplicas(
     refuse(
       kafkaProblem(
         "INVALID_REQUEST",
-        "partitions with replicas say all there is to say: topics, empty, replication, spread and partitions without replicas do not go with them",
+        "partitions with explicit replicas cannot be combined with topics, empty, replication, spread, or " +
+          "partitions without replicas",
       ),
     );
   const present = new Map(partitions.map((one) => [replicaKey(one.topic, one.partition), one]));
@@ -108,12 +112,13 @@ function checkReplicas(
 ): void {
   const name = `${topic}-${partition}`;
   const wrong = (detail: string) => refuse(kafkaProblem("INVALID_REPLICA_ASSIGNMENT", detail, { topic, partition }));
-  if (isRepeated) wrong(`${name} is named twice`);
-  if (replicas.length === 0) wrong(`${name} needs one broker at least`);
+  if (isRepeated) wrong(`${name} is listed twice`);
+  if (replicas.length === 0) wrong(`${name} needs at least one broker`);
   const ids = brokers.map(({ id }) => id);
   for (const [index, id] of replicas.entries()) {
     if (replicas.indexOf(id) !== index) wrong(`${name} cannot be on broker ${id} twice`);
-    if (!ids.includes(id)) wrong(`${name} cannot go to broker ${id}: there are ${ids.join(", ")}`);
+    if (!ids.includes(id))
+      wrong(`${name} cannot be assigned to unknown broker ${id}; the brokers are ${ids.join(", ")}`);
   }
   if (before !== undefined && before.join() !== now.join())
     refuse(
@@ -121,8 +126,8 @@ function checkReplicas(
         status: 409,
         slug: "plan-outdated",
         title: "The plan is out of date",
-        detail: `${name} is on brokers ${now.join(", ")} by now, and the plan was made when it was on ${before.join(", ")}; nothing was moved`,
-        hint: "make the plan again",
+        detail: `${name} is now on brokers ${now.join(", ")}, but the plan expects ${before.join(", ")}; nothing was moved`,
+        hint: "generate a new plan",
         extra: { topic, partition, replicas: now },
       }),
     );
@@ -140,7 +145,7 @@ function plannedReplicas(
     refuse(
       kafkaProblem(
         "BROKER_ID_NOT_REGISTERED",
-        `there is no broker ${unknown}; there are ${brokers.map(({ id }) => id).join(", ")}`,
+        `broker ${unknown} does not exist; the brokers are ${brokers.map(({ id }) => id).join(", ")}`,
       ),
     );
   const isChosen = (one: ClusterPartition) => chosen === null || chosen.has(replicaKey(one.topic, one.partition));
@@ -155,19 +160,21 @@ function plannedReplicas(
     const { partition, wanted, available } = plan;
     const left =
       available.length === 0
-        ? "no broker is left for it"
-        : `only ${available.length === 1 ? "broker" : "brokers"} ${available.join(", ")} can hold it`;
+        ? "no broker is available"
+        : `only ${available.length === 1 ? "broker" : "brokers"} ${available.join(", ")} can host it`;
     refuse(
       kafkaProblem(
         "INVALID_REPLICATION_FACTOR",
-        `${partition.topic}-${partition.partition} is to have ${wanted === 1 ? "1 replica" : `${wanted} replicas`}, and ${left}`,
+        `${partition.topic}-${partition.partition} needs ${wanted === 1 ? "1 replica" : `${wanted} replicas`}, but ${left}`,
         {
           topic: partition.topic,
           partition: partition.partition,
           available,
           ...(available.length === 0
             ? {}
-            : { hint: 'with "fewer_replicas": true such partitions get as many replicas as there are brokers' }),
+            : {
+                hint: 'set "fewer_replicas": true to reduce the replication factor to the number of available brokers',
+              }),
         },
       ),
     );

@@ -1,4 +1,7 @@
-/** What a plan does to the brokers, how much is copied for it, and what is at risk: a pure function of the plan and the sizes. */
+/**
+ * Computes a plan's effect on each broker, the bytes to copy and the risks, as a pure function of the plan and the
+ * replica sizes.
+ */
 import type { BrokerShare, PlannedPartition, ReassignmentEffect, ReassignmentRisk } from "@vitrine/api";
 import type { PlanBroker, PlanPartition } from "./plan-replicas.ts";
 import { ReplicaBoard, type PlacedPartition } from "./replica-board.ts";
@@ -68,7 +71,7 @@ function sizeOf(
 }
 
 function sentence(partitions: number, copies: number): string {
-  if (partitions === 0) return "Nothing moves: the partitions are where they should be.";
+  if (partitions === 0) return "Nothing moves: the partitions already have their target replicas.";
   const changed = partitions === 1 ? "1 partition changes" : `${partitions} partitions change`;
   if (copies === 0) return `${changed}, and nothing is copied.`;
   return `${changed}, and ${copies === 1 ? "1 replica is" : `${copies} replicas are`} copied.`;
@@ -120,7 +123,7 @@ function risksOf(
   if (full.length > 0)
     risks.push({
       kind: "disk-full",
-      text: `${brokerList(full.map(({ broker }) => broker))} too little room for what comes.`,
+      text: `${brokerList(full.map(({ broker }) => broker))} too little free disk space for the new replicas.`,
     });
   const racks = new Map(brokers.map(({ id, rack }) => [id, rack]));
   const rackCount = new Set(racks.values()).size;
@@ -131,12 +134,12 @@ function risksOf(
   };
   count(
     "fewer-replicas",
-    "will have fewer replicas than now, so fewer brokers may fail.",
+    "will have fewer replicas and tolerate fewer broker failures.",
     ({ replicas, partition }) => replicas.length > 1 && replicas.length < partition.replicas.length,
   );
   count(
     "single-copy",
-    "will be on one broker only: what is there is lost with its disk.",
+    "will have a single replica: a disk failure would lose the data.",
     ({ replicas, partition }) => replicas.length === 1 && partition.replicas.length > 1,
   );
   count(
@@ -146,18 +149,18 @@ function risksOf(
   );
   count(
     "out-of-sync",
-    "with a replica out of sync: fewer brokers than usual have every record while it moves.",
+    "with an out-of-sync replica: redundancy is reduced during the move.",
     ({ partition }) => partition.isr.length < partition.replicas.length,
   );
-  count("offline-target", "will wait for a broker that does not serve now.", ({ added }) =>
+  count("offline-target", "will wait for a broker that is currently offline.", ({ added }) =>
     added.some((id) => inactive.has(id)),
   );
   count(
     "size-unknown",
-    "of unknown size: no broker that has it answers.",
+    "of unknown size: no broker with a replica is responding.",
     ({ sizeBytes, added }) => sizeBytes === null && added.length > 0,
   );
-  count("under-way", "already on the way: the new target takes the place of the old.", ({ key }) => underWay.has(key));
+  count("under-way", "already being reassigned: the new target replaces the old one.", ({ key }) => underWay.has(key));
   return risks;
 }
 

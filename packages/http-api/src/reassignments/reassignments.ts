@@ -1,4 +1,7 @@
-/** Plans, begins, follows and cancels reassignments. Whatever is decided here is carried out by the controller, with Kafka's own requests. */
+/**
+ * Plans, starts, monitors and cancels reassignments. The controller carries them out, driven by standard Kafka
+ * requests.
+ */
 import { kafkaProblem } from "@vitrine/api";
 import type { CancelledReassignments, ReassignBody, ReassignmentPlan, ReassignmentsUnderWay } from "@vitrine/api";
 import { errorFromCode } from "@vitrine/core";
@@ -47,7 +50,8 @@ export class Reassignments {
       refuse(
         kafkaProblem(
           "POLICY_VIOLATION",
-          `${plan.partitions.length} partitions would change, and at most ${PARTITIONS_MAX} can at once; name some topics`,
+          `${plan.partitions.length} partitions would change, but the limit per request is ${PARTITIONS_MAX}; ` +
+            "select fewer topics",
         ),
       );
     const start = () => this.#alter(plan.partitions, asking);
@@ -130,7 +134,7 @@ function movesOf({ partitions }: ReassignmentPlan): Reassignment[] {
 }
 
 function noGoal() {
-  return kafkaProblem("INVALID_REQUEST", "the body does not say where replicas are to go", {
-    hint: 'say "empty": [2], "replication": 3, "spread": true, or partitions with their replicas',
+  return kafkaProblem("INVALID_REQUEST", "the body does not specify a reassignment target", {
+    hint: 'specify "empty": [2], "replication": 3, "spread": true, or partitions with their replicas',
   });
 }

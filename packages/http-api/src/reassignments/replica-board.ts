@@ -1,4 +1,4 @@
-/** What each broker carries while a reassignment is planned: replicas in all, of each topic, and how often it is a partition's first. */
+/** Tracks each broker's load during planning: total replicas, replicas per topic, and preferred leaderships. */
 import type { NodeId } from "@vitrine/core";
 
 export interface PlacedPartition {

@@ -1,4 +1,4 @@
-/** What replicas weigh and how much room there is, asked of the brokers that hold them (DescribeLogDirs). */
+/** Fetches replica sizes and free disk space from the brokers (DescribeLogDirs). */
 import type { Engine } from "@vitrine/engine";
 import { newDescribeLogDirsRequest } from "@vitrine/protocol/types";
 import type { DescribeLogDirsRequest } from "@vitrine/protocol/types";

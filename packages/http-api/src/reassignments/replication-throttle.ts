@@ -1,6 +1,7 @@
 /**
- * Kafka's throttle for replicas on their way (KIP-73), as its tools set it: a rate on every broker, and in each topic the replicas that it holds for. It
- * stands in the settings, so somebody has to take it away: the process that set it does, once nothing is under way any more.
+ * Sets Kafka's replication throttle (KIP-73) as Kafka's tools do: a rate on every broker and a list of throttled
+ * replicas on each topic. The throttle is stored in configs, so the process that set it removes it once no reassignment
+ * is in progress.
  */
 import { setTimeout } from "node:timers/promises";
 import { kafkaProblem } from "@vitrine/api";
@@ -95,7 +96,7 @@ export class ReplicationThrottle {
       refuse(
         kafkaProblem(
           "BROKER_NOT_AVAILABLE",
-          `the throttle cannot be set on broker ${silent.join(", ")}: no answer; nothing was moved`,
+          `the throttle cannot be set on broker ${silent.join(", ")}: no response; nothing was moved`,
         ),
       );
     await this.#alterTopics(topics);

@@ -1,4 +1,4 @@
-/** Evens out what brokers carry and lead, with as few replicas moved as that takes. Pure. */
+/** Balances replicas and leaders across brokers, moving as few replicas as possible. Pure. */
 import type { NodeId } from "@vitrine/core";
 import { leastOf, type PlacedPartition, type ReplicaBoard } from "./replica-board.ts";
 

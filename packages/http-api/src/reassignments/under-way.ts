@@ -1,4 +1,4 @@
-/** Reassignments under way, as the controller has them (ListPartitionReassignments). */
+/** Lists the reassignments in progress from the controller (ListPartitionReassignments). */
 import type { Engine } from "@vitrine/engine";
 import { newListPartitionReassignmentsRequest } from "@vitrine/protocol/types";
 import { ADMIN_MS, check, controllerCall, passing } from "@vitrine/kafka-client";

@@ -1,4 +1,4 @@
-/** GET /actions: what people did to the cluster, the latest first. */
+/** GET /actions: the audit log, newest first. */
 import { ActionList } from "@vitrine/api";
 import type { ActionRow } from "@vitrine/api";
 import { ACTION_TYPES } from "@vitrine/core";
@@ -14,9 +14,9 @@ const Contained = (description: string) => Type.Optional(Type.String({ maxLength
 const ActionsQuery = Type.Object(
   {
     ...ListQuery.properties,
-    action: Type.Optional(Type.String({ enum: [...ACTION_TYPES], description: "only these" })),
-    name: Contained("only what was done to a thing whose name contains this: a topic, a group, a broker"),
-    by: Contained("only by whom this is part of: principal, address, software, or kafka, http, console"),
+    action: Type.Optional(Type.String({ enum: [...ACTION_TYPES], description: "filter by action type" })),
+    name: Contained("filter by a substring of the resource name (topic, group or broker)"),
+    by: Contained("filter by a substring of the principal, address, software or interface (kafka, http, console)"),
   },
   { additionalProperties: false },
 );
@@ -28,9 +28,10 @@ export function actionRoutes(app: FastifyInstance, { engine }: HttpContext): voi
       schema: {
         tags: ["cluster"],
         operationId: "listActions",
-        summary: "Who did what to the cluster, with values before and after; the latest first",
+        summary: "Read the audit log, newest first, with values before and after each change",
         description:
-          "The last 1,000 changes that were asked for over HTTP, in the console or by Kafka's admin requests. They are kept with the metadata, so every broker tells the same, also after a restart.",
+          "The last 1,000 changes requested over HTTP, in the console or through Kafka admin requests. They are " +
+          "stored with the cluster metadata, so they survive restarts and every broker returns the same list.",
         querystring: ActionsQuery,
         response: replies({ 200: ActionList }, [422]),
       },

@@ -1,4 +1,4 @@
-/** Brokers and the cluster, as this process knows them, and the metadata that smart clients route by. */
+/** Broker and cluster state as this process knows it, and routing metadata for leader-aware clients. */
 import type { FastifyInstance } from "fastify";
 import { BrokerList, BrokerSummary, ClusterReply, kafkaProblem } from "@vitrine/api";
 import type { ProcessRow } from "@vitrine/api";
@@ -26,7 +26,7 @@ export function brokerRoutes(app: FastifyInstance, context: HttpContext): void {
       schema: {
         tags: ["cluster"],
         operationId: "listBrokers",
-        summary: "Brokers: state, epoch, leaders, and their processes where this server owns them",
+        summary: "List brokers with state, epoch, leader count and, if this server manages it, the process",
         querystring: PageQuery,
         response: replies({ 200: BrokerList }, [410, 422, 503]),
       },
@@ -47,7 +47,7 @@ export function brokerRoutes(app: FastifyInstance, context: HttpContext): void {
       schema: {
         tags: ["cluster"],
         operationId: "describeBroker",
-        summary: "One broker",
+        summary: "Describe a broker",
         params: NodeParams,
         querystring: MomentQuery,
         response: replies({ 200: BrokerSummary }, [404, 410, 422, 503]),
@@ -61,7 +61,7 @@ export function brokerRoutes(app: FastifyInstance, context: HttpContext): void {
         refuse(
           kafkaProblem(
             "BROKER_ID_NOT_REGISTERED",
-            `there is no broker ${id}; there are ${rows.map((broker) => broker.id).join(", ") || "none"}`,
+            `broker ${id} does not exist; known brokers: ${rows.map((broker) => broker.id).join(", ") || "none"}`,
           ),
         );
       return reply.header("cache-control", "no-store").send(row);
@@ -74,7 +74,7 @@ export function brokerRoutes(app: FastifyInstance, context: HttpContext): void {
       schema: {
         tags: ["cluster"],
         operationId: "describeCluster",
-        summary: "The cluster in numbers",
+        summary: "Describe the cluster",
         querystring: MomentQuery,
         response: replies({ 200: ClusterReply }, [410, 422, 503]),
       },
@@ -93,7 +93,7 @@ export function brokerRoutes(app: FastifyInstance, context: HttpContext): void {
       schema: {
         tags: ["cluster"],
         operationId: "metadata",
-        summary: "Leaders of all partitions and addresses of all brokers, to route by",
+        summary: "Get routing metadata: partition leaders and broker addresses",
         response: replies({ 200: Type.Object({}, { additionalProperties: true }) }, []),
       },
     },

@@ -1,4 +1,6 @@
-/** What the charts show, as data: the last minutes in seconds, up to a day in minutes. What is missing was not seen. */
+/**
+ * Chart data: per second for the last minutes, per minute for up to a day. Periods that were not observed have no rows.
+ */
 import { httpProblem, metricsColumns } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
@@ -21,8 +23,10 @@ const LAST_DEFAULT = "1h";
 
 const ChartQuery = Type.Object(
   {
-    last: Type.Optional(Type.String({ ...DURATION, description: "how far back: 5m (in seconds) to 24h; default 1h" })),
-    accept: Type.Optional(Type.String({ description: "as the header, for address bars" })),
+    last: Type.Optional(
+      Type.String({ ...DURATION, description: "time range, from 5m (one row per second) to 24h; default 1h" }),
+    ),
+    accept: Type.Optional(Type.String({ description: "overrides the Accept header, for browser address bars" })),
   },
   { additionalProperties: false },
 );
@@ -30,7 +34,7 @@ const GroupParams = Type.Object({ group: Type.String({ description: "id of the c
 
 const Reply = new InTypes({
   [JSON_TYPE]: Type.Object({
-    step_ms: Type.Integer({ description: "time between two rows; a missing row is a hole" }),
+    step_ms: Type.Integer({ description: "interval between rows; a missing row is a gap in the data" }),
     data: Type.Array(Type.Object({ ts: Type.Integer() }, { additionalProperties: true })),
   }),
   [NDJSON]: Type.String(),
@@ -57,7 +61,13 @@ export function chartRoutes(app: FastifyInstance, source: LiveSource, prefix: st
 
   app.get<Query>(
     `${prefix}/cluster/metrics`,
-    { schema: schema("clusterMetrics", "cluster", "Rates, lag and trouble of the last hour or day, minute by minute") },
+    {
+      schema: schema(
+        "clusterMetrics",
+        "cluster",
+        "Get cluster rates, lag and health per minute for the last hour or day",
+      ),
+    },
     (request, reply) => {
       const lastMs = lastOf(request.query);
       const fromMs = Date.now() - lastMs;
@@ -72,7 +82,7 @@ export function chartRoutes(app: FastifyInstance, source: LiveSource, prefix: st
   );
   app.get<Query & { Params: Static<typeof TopicParams> }>(
     `${prefix}/topics/:topic/metrics`,
-    { schema: { ...schema("topicMetrics", "topics", "Traffic of a topic, minute by minute"), params: TopicParams } },
+    { schema: { ...schema("topicMetrics", "topics", "Get a topic's traffic per minute"), params: TopicParams } },
     (request, reply) => {
       const rows = minutes(Date.now() - lastOf(request.query), ({ topics }) => ownValue(topics, request.params.topic));
       return send(request, reply, { stepMs: MINUTE_MS, names: TOPIC_SERIES, rows });
@@ -80,7 +90,7 @@ export function chartRoutes(app: FastifyInstance, source: LiveSource, prefix: st
   );
   app.get<Query & { Params: Static<typeof GroupParams> }>(
     `${prefix}/groups/:group/metrics`,
-    { schema: { ...schema("groupMetrics", "groups", "Lag of a group, minute by minute"), params: GroupParams } },
+    { schema: { ...schema("groupMetrics", "groups", "Get a group's consumer lag per minute"), params: GroupParams } },
     (request, reply) => {
       const rows = minutes(Date.now() - lastOf(request.query), ({ groups }) => ownValue(groups, request.params.group));
       return send(request, reply, { stepMs: MINUTE_MS, names: GROUP_SERIES, rows });
@@ -91,8 +101,8 @@ export function chartRoutes(app: FastifyInstance, source: LiveSource, prefix: st
 /** The gateway hears of all brokers; a broker beside it knows its own share only. */
 function keptBy({ minutes }: LiveSource): KeptMinutes {
   if (minutes) return minutes;
-  const detail = "the figures of the last day are kept by the gateway, not by this broker";
-  return refuse(httpProblem({ status: 501, slug: "kept-elsewhere", title: "Not here", detail }));
+  const detail = "chart history is stored by the gateway, not by this broker";
+  return refuse(httpProblem({ status: 501, slug: "kept-elsewhere", title: "Not available on this broker", detail }));
 }
 
 function lastOf({ last = LAST_DEFAULT }: Static<typeof ChartQuery>): number {

@@ -1,4 +1,4 @@
-/** `/client.js`: the client for pages as one module, served by the cluster that it speaks to. */
+/** `/client.js`: the browser client as a single module, served by the cluster it connects to. */
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { FastifyInstance } from "fastify";
@@ -21,6 +21,6 @@ export function clientFileRoute(app: FastifyInstance, path: string): void {
 }
 
 function notBuilt() {
-  const detail = "this server runs from its sources, where client.js is not built; start it with pnpm start";
+  const detail = "client.js is not built because this server runs from source; start it with pnpm start";
   return httpProblem({ status: 404, slug: "not-built", title: "Not built", detail });
 }

@@ -1,4 +1,4 @@
-/** PATCH /cluster: the name and colour by which people tell this cluster from others. */
+/** PATCH /cluster: sets the cluster's display name and colour. */
 import { ClusterReply, LabelClusterBody, httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import { newIncrementalAlterConfigsRequest } from "@vitrine/protocol/types";
@@ -20,8 +20,8 @@ function notSeen() {
   return httpProblem({
     status: 504,
     slug: "not-kept",
-    title: "The cluster does not tell it back",
-    detail: "the settings were sent, and this process has not seen them come back: read /cluster in a moment",
+    title: "Change not confirmed",
+    detail: "the settings were sent, but this process has not yet seen them applied; check GET /cluster shortly",
     sideEffects: "applied",
   });
 }
@@ -34,14 +34,14 @@ export function clusterLabelRoutes(app: FastifyInstance, context: HttpContext): 
       schema: {
         tags: ["cluster"],
         operationId: "labelCluster",
-        summary: "Name the cluster and give it a colour, for everybody; null takes one away",
-        description: "They are settings of all brokers: `vitrine.cluster.name` and `vitrine.cluster.colour`.",
+        summary: "Set the cluster's display name and colour for all users; null clears a value",
+        description: "Stored as the cluster-wide broker settings `vitrine.cluster.name` and `vitrine.cluster.colour`.",
         body: bodies({ "application/json": LabelClusterBody }),
         response: replies({ 200: ClusterReply }, [400, 415, 422, 501, 503, 504]),
       },
     },
     async (request, reply) => {
-      refuseWhereAttached(engine, "name and colour are kept by the brokers");
+      refuseWhereAttached(engine, "the name and colour are stored as Vitrine broker settings");
       const body = await readJson(request.raw, LabelClusterBody, { idleMs: context.limits.closedBodyIdleMs });
       const wanted = Object.entries(body).map(
         ([word, value]) => [`vitrine.cluster.${word}`, typeof value === "string" ? value.trim() : null] as const,
@@ -54,7 +54,7 @@ export function clusterLabelRoutes(app: FastifyInstance, context: HttpContext): 
         passing(r.responses[0]?.errorCode ?? 0),
       );
       const result = answer.responses[0];
-      check(result?.errorCode ?? -1, result?.errorMessage ?? null, "the cluster cannot be called so");
+      check(result?.errorCode ?? -1, result?.errorMessage ?? null, "the cluster name or colour cannot be set");
       const isSeen = await echo(engine, () => wanted.every(([name, value]) => engine.clusterSetting(name) === value));
       if (!isSeen) refuse(notSeen());
       return reply.header("cache-control", "no-store").send(clusterReply(context));

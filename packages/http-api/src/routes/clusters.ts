@@ -1,4 +1,4 @@
-/** GET /clusters: what this server serves, whether it is up, and where. */
+/** GET /clusters: the clusters that this server serves, with their state and path. */
 import { type ServedCluster, ServedClusterList } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
@@ -26,7 +26,7 @@ export function clusterListRoutes(app: FastifyInstance, context: HttpContext, op
       schema: {
         tags: ["cluster"],
         operationId: "listClusters",
-        summary: "Clusters that this server serves, each below its own path; the first is at the root",
+        summary: "List the clusters on this server, each under its own path; the first is at the root",
         querystring: ClustersQuery,
         response: replies({ 200: ServedClusterList }, [422]),
       },
@@ -42,8 +42,8 @@ export function clusterListRoutes(app: FastifyInstance, context: HttpContext, op
           status: 404,
           slug: "unknown-cluster",
           title: "Unknown cluster",
-          detail: `no cluster called ${JSON.stringify(readClusterPath(request.url)?.name.slice(0, 100) ?? "")} is served here`,
-          hint: "GET /clusters lists those there are",
+          detail: `this server has no cluster named ${JSON.stringify(readClusterPath(request.url)?.name.slice(0, 100) ?? "")}`,
+          hint: "GET /clusters lists the available clusters",
         }),
       ),
   );
@@ -66,7 +66,7 @@ export function servedCluster(
     attached: engine.isAttached === true,
     state: isDown ? "down" : "up",
     down_since_ms: outage?.sinceMs ?? null,
-    reason: outage?.reason ?? (isDown ? "no broker serves" : null),
+    reason: outage?.reason ?? (isDown ? "no broker is active" : null),
     brokers: brokers.length,
     brokers_active: outage === null ? active : 0,
   };

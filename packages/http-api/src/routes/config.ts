@@ -1,4 +1,7 @@
-/** Configuration of topics: all settings with their source, and changes that take effect at once (IncrementalAlterConfigs, KIP-339). */
+/**
+ * Topic configuration: lists all settings with their source, and applies changes immediately (IncrementalAlterConfigs,
+ * KIP-339).
+ */
 import type { FastifyInstance } from "fastify";
 import { ConfigList, PatchConfigBody, WouldChangeConfig, httpProblem } from "@vitrine/api";
 import type { ConfigEntry } from "@vitrine/api";
@@ -39,13 +42,18 @@ const SET = 0;
 const DELETE = 1;
 
 const ConfigQuery = Type.Object(
-  { ...ListQuery.properties, set: Type.Optional(Type.Boolean({ description: "only what is not the default" })) },
+  {
+    ...ListQuery.properties,
+    set: Type.Optional(Type.Boolean({ description: "only settings that differ from the default" })),
+  },
   { additionalProperties: false },
 );
 const PatchQuery = Type.Object(
   {
     dry_run: Type.Optional(
-      Type.Boolean({ description: "check only, change nothing; of retention also say what it would delete" }),
+      Type.Boolean({
+        description: "validate without applying; for retention settings, also report what would be deleted",
+      }),
     ),
   },
   { additionalProperties: false },
@@ -62,7 +70,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
       schema: {
         tags: ["topics"],
         operationId: "describeTopicConfig",
-        summary: "Every setting of a topic: value, source, meaning",
+        summary: "List a topic's settings with value, source and description",
         params: TopicParams,
         querystring: TopicConfigQuery,
         response: replies({ 200: ConfigList }, [404, 410, 422, 503, 504]),
@@ -89,7 +97,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
       schema: {
         tags: ["cluster"],
         operationId: "describeBrokerConfig",
-        summary: "Every setting of a broker: value, source, meaning",
+        summary: "List a broker's settings with value, source and description",
         params: NodeParams,
         querystring: ConfigQuery,
         response: replies({ 200: ConfigList }, [404, 422, 503, 504]),
@@ -113,9 +121,9 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
       schema: {
         tags: ["topics"],
         operationId: "alterTopicConfig",
-        summary: "Change settings; null takes one back to its default",
+        summary: "Change settings; null restores a setting's default",
         description:
-          "The ETag of a read of the configuration, sent as If-Match, makes the change only while the topic's own settings are still the same.",
+          "Send the ETag from GET .../config as If-Match to apply the change only if the topic's overrides are unchanged.",
         params: TopicParams,
         headers: IfMatchHeaders,
         querystring: PatchQuery,
@@ -131,7 +139,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
       );
       if (changes.length === 0)
         refuse(
-          httpProblem({ status: 422, slug: "no-change", title: "No change", detail: "the body names no setting" }),
+          httpProblem({ status: 422, slug: "no-change", title: "No change", detail: "the body contains no settings" }),
         );
       const validateOnly = request.query.dry_run === true;
       checkIfMatch(request, configTag(topic), `the settings of topic ${topic.name}`);
@@ -183,7 +191,7 @@ export async function alterConfig(
   );
   const result = answer.responses[0];
   try {
-    check(result?.errorCode ?? -1, result?.errorMessage ?? null, `the configuration of ${topic} cannot be changed so`, {
+    check(result?.errorCode ?? -1, result?.errorMessage ?? null, `the configuration of ${topic} cannot be changed`, {
       topic,
     });
   } catch (error) {

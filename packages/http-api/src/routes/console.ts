@@ -1,4 +1,7 @@
-/** The console's files and the front page: HTML for browsers, the JSON index for everybody else; tickets become sessions here. */
+/**
+ * Serves the console's files and the front page (HTML for browsers, the JSON index for other clients), and exchanges
+ * tickets for sessions.
+ */
 import { createReadStream } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { extname, join } from "node:path";
@@ -102,7 +105,8 @@ async function sendShell(reply: FastifyReply, consoleDir: string): Promise<Fasti
       .type("text/html; charset=utf-8")
       .header("retry-after", "2")
       .send(
-        "<!doctype html><title>Vitrine</title><p>The console is not built yet. The API answers already; reload in a moment.</p>\n",
+        "<!doctype html><title>Vitrine</title><p>The console is not built yet. The API is already available; " +
+          "reload in a moment.</p>\n",
       );
   return reply.type("text/html; charset=utf-8").header("cache-control", "no-cache").send(fromRoot(html));
 }
@@ -140,6 +144,6 @@ function takesGzip(request: FastifyRequest): boolean {
 
 function missingFile(request: FastifyRequest, name: string, table: RouteTable): Problem {
   if (!request.url.startsWith("/assets/")) return table.missing(request)[0];
-  const detail = `the console has no file ${JSON.stringify(name.slice(0, 100))}; it was built anew, so reload the page`;
+  const detail = `the console has no file ${JSON.stringify(name.slice(0, 100))}; it was rebuilt, so reload the page`;
   return httpProblem({ status: 404, slug: "unknown-file", title: "Unknown file", detail });
 }

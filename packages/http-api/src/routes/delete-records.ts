@@ -1,4 +1,4 @@
-/** Records are deleted from the start of a partition's log: up to an offset, or all there are, of one partition or of a whole topic. */
+/** Deletes records from the start of a log, up to an offset or entirely, in one partition or a whole topic. */
 import { DeleteRecordsReply, EmptyTopicReply, kafkaProblem } from "@vitrine/api";
 import { errorFromCode } from "@vitrine/core";
 import type { ActionChange } from "@vitrine/core";
@@ -73,7 +73,7 @@ export function deleteRecordsRoutes(app: FastifyInstance, { engine }: HttpContex
       schema: {
         tags: ["records"],
         operationId: "emptyTopic",
-        summary: "Delete all records of a topic; the topic stays, and offsets go on from where they were",
+        summary: "Delete all records of a topic; the topic remains and offsets are not reset",
         params: TopicParams,
         response: replies({ 200: EmptyTopicReply }, [404, 422, 503, 504]),
       },
@@ -159,8 +159,8 @@ async function deleteRecords(
       refuse(
         kafkaProblem(
           error,
-          `${topic.name}-${partition} ends before offset ${offset}: there is nothing to delete up to it`,
-          { topic: topic.name, partition, hint: "before=latest deletes all that is committed" },
+          `cannot delete records before offset ${offset}: ${topic.name}-${partition} ends before that offset`,
+          { topic: topic.name, partition, hint: "before=latest deletes all committed records" },
         ),
       );
     // Deleting twice does what deleting once does, so every failure that may pass is tried again.

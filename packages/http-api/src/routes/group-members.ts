@@ -1,4 +1,4 @@
-/** Members of groups over HTTP: join, poll, commit, leave. This process is the member on the caller's behalf. */
+/** Group members over HTTP: join, poll, commit and leave. This process acts as the member for the caller. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import {
   CommitOffsetsBody,
@@ -30,7 +30,7 @@ import { bodies, replies } from "./schemas.ts";
 
 const MemberParams = Type.Object({
   ...GroupParams.properties,
-  member: Type.String({ maxLength: 300, description: "the `member` of the join" }),
+  member: Type.String({ maxLength: 300, description: "`member` from the join response" }),
 });
 const JoinQuery = Type.Object(
   {
@@ -75,9 +75,11 @@ export function groupMemberRoutes(
       schema: {
         tags: ["groups"],
         operationId: "joinGroup",
-        summary: "Join as a member; the answer has its name and its partitions",
+        summary: "Join a group; the response has the member's name and partitions",
         description:
-          "This process is the member on the caller's behalf and sends its heartbeats while it polls. 202: the group still waits for its other members, poll on. Joining again with the same name goes on with the same member, behind what it has committed.",
+          "This process acts as the member and sends heartbeats as long as the caller keeps polling. 202 means the " +
+          "group is still waiting for other members; start polling. Joining again with the same name resumes the " +
+          "same member at its committed offsets.",
         params: GroupParams,
         querystring: JoinQuery,
         body: bodies({ "application/json": JoinGroupBody }),
@@ -105,7 +107,7 @@ export function groupMemberRoutes(
       schema: {
         tags: ["groups"],
         operationId: "listMembers",
-        summary: "Members of a group with what they are assigned",
+        summary: "List a group's members and their assignments",
         params: GroupParams,
         response: replies({ 200: Type.Object({ data: Type.Array(GroupMember), next: Type.Null() }) }, [404, 422, 503]),
       },
@@ -122,7 +124,7 @@ export function groupMemberRoutes(
       schema: {
         tags: ["groups"],
         operationId: "pollMember",
-        summary: "Poll: the next records of the member's partitions, and its sign of life",
+        summary: "Poll for the next records of the member's partitions; also keeps the member alive",
         params: MemberParams,
         querystring: PollQuery,
         response: replies({ 200: MemberRecordsReply }, [404, 406, 409, 422, 429, 502, 503]),
@@ -161,7 +163,7 @@ export function groupMemberRoutes(
       schema: {
         tags: ["groups"],
         operationId: method === "POST" ? "commitMember" : "putMemberCommit",
-        summary: "Commit as the member: {} all that was delivered, or offsets by topic and partition",
+        summary: "Commit as the member: {} for all delivered records, or offsets by topic and partition",
         params: MemberParams,
         body: bodies({ "application/json": CommitOffsetsBody }),
         response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 415, 422, 502, 503]),
@@ -183,7 +185,7 @@ export function groupMemberRoutes(
       schema: {
         tags: ["groups"],
         operationId: "leaveGroup",
-        summary: "Leave: the others get its partitions at once",
+        summary: "Leave the group; the member's partitions are reassigned immediately",
         params: MemberParams,
         response: replies({ 200: LeaveReply }, [404, 422, 502, 503]),
       },
@@ -192,7 +194,7 @@ export function groupMemberRoutes(
       const { group, member } = request.params;
       const session = await sessions.find(group, member);
       const partitions = session.assigned;
-      await session.leave("its caller let it leave");
+      await session.leave("its client requested to leave");
       return { group, member, left: true, partitions };
     },
   );

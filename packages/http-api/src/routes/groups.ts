@@ -51,7 +51,7 @@ import { refuse, withSideEffects } from "../problem-error.ts";
 import { problemOf } from "../failure-problems.ts";
 
 export const GroupParams = Type.Object({
-  group: Type.String({ maxLength: 1_000, description: "the group's id (group.id), percent-encoded where it must be" }),
+  group: Type.String({ maxLength: 1_000, description: "the group id (group.id), percent-encoded if necessary" }),
 });
 
 const ListGroupsQuery = Type.Object(
@@ -61,25 +61,25 @@ const ListGroupsQuery = Type.Object(
     state: Type.Optional(
       Type.String({
         enum: ["Empty", "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling", "Stable"],
-        description: "only these",
+        description: "filter by state",
       }),
     ),
   },
   { additionalProperties: false },
 );
 const DryRunQuery = Type.Object(
-  { dry_run: Type.Optional(Type.Boolean({ description: "say what it would do, change nothing" })) },
+  { dry_run: Type.Optional(Type.Boolean({ description: "report the effect without applying it" })) },
   { additionalProperties: false },
 );
 const DeleteQuery = Type.Object(
-  { missing_ok: Type.Optional(Type.Boolean({ description: "204 also when there is none" })) },
+  { missing_ok: Type.Optional(Type.Boolean({ description: "return 204 even if the group does not exist" })) },
   { additionalProperties: false },
 );
 
 const OffsetsQuery = Type.Object(
   {
     stable: Type.Optional(
-      Type.Boolean({ description: "wait while an open transaction holds newer ones, for some seconds; then 503" }),
+      Type.Boolean({ description: "wait a few seconds for offsets pending in an open transaction, then return 503" }),
     ),
   },
   { additionalProperties: false },
@@ -126,7 +126,7 @@ export function groupRoutes(
       schema: {
         tags: ["groups"],
         operationId: "describeGroup",
-        summary: "State, members, assignment, coordinator, lag in all",
+        summary: "Describe a group: state, members, assignment, coordinator and total lag",
         params: GroupParams,
         response: replies({ 200: GroupDetail }, [404, 422, 503]),
       },
@@ -144,7 +144,7 @@ export function groupRoutes(
       schema: {
         tags: ["groups"],
         operationId: "groupLag",
-        summary: "How far the group is behind: records and seconds, by partition",
+        summary: "Get consumer lag per partition, in records and seconds",
         params: GroupParams,
         response: replies({ 200: GroupLagReply }, [404, 422, 503]),
       },
@@ -158,7 +158,7 @@ export function groupRoutes(
       schema: {
         tags: ["groups"],
         operationId: "groupOffsets",
-        summary: "Committed offsets; `offsets` has the form that PUT takes, the ETag is for If-Match",
+        summary: "Get committed offsets; `offsets` has the format that PUT accepts, and the ETag is for If-Match",
         params: GroupParams,
         querystring: OffsetsQuery,
         response: replies({ 200: GroupOffsetsReply }, [404, 422, 503]),
@@ -188,9 +188,10 @@ export function groupRoutes(
       schema: {
         tags: ["groups"],
         operationId: "commitOffsets",
-        summary: "Commit offsets: of a group without members, or of partitions that a member held here has",
+        summary: "Commit offsets for an empty group, or for partitions of a member hosted by this process",
         description:
-          "As Kafka has it, offsets of a group with members are committed by them. Where a partition belongs to a member that this process holds for a caller, the commit is made as that member. A group that does not exist is made.",
+          "As in Kafka, only its members can commit offsets for an active group. If a partition belongs to a member " +
+          "that this process hosts, the commit is made as that member. A group that does not exist is created.",
         params: GroupParams,
         headers: IfMatchHeaders,
         body: bodies({ "application/json": CommitOffsetsBody }),
@@ -211,9 +212,10 @@ export function groupRoutes(
       schema: {
         tags: ["groups"],
         operationId: "resetOffsets",
-        summary: "Send a group without members elsewhere: earliest, latest, an offset, a time, a shift",
+        summary: "Reset an empty group's offsets to earliest, latest, an offset or a time, or shift them",
         description:
-          "With dry_run=1 it says what would move where, and the ETag of the offsets that it looked at: sent as If-Match, the reset is made only while they are still the same.",
+          "With dry_run=1, returns the planned offsets and the ETag of the current ones. Send that ETag as If-Match " +
+          "to reset only if the offsets are unchanged.",
         params: GroupParams,
         headers: IfMatchHeaders,
         querystring: DryRunQuery,
@@ -238,7 +240,7 @@ export function groupRoutes(
       schema: {
         tags: ["groups"],
         operationId: "deleteOffsets",
-        summary: "Forget committed offsets: topic to partitions, [] for all of the topic; without a body all",
+        summary: "Delete committed offsets: partitions by topic, [] for a whole topic, or no body for all",
         params: GroupParams,
         headers: IfMatchHeaders,
         body: bodies({ "application/json": PartitionsByTopic }),
@@ -264,7 +266,7 @@ export function groupRoutes(
       schema: {
         tags: ["groups"],
         operationId: "deleteGroup",
-        summary: "Delete a group without members, with its offsets",
+        summary: "Delete an empty group and its offsets",
         params: GroupParams,
         querystring: DeleteQuery,
         response: replies({ 204: Type.Null() }, [404, 409, 422, 503]),
@@ -308,7 +310,7 @@ export async function offsetsOf(engine: Engine, body: CommitOffsetsBody): Promis
         status: 422,
         slug: "invalid-body",
         title: "Invalid body",
-        detail: 'the body names no offset: {"orders":{"0":3}} commits 3 for partition 0 of orders',
+        detail: 'the body contains no offsets: {"orders":{"0":3}} commits offset 3 for partition 0 of orders',
       }),
     );
   return offsets;
@@ -340,7 +342,7 @@ async function resetOffsets(engine: Engine, body: ResetOffsetsBody, { request, r
   const target = resetTarget(body, Date.now());
   const found = await findGroup(engine, group);
   const named = body.topics !== undefined || body.partitions !== undefined;
-  if (found === null && !named) fail(groupFailure("GROUP_ID_NOT_FOUND", group, `there is no group ${group}`));
+  if (found === null && !named) fail(groupFailure("GROUP_ID_NOT_FOUND", group, `group ${group} does not exist`));
   const live = found?.members.length ?? 0;
   if (live > 0) {
     const members = live === 1 ? "a member" : `${live} members`;

@@ -1,4 +1,4 @@
-/** Liveness, readiness, metrics: without the guard's token, cheap, never cached. */
+/** Liveness, readiness and metrics endpoints. They require no token, are cheap, and are never cached. */
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -7,7 +7,7 @@ import type { HealthCheck, HttpApiOptions, HttpContext } from "../options.ts";
 import { InTypes, replies } from "./schemas.ts";
 
 const VerboseQuery = Type.Object(
-  { verbose: Type.Optional(Type.Boolean({ description: "each check on a line" })) },
+  { verbose: Type.Optional(Type.Boolean({ description: "list each check on its own line" })) },
   { additionalProperties: false },
 );
 const Metrics = new InTypes({ "application/openmetrics-text": Type.String() });
@@ -17,7 +17,13 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
   for (const path of ["/livez", "/healthy"])
     app.get(
       path,
-      { schema: { tags: ["health"], summary: "This process's event loop runs", response: replies({ 200: Text }, []) } },
+      {
+        schema: {
+          tags: ["health"],
+          summary: "Liveness check: this process's event loop is running",
+          response: replies({ 200: Text }, []),
+        },
+      },
       (_request, reply) => reply.header("cache-control", "no-store").type("text/plain; charset=utf-8").send("ok\n"),
     );
   for (const path of ["/readyz", "/ready", "/status/ready"])
@@ -26,7 +32,7 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
       {
         schema: {
           tags: ["health"],
-          summary: "This process can serve",
+          summary: "Readiness check: this process can serve requests",
           querystring: VerboseQuery,
           response: replies({ 200: Text, 503: Text }, [422]),
         },

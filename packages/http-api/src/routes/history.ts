@@ -1,4 +1,4 @@
-/** What the cluster was, step by step: the moments that `?at=` leads to. */
+/** Cluster history step by step: the points in time that `?at=` accepts. */
 import { describeEvent, HistoryReply, type HistoryStep } from "@vitrine/api";
 import type { ClusterMoment } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
@@ -15,9 +15,11 @@ const EVENTS_NAMED = 20;
 const HistoryQuery = Type.Object(
   {
     before: Type.Optional(
-      Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: "`next` of the answer before" }),
+      Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: "`next` from the previous response" }),
     ),
-    limit: Type.Optional(Type.Integer({ minimum: 1, maximum: 2_000, description: "steps looked at; default 500" })),
+    limit: Type.Optional(
+      Type.Integer({ minimum: 1, maximum: 2_000, description: "number of steps to examine; default 500" }),
+    ),
   },
   { additionalProperties: false },
 );
@@ -29,7 +31,7 @@ export function historyRoutes(app: FastifyInstance, { engine }: HttpContext): vo
       schema: {
         tags: ["cluster"],
         operationId: "clusterHistory",
-        summary: "Moments of the cluster and what changed at each, for ?at=",
+        summary: "List cluster history: points in time for ?at= and the changes at each",
         querystring: HistoryQuery,
         response: replies({ 200: HistoryReply }, [422]),
       },

@@ -1,4 +1,4 @@
-/** The index at `/` for whoever does not ask for HTML: what is here, and what to try. */
+/** The JSON index at `/` for clients that do not request HTML: endpoints and example commands. */
 import type { HttpContext } from "../options.ts";
 
 export function indexDocument({ engine, role, version, pathPrefix: at }: HttpContext) {

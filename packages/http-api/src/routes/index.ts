@@ -1,4 +1,4 @@
-/** All routes of this package: those served at `/` and under `/v1`, and those that exist once. */
+/** Registers all routes of this package: those served at both `/` and `/v1`, and those served at one path only. */
 import type { FastifyInstance } from "fastify";
 import { seededRandom } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";

@@ -1,6 +1,6 @@
 /**
- * The lab: GET /lab says what can be played, POST /lab/{scenario} plays it and tells line by line, DELETE /lab ends it. Who hangs up ends it too; the cluster
- * is made whole in any case.
+ * Lab routes. GET /lab lists the scenarios, POST /lab/{scenario} runs one and streams its progress, and DELETE /lab
+ * stops it. Disconnecting also stops it. The cluster is always restored afterwards.
  */
 import {
   httpProblem,
@@ -25,9 +25,11 @@ import { refuse } from "../problem-error.ts";
 const LabParams = Type.Object({ scenario: Type.String({ description: LAB_SCENARIO_NAMES.join(", ") }) });
 const LabQuery = Type.Object(
   {
-    dry_run: Type.Optional(Type.Boolean({ description: "only say what it would do, and whom it would disturb" })),
-    disturb: Type.Optional(Type.Boolean({ description: "also when topics of others are written to" })),
-    keep: Type.Optional(Type.Boolean({ description: "leave its topics and groups, to look at them" })),
+    dry_run: Type.Optional(
+      Type.Boolean({ description: "report the planned actions and the affected topics without running" }),
+    ),
+    disturb: Type.Optional(Type.Boolean({ description: "run even if other topics are being written to" })),
+    keep: Type.Optional(Type.Boolean({ description: "keep the scenario's topics and groups for inspection" })),
   },
   { additionalProperties: false },
 );
@@ -35,11 +37,14 @@ type LabRequest = FastifyRequest<{ Params: Static<typeof LabParams>; Querystring
 
 const Scenarios = Type.Object(
   {},
-  { additionalProperties: true, description: "scenarios with what to expect of each, and which one is running" },
+  { additionalProperties: true, description: "the scenarios with their expected results, and the one that is running" },
 );
 const Outlook = Type.Object(
   {},
-  { additionalProperties: true, description: "of a dry run: hindrance, acts on brokers, topics of others under load" },
+  {
+    additionalProperties: true,
+    description: "dry run result: what prevents the run, the broker actions, and other topics under load",
+  },
 );
 const LINES = new InTypes({ "application/x-ndjson": Type.String(), "application/json": Outlook });
 
@@ -57,7 +62,7 @@ export function labRoutes(
       schema: {
         tags: ["lab"],
         operationId: "listScenarios",
-        summary: "Scenarios that break this cluster to learn from it",
+        summary: "List the failure scenarios",
         response: replies({ 200: Scenarios }, [501]),
       },
     },
@@ -73,9 +78,10 @@ export function labRoutes(
       schema: {
         tags: ["lab"],
         operationId: "playScenario",
-        summary: "Play a scenario, and tell line by line what happens; ?dry_run=1 says what it would do",
+        summary: "Run a scenario and stream its progress; ?dry_run=1 reports what it would do",
         description:
-          "Lines have `lab`: begins, step, counts, ends. Who hangs up ends the scenario; the cluster is made whole in any case.",
+          "Each line has a `lab` field: begins, step, counts or ends. Disconnecting stops the scenario. The cluster " +
+          "is always restored afterwards.",
         security: [{ token: [] }],
         params: LabParams,
         querystring: LabQuery,
@@ -101,7 +107,7 @@ export function labRoutes(
       schema: {
         tags: ["lab"],
         operationId: "stopScenario",
-        summary: "End the scenario that is running; who listens to it hears when the cluster is whole",
+        summary: "Stop the running scenario; its stream reports when the cluster has recovered",
         security: [{ token: [] }],
         response: replies({ 204: NO_CONTENT_SCHEMA }, [401, 501]),
       },
@@ -172,7 +178,7 @@ function scenarioOf(word: string): LabScenarioName {
       status: 404,
       slug: "unknown-scenario",
       title: "Unknown scenario",
-      detail: `there is no scenario ${JSON.stringify(word.slice(0, 40))}; there are ${LAB_SCENARIO_NAMES.join(", ")}`,
+      detail: `unknown scenario ${JSON.stringify(word.slice(0, 40))}; the scenarios are ${LAB_SCENARIO_NAMES.join(", ")}`,
       ...(near === undefined ? {} : { hint: `did you mean ${near}?` }),
     }),
   );
@@ -182,14 +188,13 @@ function noLab() {
   return httpProblem({
     status: 501,
     slug: "no-lab",
-    title: "No lab here",
-    detail:
-      "the lab is at the gateway of a cluster whose processes it owns (vitrine up), port 8080 unless told otherwise",
+    title: "Lab not available",
+    detail: "the lab runs on the gateway of a cluster started with vitrine up (port 8080 by default)",
   });
 }
 
 function cannot(name: LabScenarioName, hindrance: string) {
-  return httpProblem({ status: 409, slug: "lab-hindered", title: `${name} cannot be played now`, detail: hindrance });
+  return httpProblem({ status: 409, slug: "lab-hindered", title: `${name} cannot run now`, detail: hindrance });
 }
 
 function wouldDisturb({ scenario, under_load: topics, acts }: LabOutlook) {
@@ -199,8 +204,8 @@ function wouldDisturb({ scenario, under_load: topics, acts }: LabOutlook) {
   return httpProblem({
     status: 409,
     slug: "lab-would-disturb",
-    title: `${scenario} would disturb others`,
-    detail: `${named.join(", ")}${more} ${topics.length === 1 ? "is" : "are"} being written to. ${what === "" ? "Writes to one broker would be refused for a moment." : what}`,
-    hint: "?disturb=1 plays it all the same",
+    title: `${scenario} would disrupt other topics`,
+    detail: `${named.join(", ")}${more} ${topics.length === 1 ? "is" : "are"} being written to. ${what === "" ? "Writes to one broker would be rejected briefly." : what}`,
+    hint: "add ?disturb=1 to run it anyway",
   });
 }

@@ -1,4 +1,4 @@
-/** One record by its offset: as an envelope, or its value as it was written. */
+/** Reads one record by offset, as an envelope or as its original value. */
 import { kafkaProblem, offsetOutOfRange, ReadReply } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import { findTopic, startPositions, type LogRecord } from "@vitrine/kafka-client";
@@ -36,7 +36,7 @@ export function oneRecordRoutes(app: FastifyInstance, context: HttpContext, gate
       schema: {
         tags: ["records"],
         operationId: "readRecord",
-        summary: "One record",
+        summary: "Read one record",
         params: OffsetParams,
         querystring: OneQuery,
         response: replies(
@@ -64,7 +64,7 @@ export function oneRecordRoutes(app: FastifyInstance, context: HttpContext, gate
         tags: ["records"],
         operationId: "readRawValue",
         summary:
-          "One value as it was written, with its original content type; an event with its attributes, as CloudEvents has it (binary mode)",
+          "Read one value as written, with its original content type; a CloudEvent includes its attributes (binary mode)",
         params: OffsetParams,
         response: replies(
           { 200: new InTypes({ "*/*": Type.Unknown() }), 304: Type.Null() },
@@ -108,7 +108,7 @@ async function oneRecord(
     refuse(
       kafkaProblem(
         "OFFSET_OUT_OF_RANGE",
-        `offset ${offset} of ${topic.name}-${partition} holds no record: it was compacted away, or is a marker`,
+        `offset ${offset} of ${topic.name}-${partition} has no record: it was compacted or is a transaction marker`,
         {
           status: 404,
           hint: `the next record is at offset ${record.offset}`,

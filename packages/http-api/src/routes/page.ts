@@ -1,15 +1,17 @@
-/** Lists: `limit` and an opaque `cursor` in, `{data, next}` and a Link header out. */
+/** Pagination: requests take `limit` and an opaque `cursor`; responses have `{data, next}` and a Link header. */
 import type { FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 
 export const ListQuery = Type.Object({
-  limit: Type.Optional(Type.Integer({ minimum: 1, maximum: 10_000, description: "rows at most; default 1000" })),
+  limit: Type.Optional(
+    Type.Integer({ minimum: 1, maximum: 10_000, description: "maximum number of rows; default 1000" }),
+  ),
   cursor: Type.Optional(
     Type.String({
       maxLength: 1_000,
       pattern: "^[A-Za-z0-9_-]+$",
-      errorMessage: "is not a cursor of this list",
-      description: "`next` of the page before",
+      errorMessage: "is not a valid cursor for this list",
+      description: "`next` from the previous page",
     }),
   ),
 });

@@ -1,4 +1,7 @@
-/** Verbs on processes: POST /brokers/{id}/{verb} and /controllers/{id}/{verb}; `?dry_run=1` is the preflight. Needs the start-up token. */
+/**
+ * Process actions: POST /brokers/{id}/{verb} and /controllers/{id}/{verb}. `?dry_run=1` returns the preflight report.
+ * Requires the start-up token.
+ */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { PROCESS_ACTIONS, ProcessReply, httpProblem, preflight } from "@vitrine/api";
 import type { PreflightNode, PreflightReport, PreflightTopic, ProcessRow, ProcessAction } from "@vitrine/api";
@@ -17,7 +20,7 @@ const ActionParams = Type.Object({
   verb: Type.String({ description: PROCESS_ACTIONS.join(", ") }),
 });
 const ActionQuery = Type.Object(
-  { dry_run: Type.Optional(Type.Boolean({ description: "only say what would happen" })) },
+  { dry_run: Type.Optional(Type.Boolean({ description: "report the effect without applying it" })) },
   { additionalProperties: false },
 );
 const Report = Type.Object(
@@ -48,7 +51,7 @@ export function processControlRoutes(
         schema: {
           tags: ["process control"],
           operationId: `${kind}Verb`,
-          summary: `stop, kill, restart, freeze, unfreeze, isolate or rejoin a ${kind}'s process; ?dry_run=1 says what would move`,
+          summary: `Stop, kill, restart, freeze, unfreeze, isolate or rejoin a ${kind} process; ?dry_run=1 reports the effect`,
           security: [{ token: [] }],
           params: ActionParams,
           querystring: ActionQuery,
@@ -80,9 +83,9 @@ async function act(
       httpProblem({
         status: 501,
         slug: "no-process-control",
-        title: "No process control here",
+        title: "Process control not available",
         detail:
-          "this server does not own the processes of the cluster; ask the gateway (vitrine up), port 8080 unless told otherwise",
+          "this server does not manage the cluster's processes; use the gateway of vitrine up (port 8080 by default)",
       }),
     );
   const row = control.rows().find((process) => process.kind === kind && process.id === id);
@@ -112,8 +115,8 @@ function actionOf(word: string): ProcessAction {
     httpProblem({
       status: 404,
       slug: "unknown-verb",
-      title: "Unknown verb",
-      detail: `there is no verb ${JSON.stringify(word.slice(0, 40))}; there are ${PROCESS_ACTIONS.join(", ")}`,
+      title: "Unknown action",
+      detail: `unknown action ${JSON.stringify(word.slice(0, 40))}; the actions are ${PROCESS_ACTIONS.join(", ")}`,
       ...(near === undefined ? {} : { hint: `did you mean ${near}?` }),
     }),
   );
@@ -128,7 +131,7 @@ function unknownProcess(control: ProcessControl, kind: string, id: number) {
     status: 404,
     slug: "unknown-process",
     title: "Unknown process",
-    detail: `there is no ${kind} process ${id}; ${ids.length === 0 ? `there are no ${kind} processes of their own` : `there are ${ids.join(", ")}`}`,
+    detail: `${kind} process ${id} does not exist; ${ids.length === 0 ? `this cluster has no dedicated ${kind} processes` : `the ids are ${ids.join(", ")}`}`,
   });
 }
 

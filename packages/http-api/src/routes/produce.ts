@@ -1,4 +1,7 @@
-/** Writing: POST /topics/{t}/values (bare values) and /topics/{t}/records (envelopes), whole bodies and streams. */
+/**
+ * Produce routes: POST /topics/{t}/values (bare values) and /topics/{t}/records (envelopes), for buffered and streamed
+ * bodies.
+ */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ProduceReply, ReceiptLine, RecordEnvelope, httpProblem } from "@vitrine/api";
 import { ANONYMOUS } from "@vitrine/core";
@@ -46,7 +49,9 @@ export function produceRoutes(app: FastifyInstance, context: HttpContext, servic
     ),
     200: {
       description:
-        "Written. A stream (NDJSON, json-seq, lines) is answered while it comes, with a line for each record, in order. To a caller who does not read while it sends, a line may stand for several records: `last_n`, `last_offset` and `records` say which",
+        "Written. For a stream (NDJSON, json-seq, lines), the response is sent during the upload, one line per " +
+        "record, in order. If the client does not read while sending, one line may cover several records, given by " +
+        "`last_n`, `last_offset` and `records`",
       content: { "application/json": { schema: ProduceReply }, "application/x-ndjson": { schema: ReceiptLine } },
     },
   };
@@ -60,7 +65,7 @@ export function produceRoutes(app: FastifyInstance, context: HttpContext, servic
         schema: {
           tags: ["records"],
           operationId: `produceValues${suffix}`,
-          summary: "Write bare values: one body, or each line, text or CSV row of a stream",
+          summary: "Produce bare values: the whole body, or each line, JSON item or CSV row of a stream",
           params,
           querystring: ValuesQuery,
           headers: WriteIdentityHeaders,
@@ -83,8 +88,7 @@ export function produceRoutes(app: FastifyInstance, context: HttpContext, servic
         schema: {
           tags: ["records"],
           operationId: `produceRecords${suffix}`,
-          summary:
-            'Write envelopes: one, an array, {"records": [...]}, or one per line of NDJSON; or the rows of a CSV',
+          summary: 'Produce envelopes: one, an array, {"records": [...]}, one per NDJSON line, or CSV rows',
           params,
           querystring: WriteQuery,
           headers: WriteIdentityHeaders,
@@ -129,7 +133,9 @@ async function produceStreamed<Piece>(
         status: 422,
         slug: "invalid-parameter",
         title: "Invalid parameter",
-        detail: "a stream cannot be sent again as one: it is written while it comes, and its receipts say how far",
+        detail:
+          "idempotent writes are not supported for streams: records are written as they arrive, and the receipts " +
+          "show the progress",
         hint: "send the records as one body: an array of envelopes, as application/json",
       }),
     );
@@ -205,7 +211,7 @@ function valuesOf({ headers }: FastifyRequest, type: MediaType, body: Uint8Array
 const SELF_EVIDENT = new Set(["application/json", "application/octet-stream"]);
 
 function noRecords() {
-  return httpProblem({ status: 422, slug: "no-records", title: "No records", detail: "the body holds no record" });
+  return httpProblem({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
 }
 
 async function produceRecords(
@@ -234,8 +240,10 @@ async function produceRecords(
         status: 415,
         slug: "unsupported-media-type",
         title: "Unsupported media type",
-        detail: `/records takes envelopes as application/json, application/x-ndjson or application/json-seq, and the rows of text/csv; not ${JSON.stringify(type.name)}`,
-        hint: "did you mean /values, which takes any type?",
+        detail:
+          "/records accepts envelopes as application/json, application/x-ndjson or application/json-seq, and rows " +
+          `as text/csv, but not ${JSON.stringify(type.name)}`,
+        hint: "did you mean /values, which accepts any type?",
       }),
     );
   await services.producer.room();

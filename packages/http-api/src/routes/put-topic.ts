@@ -1,4 +1,7 @@
-/** PUT /topics/{topic}: creates a topic, or makes sure that the one there is what was asked for, by what is in effect and not by how it is written. */
+/**
+ * PUT /topics/{topic}: creates a topic, or verifies that the existing one matches the request. Effective values are
+ * compared, not their spelling.
+ */
 import { kafkaProblem } from "@vitrine/api";
 import type { CreateTopicBody } from "@vitrine/api";
 import { objectOf, parseConfigValue } from "@vitrine/core";
@@ -19,9 +22,9 @@ export async function putTopic(
   body: CreateTopicBody,
   validateOnly: boolean,
 ): Promise<boolean> {
-  if (body.partitions === 0) refuse(kafkaProblem("INVALID_PARTITIONS", "a topic has at least one partition"));
+  if (body.partitions === 0) refuse(kafkaProblem("INVALID_PARTITIONS", "a topic must have at least one partition"));
   if (body.replication === 0)
-    refuse(kafkaProblem("INVALID_REPLICATION_FACTOR", "a partition has at least one replica"));
+    refuse(kafkaProblem("INVALID_REPLICATION_FACTOR", "a partition must have at least one replica"));
   const there = engine.topic(name);
   if (there !== undefined) return ensureSame(engine, there, body);
   const { partitions = DEFAULT, replication = DEFAULT, assignments = {} } = body;
@@ -30,7 +33,7 @@ export async function putTopic(
   if (await createTopic(engine, spec, validateOnly)) return true;
   const now = engine.topic(name);
   if (now !== undefined) return ensureSame(engine, now, body);
-  return refuse(kafkaProblem("TOPIC_ALREADY_EXISTS", `${name} exists already`, { topic: name }));
+  return refuse(kafkaProblem("TOPIC_ALREADY_EXISTS", `${name} already exists`, { topic: name }));
 }
 
 /** As text, which Kafka's settings are. */
@@ -45,7 +48,7 @@ async function ensureSame(engine: Engine, topic: TopicInfo, body: CreateTopicBod
   if (partitions !== DEFAULT && partitions !== topic.partitions.length)
     differs.push(`it has ${topic.partitions.length} partitions, not ${partitions}`);
   if (replication !== DEFAULT && replication !== replicas)
-    differs.push(`its replication is ${replicas}, not ${replication}`);
+    differs.push(`its replication factor is ${replicas}, not ${replication}`);
   for (const [partition, ids] of Object.entries(assignments)) {
     const has = topic.partitions[Number(partition)]?.replicas.join();
     if (has !== ids.join())
@@ -54,10 +57,14 @@ async function ensureSame(engine: Engine, topic: TopicInfo, body: CreateTopicBod
   differs.push(...(await settingsThatDiffer(engine, topic, settingsOf(body))));
   if (differs.length > 0)
     refuse(
-      kafkaProblem("TOPIC_ALREADY_EXISTS", `${topic.name} exists and differs: ${differs.join(", ")}`, {
-        topic: topic.name,
-        hint: "PATCH it to add partitions, PATCH its /config to change settings",
-      }),
+      kafkaProblem(
+        "TOPIC_ALREADY_EXISTS",
+        `${topic.name} already exists with different settings: ${differs.join(", ")}`,
+        {
+          topic: topic.name,
+          hint: "PATCH the topic to add partitions, or PATCH its /config to change settings",
+        },
+      ),
     );
   return false;
 }

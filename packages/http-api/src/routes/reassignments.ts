@@ -1,4 +1,4 @@
-/** Moving partitions between brokers, and giving them back to their preferred leaders. */
+/** Routes for partition reassignment and preferred leader election. */
 import type { FastifyInstance } from "fastify";
 import {
   CancelledReassignments,
@@ -18,7 +18,7 @@ import type { Reassignments } from "../reassignments/reassignments.ts";
 import { bodies, replies } from "./schemas.ts";
 import { refuse } from "../problem-error.ts";
 
-const DryRun = { dry_run: Type.Optional(Type.Boolean({ description: "say what it would do, change nothing" })) };
+const DryRun = { dry_run: Type.Optional(Type.Boolean({ description: "report the effect without applying it" })) };
 const DryRunQuery = Type.Object(DryRun, { additionalProperties: false });
 const Scope = {
   topic: Type.Optional(Type.String({ description: "only this topic" })),
@@ -38,9 +38,11 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext, r
       schema: {
         tags: ["cluster"],
         operationId: "reassignPartitions",
-        summary: "Move partitions to other brokers, or change how many replicas they have",
+        summary: "Reassign partitions to other brokers, or change their replication factor",
         description:
-          "With dry_run=1 the answer is a plan: what goes where, how much is copied, what each broker has before and after, what is at risk. The plan can be sent back as the body, and Kafka's tools take it for a reassignment file.",
+          "With dry_run=1, the response is a plan: the moves, the bytes to copy, each broker's load before and " +
+          "after, and the risks. The plan can be sent back as the body, and Kafka's tools accept it as a " +
+          "reassignment file.",
         querystring: DryRunQuery,
         body: bodies({ "application/json": ReassignBody }),
         response: replies({ 200: ReassignmentPlan, 202: ReassignmentPlan }, [400, 404, 409, 415, 422, 503, 504]),
@@ -62,7 +64,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext, r
       schema: {
         tags: ["cluster"],
         operationId: "listReassignments",
-        summary: "Reassignments under way: bytes to go, rate, time left",
+        summary: "List reassignments in progress, with remaining bytes, rate and estimated time",
         response: replies({ 200: ReassignmentsUnderWay }, [503, 504]),
       },
     },
@@ -75,7 +77,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext, r
       schema: {
         tags: ["cluster"],
         operationId: "cancelReassignments",
-        summary: "Cancel reassignments: partitions keep the replicas that they had",
+        summary: "Cancel reassignments; partitions keep their original replicas",
         querystring: ScopeQuery,
         response: replies({ 200: CancelledReassignments }, [404, 422, 503, 504]),
       },
@@ -92,7 +94,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext, r
       schema: {
         tags: ["cluster"],
         operationId: "electPreferredLeaders",
-        summary: "Give partitions back to their preferred leaders, the first of their replicas",
+        summary: "Elect preferred leaders (the first replica of each partition)",
         querystring: ElectionQuery,
         response: replies({ 200: ElectionReply }, [404, 422, 503, 504]),
       },
@@ -109,7 +111,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext, r
 async function scopeOf({ engine }: HttpContext, { topic: name, partition }: Static<typeof ScopeQuery>) {
   if (name === undefined) {
     if (partition !== undefined)
-      refuse(kafkaProblem("INVALID_REQUEST", "partition is the number of one topic's partition: say topic as well"));
+      refuse(kafkaProblem("INVALID_REQUEST", "the partition parameter requires the topic parameter"));
     return engine.topics();
   }
   const topic = await findTopic(engine, name);

@@ -1,4 +1,4 @@
-/** GET .../records?key=K: the records of one key, page by page. The search does the same as a stream. */
+/** GET .../records?key=K: the records of one key, paginated. The search route returns the same records as a stream. */
 import type { FastifyReply } from "fastify";
 import { formatCursor } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
@@ -28,11 +28,11 @@ export const RecordsQuery = Type.Object(
     key: Type.Optional(
       Type.String({
         maxLength: 8_000,
-        description: "only records with this key, from the newest back unless `order` says so",
+        description: "only records with this key, newest first unless `order` is set",
       }),
     ),
     order: Type.Optional(
-      Type.String({ enum: ["newest", "oldest"], description: "with `key`: where it begins; default newest" }),
+      Type.String({ enum: ["newest", "oldest"], description: "with `key`: which end to start from; default newest" }),
     ),
   },
   { additionalProperties: false },
@@ -61,8 +61,8 @@ export async function recordsOfKey(
       parameterProblem([
         {
           pointer: `?${wrong}`,
-          detail: "says nothing where key is given",
-          hint: "/search gives records of a key as a stream",
+          detail: "cannot be combined with key",
+          hint: "use /search to stream the records of a key",
         },
       ]),
     );

@@ -1,4 +1,4 @@
-/** Reading: GET .../records (envelopes) and .../values (bare values), closed reads, long polls and tails. */
+/** Read routes: GET .../records (envelopes) and .../values (bare values), as bounded reads, long polls and tails. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ReadReply, formatCursor } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
@@ -77,9 +77,10 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
         schema: {
           tags: ["records"],
           operationId: `readValues${suffix}`,
-          summary: "Read bare values: lines as they were written, NDJSON, or raw=1 with nothing between",
+          summary: "Read bare values as lines, as NDJSON, or concatenated with raw=1",
           description:
-            "As text/plain every value ends with LF, also the last one: a file without a final newline that was written with split=lines comes back one byte longer. raw=1 gives the bytes of the values alone.",
+            "As text/plain, every value ends with LF, including the last, so a file without a final newline that was " +
+            "produced with split=lines comes back one byte longer. raw=1 returns only the value bytes.",
           params,
           querystring: ValuesReadQuery,
           response: replies({ 200: ValuesReply, 304: Type.Null() }, problems),
@@ -105,7 +106,7 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
 }
 
 const CursorBody = Type.Object(
-  { cursor: Type.String({ maxLength: 400_000, description: "`next` of an earlier answer" }) },
+  { cursor: Type.String({ maxLength: 400_000, description: "`next` from an earlier response" }) },
   { additionalProperties: false },
 );
 
@@ -126,7 +127,7 @@ function cursorInBody(app: FastifyInstance, context: HttpContext, route: CursorR
       schema: {
         tags: ["records"],
         operationId: route.operationId,
-        summary: `As GET /topics/{topic}/${route.path}, for cursors that are too long for an address`,
+        summary: `Same as GET /topics/{topic}/${route.path}, for cursors that are too long for a URL`,
         params: TopicParams,
         querystring: Type.Object(rest, { additionalProperties: false }),
         body: bodies({ "application/json": CursorBody }),
@@ -201,8 +202,7 @@ async function keyed(
   { params, query, headers }: FastifyRequest<{ Params: ReadRequest["params"]; Querystring: RecordsQuery }>,
   reply: FastifyReply,
 ) {
-  if (query.key === undefined)
-    refuse(parameterProblem([{ pointer: "?order", detail: "belongs to key, which is missing" }]));
+  if (query.key === undefined) refuse(parameterProblem([{ pointer: "?order", detail: "requires the key parameter" }]));
   const topic = await findTopic(context.engine, params.topic);
   const type = negotiate(headers.accept, query.accept, ["application/json", "application/x-ndjson"]);
   checkQuota(context.engine, reply, "fetch");

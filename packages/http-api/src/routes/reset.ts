@@ -1,4 +1,4 @@
-/** POST /reset: an ephemeral cluster as new, in milliseconds instead of a start. */
+/** POST /reset: returns an ephemeral cluster to its initial state in milliseconds, without a restart. */
 import { httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import { acting } from "../acting.ts";
@@ -14,9 +14,10 @@ export function resetRoutes(app: FastifyInstance, { engine }: HttpContext, { eph
       schema: {
         tags: ["cluster"],
         operationId: "resetCluster",
-        summary: "Take away all topics, records, groups, settings, quotas and accounts",
+        summary: "Delete all topics, records, groups, settings, quotas and user accounts",
         description:
-          "Only for clusters that keep nothing (`vitrine up --ephemeral`), at the gateway. Topics made while it runs may stay. A topic made again has a new id. Producers go on, those with a transactional id too.",
+          "Only for ephemeral clusters (`vitrine up --ephemeral`), on the gateway. Topics created during the reset " +
+          "may survive it. A recreated topic has a new id. Producers keep working, including transactional ones.",
         response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
       },
     },
@@ -26,9 +27,10 @@ export function resetRoutes(app: FastifyInstance, { engine }: HttpContext, { eph
           httpProblem({
             status: 403,
             slug: "not-ephemeral",
-            title: "This cluster keeps its data",
+            title: "Cluster is not ephemeral",
             detail:
-              "only a cluster that was started with --ephemeral can be reset, and only at its gateway; delete topics one by one with DELETE /topics/NAME",
+              "only a cluster started with --ephemeral can be reset, and only on its gateway; delete topics " +
+              "individually with DELETE /topics/NAME",
           }),
         );
       await withSideEffects("possible", resetCluster(acting(engine, request)));

@@ -1,9 +1,9 @@
-/** Pieces that route schemas share: path parameters, request types, answers. */
+/** Shared parts of route schemas: path parameters, request types and responses. */
 import { ProblemSchema } from "@vitrine/api";
 import Type from "typebox";
 import type { TSchema } from "typebox";
 
-export const TopicParams = Type.Object({ topic: Type.String({ description: "Kafka's name of the topic" }) });
+export const TopicParams = Type.Object({ topic: Type.String({ description: "topic name" }) });
 export const PartitionParams = Type.Object({
   ...TopicParams.properties,
   partition: Type.Integer({ minimum: 0, maximum: 2_147_483_647 }),
@@ -11,34 +11,34 @@ export const PartitionParams = Type.Object({
 export const NO_CONTENT_SCHEMA = Type.Object({}, { additionalProperties: true });
 
 const STATUS_TEXT: Record<number, string> = {
-  200: "Done",
+  200: "OK",
   201: "Created",
-  202: "Accepted; nobody waits for it",
-  204: "Nothing",
-  207: "Some were taken, some not",
+  202: "Accepted without waiting for the result",
+  204: "No content",
+  207: "Partial success",
   304: "Not modified",
-  400: "Unreadable request",
-  401: "Start-up token needed",
-  403: "Not allowed",
-  404: "Unknown",
+  400: "Malformed request",
+  401: "Start-up token required",
+  403: "Forbidden",
+  404: "Not found",
   405: "Method not allowed",
   406: "Not acceptable",
   409: "Conflict",
-  410: "Gone: below the start of the log",
-  412: "Changed meanwhile: If-Match names another state",
+  410: "Gone: before the log start offset",
+  412: "Precondition failed: If-Match does not match the current state",
   413: "Too large",
   415: "Unsupported media type",
   416: "Beyond the end of the log",
-  422: "Invalid",
-  429: "A quota is used up",
-  501: "Not here",
-  502: "The process that holds it broke off",
-  503: "Not now",
+  422: "Invalid request",
+  429: "Quota exceeded",
+  501: "Not supported by this server",
+  502: "The process that the request was forwarded to did not respond",
+  503: "Temporarily unavailable",
   504: "Timed out",
-  507: "The disk is full",
+  507: "Disk full",
 };
 
-/** An answer that has other types than JSON, or several. */
+/** A response with a media type other than JSON, or with several media types. */
 export class InTypes {
   readonly types: Readonly<Record<string, TSchema>>;
 
@@ -55,7 +55,7 @@ export function replies(
   problems: readonly number[],
 ): Record<string, unknown> {
   const section = new Map<string, unknown>([
-    ["default", { description: "Refused, or failed: every other answer is a problem document", content: PROBLEM }],
+    ["default", { description: "Error: every other response is a problem document", content: PROBLEM }],
   ]);
   for (const [status, schema] of Object.entries(good)) {
     const description = STATUS_TEXT[Number(status)] ?? "";

@@ -1,4 +1,4 @@
-/** GET /topics/{topic}/search: records that pass a filter, streamed as they are found, with how far the search is. */
+/** GET /topics/{topic}/search: streams the records that match a filter as they are found, with progress lines. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, kafkaProblem } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
@@ -37,7 +37,7 @@ const SearchQuery = Type.Object(
     key: Type.Optional(
       Type.String({
         maxLength: 8_000,
-        description: "only records with this key; an index of keys knows where they are",
+        description: "only records with this key, located through the key index",
       }),
     ),
     records: Type.Optional(
@@ -48,42 +48,52 @@ const SearchQuery = Type.Object(
     ),
     latest_by_key: Type.Optional(
       Type.Boolean({
-        description: "of each key only the newest record in its partition, as a compacted topic would show it",
+        description: "only the latest record per key in each partition, as in a compacted topic",
       }),
     ),
-    order: Type.Optional(Type.String({ enum: ["newest", "oldest"], description: "where it begins; default newest" })),
+    order: Type.Optional(
+      Type.String({ enum: ["newest", "oldest"], description: "which end to start from; default newest" }),
+    ),
     since,
     timestamp,
     until: Type.Optional(
-      Type.String({ maxLength: 40, description: "ISO 8601 or milliseconds since 1970: only records before it" }),
+      Type.String({
+        maxLength: 40,
+        description: "only records before this time, in ISO 8601 or milliseconds since 1970",
+      }),
     ),
     partitions,
     limit,
     cursor: Type.Optional(
-      Type.String({ maxLength: 400_000, description: "`next` of an earlier search: goes on where that one ended" }),
+      Type.String({ maxLength: 400_000, description: "`next` from an earlier search, to continue it" }),
     ),
     start: Type.Optional(
       Type.String({ maxLength: 400_000, description: "lowest offset of each partition, as a cursor: 0:42" }),
     ),
     end: Type.Optional(
-      Type.String({ maxLength: 400_000, description: "`end` of an earlier search: leaves out what was written since" }),
+      Type.String({
+        maxLength: 400_000,
+        description: "`end` from an earlier search, to exclude records written since",
+      }),
     ),
     isolation,
     value_format: valueFormat,
     preview: Type.Optional(
       Type.Integer({
         minimum: 1,
-        description: "cut longer values to this many bytes; `size` has the full length. Not for downloads",
+        description:
+          "truncate longer values to this many bytes; `size` has the full length. Does not apply to downloads",
       }),
     ),
     keep_partition: Type.Optional(
-      Type.Boolean({ description: "download=ndjson: each envelope names the partition that it was read from" }),
+      Type.Boolean({ description: "with download=ndjson: include the source partition in each envelope" }),
     ),
     download: Type.Optional(
       Type.String({
         enum: ["ndjson", "csv"],
         description:
-          "only the records, as a file: envelopes that `/records` takes, or rows for a spreadsheet. All of them, unless `limit` says less. With value_format=schema, keys and values are decoded",
+          "return only the records, as a file of `/records` envelopes or spreadsheet rows. Returns all matches unless " +
+          "`limit` is set. With value_format=schema, keys and values are decoded",
       }),
     ),
   },
@@ -105,9 +115,12 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
       schema: {
         tags: ["records"],
         operationId: "searchRecords",
-        summary: "Search a topic for records that pass a filter, from the newest back",
+        summary: "Search a topic for records that match a filter, newest first",
         description:
-          "One record per line as it is found. Lines with `search` as their only member say how far it is: `state` is looking, done, limit or failed; `next` is the cursor to go on with, `end` the offsets where the searched range ends. `indexed`: offsets of which an index of keys knew whether the key is there. `undecoded`, if present: records whose fields the filter did not see, because decoding ran out of time.",
+          "Streams one record per line. Lines whose only field is `search` report progress: `state` is looking, done, " +
+          "limit or failed; `next` is the cursor to continue from; `end` has the end offsets of the searched range; " +
+          "`indexed` counts offsets covered by a key index lookup; `undecoded`, if present, counts records whose " +
+          "fields the filter could not check because decoding timed out.",
         params: TopicParams,
         querystring: SearchQuery,
         response: replies({ 200: FOUND }, [404, 422, 429, 503]),
@@ -121,7 +134,7 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
       schema: {
         tags: ["records"],
         operationId: "searchRecordsFrom",
-        summary: "As GET, for what is too long for an address",
+        summary: "Same as GET, for parameters that are too long for a URL",
         params: TopicParams,
         querystring: Type.Object(inAddress, { additionalProperties: false }),
         body: bodies({ "application/json": SearchBody }),

@@ -1,4 +1,4 @@
-/** The browser's session: whether it may control processes, a one-use ticket for another window, and the way out. */
+/** Browser session routes: check process control access, issue a single-use ticket for another window, and sign out. */
 import type { FastifyInstance } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import Type from "typebox";
@@ -8,10 +8,12 @@ import { replies } from "./schemas.ts";
 
 const TICKET_MS = 30_000;
 const TicketReply = Type.Object({
-  ticket: Type.String({ description: "open /?ticket=... with it, once, within 30 s" }),
+  ticket: Type.String({ description: "single-use; open /?ticket=... within 30 s" }),
   expires_ms: Type.Integer(),
 });
-const SessionReply = Type.Object({ control: Type.Boolean({ description: "this caller may control processes" }) });
+const SessionReply = Type.Object({
+  control: Type.Boolean({ description: "whether the caller may control processes" }),
+});
 
 export function sessionRoutes(app: FastifyInstance, context: HttpContext): void {
   const { guard } = context;
@@ -21,7 +23,7 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
       schema: {
         tags: ["process control"],
         operationId: "createTicket",
-        summary: "A one-use ticket that becomes a browser session",
+        summary: "Create a single-use ticket for a browser session",
         security: [{ token: [] }],
         response: replies({ 201: TicketReply }, [401, 501]),
       },
@@ -34,8 +36,8 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
           httpProblem({
             status: 501,
             slug: "no-token",
-            title: "No tickets here",
-            detail: "this server has no start-up token; ask the gateway",
+            title: "Tickets not available",
+            detail: "this server has no start-up token; use the gateway",
           }),
         );
       return reply.code(201).header("cache-control", "no-store").send({ ticket, expires_ms: TICKET_MS });
@@ -47,7 +49,7 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
       schema: {
         tags: ["process control"],
         operationId: "session",
-        summary: "Whether this caller may control processes",
+        summary: "Check whether the caller may control processes",
         response: replies({ 200: SessionReply }, []),
       },
     },
@@ -62,7 +64,7 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
       schema: {
         tags: ["process control"],
         operationId: "logout",
-        summary: "End the browser's session",
+        summary: "End the browser session",
         response: replies({ 204: Type.Null() }, []),
       },
     },

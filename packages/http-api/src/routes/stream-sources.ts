@@ -1,4 +1,4 @@
-/** Which bodies are streams of records, and how each is cut and read: by content type, and by what the query says of lines. */
+/** Determines from the content type and query whether a body is a record stream, and how to split and parse it. */
 import { httpProblem } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import { CsvCutter } from "../body/csv/csv-cutter.ts";
@@ -43,7 +43,8 @@ export function csvSource(
   if (query.split === "rows" && type.name !== "text/csv") refuse(notSplit("rows", "text/csv", type));
   if (type.name !== "text/csv" || split !== "rows") {
     const given = CSV_PARAMETERS.find((name) => query[name] !== undefined);
-    if (given !== undefined) refuse(parameterProblem([{ pointer: `?${given}`, detail: "is for rows of text/csv" }]));
+    if (given !== undefined)
+      refuse(parameterProblem([{ pointer: `?${given}`, detail: "applies only to text/csv rows" }]));
     return null;
   }
   const cutter = new CsvCutter({
@@ -91,7 +92,7 @@ export function valueSource(body: ValuesBody): StreamSource<Uint8Array> | null {
 }
 
 function notSplit(split: string, takes: string, { name }: MediaType) {
-  const detail = `split=${split} takes ${takes}, not ${JSON.stringify(name)}`;
+  const detail = `split=${split} requires ${takes}, not ${JSON.stringify(name)}`;
   return httpProblem({ status: 415, slug: "unsupported-media-type", title: "Unsupported media type", detail });
 }
 

@@ -1,4 +1,4 @@
-/** Topics: create, list, describe, grow, delete. */
+/** Topic routes: create, list, describe, add partitions and delete. */
 import type { FastifyInstance } from "fastify";
 import { CreateTopicBody, LeaderEpochsList, PatchTopicBody, TopicDetail, TopicList, kafkaProblem } from "@vitrine/api";
 import type { PartitionDetail, TopicSummary } from "@vitrine/api";
@@ -31,17 +31,17 @@ import { refuse, withSideEffects } from "../problem-error.ts";
 /** Answers to `dry_run=1`. */
 const WouldCreate = Type.Object({ topic: Type.String(), would_create: Type.Boolean() });
 const WouldHave = Type.Object({ topic: Type.String(), would_have: Type.Integer({ description: "partitions" }) });
-const DryRun = { dry_run: Type.Optional(Type.Boolean({ description: "check only, change nothing" })) };
+const DryRun = { dry_run: Type.Optional(Type.Boolean({ description: "validate without applying" })) };
 const ChangeQuery = Type.Object(DryRun, { additionalProperties: false });
 const DeleteQuery = Type.Object(
-  { missing_ok: Type.Optional(Type.Boolean({ description: "204 also when there is none" })) },
+  { missing_ok: Type.Optional(Type.Boolean({ description: "return 204 even if the topic does not exist" })) },
   { additionalProperties: false },
 );
 const ListTopicsQuery = Type.Object(
   {
     ...ListQuery.properties,
     prefix: Type.Optional(Type.String({ maxLength: 249 })),
-    internal: Type.Optional(Type.Boolean({ description: "the cluster's own topics too" })),
+    internal: Type.Optional(Type.Boolean({ description: "include internal topics" })),
     ...AtQuery,
   },
   { additionalProperties: false },
@@ -53,12 +53,12 @@ const EpochsQuery = Type.Object(
     partitions: Type.Optional(
       Type.String({
         pattern: "^\\d{1,10}(,\\d{1,10})*$",
-        errorMessage: "must be partition numbers, separated by commas",
-        description: "only these: 0,2; default all",
+        errorMessage: "must be comma-separated partition numbers",
+        description: "only these partitions, for example 0,2; default all",
       }),
     ),
     last: Type.Optional(
-      Type.Integer({ minimum: 1, maximum: 50, description: "so many of each partition; default 10" }),
+      Type.Integer({ minimum: 1, maximum: 50, description: "maximum number of epochs per partition; default 10" }),
     ),
   },
   { additionalProperties: false },
@@ -78,7 +78,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       schema: {
         tags: ["topics"],
         operationId: "createTopic",
-        summary: "Create a topic, or ensure that it is as described",
+        summary: "Create a topic, or verify that the existing topic matches",
         params: TopicParams,
         querystring: ChangeQuery,
         body: bodies({ "application/json": CreateTopicBody }),
@@ -93,7 +93,12 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       checkName(name);
       const body = await readJson(request.raw, CreateTopicBody, { idleMs, empty: {} });
       if (body.assignments !== undefined && (body.partitions !== undefined || body.replication !== undefined))
-        refuse(kafkaProblem("INVALID_REQUEST", "assignments excludes partitions and replication: it says both"));
+        refuse(
+          kafkaProblem(
+            "INVALID_REQUEST",
+            "assignments cannot be combined with partitions or replication, because it determines both",
+          ),
+        );
       const dryRun = request.query.dry_run === true;
       const created = await putTopic(acting(engine, request), name, body, dryRun);
       if (dryRun) return reply.send({ topic: name, would_create: created });
@@ -128,7 +133,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       schema: {
         tags: ["topics"],
         operationId: "describeTopic",
-        summary: "Partitions, leaders, in-sync sets, epochs, offsets, configuration",
+        summary: "Describe a topic: partitions, leaders, in-sync replicas, epochs, offsets and configuration",
         params: TopicParams,
         querystring: MomentQuery,
         response: replies({ 200: TopicDetail }, [404, 410, 422, 503]),
@@ -147,7 +152,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       schema: {
         tags: ["topics"],
         operationId: "listLeaderEpochs",
-        summary: "Leader epochs of the partitions, and at which offset each began",
+        summary: "List each partition's leader epochs and their start offsets",
         params: TopicParams,
         querystring: EpochsQuery,
         response: replies({ 200: LeaderEpochsList }, [404, 422]),
@@ -171,7 +176,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       schema: {
         tags: ["topics"],
         operationId: "growTopic",
-        summary: "Add partitions; the count only grows, and keys move to other partitions",
+        summary: "Add partitions; the count can only increase, and keys may then map to different partitions",
         params: TopicParams,
         querystring: ChangeQuery,
         body: bodies({ "application/json": PatchTopicBody }),
@@ -206,7 +211,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       checkName(name);
       if (isInternalTopic(name))
         refuse(
-          kafkaProblem("TOPIC_AUTHORIZATION_FAILED", `${name} belongs to the cluster and cannot be deleted`, {
+          kafkaProblem("TOPIC_AUTHORIZATION_FAILED", `${name} is an internal topic and cannot be deleted`, {
             topic: name,
           }),
         );

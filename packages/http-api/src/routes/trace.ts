@@ -1,4 +1,4 @@
-/** GET /topics/{topic}/partitions/{partition}/trace: the next record on its way, stage by stage. */
+/** GET /topics/{topic}/partitions/{partition}/trace: traces the next record through each stage. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { PartitionInfo, TopicInfo } from "@vitrine/engine";
@@ -24,14 +24,15 @@ const TraceQuery = Type.Object(
     quiet: Type.Optional(
       Type.String({
         ...DURATION,
-        description: "ends when nothing more has happened to it for so long; default 10s, at most 60s",
+        description: "end the trace after this long without a new stage; default 10s, at most 60s",
       }),
     ),
     behind: Type.Optional(
       Type.Integer({
         minimum: 0,
         maximum: Number.MAX_SAFE_INTEGER,
-        description: "instead: the groups that the asked broker coordinates, when they commit behind this offset",
+        description:
+          "instead of tracing a record, report when groups coordinated by this broker commit past this offset",
       }),
     ),
   },
@@ -61,9 +62,12 @@ export function traceRoutes(
       schema: {
         tags: ["records"],
         operationId: "traceRecord",
-        summary: "Follow the next record: its log, every disk, the answer, who gets it, which groups commit it",
+        summary:
+          "Trace the next record: log append, each replica's disk, the response, consumer fetches and group commits",
         description:
-          "One line per stage, as it happens; `ms` counts from the moment at which the leader had the whole request. Lines with `trace` as their only member begin and end it: `state` is waiting, then done, nothing (no record came) or moved (another broker leads now).",
+          "Streams one line per stage; `ms` is measured from when the leader received the complete request. The first " +
+          "and last lines have only a `trace` field: `state` is waiting, then done, nothing (no record arrived) or " +
+          "moved (the leader changed).",
         params: PartitionParams,
         querystring: TraceQuery,
         response: replies({ 200: new InTypes({ [NDJSON]: Type.String() }) }, [404, 422, 501, 502, 503]),
@@ -143,8 +147,8 @@ function noTrace(topic: string, { partition, leader }: PartitionInfo) {
   return httpProblem({
     status: 501,
     slug: "no-trace",
-    title: "No trace here",
-    detail: `broker ${leader} leads ${topic}-${partition} and has no HTTP interface, so it cannot be asked to follow a record`,
+    title: "Tracing not available",
+    detail: `broker ${leader} leads ${topic}-${partition} but has no HTTP listener, so it cannot trace a record`,
   });
 }
 
@@ -154,7 +158,7 @@ function tooMany(): never {
       status: 503,
       slug: "too-many-traces",
       title: "Too many traces",
-      detail: "this broker follows as many records as it may, or has just lost the partition; ask again in a moment",
+      detail: "this broker has reached its trace limit or has just lost the partition's leadership; retry shortly",
       retriable: true,
     }),
   );

@@ -1,4 +1,4 @@
-/** POST /transactions:run: records of several topics and offsets of groups, all or nothing. */
+/** POST /transactions:run: atomically writes records to several topics and commits group offsets. */
 import type { FastifyInstance } from "fastify";
 import { RunTransactionReply } from "@vitrine/api";
 import Type from "typebox";
@@ -38,9 +38,15 @@ export function transactionRunRoutes(
       schema: {
         tags: ["transactions"],
         operationId: "runTransaction",
-        summary: "Write records to several topics and commit offsets of groups, all or nothing",
+        summary: "Atomically produce records to several topics and commit group offsets",
         description:
-          'The body is {"records":[{"topic":"orders","key":"7","value":{...}}],"offsets":{"billing":{"orders":{"0":42}}}}: envelopes as of /records, each with its topic, and of each group the offset of the next record to read. "members":{"billing":"m1"} commits the offsets of billing as its member m1, by the name that it has in paths, or as {"member_id":"...","generation":7} says: then 404 or 409, and nothing counts, where that is no member any more or has lost the partitions. Readers see all of it or, where the answer is an error, nothing; those who ask for `isolation=uncommitted` see it earlier.',
+          'The body is {"records":[{"topic":"orders","key":"7","value":{...}}],' +
+          '"offsets":{"billing":{"orders":{"0":42}}}}: /records envelopes, each with a topic, and for each group the ' +
+          'next offset to read. "members":{"billing":"m1"} commits the offsets of billing as its member m1, ' +
+          'identified by its name in paths or by {"member_id":"...","generation":7}. If that member has left the ' +
+          "group or lost the partitions, the response is 404 or 409 and nothing is committed. Consumers see the whole " +
+          "transaction or, if the response is an error, none of it. Consumers with `isolation=uncommitted` see the " +
+          "records before the commit.",
         querystring: RunQuery,
         body: bodies({ "application/json": {} }),
         response: replies({ 200: RunTransactionReply }, [400, 403, 404, 409, 413, 422, 429, 502, 503, 504, 507]),

@@ -1,4 +1,7 @@
-/** Transactions: list, describe, abort; and per partition the producers, with an end for transactions that hang. Running one is in transactions-run.ts. */
+/**
+ * Transaction routes: list, describe and abort; list a partition's producers and abort its hanging transactions.
+ * Running a transaction is in transactions-run.ts.
+ */
 import type { FastifyInstance } from "fastify";
 import {
   AbortHangingReply,
@@ -29,7 +32,7 @@ import { PartitionParams, replies } from "./schemas.ts";
 const TransactionParams = Type.Object({
   transaction: Type.String({
     maxLength: 1_000,
-    description: "the transactional id (transactional.id), percent-encoded where it must be",
+    description: "the transactional id (transactional.id), percent-encoded if necessary",
   }),
 });
 const ProducerParams = Type.Object({
@@ -40,18 +43,20 @@ const ListTransactionsQuery = Type.Object(
   {
     ...ListQuery.properties,
     prefix: Type.Optional(Type.String({ maxLength: 1_000 })),
-    state: Type.Optional(Type.String({ enum: [...TRANSACTION_STATES], description: "only these" })),
+    state: Type.Optional(Type.String({ enum: [...TRANSACTION_STATES], description: "filter by state" })),
     open: Type.Optional(
-      Type.Boolean({ description: `only those that readers wait for: ${OPEN_TRANSACTION_STATES.join(", ")}` }),
+      Type.Boolean({
+        description: `only transactions that block read_committed consumers: ${OPEN_TRANSACTION_STATES.join(", ")}`,
+      }),
     ),
     positions: Type.Optional(
-      Type.Boolean({ description: "of open ones also `positions`, as GET /transactions/{transaction} has them" }),
+      Type.Boolean({ description: "include `positions` for open transactions, as in GET /transactions/{transaction}" }),
     ),
   },
   { additionalProperties: false },
 );
 const DryRunQuery = Type.Object(
-  { dry_run: Type.Optional(Type.Boolean({ description: "say what it would do, change nothing" })) },
+  { dry_run: Type.Optional(Type.Boolean({ description: "report the effect without applying it" })) },
   { additionalProperties: false },
 );
 
@@ -96,7 +101,8 @@ export function transactionRoutes(app: FastifyInstance, { engine }: HttpContext)
       schema: {
         tags: ["transactions"],
         operationId: "describeTransaction",
-        summary: "State, producer, partitions; where it began in each, and how far it holds readers back there",
+        summary:
+          "Describe a transaction: state, producer, and per partition its first offset and the offsets it blocks",
         params: TransactionParams,
         response: replies({ 200: Transaction }, [404, 422, 503]),
       },
@@ -114,9 +120,10 @@ export function transactionRoutes(app: FastifyInstance, { engine }: HttpContext)
       schema: {
         tags: ["transactions"],
         operationId: "abortTransaction",
-        summary: "Abort what is open under a transactional id, and fence its producer",
+        summary: "Abort a transactional id's open transaction and fence its producer",
         description:
-          "A new producer is begun under the id, as Kafka's fenceProducers does: an open transaction is aborted, and the program that had the id is refused from then on. One whose commit is decided is still committed.",
+          "Initializes a new producer with the id, like Kafka's fenceProducers: an open transaction is aborted, and " +
+          "the previous producer's requests are rejected. A transaction whose commit is already decided still commits.",
         params: TransactionParams,
         querystring: DryRunQuery,
         response: replies({ 200: AbortTransactionReply }, [404, 409, 422, 503]),
@@ -138,7 +145,7 @@ export function transactionRoutes(app: FastifyInstance, { engine }: HttpContext)
       schema: {
         tags: ["transactions"],
         operationId: "listProducers",
-        summary: "Producers that the partition's leader remembers, and the transactions they have open in it",
+        summary: "List a partition's active producers and their open transactions",
         params: PartitionParams,
         querystring: ListQuery,
         response: replies({ 200: PartitionProducerList }, [404, 422, 503]),
@@ -158,9 +165,10 @@ export function transactionRoutes(app: FastifyInstance, { engine }: HttpContext)
       schema: {
         tags: ["transactions"],
         operationId: "abortHangingTransaction",
-        summary: "End a transaction that hangs in a partition: one that no coordinator knows",
+        summary: "Abort a hanging transaction, one that is open in a partition but unknown to every coordinator",
         description:
-          "Writes the marker that the coordinator would have written. A transaction that a coordinator knows is refused (409): it is aborted as a whole, under its transactional id.",
+          "Writes the marker that the coordinator would have written. Returns 409 if a coordinator knows the " +
+          "transaction; abort it by its transactional id instead.",
         params: ProducerParams,
         querystring: DryRunQuery,
         response: replies({ 200: AbortHangingReply }, [404, 409, 422, 503]),

@@ -1,4 +1,4 @@
-/** `?value_format=schema`: keys and values that name a schema are decoded with it. */
+/** `?value_format=schema`: decodes keys and values that have a schema id. */
 import { schemaIdHeader } from "@vitrine/core";
 import type { LogRecord, ValueDecoder } from "@vitrine/kafka-client";
 import type { HttpContext } from "../options.ts";
@@ -13,7 +13,7 @@ export interface DecodedRecord extends LogRecord {
   readonly decodedKey?: ReadValue;
 }
 
-/** Decodes the records of one topic. The registry is loaded with the first one that may name a schema. */
+/** Decodes the records of one topic. The registry is loaded at the first record that may have a schema id. */
 export class RecordDecoder implements ValueDecoder {
   readonly #schemas: HttpContext["schemas"];
   readonly #topic: string;

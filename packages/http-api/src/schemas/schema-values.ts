@@ -1,4 +1,7 @@
-/** What HTTP needs of a schema registry: values go in and come out as JSON, and lie in the log as serializers write them. */
+/**
+ * The schema registry interface that the HTTP API uses. Values are JSON over HTTP and are stored in the serializers'
+ * wire format.
+ */
 import type { DecodeReply } from "@vitrine/api";
 
 export interface SchemaOfValue {

@@ -1,4 +1,4 @@
-/** `?schema=` and `?key_schema=`: what comes as JSON or CSV is validated and written as a serializer writes it. */
+/** `?schema=` and `?key_schema=`: validates JSON or CSV input and writes it in the serializers' wire format. */
 import { isUtf8 } from "node:buffer";
 import { httpProblem, type Problem } from "@vitrine/api";
 import { SCHEMA_ID_HEADERS } from "@vitrine/core";
@@ -62,7 +62,7 @@ function inputOf(bytes: Uint8Array | null, isCells: boolean): Input {
 
 /** A key from `?key=` or from a CSV column is text, and takes its type from the schema. */
 function keyInput({ record: { key }, keyJson }: Given): Input {
-  if (keyJson === null) return { fault: "key_b64 is already encoded; send key as JSON, or leave out key_schema" };
+  if (keyJson === null) return { fault: "key_b64 is already encoded; send key as JSON, or omit key_schema" };
   if (keyJson !== undefined) return inputOf(keyJson, false);
   return key && { json: JSON.stringify(Buffer.from(key).toString()), isCells: true };
 }
@@ -93,7 +93,12 @@ function withPart(record: NewRecord, part: RecordPart, framed: Uint8Array, write
 export function encodingProblem({ fault: detail, unfinished }: Extract<Encoded, { fault: string }>): Problem {
   switch (unfinished ?? "invalid") {
     case "invalid":
-      return httpProblem({ status: 422, slug: "schema-mismatch", title: "The value does not fit its schema", detail });
+      return httpProblem({
+        status: 422,
+        slug: "schema-mismatch",
+        title: "The value does not match its schema",
+        detail,
+      });
     case "budget":
       return httpProblem({
         status: 422,
@@ -129,7 +134,7 @@ export async function writerOf(
         httpProblem({
           status: 503,
           slug: "schemas-away",
-          title: "Schemas cannot be read now",
+          title: "Schema registry unavailable",
           detail,
           retriable: true,
         }),
@@ -138,9 +143,11 @@ export async function writerOf(
       httpProblem({
         status,
         slug: "no-schema",
-        title: "No such schema",
+        title: "Unknown schema",
         detail,
-        hint: "register one first: POST /subjects/SUBJECT/versions at the schema registry; ?schema takes latest, an id, or SUBJECT:VERSION",
+        hint:
+          "register a schema first with POST /subjects/SUBJECT/versions on the schema registry; ?schema accepts " +
+          "latest, an id, or SUBJECT:VERSION",
       }),
     );
   }
@@ -208,8 +215,8 @@ export async function registryOf(schemas: HttpContext["schemas"]): Promise<Schem
     httpProblem({
       status: 501,
       slug: "no-schemas",
-      title: "No schemas here",
-      detail: "this server has no schema registry to ask",
+      title: "No schema registry",
+      detail: "this server has no schema registry",
     }),
   );
 }

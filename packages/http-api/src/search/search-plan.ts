@@ -1,4 +1,4 @@
-/** What a caller looks for, as a plan: which records pass, and which part of each partition is looked at. */
+/** Builds a search plan from the request: the record predicate and the range to scan in each partition. */
 import {
   isInTopic,
   parseCursor,
@@ -71,11 +71,11 @@ export async function planOf(
 /** Which keys were seen is known within one answer alone. */
 function refuseWithLatest({ cursor }: SearchTerms, order: SearchOrder): void {
   if (order === "oldest")
-    refuse(parameterProblem([{ pointer: "?order", detail: "must be newest where latest_by_key is asked for" }]));
+    refuse(parameterProblem([{ pointer: "?order", detail: "must be newest when latest_by_key is set" }]));
   if (cursor !== undefined)
     refuse(
       parameterProblem([
-        { pointer: "?cursor", detail: "excludes latest_by_key", hint: "ask for more with limit, or use download" },
+        { pointer: "?cursor", detail: "cannot be combined with latest_by_key", hint: "raise limit, or use download" },
       ]),
     );
 }
@@ -96,7 +96,11 @@ function placesOf({ records }: SearchTerms): RecordPlaces | null {
   if (places === null)
     refuse(
       parameterProblem([
-        { pointer: "?records", detail: "names no records", hint: "write partition and offset: 0:17,0:20-24,2:9" },
+        {
+          pointer: "?records",
+          detail: "is not a valid record list",
+          hint: "use partition:offset pairs or ranges: 0:17,0:20-24,2:9",
+        },
       ]),
     );
   return places;
@@ -182,7 +186,7 @@ function partitionsOf(topic: TopicInfo, listed: string | undefined): readonly nu
 
 function beginOf({ since: ago, timestamp: time }: SearchTerms): TailStart {
   if (ago !== undefined && time !== undefined)
-    refuse(parameterProblem([{ pointer: "?timestamp", detail: "excludes since" }]));
+    refuse(parameterProblem([{ pointer: "?timestamp", detail: "cannot be combined with since" }]));
   if (ago !== undefined) return { from: "timestamp", timestampMs: Math.max(0, Date.now() - (durationMs(ago) ?? 0)) };
   return time === undefined ? { from: "earliest" } : { from: "timestamp", timestampMs: timeOf("?timestamp", time) };
 }
@@ -194,7 +198,7 @@ function endOf({ until }: SearchTerms): TailStart {
 function timeOf(pointer: string, text: string): number {
   const ms = /^\d{1,16}$/.test(text) ? Number(text) : Date.parse(text);
   if (!Number.isSafeInteger(ms))
-    refuse(parameterProblem([{ pointer, detail: "is neither ISO 8601 nor milliseconds since 1970" }]));
+    refuse(parameterProblem([{ pointer, detail: "must be an ISO 8601 time or milliseconds since 1970" }]));
   return ms;
 }
 
@@ -206,11 +210,11 @@ function cursorOf(
   if (text === undefined) return null;
   const cursor = parseCursor(text);
   if (cursor === null)
-    refuse(parameterProblem([{ pointer, detail: "is not a cursor", hint: "take `next` of an earlier search" }]));
+    refuse(parameterProblem([{ pointer, detail: "is not a valid cursor", hint: "use `next` from an earlier search" }]));
   if (![...cursor.values()].every((position) => isInTopic(position, topicId)))
     refuse(
       parameterProblem([
-        { pointer, detail: `is of another topic, or of an earlier ${name}`, hint: "search without it" },
+        { pointer, detail: `belongs to another topic, or to a deleted topic named ${name}`, hint: "search without it" },
       ]),
     );
   return cursor;

@@ -1,6 +1,6 @@
 /**
- * Services beside the cluster that have ports of their own (Kafka Connect), also behind `/services/NAME`: a page may call only the server that it is from.
- * The door has looked at the request; what made it decide stays behind.
+ * Proxies services that have their own ports (Kafka Connect) under `/services/NAME`, because a page may call only its
+ * own server. The guard has already checked the request, so the headers that it checked are not forwarded.
  */
 import { urlToHttpOptions } from "node:url";
 import { httpProblem } from "@vitrine/api";
@@ -33,8 +33,8 @@ export function serviceRoutes(app: FastifyInstance, addresses: () => ServiceAddr
           title: "Unknown service",
           detail:
             address === null
-              ? `${name} does not run beside this cluster: its port was taken at the start`
-              : `there is no service ${JSON.stringify(name.slice(0, 100))} beside this cluster; there is ${known || "none"}`,
+              ? `${name} is not running for this cluster because its port was in use at start-up`
+              : `this cluster has no service ${JSON.stringify(name.slice(0, 100))}; available services: ${known || "none"}`,
         }),
       );
     },
@@ -62,8 +62,8 @@ async function passToService(
       httpProblem({
         status: 503,
         slug: "service-away",
-        title: "The service does not answer",
-        detail: `${name} at ${address} does not answer: ${error.message}`,
+        title: "Service not responding",
+        detail: `${name} at ${address} is not responding: ${error.message}`,
         sideEffects: error.wasConnected && request.method !== "GET" ? "possible" : "none",
       }),
     );

@@ -44,10 +44,10 @@ export function readFrame(value: Record<string, unknown>): ReadFrame {
   const undecided = name === "sub" && "topics" in value === "view" in value;
   if (undecided) return { ok: false, problem: undecidedSub("view" in value) };
   if (validator.Check(value)) return { ok: true, frame: value as ClientFrame };
-  const what = name === "sub" ? subWords(value) : `a ${name as string}`;
+  const what = name === "sub" ? subWords(value) : `a ${name as string} frame`;
   const errors = fieldErrors(validator, value, what);
   const first = errors[0];
-  const detail = first === undefined ? "does not fit its schema" : `${first.pointer} ${first.detail}`;
+  const detail = first === undefined ? "does not match its schema" : `${first.pointer} ${first.detail}`;
   const strange = unknownMembers(value, validator);
   return {
     ok: false,
@@ -63,8 +63,8 @@ export function readFrame(value: Record<string, unknown>): ReadFrame {
 }
 
 function subWords(value: Record<string, unknown>): string {
-  if ("view" in value) return "a sub to a view";
-  return "group" in value ? "a sub to records as a group" : "a sub to records";
+  if ("view" in value) return "a view subscription";
+  return "group" in value ? "a group subscription" : "a record subscription";
 }
 
 /** A forbidden member is told as what it is; the schema has two faults for it, and neither is in words. */
@@ -76,7 +76,7 @@ function fieldErrors(validator: Validator, value: unknown, what: string): FieldE
     const where = error.instancePath === "" ? what : error.instancePath;
     return error.params.additionalProperties.map((member) => ({
       pointer: `${error.instancePath}/${member}`,
-      detail: `is not a member of ${where}`,
+      detail: `is not a field of ${where}`,
     }));
   });
 }
@@ -86,9 +86,11 @@ function undecidedSub(both: boolean): Problem {
     status: 422,
     slug: "invalid-frame",
     title: "Invalid frame",
-    detail: both ? "a sub names either topics or a view, not both" : "a sub names topics, for records, or a view",
+    detail: both
+      ? "a sub frame must have either topics or a view, not both"
+      : "a sub frame must have either topics (for records) or a view",
     hint: both
-      ? "make two of it, each with its own id"
+      ? "send two sub frames with different ids"
       : 'for example {"t":"sub","id":1,"topics":["orders"]} or {"t":"sub","id":1,"view":"cluster"}',
   });
 }
@@ -106,8 +108,8 @@ function unknownFrame(name: unknown): Problem {
     status: 422,
     slug: "unknown-frame",
     title: "Unknown frame",
-    detail: `there is no frame t=${JSON.stringify(text.slice(0, 50))} that a client sends`,
-    hint: near === undefined ? `frames are ${NAMES.join(", ")}` : `did you mean ${near}?`,
+    detail: `unknown client frame type t=${JSON.stringify(text.slice(0, 50))}`,
+    hint: near === undefined ? `valid frame types are ${NAMES.join(", ")}` : `did you mean ${near}?`,
   });
 }
 
@@ -117,7 +119,7 @@ function unknownMembers(value: Record<string, unknown>, validator: Validator): s
   for (const member of Object.keys(value)) {
     if (known.includes(member)) continue;
     const near = closest(member, known);
-    return near === undefined ? `members are ${known.join(", ")}` : `${member}: did you mean ${near}?`;
+    return near === undefined ? `valid fields are ${known.join(", ")}` : `${member}: did you mean ${near}?`;
   }
   return null;
 }

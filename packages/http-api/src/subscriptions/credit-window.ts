@@ -2,7 +2,7 @@ import type { CreditFrame, SubRecordsFrame } from "@vitrine/api";
 
 const DEFAULT_CREDIT = { records: 500, bytes: 1_048_576 };
 
-/** What a subscriber granted and was not sent yet; `auto` grants without end, and the socket alone holds back. */
+/** A subscriber's remaining credit. With `auto`, credit is unlimited and only socket backpressure applies. */
 export class CreditWindow {
   #records: number;
   #bytes: number;

@@ -1,6 +1,7 @@
 /**
- * A member of a group on behalf of a WebSocket subscription, and for a while without one: it knows what it has, what was sent of it and what was
- * acknowledged, commits, and gives partitions up when the subscriber has finished with them or the time is over.
+ * The group member behind a WebSocket subscription, which survives a disconnect for a grace period. It tracks its
+ * partitions and the sent and acknowledged offsets, commits, and releases partitions when the subscriber has finished
+ * with them or times out.
  */
 import { kafkaProblem, type Problem, type SubGroupFrame } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
@@ -309,10 +310,10 @@ function left(group: string, reason: string): Problem {
 }
 
 function refused(group: string, error: Parameters<typeof kafkaProblem>[0], reason: string): Problem {
-  return kafkaProblem(error, `no member of group ${group}: ${reason}`, { group });
+  return kafkaProblem(error, `membership in group ${group} failed: ${reason}`, { group });
 }
 
 function takenOver({ group, member }: SubGroupFrame): Problem {
-  const detail = `member ${member ?? ""} of group ${group} was taken over by another subscription with its name`;
-  return kafkaProblem("FENCED_INSTANCE_ID", detail, { group, hint: "give each subscription a member name of its own" });
+  const detail = `member ${member ?? ""} of group ${group} was taken over by another subscription with the same name`;
+  return kafkaProblem("FENCED_INSTANCE_ID", detail, { group, hint: "give each subscription a unique member name" });
 }

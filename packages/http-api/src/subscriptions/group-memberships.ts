@@ -1,4 +1,7 @@
-/** The memberships of the WebSocket subscriptions of this process: who comes back in time finds its own. */
+/**
+ * The group memberships of this process's WebSocket subscriptions. A client that reconnects in time resumes its
+ * membership.
+ */
 import type { SubGroupFrame } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import type { MemberRoom } from "../groups/member-sessions.ts";

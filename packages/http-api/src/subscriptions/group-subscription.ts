@@ -1,4 +1,7 @@
-/** One `sub` to records as a member of a group: a tail per topic over the partitions it has, opened and closed as they come and go. */
+/**
+ * A record subscription in a consumer group: one tail per topic over the assigned partitions, reopened as the
+ * assignment changes.
+ */
 import {
   type AckFrame,
   type CreditFrame,
@@ -102,7 +105,7 @@ export class GroupSubscription implements GroupListener {
       const failure = groupFailure(
         result.error,
         this.#frame.group,
-        `${detail}: what is not committed is given again to whoever has it`,
+        `${detail}: uncommitted records are redelivered to the partition's owner`,
         { sideEffects },
       );
       this.#socket.send(JSON.stringify({ t: "error", id: this.id, problem: problemOf(failure) }));
@@ -229,12 +232,12 @@ export class GroupSubscription implements GroupListener {
   #positionsOf(next: NonNullable<AckFrame["next"]>): MemberPosition[] {
     const { topics } = this.#frame;
     if (typeof next === "string" && topics.length > 1)
-      refuse(badAck("next is an object, topic to cursor, where a subscription has several topics"));
+      refuse(badAck("next must be an object of cursors by topic when the subscription has several topics"));
     const pairs = typeof next === "string" ? [[topics[0]!, next] as const] : Object.entries(next);
     return pairs.flatMap(([topic, text]) => {
       const cursor = parseCursor(text);
       if (cursor === null || !topics.includes(topic))
-        return refuse(badAck(`${JSON.stringify(text.slice(0, 100))} is no cursor of ${topic.slice(0, 100)}`));
+        return refuse(badAck(`${JSON.stringify(text.slice(0, 100))} is not a valid cursor for ${topic.slice(0, 100)}`));
       return Array.from(cursor, ([partition, at]) => ({ topic, partition, next: at }));
     });
   }

@@ -1,4 +1,4 @@
-/** One place to wait at until somebody opens it: credit came, the socket drained, a seek was asked for. */
+/** A single wait point, released when credit arrives, the socket drains or a seek is requested. */
 export class Latch {
   #waiting: (() => void) | null = null;
 

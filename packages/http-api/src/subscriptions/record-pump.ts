@@ -53,8 +53,9 @@ interface Selection {
 const FRAMING_CHARS = 20;
 
 /**
- * Carries one topic's tail to a subscription: takes a batch only when there is room for it, cuts it to the window, and holds at most one batch.
- * While there is no room the tail reads one fetch per leader ahead and no more: a subscriber that never reads costs that, one batch and the socket's limit.
+ * Delivers one topic's tail to a subscription. It takes a batch only when there is credit, trims it to the window, and
+ * holds at most one batch. Without credit, the tail reads ahead by one fetch per leader, so a subscriber that never
+ * reads costs those fetches, one batch and the socket buffer.
  */
 export class RecordPump {
   readonly #tail: RecordTail;

@@ -28,7 +28,7 @@ export interface RecordSocket {
 
 const DEFAULT_MAX_WAIT_MS = 20;
 
-/** One `sub` to records: a tail per topic, one window of credits for all of them. */
+/** A record subscription: one tail per topic, sharing one credit window. */
 export class RecordSubscription {
   readonly id: SubId;
   readonly #frame: SubRecordsFrame;
@@ -49,7 +49,7 @@ export class RecordSubscription {
   /** Checks the frame and makes the subscription; the tails are opened by `open`. Throws a ProblemError. */
   static from(frame: SubRecordsFrame, socket: RecordSocket): RecordSubscription {
     if (frame.mode === "sample" && frame.max_rate === undefined) {
-      const detail = "mode sample needs max_rate, in records a second";
+      const detail = "mode sample requires max_rate, in records per second";
       refuse(httpProblem({ status: 422, slug: "invalid-frame", title: "Invalid subscription", detail }));
     }
     startsOf(frame.topics, frame.from);
@@ -146,7 +146,9 @@ export class RecordSubscription {
     let partitions = 0;
     for (const pump of this.#pumps.values()) partitions += pump.tail.positions().size;
     if (partitions <= WS_LIMITS.partitions) return;
-    const detail = `the subscription covers ${partitions} partitions, at most ${WS_LIMITS.partitions} are possible: name fewer topics or partitions`;
+    const detail =
+      `the subscription covers ${partitions} partitions, but the limit is ${WS_LIMITS.partitions}; select fewer ` +
+      "topics or partitions";
     refuse(httpProblem({ status: 422, slug: "too-many-partitions", title: "Too many partitions", detail }));
   }
 

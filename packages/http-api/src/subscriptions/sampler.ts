@@ -1,4 +1,4 @@
-/** Lets through at most so many records a second: a bucket that fills evenly and holds a quarter of a second. */
+/** Limits records per second with a token bucket that refills evenly and holds a quarter of a second's tokens. */
 export class Sampler {
   readonly #perSecond: number;
   readonly #capacity: number;

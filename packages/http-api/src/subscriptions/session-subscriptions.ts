@@ -1,6 +1,6 @@
 /**
- * The subscriptions of one connection by id: views, records, and records as a member of a group. What is wrong with one is answered with an
- * `error` and ends that one only.
+ * The view, record and group subscriptions of one connection, by id. A failure is reported with an `error` frame and
+ * ends only that subscription.
  */
 import {
   type AckFrame,
@@ -81,7 +81,7 @@ export class SessionSubscriptions {
   /** A new subscription. One that cannot be is answered with an error; an id that is in use closes the socket. */
   subscribe(frame: SubRecordsFrame | SubViewFrame | SubGroupFrame): void {
     if (this.#subs.has(frame.id)) {
-      this.#line.close(CLOSE.duplicateId, `subscription ${String(frame.id).slice(0, 40)} exists`);
+      this.#line.close(CLOSE.duplicateId, `subscription ${String(frame.id).slice(0, 40)} already exists`);
       return;
     }
     if (this.#subs.size >= WS_LIMITS.subs) {
@@ -154,7 +154,7 @@ export class SessionSubscriptions {
     else if (records !== undefined)
       this.#line.error(
         frame.id,
-        wrongKind("a member reads where its group has committed: reset the group's offsets instead of seeking"),
+        wrongKind("a group member reads from the committed offsets: reset the group's offsets instead of seeking"),
       );
   }
 
@@ -163,7 +163,10 @@ export class SessionSubscriptions {
     const records = this.#records(frame.id);
     if (records instanceof GroupSubscription) records.ack(frame);
     else if (records !== undefined)
-      this.#line.error(frame.id, wrongKind("ack is for subscriptions with a group; others keep their own cursor"));
+      this.#line.error(
+        frame.id,
+        wrongKind("ack applies only to group subscriptions; other subscribers track their own cursor"),
+      );
   }
 
   /** Rejects never. */

@@ -1,6 +1,6 @@
 /**
- * One connection of `/v1/ws`: CONNECTING until a good hello, then READY until it is closed. Frames in, subscriptions by id, frames out.
- * A bad subscription is answered with `error`; only breaches of the protocol itself close the socket.
+ * One `/v1/ws` connection: CONNECTING until a valid hello, then READY until closed. It dispatches incoming frames to
+ * subscriptions by id. An invalid subscription gets an `error` frame; only protocol violations close the socket.
  */
 import { randomBytes } from "node:crypto";
 import { type ClientFrame, CLOSE, type Problem, type SubId, WS_LIMITS } from "@vitrine/api";
@@ -68,7 +68,10 @@ export class Session implements SubscriptionLine {
     this.#host = host;
     this.#subs = new SessionSubscriptions(this, host);
     this.#deferred = new DeferredFrames(host.engine, (frame) => this.#tryFrame(frame));
-    this.#helloTimer = setTimeout(() => this.close(CLOSE.helloTimeout, "no hello in time"), host.timing.helloMs);
+    this.#helloTimer = setTimeout(
+      () => this.close(CLOSE.helloTimeout, "timed out waiting for hello"),
+      host.timing.helloMs,
+    );
     this.#pingTimer = setInterval(() => this.#ping(), host.timing.pingMs);
     socket.on("message", (data, isBinary) => this.#onMessage(data, isBinary));
     socket.on("close", () => this.#end());
@@ -117,7 +120,7 @@ export class Session implements SubscriptionLine {
     this.#missedPings = 0;
     const frames = isBinary ? null : parseMessage(textOf(data));
     if (frames === null) {
-      this.close(CLOSE.malformed, "a message is one JSON object or an array of them, as text");
+      this.close(CLOSE.malformed, "a message must be text containing one JSON object or an array of objects");
       return;
     }
     for (const value of frames) {
@@ -136,7 +139,7 @@ export class Session implements SubscriptionLine {
       this.#frames = 0;
     }
     if (++this.#frames <= WS_LIMITS.messages_per_second) return true;
-    this.close(CLOSE.tooMany, `more than ${WS_LIMITS.messages_per_second} messages a second`);
+    this.close(CLOSE.tooMany, `more than ${WS_LIMITS.messages_per_second} messages per second`);
     return false;
   }
 
@@ -144,7 +147,7 @@ export class Session implements SubscriptionLine {
     const read = readFrame(value);
     if (!this.#ready) {
       if (read.ok && read.frame.t === "hello") this.#welcome(read.frame.resume);
-      else this.close(CLOSE.malformed, read.ok ? "the first frame is hello" : read.problem.detail);
+      else this.close(CLOSE.malformed, read.ok ? "the first frame must be hello" : read.problem.detail);
       return;
     }
     const id = idOf(value["id"]);
@@ -184,7 +187,7 @@ export class Session implements SubscriptionLine {
   #carryOut(frame: ClientFrame): void {
     switch (frame.t) {
       case "hello":
-        this.close(CLOSE.malformed, "hello was already said");
+        this.close(CLOSE.malformed, "hello was already sent");
         return;
       case "sub":
         this.#subs.subscribe(frame);
@@ -215,7 +218,7 @@ export class Session implements SubscriptionLine {
   #ping(): void {
     if (!this.#ready) return;
     if (this.#missedPings >= 2) {
-      this.close(CLOSE.pongMissed, "two pings without an answer");
+      this.close(CLOSE.pongMissed, "no response to two pings");
       return;
     }
     this.#missedPings++;
@@ -233,7 +236,7 @@ export class Session implements SubscriptionLine {
   send(text: string): void {
     if (this.#ended) return;
     if (this.bufferedAmount - this.#largeBytes > ANSWERS_BUFFER) {
-      this.close(CLOSE.tooMany, "answers are not read");
+      this.close(CLOSE.tooMany, "the client is not reading responses");
       return;
     }
     const largeBytes = text.length > LARGE_CHARS ? Buffer.byteLength(text) : 0;

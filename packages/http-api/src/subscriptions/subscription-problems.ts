@@ -7,7 +7,7 @@ export function wrongKind(what: string): Problem {
 
 /** The problem for a subscription beyond those that one connection may have. */
 export function tooManySubs(): Problem {
-  const detail = `this connection has ${WS_LIMITS.subs} subscriptions, the most there may be: end one with unsub first`;
+  const detail = `this connection has reached its limit of ${WS_LIMITS.subs} subscriptions; end one with unsub first`;
   return httpProblem({ status: 429, slug: "too-many-subscriptions", title: "Too many subscriptions", detail });
 }
 
@@ -17,7 +17,7 @@ export function unknownView(name: string): Problem {
     status: 404,
     slug: "unknown-view",
     title: "Unknown view",
-    detail: `there is no view ${JSON.stringify(name.slice(0, 100))}`,
+    detail: `unknown view ${JSON.stringify(name.slice(0, 100))}`,
     hint: "views are clusters, cluster, metrics, events, topics, topic:NAME, topic:*, partition:NAME/N, quorum, groups, group:ID, clients, client-metrics:ID, transactions",
   });
 }
@@ -28,6 +28,6 @@ export function badEventCursor(text: string): Problem {
     status: 422,
     slug: "invalid-cursor",
     title: "Invalid event cursor",
-    detail: `from ${JSON.stringify(text.slice(0, 100))} is no event cursor: give the next of a snap or an event`,
+    detail: `from ${JSON.stringify(text.slice(0, 100))} is not a valid event cursor; use next from a snap or an event`,
   });
 }

@@ -25,7 +25,9 @@ export function badFromProblem(text: string): Problem {
     status: 422,
     slug: "invalid-cursor",
     title: "Invalid position",
-    detail: `from ${JSON.stringify(text.slice(0, 100))} is no position: give a cursor such as 0:1042@7,1:998@7~dW5kX2, earliest, latest, -10, or a time such as 2026-11-20T09:30:00Z`,
+    detail:
+      `from ${JSON.stringify(text.slice(0, 100))} is not a valid position; use a cursor such as ` +
+      "0:1042@7,1:998@7~dW5kX2, earliest, latest, -10, or a time such as 2026-11-20T09:30:00Z",
   });
 }
 

@@ -1,4 +1,6 @@
-/** Which groups commit behind an offset is known to their coordinators, so every other broker is asked to tell it as it happens. */
+/**
+ * Only a group's coordinator sees its commits, so every other broker is asked to report commits past the traced offset.
+ */
 import type { BrokerInfo, Engine } from "@vitrine/engine";
 import { HOP } from "../groups/member-forward.ts";
 import type { RecordMark } from "./record-follower.ts";

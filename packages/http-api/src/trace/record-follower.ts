@@ -1,4 +1,4 @@
-/** A stage that a followed record has reached. Times are those of `performance.now()` in this process. */
+/** A stage that a traced record has reached. Times are `performance.now()` values of this process. */
 export interface RecordMark {
   readonly stage:
     | "received"

@@ -1,4 +1,4 @@
-/** The way of one record, told line by line as it goes. */
+/** Reports the stages of one traced record, line by line. */
 import type { Engine } from "@vitrine/engine";
 import type { StreamReply } from "../stream-reply.ts";
 import { followCommits } from "./commit-lines.ts";
@@ -34,7 +34,7 @@ export function beginTrace(
   return followed === null ? null : { ...followed, marks };
 }
 
-/** Marks come inside a turn of the broker; here they wait until the reply is there to take them. */
+/** Queues trace marks, which arrive during a broker turn, until the response can take them. */
 export class MarkQueue {
   readonly #early: RecordMark[] = [];
   #tell: ((mark: RecordMark) => void) | null = null;

@@ -1,6 +1,6 @@
 /**
- * Records of several topics and offsets of groups, all or nothing. Everything is written under one transactional id, and counts when that is committed; where
- * anything is refused it is aborted, and readers with `isolation=committed` never see it.
+ * Atomically writes records to several topics and commits group offsets under one transactional id. If any part is
+ * rejected, the transaction is aborted and consumers with `isolation=committed` never see it.
  */
 import { httpProblem, kafkaProblem, type Problem } from "@vitrine/api";
 import { errorFromCode, errorInfo } from "@vitrine/core";
@@ -219,7 +219,7 @@ async function commitOffsets(
   // A client that speaks Kafka would ask for fresh metadata and try again; here the name is the caller's own.
   if (error === "UNKNOWN_TOPIC_OR_PARTITION")
     refuse(
-      kafkaProblem(error, `group ${groupId} cannot have an offset in ${place}: there is no such partition`, {
+      kafkaProblem(error, `group ${groupId} cannot commit an offset for ${place}: the partition does not exist`, {
         retriable: false,
         group: groupId,
       }),
@@ -234,14 +234,14 @@ async function commitOffsets(
 }
 
 function callerGone(): Problem {
-  const detail = "the caller closed its connection before the commit";
-  return httpProblem({ status: 408, slug: "caller-gone", title: "The caller is gone", detail, retriable: true });
+  const detail = "the client disconnected before the commit";
+  return httpProblem({ status: 408, slug: "caller-gone", title: "Client disconnected", detail, retriable: true });
 }
 
 function aborted(problem: Problem): Problem {
   return {
     ...problem,
-    detail: `${problem.detail.replace(/\.$/, "")}; the transaction was aborted, nothing of it counts`,
+    detail: `${problem.detail.replace(/\.$/, "")}; the transaction was aborted and nothing was committed`,
     side_effects: "none",
   };
 }
@@ -253,8 +253,8 @@ export function refuseIdempotencyKey(): never {
       status: 422,
       slug: "invalid-parameter",
       title: "Invalid parameter",
-      detail: "Idempotency-Key means nothing on a transaction: one that is sent again is another one",
-      hint: "commit the offsets that you have read up to in the same transaction: then a repeat begins behind them",
+      detail: "Idempotency-Key is not supported for transactions: a repeated request is a new transaction",
+      hint: "commit your consumed offsets in the same transaction, so that a retry resumes after them",
     }),
   );
 }

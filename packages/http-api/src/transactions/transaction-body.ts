@@ -1,4 +1,7 @@
-/** The body of `POST /transactions:run`: records of several topics, offsets of groups, and the members that commit them. */
+/**
+ * Parses the body of `POST /transactions:run`: records for several topics, group offsets, and the members that commit
+ * them.
+ */
 import type { OffsetsByTopic } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
 import { type AddressedEnvelope, parseAddressedRecords, withPosition, wrong } from "../body/envelope.ts";
@@ -32,7 +35,8 @@ export function parseTransactionBody(bytes: Uint8Array, now: number): Transactio
     if (bytes[text.start] !== OPEN_BRACE) throw wrong("", 'must be {"records":[...], "offsets":{...}}');
     const parts = new Map<string, Span>();
     walkObject(bytes, text.start, text.end, (name, value) => {
-      if (!PARTS.includes(name)) throw wrong(`/${name.slice(0, 100)}`, "is not records, offsets or members");
+      if (!PARTS.includes(name))
+        throw wrong(`/${name.slice(0, 100)}`, "is not a known field; use records, offsets or members");
       parts.set(name, value);
     });
     const [records, offsets, members] = PARTS.map((name) => parts.get(name));
@@ -44,7 +48,7 @@ export function parseTransactionBody(bytes: Uint8Array, now: number): Transactio
     };
     for (const group of body.members.keys())
       if (!body.offsets.some((offset) => offset.group === group))
-        throw wrong(`/members/${group}`, "has no offsets to commit: /offsets does not name this group");
+        throw wrong(`/members/${group}`, "has no offsets to commit: /offsets does not include this group");
     if (body.records.length === 0 && body.offsets.length === 0) throw wrong("", "has neither records nor offsets");
     return body;
   });
@@ -73,7 +77,7 @@ function parseMembers(said: unknown): Map<string, string | MemberIdentity> {
   return members;
 }
 
-const IDENTITY = 'must be the name of a member, or its {"member_id":"...","generation":7}';
+const IDENTITY = 'must be a member name or {"member_id":"...","generation":7}';
 const IDENTITY_PARTS = ["member_id", "generation", "instance_id"];
 
 function parseIdentity(said: unknown, at: string): MemberIdentity {
@@ -83,7 +87,7 @@ function parseIdentity(said: unknown, at: string): MemberIdentity {
   const isWhole = typeof memberId === "string" && memberId !== "" && Number.isInteger(generation);
   if (!isWhole || strange !== undefined) throw wrong(at, IDENTITY);
   if (Number(generation) < 0 || Number(generation) > GENERATION_MAX)
-    throw wrong(`${at}/generation`, "is no generation");
+    throw wrong(`${at}/generation`, "is not a valid generation");
   if (instanceId !== null && typeof instanceId !== "string") throw wrong(`${at}/instance_id`, "must be a string");
   return { member: memberId, memberId, generation: Number(generation), instanceId };
 }

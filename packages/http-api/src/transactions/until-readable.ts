@@ -1,4 +1,7 @@
-/** Whoever is told where his records are may read them next: the last stable offset has to be behind them. */
+/**
+ * Waits until the last stable offset has passed a transaction's records, so that a client can read the offsets in the
+ * response immediately.
+ */
 import type { Engine } from "@vitrine/engine";
 import { LATEST, listOffsets, untilSettled, within } from "@vitrine/kafka-client";
 import type { WrittenRange } from "./run-transaction.ts";

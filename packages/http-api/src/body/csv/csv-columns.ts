@@ -1,4 +1,7 @@
-/** The columns of a CSV, and a row as the JSON object they make of it. The text is spliced: a column may be called `__proto__`. */
+/**
+ * CSV columns, and the conversion of a row to a JSON object. The JSON is built as text, so a column may be named
+ * `__proto__`.
+ */
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
 import { closest } from "@vitrine/kafka-client";
@@ -58,13 +61,13 @@ export class CsvColumns {
   }
 
   #wrongCount(found: number, line: number) {
-    const few = this.#count === 1 ? "; if that is a title, say where the column names stand: header_line=N" : "";
+    const few = this.#count === 1 ? "; if that line is a title, specify the header line with header_line=N" : "";
     return httpProblem({
       status: 422,
       slug: "wrong-cell-count",
-      title: "The row does not fit the columns",
-      detail: `line ${line} has ${found} ${found === 1 ? "cell" : "cells"}, line ${this.#firstLine} has ${this.#count} ${this.#count === 1 ? "column" : "columns"}`,
-      hint: `a cell that holds the separator or a quote stands in quotes, and quotes in it are doubled${few}`,
+      title: "Wrong number of CSV cells",
+      detail: `line ${line} has ${found} ${found === 1 ? "cell" : "cells"}, but line ${this.#firstLine} has ${this.#count} ${this.#count === 1 ? "column" : "columns"}`,
+      hint: `quote cells that contain the separator or a quote, and double the quotes inside them${few}`,
       extra: { line },
     });
   }
@@ -91,14 +94,16 @@ function checkNames(names: readonly string[], line: number): void {
     const fault =
       before === undefined
         ? `column ${i + 1} of line ${line} has no name`
-        : `columns ${before + 1} and ${i + 1} of line ${line} are both called ${shown(name)}`;
+        : `columns ${before + 1} and ${i + 1} of line ${line} are both named ${shown(name)}`;
     refuse(
       httpProblem({
         status: 422,
         slug: "column-names",
-        title: "The columns cannot be told apart",
+        title: "Missing or duplicate column names",
         detail: fault,
-        hint: "name every column, each by another name; if the names stand in another line, say which: header_line=N; if there are none: Content-Type: text/csv; header=absent",
+        hint:
+          "give every column a unique name; if the names are on another line, set header_line=N; if there is no " +
+          "header, send Content-Type: text/csv; header=absent",
         extra: { line },
       }),
     );
@@ -117,8 +122,8 @@ function keyColumn(key: string, names: readonly string[]): number {
     httpProblem({
       status: 422,
       slug: "unknown-column",
-      title: "No such column",
-      detail: `key=${key.slice(0, SHOWN_LENGTH_MAX)} names a column of a CSV, and this one has ${some.map(shown).join(", ")}`,
+      title: "Unknown column",
+      detail: `key=${key.slice(0, SHOWN_LENGTH_MAX)} must name a CSV column; the columns are ${some.map(shown).join(", ")}`,
       ...(near === undefined ? {} : { hint: `did you mean ${near}?` }),
     }),
   );

@@ -81,8 +81,8 @@ test("any cells come back that are written by the rules of RFC 4180", async () =
 test("a row with too many or too few cells is refused by its line; line breaks in cells and empty rows count", async () => {
   expect(await read(['a,b\n1,"x\ny"\n\n2\n3,4,5\n6,7\n'])).toEqual([
     '{"a":"1","b":"x\\ny"}',
-    expect.stringMatching(/^422 line 5 has 1 cell, line 1 has 2 columns/),
-    expect.stringMatching(/^422 line 6 has 3 cells, line 1 has 2 columns/),
+    expect.stringMatching(/^422 line 5 has 1 cell, but line 1 has 2 columns/),
+    expect.stringMatching(/^422 line 6 has 3 cells, but line 1 has 2 columns/),
     '{"a":"6","b":"7"}',
   ]);
 });
@@ -128,7 +128,7 @@ test.each<[string, string | Buffer, Partial<CsvOptions>, RegExp]>([
     "a title above the names",
     "Sales 2024\n\nid;name\n1;a\n",
     {},
-    /^422 line 1 .* line 3: it may be a title.*header_line=3/,
+    /^422 lines 1 and 3 .*: line 1 may be a title.*header_line=3/,
   ],
   [
     "a title that a spreadsheet padded",
@@ -136,18 +136,23 @@ test.each<[string, string | Buffer, Partial<CsvOptions>, RegExp]>([
     {},
     /^422 column 2 of line 1 has no name.*header_line/,
   ],
-  ["notes above the names", "# by: me\n# on: today\n\nid;name\n1;a\n", {}, /^422 line 1 .* line 4: .*header_line=4/],
+  ["notes above the names", "# by: me\n# on: today\n\nid;name\n1;a\n", {}, /^422 lines 1 and 4 .*: .*header_line=4/],
   ["text with commas under one name", "note\nwell, yes\n", {}, /^422 .*separator=/],
   ["two separators that both fit", "a;b,c\n1;2,3\n", {}, /^422 .*separator=comma or separator=semicolon/],
   ["a column without a name", ",a\n0,1\n", {}, /^422 column 1 of line 1 has no name/],
-  ["a name that is given twice", "a,b,a\n1,2,3\n", {}, /^422 columns 1 and 3 of line 1 are both called "a"/],
+  ["a name that is given twice", "a,b,a\n1,2,3\n", {}, /^422 columns 1 and 3 of line 1 are both named "a"/],
   ["nothing at header_line", "a,b\n1,2", { headerLine: 9 }, /^422 .*header_line/],
-  ["a quote that is never closed", 'a,b\n1,2\n3,"4\n5,6\n', {}, /^400 .*begins in line 3.*not closed/],
-  ["a file whose line breaks curl left out", "id,name,1,x,2,x", {}, /^422 columns .*--data-binary.*else name every/],
+  ["a quote that is never closed", 'a,b\n1,2\n3,"4\n5,6\n', {}, /^400 .*starting at line 3.*not closed/],
+  [
+    "a file whose line breaks curl left out",
+    "id,name,1,x,2,x",
+    {},
+    /^422 columns .*--data-binary.*otherwise give every/,
+  ],
   ["a long one", "id,name1,a2,c".repeat(20_000), {}, /^413 .*--data-binary/],
-  ["a gzip file", Buffer.from([0x1f, 0x8b, 8, 0]), {}, /^415 .*gzip file.* \| say so: Content-Encoding: gzip/],
-  ["a row without an end", `a,b\n1,2\n3,"${"x".repeat(200_000)}`, {}, /^413 .*begins in line 3/],
-  ["a first row without an end", "x".repeat(300_000), {}, /^413 .*begins in line 1/],
+  ["a gzip file", Buffer.from([0x1f, 0x8b, 8, 0]), {}, /^415 .*gzip file.* \| add the header Content-Encoding: gzip/],
+  ["a row without an end", `a,b\n1,2\n3,"${"x".repeat(200_000)}`, {}, /^413 .*starting at line 3/],
+  ["a first row without an end", "x".repeat(300_000), {}, /^413 .*starting at line 1/],
 ])("%s is refused by name", async (_name, text, options, refusal) => {
   expect((await read([text], options)).at(-1)).toMatch(refusal);
 });
@@ -155,7 +160,7 @@ test.each<[string, string | Buffer, Partial<CsvOptions>, RegExp]>([
 test("what is refused for being unclear is taken when it is said", async () => {
   expect(await read(["Sales 2024\r\n\r\nid;name\r\n1;a\r\n2\r\n"], { headerLine: 3 })).toEqual([
     '{"id":"1","name":"a"}',
-    expect.stringContaining("line 5 has 1 cell, line 3 has 2 columns"),
+    expect.stringContaining("line 5 has 1 cell, but line 3 has 2 columns"),
   ]);
   expect(await read(["note\nwell; yes\n"], { separator: "," })).toEqual(['{"note":"well; yes"}']);
 });

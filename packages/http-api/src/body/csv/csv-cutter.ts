@@ -1,4 +1,7 @@
-/** A streamed CSV (RFC 4180) as rows that know their columns. `csv-parse` reads the cells; what people put around them is dealt with here. */
+/**
+ * Splits a streamed CSV (RFC 4180) into rows with their columns. `csv-parse` parses the cells; this module handles what
+ * surrounds them, such as titles and the header line.
+ */
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { CsvError, Parser } from "csv-parse";
@@ -57,7 +60,7 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
   /** All of a table without line breaks is column names: nothing is written of it. */
   get remark(): string | null {
     return this.#columns !== null && this.#options.named && this.#isBroken === false
-      ? `the text has one line, the column names, and no row; ${LINE_BREAKS_HINT}`
+      ? `the CSV has a header line but no rows; ${LINE_BREAKS_HINT}`
       : null;
   }
 
@@ -76,7 +79,7 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
     } catch (error) {
       if (this.#isBroken !== false || !(error instanceof ProblemError)) throw error;
       const { problem } = error;
-      const others = problem.hint === undefined ? "" : `; else ${problem.hint}`;
+      const others = problem.hint === undefined ? "" : `; otherwise ${problem.hint}`;
       return refuse({ ...problem, hint: `the text has no line break; ${LINE_BREAKS_HINT}${others}` });
     }
   }
@@ -157,13 +160,13 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
     if (!(error instanceof CsvError)) throw error;
     const { recordBytes } = this.#options;
     const extra = { line: this.#line };
-    const hint = "a quote that opens a cell needs one that closes it, and quotes inside are doubled";
+    const hint = "close every quoted cell, and double the quotes inside it";
     return error.code === "CSV_MAX_RECORD_SIZE"
       ? httpProblem({
           status: 413,
           slug: "record-too-large",
-          title: "A record is too large",
-          detail: `the row that begins in line ${this.#line} is longer than ${recordBytes} bytes`,
+          title: "Record too large",
+          detail: `the row starting at line ${this.#line} is longer than ${recordBytes} bytes`,
           hint,
           extra,
         })
@@ -171,7 +174,7 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
           status: 400,
           slug: "invalid-csv",
           title: "Invalid CSV",
-          detail: `the row that begins in line ${this.#line} does not end: ${error.code === "CSV_QUOTE_NOT_CLOSED" ? "a quote in it is not closed" : error.message}`,
+          detail: `the row starting at line ${this.#line} is incomplete: ${error.code === "CSV_QUOTE_NOT_CLOSED" ? "a quote is not closed" : error.message}`,
           hint,
           extra,
         });
@@ -179,13 +182,13 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
 }
 
 const LINE_BREAKS_HINT =
-  "curl -d @FILE leaves line breaks out: send the file with --data-binary @FILE, or with -X POST -T FILE";
+  "curl -d @FILE strips line breaks: send the file with --data-binary @FILE, or with -X POST -T FILE";
 
 const NO_HEADER = httpProblem({
   status: 422,
   slug: "column-names",
   title: "No column names",
-  detail: "the text ends before header_line, and nothing stands in that line or after it",
+  detail: "the CSV has no content at or after header_line",
 });
 
 function read(parser: Parser): string[] | null {

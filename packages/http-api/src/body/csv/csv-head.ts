@@ -1,6 +1,6 @@
 /**
- * How a CSV begins: which line has the column names, and which character separates cells. Reads as far as the second row that holds anything, or
- * while rows have one cell, and decides only where these rows leave one reading. Excel's first line `sep=;` names the separator and is no data.
+ * Detects a CSV's header line and separator. Reads up to the second non-empty row, or further while rows have one cell,
+ * and decides only if those rows are unambiguous. Excel's first line `sep=;` sets the separator and is not data.
  */
 import { httpProblem } from "@vitrine/api";
 import { refuse } from "../../problem-error.ts";
@@ -155,8 +155,8 @@ function separatorOf([first, ...others]: readonly Row[]): string {
   if (separator === undefined || more.length > 0)
     refuse(
       unclear(
-        `line ${first.line} can be cut at ${possible.map((i) => JSON.stringify(CANDIDATES[i])).join(" and at ")}`,
-        `say which: separator=${possible.map((i) => Object.keys(SEPARATORS)[i]).join(" or separator=")}`,
+        `line ${first.line} can be split at ${possible.map((i) => JSON.stringify(CANDIDATES[i])).join(" or at ")}`,
+        `specify separator=${possible.map((i) => Object.keys(SEPARATORS)[i]).join(" or separator=")}`,
       ),
     );
   if (wider !== undefined && wider.counts[separator] === 0) refuse(titleAbove(first, wider));
@@ -166,11 +166,13 @@ function separatorOf([first, ...others]: readonly Row[]): string {
 function titleAbove(first: Row, second: Row) {
   const absent = Object.keys(SEPARATORS).find((_, i) => second.counts[i] === 0) ?? "tab";
   return unclear(
-    `line ${first.line} does not have the cells of line ${second.line}: it may be a title, or the table has one column`,
-    `say in which line the column names stand, for example header_line=${second.line}; for one column name a separator that it does not hold: separator=${absent}`,
+    `lines ${first.line} and ${second.line} have different numbers of cells: line ${first.line} may be a ` +
+      "title, or the table may have one column",
+    `specify the header line, for example header_line=${second.line}; for a single column, specify a separator ` +
+      `that does not occur in it: separator=${absent}`,
   );
 }
 
 function unclear(detail: string, hint: string) {
-  return httpProblem({ status: 422, slug: "unclear-csv", title: "The CSV can be read in several ways", detail, hint });
+  return httpProblem({ status: 422, slug: "unclear-csv", title: "Ambiguous CSV", detail, hint });
 }
