@@ -20,6 +20,7 @@ interface RecordsRequest {
   /** null: all. */
   readonly partition: number | null;
   readonly from: string;
+  readonly previewBytes: number;
   readonly credit: { readonly records: number; readonly bytes: number };
 }
 
@@ -36,7 +37,6 @@ const recordsWaitMs = 250;
 const hiddenFlushMs = 1_000; // a hidden tab gets no animation frames
 const lingerMs = 3_000; // a view survives the step to the next page
 const queueMax = 5_000; // frames held while paused; the snap at resume replaces what is dropped
-export const previewBytes = 1_024;
 const staleAfterMs = 2_500; // the clock frame comes every second
 
 interface Watch {
@@ -130,7 +130,7 @@ class Connection {
         credit: request.credit,
         autoCredit: false,
         maxWaitMs: recordsWaitMs,
-        preview: previewBytes,
+        preview: request.previewBytes,
         valueFormat: "schema",
       },
       {

@@ -2,7 +2,7 @@ import { httpProblem, type Problem } from "@vitrine/api";
 import { ProblemError, type RecordsGap } from "@vitrine/live-client";
 import { explain } from "../rest/problem-error.ts";
 import { type SearchProgress, type SearchRange, searchRecords } from "../rest/search-records.ts";
-import { connection, describeGap, previewBytes } from "./connection.ts";
+import { connection, describeGap } from "./connection.ts";
 import type { RecordsHandle } from "./connection.ts";
 import type { TailRecord } from "./tail-record.ts";
 import { TailRing } from "./tail-ring.ts";
@@ -12,6 +12,8 @@ export interface TailRequest {
   readonly range: SearchRange;
   /** `earliest`, `latest`, `-50`, an ISO time, or a cursor `0:42`. */
   readonly from: string;
+  /** Longer values are truncated. */
+  readonly previewBytes: number;
   /** History is read by a search, which merges partitions by timestamp. A subscription sends one partition after the other. */
   readonly isMerged: boolean;
 }
@@ -65,7 +67,7 @@ export class TailSession {
   }
 
   async #readPage(): Promise<void> {
-    const { topic, range } = this.#request;
+    const { topic, range, previewBytes } = this.#request;
     const { signal } = this.#closed;
     const reports: SearchProgress[] = [];
     const found = (records: readonly TailRecord[]) => {
@@ -104,12 +106,13 @@ export class TailSession {
   }
 
   #follow(): void {
-    const { topic, range, from } = this.#request;
+    const { topic, range, from, previewBytes } = this.#request;
     this.#handle = connection.records(
       {
         topic,
         partition: range.partition,
         from: this.#cursor ?? from,
+        previewBytes,
         credit: { records: pageRecords, bytes: pageBytes },
       },
       {

@@ -6,10 +6,9 @@ import { useFreshness } from "../../live/selectors.ts";
 import { recordKey } from "../../live/tail-record.ts";
 import type { TailRecord } from "../../live/tail-record.ts";
 import { TailSession } from "../../live/tail-session.ts";
-import type { TailState } from "../../live/tail-session.ts";
+import type { TailRequest, TailState } from "../../live/tail-session.ts";
 import { problemText } from "../../rest/problem-error.ts";
 import { curl } from "../../rest/curl.ts";
-import type { SearchRange } from "../../rest/search-records.ts";
 import { Button } from "../../ui/button.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -17,6 +16,7 @@ import { Status } from "../../ui/status.tsx";
 import { wholeNumber } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { BlockingTransactions, useHeldPartitions } from "./blocking-transactions.tsx";
+import { ColumnPicker } from "./column-picker.tsx";
 import { RecordDrawer } from "./record-drawer.tsx";
 import { cursorOf, parseStart, rangeOf, type Start } from "./start-choice.ts";
 import { SearchResults } from "./search-results.tsx";
@@ -38,8 +38,18 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const form = useStartForm(start, range);
   const held = useHeldPartitions(topic, partition);
   const isMerged = start.kind === "time" || (start.kind === "earliest" && partition === null);
-  const session = useTail(topic, range, from, isMerged);
+  const hasColumns = search["cols"] !== undefined;
+  const [hasLongPreviews, setLongPreviews] = useState(hasColumns);
+  const [wantsFields, setWantsFields] = useState(false);
+  const session = useTail({ topic, range, from, isMerged, previewBytes: hasLongPreviews ? 16_384 : 1_024 });
   const state = useSyncExternalStore(session?.subscribe ?? subscribeNothing, () => session?.state ?? none);
+  // Fields may lie beyond a short preview. Longer ones restart the tail, so they are requested only when needed.
+  if (
+    !hasLongPreviews &&
+    (wantsFields || hasColumns) &&
+    state.records.some(({ cutFromBytes }) => cutFromBytes !== null)
+  )
+    setLongPreviews(true);
   const [isHeld, setHeld] = useState(false);
   const [isAttended, setAttended] = useState(false);
   const [jumps, setJumps] = useState(0);
@@ -123,6 +133,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
         </form>
         {find === undefined && (
           <>
+            <ColumnPicker records={shown} onOpen={() => setWantsFields(true)} />
             <Button
               aria-pressed={isHeld}
               icon={isHeld ? <Play aria-hidden size={14} /> : <Pause aria-hidden size={14} />}
@@ -247,19 +258,19 @@ function subscribeNothing(): () => void {
   return () => undefined;
 }
 
-/** One session per question; a new question closes the old one. */
-function useTail(topic: string, range: SearchRange, from: string, isMerged: boolean): TailSession | null {
+/** One session per request; a new request closes the old session. */
+function useTail({ topic, range, from, isMerged, previewBytes }: TailRequest): TailSession | null {
   const [session, setSession] = useState<TailSession | null>(null);
   const latest = useRef<TailSession | null>(null);
   useEffect(() => {
-    const opened = new TailSession({ topic, range, from, isMerged });
+    const opened = new TailSession({ topic, range, from, isMerged, previewBytes });
     latest.current = opened;
     setSession(opened);
     return () => {
       opened.close();
       if (latest.current === opened) latest.current = null;
     };
-  }, [topic, range, from, isMerged]);
+  }, [topic, range, from, isMerged, previewBytes]);
   return session;
 }
 

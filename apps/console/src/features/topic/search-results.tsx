@@ -11,6 +11,7 @@ import { CommandLine } from "../../ui/command-line.tsx";
 import { DownloadLink } from "../../ui/download-link.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { ColumnPicker } from "./column-picker.tsx";
 import { RecordDrawer } from "./record-drawer.tsx";
 import { SendRecordsDialog } from "./send-records-dialog.tsx";
 import { rangeText } from "./start-choice.ts";
@@ -73,6 +74,7 @@ export function SearchResults({
           )}
           {records.length > 0 && matched !== null && (
             <>
+              <ColumnPicker records={records} size="small" />
               <DownloadLink path={foundPath(matched, "csv")} testId="search-csv">
                 CSV
               </DownloadLink>

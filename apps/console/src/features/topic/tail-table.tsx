@@ -1,4 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from "react";
+import { unquoted } from "../../format/json-fields.ts";
 import { formatBytes, formatInteger } from "../../format/numbers.ts";
 import { formatTime } from "../../format/time.ts";
 import { recordKey } from "../../live/tail-record.ts";
@@ -8,6 +9,8 @@ import { DataTable } from "../../ui/data-table.tsx";
 import type { Column } from "../../ui/data-table.tsx";
 import { Tag } from "../../ui/status.tsx";
 import { useAttention } from "../../ui/use-attention.ts";
+import { useViewState } from "../../url/use-search.ts";
+import { fieldCell, parseFieldColumns } from "./field-columns.ts";
 import { PickedRecords } from "./picked-records.tsx";
 
 /**
@@ -50,11 +53,12 @@ export function TailTable({
   };
   const hasHeaders = useMemo(() => records.some(({ headers }) => headers.length > 0), [records]);
   const hasCut = useMemo(() => records.some(({ cutFromBytes }) => cutFromBytes !== null), [records]);
-  // Columns without a word in them take the room of the values.
-  const shown = useMemo(
-    () => columns.filter(({ id }) => (id !== "headers" || hasHeaders) && (id !== "size" || hasCut)),
-    [hasHeaders, hasCut],
-  );
+  const [{ cols }] = useViewState();
+  const shown = useMemo(() => {
+    // Empty columns would take room from the values.
+    const filled = columns.filter(({ id }) => (id !== "headers" || hasHeaders) && (id !== "size" || hasCut));
+    return withFieldColumns(filled, parseFieldColumns(cols));
+  }, [hasHeaders, hasCut, cols]);
   const boxRef = useRef<HTMLDivElement>(null);
   const atBottom = useRef(true);
   const { isAttended, handlers, setScrolled } = useAttention();
@@ -101,6 +105,48 @@ export function TailTable({
         <PickedRecords topic={topic} records={pickedRecords} onNone={() => setPicked(new Set())} />
       )}
     </>
+  );
+}
+
+/** Inserts the fields before the value. If the table is too narrow, the standard columns are hidden first. */
+function withFieldColumns(
+  standard: readonly Column<TailRecord>[],
+  fields: readonly string[],
+): readonly Column<TailRecord>[] {
+  if (fields.length === 0) return standard;
+  const added = fields.map((field, at): Column<TailRecord> => ({
+    id: field,
+    header: field,
+    hint: field,
+    min: 80,
+    preferred: 240,
+    grow: 0.5,
+    priority: Math.min(at, 1),
+    cell: (record) => <FieldCell record={record} field={field} />,
+  }));
+  return standard.flatMap((column) => {
+    if (column.id === "value") return [...added, { ...column, priority: 6 }];
+    return column.priority === undefined ? column : { ...column, priority: column.priority + 1 };
+  });
+}
+
+function FieldCell({ record, field }: { record: TailRecord; field: string }) {
+  const cell = fieldCell(record, field);
+  if (cell === "missing") return null;
+  if (cell === "truncated")
+    return (
+      <span
+        className="text-ink-3"
+        title="The field is not in the loaded part of the value. Open the record to see all of it."
+      >
+        truncated
+      </span>
+    );
+  const text = cell.json === '""' ? cell.json : unquoted(cell.json);
+  return (
+    <span className={cell.json === "null" ? "mono text-ink-3" : "mono"} title={text}>
+      {text}
+    </span>
   );
 }
 
