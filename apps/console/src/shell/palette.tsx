@@ -284,6 +284,7 @@ function usePlaces(): Command[] {
 const topicCommands: readonly { action: string; keywords: readonly string[]; search: Search }[] = [
   { action: "Produce to", keywords: ["produce", "send", "publish"], search: { tab: "produce" } },
   { action: "Browse messages of", keywords: ["consume", "tail", "search"], search: { tab: "messages" } },
+  { action: "Import a file into", keywords: ["import", "upload", "csv", "ndjson"], search: { import: "1" } },
   { action: "Configure topic", keywords: ["config", "retention"], search: { tab: "config" } },
 ];
 

@@ -1,6 +1,6 @@
 import { topicColumns } from "@vitrine/api";
 import { Link, useNavigate, useParams } from "@tanstack/react-router";
-import { Boxes, ChevronRight, Eraser, Plus, Shuffle, Trash2 } from "lucide-react";
+import { Boxes, ChevronRight, Eraser, FileUp, Plus, Shuffle, Trash2 } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
 import { useLasting } from "../../ui/use-lasting.ts";
 import { formatByteRate, formatBytes, formatInteger, formatRate, plural } from "../../format/numbers.ts";
@@ -33,6 +33,7 @@ import { ProduceTab } from "./produce-tab.tsx";
 
 /** The map is drawn by code of its own. */
 const TopicMap = lazy(async () => ({ default: (await import("../live-map/live-map-page.tsx")).TopicMap }));
+const ImportDialog = lazy(() => import("../import/import-dialog.tsx"));
 const TopicCharts = lazy(() => import("../charts/topic-charts.tsx"));
 
 const tabs = [
@@ -110,6 +111,16 @@ export function TopicPage() {
       }
       actions={
         <>
+          <Button
+            size="small"
+            icon={<FileUp aria-hidden size={13} />}
+            act
+            onClick={() => change({ import: "1" })}
+            disabledReason={internal}
+            data-testid="import"
+          >
+            <span className="max-sm:sr-only">Import file</span>
+          </Button>
           <Button
             size="small"
             icon={<Plus aria-hidden size={13} />}
@@ -226,6 +237,16 @@ export function TopicPage() {
           {tab === "config" && <ConfigTab topic={topic} />}
         </div>
       </div>
+      {search["import"] === "1" && !isPast && internal === null && (
+        <Suspense fallback={null}>
+          <ImportDialog
+            key={topic}
+            topic={topic}
+            onClose={() => change({ import: undefined })}
+            onShowRecords={() => change({ import: undefined, tab: "messages" })}
+          />
+        </Suspense>
+      )}
       {act === "add-partitions" && (
         <AddPartitionsDialog topic={topic} present={fields?.partitions ?? 1} onClose={() => setAct(null)} />
       )}

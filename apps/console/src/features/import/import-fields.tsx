@@ -1,0 +1,176 @@
+import { explain } from "../../rest/problem-error.ts";
+import type { SchemaVersion } from "../../rest/schemas.ts";
+import { Field } from "../../ui/field.tsx";
+import { FilterSwitch } from "../../ui/filter-bar.tsx";
+import { oneOf } from "../../url/search.ts";
+import { typeLabels } from "../schemas/schema-labels.ts";
+import { FILE_FORMATS } from "./read-items.ts";
+import type { ImportForm } from "./use-import-form.ts";
+
+type Options = readonly (readonly [value: string, label: string])[];
+
+const formats: Options = [
+  ["ndjson", "NDJSON"],
+  ["json", "JSON array"],
+  ["csv", "CSV with a header"],
+  ["lines", "Plain lines"],
+];
+const delimiters: Options = [
+  ["", "Detect"],
+  [",", "Comma"],
+  [";", "Semicolon"],
+  ["\t", "Tab"],
+  ["|", "Pipe"],
+];
+const encodings: Options = [
+  ["utf-8", "UTF-8 or UTF-16"],
+  ...["Windows-1252", "Windows-1250", "Windows-1251", "Macintosh", "Shift_JIS", "GBK", "Big5", "EUC-KR"].map(
+    (name) => [name.toLowerCase(), name] as const,
+  ),
+];
+const HEADER_LINE_MAX = 1_000;
+
+/** How the file is read and converted to records. */
+export function ImportFields({ form }: { form: ImportForm }) {
+  const { choices, choose, options, keyFields, valueSchema, keySchema, schemaError } = form;
+  const { format, hasEnvelopes, query } = options;
+  const keyLabel = (field: string) => (format === "csv" ? field : field.replace(/^\./, ""));
+  return (
+    <>
+      <div className="grid grid-cols-2 gap-3 sm:grid-cols-3">
+        <Select
+          label="Format"
+          value={format}
+          options={formats}
+          onChange={(value) => choose({ format: oneOf(value, FILE_FORMATS) })}
+        />
+        <Select
+          label="Encoding"
+          value={choices.encoding}
+          options={encodings}
+          onChange={(encoding) => choose({ encoding })}
+        />
+        {keyFields.length > 0 && (
+          <Select
+            label="Key field"
+            value={options.keyField}
+            options={[["", "No key"], ...keyFields.map((field) => [field, keyLabel(field)] as const)]}
+            onChange={(keyField) => choose({ keyField })}
+          />
+        )}
+        {format === "csv" && (
+          <>
+            <Select
+              label="Delimiter"
+              value={choices.delimiter}
+              options={delimiters}
+              onChange={(delimiter) => choose({ delimiter })}
+            />
+            <Field label="Header line">
+              {(aria) => (
+                <input
+                  {...aria}
+                  type="number"
+                  min={1}
+                  max={HEADER_LINE_MAX}
+                  defaultValue={choices.headerLine}
+                  onChange={({ target }) => target.validity.valid && choose({ headerLine: target.valueAsNumber || 1 })}
+                  className="field"
+                />
+              )}
+            </Field>
+          </>
+        )}
+        {"schema" in query && valueSchema?.schemaType === "PROTOBUF" && (
+          <Field label="Protobuf message">
+            {(aria) => (
+              <input
+                {...aria}
+                placeholder="first message in the file"
+                spellCheck={false}
+                value={choices.message}
+                onChange={(event) => choose({ message: event.target.value.trim() })}
+                className="field"
+              />
+            )}
+          </Field>
+        )}
+      </div>
+      <div className="flex flex-col gap-1 empty:hidden [&_input]:shrink-0">
+        {(format === "json" || format === "ndjson") && (
+          <FilterSwitch
+            label="Each item is an envelope with a key, headers and a value, as in the NDJSON download"
+            value={hasEnvelopes}
+            onChange={(value) => choose({ hasEnvelopes: value })}
+            testId="import-envelopes"
+          />
+        )}
+        {hasEnvelopes && (
+          <FilterSwitch
+            label="Keep the timestamps (records older than the topic's retention time will be deleted)"
+            value={choices.keepsTimestamps}
+            onChange={(keepsTimestamps) => choose({ keepsTimestamps })}
+            testId="import-timestamps"
+          />
+        )}
+        {format === "csv" && (
+          <FilterSwitch
+            label="Convert numbers and booleans to JSON types (007 and 1.50 remain strings)"
+            value={choices.infersTypes}
+            onChange={(infersTypes) => choose({ infersTypes })}
+            testId="import-infer"
+          />
+        )}
+        {valueSchema !== undefined && (
+          <FilterSwitch
+            label={`Encode values with ${schemaName(valueSchema)}`}
+            value={"schema" in query}
+            onChange={(usesValueSchema) => choose({ usesValueSchema })}
+            testId="import-value-schema"
+          />
+        )}
+        {keySchema !== undefined && (
+          <FilterSwitch
+            label={`Encode keys with ${schemaName(keySchema)}`}
+            value={"key_schema" in query}
+            onChange={(usesKeySchema) => choose({ usesKeySchema })}
+            testId="import-key-schema"
+          />
+        )}
+        {schemaError !== null && (
+          <p className="text-xs text-ink-2">Schema encoding is unavailable: {explain(schemaError).text}</p>
+        )}
+      </div>
+    </>
+  );
+}
+
+function schemaName({ subject, version, schemaType = "AVRO" }: SchemaVersion): string {
+  return `${subject}, version ${version} (${typeLabels[schemaType]})`;
+}
+
+function Select({
+  label,
+  value,
+  options,
+  onChange,
+}: {
+  label: string;
+  value: string;
+  options: Options;
+  onChange: (value: string) => void;
+}) {
+  return (
+    <Field label={label}>
+      {(aria) => (
+        <select {...aria} value={value} onChange={(event) => onChange(event.target.value)} className="field">
+          {options.map(([option, text]) => (
+            <option key={option} value={option}>
+              {text}
+            </option>
+          ))}
+        </select>
+      )}
+    </Field>
+  );
+}

@@ -1,0 +1,123 @@
+/** Splits text that arrives in chunks into lines or JSON values, each with its line number (IM2, IM3). */
+import { RECORD_BYTES_MAX } from "./file-text.ts";
+
+export interface Splitter<Item> {
+  /** The items that this chunk completes. */
+  push(text: string): Item[] | Promise<Item[]>;
+  end(): Item[] | Promise<Item[]>;
+}
+
+export interface TextItem {
+  /** Where the item starts, from 1. */
+  readonly line: number;
+  readonly text: string;
+}
+
+export const LINE_BREAK = /\r\n|\n|\r/g;
+
+export function tooLarge(line: number, hint: string): Error {
+  return new Error(`The record that starts on line ${line} is larger than 1 MiB. ${hint}`);
+}
+
+export class LineSplitter implements Splitter<TextItem> {
+  #rest = "";
+  #line = 1;
+  #endedWithCr = false;
+
+  push(text: string): TextItem[] {
+    // A CR LF can span two chunks.
+    const fresh = this.#endedWithCr && text.startsWith("\n") ? text.slice(1) : text;
+    if (text !== "") this.#endedWithCr = text.endsWith("\r");
+    const lines = (this.#rest + fresh).split(LINE_BREAK);
+    this.#rest = lines.pop()!;
+    const items = lines.map((line) => ({ line: this.#line++, text: line }));
+    if (this.#rest.length > RECORD_BYTES_MAX) throw tooLarge(this.#line, "Check the format.");
+    return items;
+  }
+
+  end(): TextItem[] {
+    return this.#rest === "" ? [] : [{ line: this.#line, text: this.#rest }];
+  }
+}
+
+/**
+ * Yields the items of a top-level array, or a sequence of top-level objects as `jq` prints them. It only tracks
+ * brackets and strings; the caller validates each item.
+ */
+export class JsonSplitter implements Splitter<TextItem> {
+  #state: "start" | "array" | "after-array" | "objects" = "start";
+  #item = "";
+  #itemLine = 1;
+  #line = 1;
+  #depth = 0;
+  #isInString = false;
+  #isEscaped = false;
+  #previous = "";
+
+  push(text: string): TextItem[] {
+    const items: TextItem[] = [];
+    for (const char of text) {
+      if (char === "\r" || (char === "\n" && this.#previous !== "\r")) this.#line++;
+      this.#previous = char;
+      if (this.#take(char)) items.push(this.#finishItem());
+    }
+    if (this.#item.length > RECORD_BYTES_MAX)
+      throw tooLarge(this.#itemLine, "Check for an unclosed quote or bracket, or an object around the array.");
+    return items;
+  }
+
+  end(): TextItem[] {
+    if (this.#item !== "")
+      throw new Error(
+        `The file ends inside the JSON that starts on line ${this.#itemLine}: a quote or bracket is not closed.`,
+      );
+    if (this.#state === "array") throw new Error("The JSON array is not closed. The file may be truncated.");
+    return [];
+  }
+
+  /** Whether the character ends an item. */
+  #take(char: string): boolean {
+    if (this.#item === "" && !this.#startsItem(char)) return false;
+    if (this.#isInString) {
+      this.#isInString = this.#isEscaped || char !== '"';
+      this.#isEscaped = !this.#isEscaped && char === "\\";
+    } else if (this.#depth === 0 && (char === "," || char === "]")) {
+      if (char === "]") this.#state = "after-array";
+      return true;
+    } else if (char === '"') this.#isInString = true;
+    else if (char === "{" || char === "[") this.#depth++;
+    else if (char === "}" || char === "]") this.#depth--;
+    this.#item += char;
+    if (this.#depth < 0) throw this.#unexpected(char);
+    return this.#state === "objects" && this.#depth === 0;
+  }
+
+  #startsItem(char: string): boolean {
+    if (" \t\r\n".includes(char)) return false;
+    if (this.#state === "start" && char === "[") {
+      this.#state = "array";
+      return false;
+    }
+    if (this.#state === "array" && char === "]") {
+      this.#state = "after-array";
+      return false;
+    }
+    if (this.#state === "start") this.#state = "objects";
+    if (this.#state === "array" ? char === "," : this.#state !== "objects" || char !== "{")
+      throw this.#unexpected(char);
+    this.#itemLine = this.#line;
+    return true;
+  }
+
+  #finishItem(): TextItem {
+    const text = this.#item.trimEnd();
+    this.#item = "";
+    return { line: this.#itemLine, text };
+  }
+
+  #unexpected(char: string): Error {
+    return new Error(
+      `Unexpected ${JSON.stringify(char)} on line ${this.#line}. The JSON format expects one array, or a sequence of objects.`,
+    );
+  }
+}
