@@ -147,7 +147,7 @@ test("LB5 Ctrl-C in the middle: the cluster is whole, and nothing of the lab is 
   let end: LabLine | null = null;
   for await (const text of createInterface({ input: child.stdout })) {
     const line = JSON.parse(text) as LabLine;
-    if (line.lab === "step" && line.text.includes("is cut off")) child.kill("SIGINT");
+    if (line.lab === "step" && line.text.includes("is isolated")) child.kill("SIGINT");
     end = line;
   }
   expect(await exited).toEqual([130, null]);
@@ -172,7 +172,7 @@ test("LB5 the gateway dies in the middle: the supervisor brings the broker back"
   const gateway = processes.find(({ pid }) => !brokers.has(pid))!;
   const story = await cluster.control("/lab/split");
   for await (const text of story.body!.pipeThrough(new TextDecoderStream()))
-    if (text.includes("The others elected")) {
+    if (text.includes("was elected leader")) {
       expect(await states()).toContain("isolated");
       process.kill(gateway.pid, "SIGKILL");
       break;

@@ -1,4 +1,4 @@
-/** Whether all of a cluster is there, and who of it plays which part in a scenario. */
+/** Checks whether the cluster is fully healthy, and assigns brokers their roles in a scenario. */
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { ProcessControl } from "@vitrine/http-api";
@@ -18,13 +18,13 @@ export function sickness(engine: Engine, control: ProcessControl | null): string
   const row = control?.rows().find(({ state }) => state !== "running");
   if (row !== undefined) return `${row.kind} ${row.id} is ${row.state === "exited" ? "down" : row.state}`;
   const fenced = engine.brokers().find((broker) => broker.fenced);
-  if (fenced !== undefined) return `broker ${fenced.id} does not serve`;
+  if (fenced !== undefined) return `broker ${fenced.id} is not active`;
   if (!engine.hasQuorum()) return "the controller quorum is lost";
   for (const { name, partitions } of engine.topics())
     for (const { partition, leader, replicas, isr } of partitions) {
       if (leader < 0) return `${name}-${partition} has no leader`;
       if (isr.length < replicas.length)
-        return `of ${name}-${partition} ${isr.length} of ${replicas.length} replicas are in sync`;
+        return `${name}-${partition} has ${isr.length} of ${replicas.length} replicas in sync`;
     }
   return null;
 }

@@ -1,4 +1,4 @@
-/** The lab of one cluster: one scenario at a time, and after each the cluster is whole. */
+/** The lab of one cluster. Runs one scenario at a time and restores the cluster after each. */
 import { httpProblem, type LabLine, type LabScenarioName, labScenario } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { foreseenProblem, type Lab, type LabPrognosis, type LabRun, type ProcessControl } from "@vitrine/http-api";
@@ -34,21 +34,21 @@ export class ClusterLab implements Lab {
   #hindrance(name: LabScenarioName): string | null {
     const { engine, processControl } = this.#options;
     const { brokers, verbs } = labScenario(name);
-    if (this.#running !== null) return `the scenario ${this.#running.scenario} runs; wait for its end, or stop it`;
+    if (this.#running !== null)
+      return `the scenario ${this.#running.scenario} is running; wait for it to finish, or stop it`;
     const there = engine.brokers().length;
     if (there < brokers)
-      return `it takes ${brokers} brokers, and this cluster has ${there}: start one with --brokers ${brokers}`;
+      return `the scenario requires ${brokers} brokers, but this cluster has ${there}; start one with --brokers ${brokers}`;
     const taken = [...engine.topics()].find((topic) => SCRIPTS[name].topics.includes(topic.name));
-    if (taken !== undefined)
-      return `there is a topic ${taken.name} already, of an earlier run or yours; delete it first`;
+    if (taken !== undefined) return `topic ${taken.name} already exists, possibly from an earlier run; delete it first`;
     for (const verb of verbs) {
       const reason = processControl?.rows().find((row) => row.unsupported[verb] !== undefined)?.unsupported[verb];
-      if (reason !== undefined) return `it would ${verb} a broker: ${reason}`;
+      if (reason !== undefined) return `the scenario must ${verb} a broker: ${reason}`;
     }
     if (name === "full-disk" && processControl?.playFullDisk === undefined)
-      return "no broker can be told here that its disk is full; start the cluster with `vitrine up`";
+      return "this cluster cannot simulate a full disk; start it with `vitrine up`";
     const missing = sickness(engine, processControl);
-    return missing === null ? null : `the cluster is not whole: ${missing}`;
+    return missing === null ? null : `the cluster is not healthy: ${missing}`;
   }
 
   stop(): void {
@@ -100,6 +100,6 @@ function problemOf(scenario: LabScenarioName, error: unknown) {
     status: 500,
     slug: "lab-failed",
     title: "The scenario failed",
-    detail: `${scenario} could not be played to its end: ${error instanceof Error ? error.message : String(error)}`,
+    detail: `${scenario} did not finish: ${error instanceof Error ? error.message : String(error)}`,
   });
 }

@@ -1,4 +1,7 @@
-/** Members of both group protocols that say what they are given. They read nothing: what is measured is who may read. */
+/**
+ * Members for both group protocols that report their assignments. They consume nothing, because the scenario measures
+ * only partition ownership.
+ */
 import { randomUUID } from "node:crypto";
 import { errorFromCode } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
@@ -53,7 +56,7 @@ export function joinClassic({ engine, group, topic, ownership, finishMs }: Membe
   return {
     async leave() {
       ownership.releaseAll(name, performance.now());
-      await driver.leave("it is restarted");
+      await driver.leave("the member is restarting");
     },
   };
 }

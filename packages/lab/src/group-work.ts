@@ -1,4 +1,4 @@
-/** What the members of a group read, and how much of it more than once. */
+/** Counts the records that a group's members read, and how many were read more than once. */
 export class GroupWork {
   readonly #times = new Map<string, number>();
 

@@ -1,2 +1,2 @@
-/** The lab: eight scenarios that break a cluster so that one can learn from it, and make it whole again. */
+/** The lab: eight failure scenarios that demonstrate Kafka's behaviour on a live cluster and then restore it. */
 export { ClusterLab } from "./cluster-lab.ts";

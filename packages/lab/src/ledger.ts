@@ -1,8 +1,8 @@
-/** What became of the records of one producer, by their numbers from 0: what it was told, beside what is in the log. */
+/** Tracks one producer's records by sequence number from 0, and compares the responses it received with the log. */
 import type { LabClient } from "@vitrine/api";
 
 /** `untold`: nobody answers acks=0, so the producer takes it for written. */
-type Fate = "on its way" | "acknowledged" | "refused" | "unanswered" | "untold";
+type Fate = "in flight" | "acknowledged" | "refused" | "unanswered" | "untold";
 
 /** How often each number of a producer is in the log. */
 export type FoundNumbers = ReadonlyMap<number, number>;
@@ -17,11 +17,11 @@ export class Ledger {
   /** Takes the next `count` numbers; gives the first. */
   send(count: number): number {
     const first = this.#fates.length;
-    for (let n = 0; n < count; n++) this.#fates.push("on its way");
+    for (let n = 0; n < count; n++) this.#fates.push("in flight");
     return first;
   }
 
-  settle(first: number, count: number, fate: Exclude<Fate, "on its way">): void {
+  settle(first: number, count: number, fate: Exclude<Fate, "in flight">): void {
     this.#fates.fill(fate, first, first + count);
   }
 

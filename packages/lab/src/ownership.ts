@@ -1,4 +1,4 @@
-/** Who of a group has which partition, and for how long nobody had one. Counts from `begin` on. */
+/** Tracks which group member owns each partition and how long partitions had no owner, starting at `begin`. */
 import type { LabClient } from "@vitrine/api";
 
 export class Ownership {

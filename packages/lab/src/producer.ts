@@ -1,6 +1,6 @@
 /**
- * A producer with a connection of its own to the brokers' Kafka ports, which sends batch after batch and writes down what it is told. It does what Kafka's
- * clients do: it looks for the leader, sends again what may be sent again, and gives up after a while.
+ * A producer with its own connection to the brokers' Kafka ports that sends batches continuously and records each
+ * response. Like a Kafka client, it discovers the leader, retries retriable errors and gives up after a timeout.
  */
 import type { LabClient } from "@vitrine/api";
 import { errorFromCode, type ErrorName, type NodeId, ZERO_UUID } from "@vitrine/core";

@@ -1,4 +1,7 @@
-/** Reads a topic of the lab from its beginning to its end, as any consumer does: what its producers wrote, by producer and number. */
+/**
+ * Reads a lab topic from start to end like an ordinary consumer, and returns the records by producer and sequence
+ * number.
+ */
 import type { Engine } from "@vitrine/engine";
 import { fail, openRecordTail } from "@vitrine/kafka-client";
 import type { FoundNumbers } from "./ledger.ts";

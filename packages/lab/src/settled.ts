@@ -1,4 +1,4 @@
-/** A scenario's producers when it is over: what each was told, beside what is in the log. */
+/** The final counts for a scenario's producers: the responses that each received, compared with the log. */
 import type { LabClient } from "@vitrine/api";
 import type { Producer } from "./producer.ts";
 import type { ReadBack } from "./read-back.ts";

@@ -1,4 +1,4 @@
-/** A consumer that polls, works and commits, as long as its group wants it; thrown out, it joins again. */
+/** A consumer that polls, processes and commits, and rejoins its group when evicted. */
 import type { LabClient } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { MemberSession } from "@vitrine/kafka-client";

@@ -1,4 +1,7 @@
-/** Where a scenario plays: its topics and groups, its producers, what it does to brokers, and the way back to a whole cluster. */
+/**
+ * The environment of a running scenario: its topics, groups and producers, its broker actions, and the cleanup that
+ * restores the cluster.
+ */
 import type { LabClient, LabLine, ProcessAction } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine, PartitionInfo } from "@vitrine/engine";
@@ -8,7 +11,7 @@ import { type Cast, leadAsPreferred, sickness } from "./cluster-health.ts";
 import { Producer, type ProducerPlan } from "./producer.ts";
 import { readBack, type ReadBack } from "./read-back.ts";
 
-/** Somebody does not want it any more. */
+/** Thrown when the scenario is stopped before it finishes. */
 export class LabStopped extends Error {}
 
 export interface StageParts {
@@ -78,7 +81,7 @@ export class Stage {
     this.#topics.push(name);
     if (await putTopic(this.engine, name, { assignments, config }, false)) return;
     this.#topics.pop();
-    throw new Error(`somebody made a topic ${name} at the same moment`);
+    throw new Error(`another client created topic ${name} at the same time`);
   }
 
   /** A group that is forgotten at the end. */
@@ -111,7 +114,7 @@ export class Stage {
     this.say(text);
     this.#touched.add(id);
     const failure = await this.#control(verb, id, true);
-    if (failure !== null) throw new Error(`broker ${id} cannot be told to ${verb}: ${failure}`);
+    if (failure !== null) throw new Error(`cannot ${verb} broker ${id}: ${failure}`);
   }
 
   /** A broker refuses what a full disk refuses, for so long at most; 0: there is room again. */
@@ -149,7 +152,7 @@ export class Stage {
       return info !== undefined && holds(info);
     };
     await this.#unlessStopped(untilMetadata(this.engine, isSo, performance.now() + NEWS_WITHIN_MS));
-    if (!isSo()) throw new Error(`waited ${NEWS_WITHIN_MS / 1_000} s in vain for ${what}`);
+    if (!isSo()) throw new Error(`timed out after ${NEWS_WITHIN_MS / 1_000} s waiting for ${what}`);
     return now()!;
   }
 
@@ -200,7 +203,7 @@ export class Stage {
     const { processControl: control, acted } = this.#parts;
     const before = control?.rows().find((row) => row.kind === "broker" && row.id === id)?.state ?? "running";
     const result = await control?.run({ verb, kind: "broker", id, lent });
-    if (result?.ok !== true) return result?.detail ?? "no process control";
+    if (result?.ok !== true) return result?.detail ?? "process control is not available";
     acted(id, before, result.reply.process.state);
     return null;
   }
@@ -227,7 +230,7 @@ export class Stage {
 }
 
 const BACK = {
-  unfreeze: (id: NodeId) => `Broker ${id} wakes up.`,
-  rejoin: (id: NodeId) => `The line of broker ${id} to the others is mended.`,
-  restart: (id: NodeId) => `Broker ${id} is started again.`,
+  unfreeze: (id: NodeId) => `Broker ${id} is unfrozen.`,
+  rejoin: (id: NodeId) => `Broker ${id} is reconnected to the other brokers.`,
+  restart: (id: NodeId) => `Broker ${id} is restarted.`,
 } as const;

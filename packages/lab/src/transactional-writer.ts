@@ -1,4 +1,4 @@
-/** A producer by hand, step by step, so that it can hang in the middle: with a transactional id or without one. */
+/** A producer that is driven step by step, so that it can hang midway. Works with or without a transactional id. */
 import { errorFromCode, type ErrorName, ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { Attempts, transactionCall } from "@vitrine/kafka-client";

@@ -1,4 +1,4 @@
-/** A leader loses its followers and then its life, while four producers write to it with different settings. */
+/** A leader is isolated from its followers and then killed while four producers with different settings write to it. */
 import type { LabClient } from "@vitrine/api";
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
@@ -11,7 +11,7 @@ const WARM_UP_MS = 1_500;
 const ALONE_MS = 500;
 
 const SETTINGS: readonly Pick<ProducerPlan, "name" | "about" | "acks" | "isIdempotent">[] = [
-  { name: "acks=0", about: "waits for nobody", acks: 0 },
+  { name: "acks=0", about: "waits for no acknowledgement", acks: 0 },
   { name: "acks=1", about: "waits for the leader", acks: 1 },
   { name: "acks=all", about: "waits for all in-sync replicas", acks: "all" },
   { name: "acks=all, idempotent", about: "the same with enable.idempotence", acks: "all", isIdempotent: true },
@@ -33,16 +33,16 @@ export const acks: Script = {
     const producers = stage.produce(PLANS);
     stage.show(producers);
     await stage.pause(WARM_UP_MS);
-    stage.say("Each producer loses the answer to one write, as when its connection breaks at the wrong moment.");
+    stage.say("Each producer loses the response to one write, as if its connection had dropped.");
     for (const producer of producers) producer.loseNextAnswer();
     await stage.pause(WARM_UP_MS / 2);
     await stage.act(
       "isolate",
       victim,
-      `The line of broker ${victim} to the other brokers breaks. It goes on taking writes, and nobody copies them.`,
+      `Broker ${victim} is isolated from the other brokers. It still accepts writes, but they are not replicated.`,
     );
     await stage.pause(ALONE_MS);
-    await stage.act("kill", victim, `Broker ${victim} dies, with what only it had.`);
+    await stage.act("kill", victim, `Broker ${victim} is killed, and its unreplicated records are lost.`);
     const partition = await stage.untilPartition(
       TOPIC,
       0,
@@ -50,12 +50,12 @@ export const acks: Script = {
       "a new leader",
     );
     stage.say(
-      `Broker ${partition.leader} leads now, in epoch ${partition.leaderEpoch}, and the producers go on with it.`,
+      `Broker ${partition.leader} is the new leader in epoch ${partition.leaderEpoch}, and the producers switch to it.`,
     );
     await stage.pause(WARM_UP_MS);
     await stage.stopProducers();
     await stage.heal();
-    stage.say("All that can be read is compared with what the producers were told.");
+    stage.say("The topic's contents are compared with the responses that the producers received.");
     const clients = settled(producers, await stage.readBack(TOPIC));
     return { clients, seen: clients.map(sentenceOf) };
   },
@@ -67,11 +67,9 @@ function sentenceOf({ name, counts }: LabClient): string {
     lost === 0
       ? "lost nothing"
       : acknowledged === undefined
-        ? `lost ${lost} of ${records(sent)}, and nobody told the producer`
+        ? `lost ${lost} of ${records(sent)} without any error`
         : `lost ${lost} of ${records(acknowledged)} that were acknowledged`;
   const twice =
-    doubled === 0
-      ? "none is there twice"
-      : `${doubled} ${doubled === 1 ? "is" : "are"} there twice, because the producer sent them again`;
+    doubled === 0 ? "no duplicates" : `${doubled} ${doubled === 1 ? "was" : "were"} duplicated by producer retries`;
   return `${name} ${gone}; ${twice}.`;
 }

@@ -1,4 +1,4 @@
-/** A follower falls silent: acks=all waits for it until the controller takes it out of the in-sync replicas. */
+/** A follower stops responding, and acks=all writes block until the controller removes it from the ISR. */
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
 import { records, settled } from "../settled.ts";
@@ -25,18 +25,23 @@ export const frozenFollower: Script = {
     const { victim, others } = stage.cast;
     const [leader = -1, follower = -1] = others;
     await stage.createTopic(TOPIC, { partitions: 2, replicas: [leader, follower, victim], minInsync: 2 });
-    stage.say(`Broker ${leader} leads two partitions, brokers ${follower} and ${victim} follow.`);
+    stage.say(`Broker ${leader} leads two partitions; brokers ${follower} and ${victim} are followers.`);
     const producers = stage.produce(PLANS);
     stage.show(producers);
     const acknowledged = () => producers[0]!.ledger.count("acknowledged");
     await stage.pause(PHASE_MS);
-    await stage.act("freeze", victim, `Broker ${victim} freezes: its process is there, and says nothing.`);
+    await stage.act("freeze", victim, `Broker ${victim} is frozen: its process exists but does not respond.`);
     const [frozenMs, before] = [stage.atMs, acknowledged()];
-    await stage.untilPartition(TOPIC, 0, ({ isr }) => !isr.includes(victim), "the controller to take it out");
+    await stage.untilPartition(
+      TOPIC,
+      0,
+      ({ isr }) => !isr.includes(victim),
+      "the controller to remove the follower from the ISR",
+    );
     const silentMs = stage.atMs - frozenMs;
     const meanwhile = acknowledged() - before;
     stage.say(
-      `After ${seconds(silentMs)} broker ${victim} is out of the in-sync replicas, and the high watermark goes on.`,
+      `After ${seconds(silentMs)}, broker ${victim} is removed from the ISR and the high watermark advances again.`,
     );
     await stage.pause(PHASE_MS);
     const after = acknowledged() - before - meanwhile;
@@ -51,9 +56,12 @@ export const frozenFollower: Script = {
         counts: { ...client.counts, longest_wait_ms: [all, one][at] ?? 0 },
       })),
       seen: [
-        `The controller missed the follower for ${seconds(silentMs)} (broker.session.timeout.ms) before it shrank the in-sync replicas.`,
-        `acks=all got ${records(meanwhile)} acknowledged in that time, and ${after} in the ${seconds(PHASE_MS)} after it.`,
-        `acks=1 did not wait for the follower: its longest write took ${seconds(one ?? 0)}, that of acks=all ${seconds(all ?? 0)}.`,
+        `The controller waited ${seconds(silentMs)} for the follower (broker.session.timeout.ms) before shrinking ` +
+          "the ISR.",
+        `acks=all had ${records(meanwhile)} acknowledged during that time, and ${after} in the next ` +
+          `${seconds(PHASE_MS)}.`,
+        `acks=1 did not wait for the follower: its slowest write took ${seconds(one ?? 0)}, compared with ` +
+          `${seconds(all ?? 0)} for acks=all.`,
       ],
     };
   },

@@ -1,4 +1,6 @@
-/** The leader's disk is full, or so the broker believes: nothing is filled, and it refuses all that it refuses then. */
+/**
+ * Simulates a full disk on the leader. No space is used, but the broker rejects the same requests as with a full disk.
+ */
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
 import { records, settled } from "../settled.ts";
@@ -12,7 +14,7 @@ const PLANS: readonly ProducerPlan[] = [
   { name: "tries once", about: "delivery.timeout.ms=0", topic: TOPIC, partition: 0, acks: "all", deliveryTimeoutMs: 0 },
   {
     name: "tries again",
-    about: "until it is taken",
+    about: "retries until the write succeeds",
     topic: TOPIC,
     partition: 1,
     acks: "all",
@@ -33,12 +35,12 @@ export const fullDisk: Script = {
     stage.playFullDisk(
       victim,
       FULL_MS_MAX,
-      `The disk of broker ${victim} is full. (It is not: the broker plays it, and refuses what it would refuse.)`,
+      `The disk of broker ${victim} is full. (This is simulated: the broker rejects writes as if it were.)`,
     );
     await stage.pause(PHASE_MS);
     const readable = (await stage.readBack(TOPIC)).get(PLANS[0]!.name)?.size ?? 0;
-    stage.say(`Reads go on: ${records(readable)} of the first producer are there.`);
-    stage.playFullDisk(victim, 0, `There is room again on broker ${victim}.`);
+    stage.say(`Reads continue: consumers can read ${records(readable)} from the first producer.`);
+    stage.playFullDisk(victim, 0, `Broker ${victim} has free disk space again.`);
     await stage.pause(PHASE_MS);
     await stage.stopProducers();
     const clients = settled(producers, await stage.readBack(TOPIC));
@@ -47,9 +49,10 @@ export const fullDisk: Script = {
     return {
       clients,
       seen: [
-        `Who tries once had ${records(once?.refused ?? 0)} refused${why === "" ? "" : ` with ${why}`}. None of them was written.`,
-        `Who tries again waited ${(producers[1]!.longestWaitMs / 1_000).toFixed(1)} s, and lost ${again?.lost === 0 ? "nothing" : records(again?.lost ?? 0)}.`,
-        `Reading went on all the time.`,
+        `The producer without retries had ${records(once?.refused ?? 0)} rejected${why === "" ? "" : ` with ${why}`}. None of them were written.`,
+        `The producer with retries waited ${(producers[1]!.longestWaitMs / 1_000).toFixed(1)} s and lost ` +
+          `${again?.lost === 0 ? "nothing" : records(again?.lost ?? 0)}.`,
+        "Reads were not interrupted.",
       ],
     };
   },

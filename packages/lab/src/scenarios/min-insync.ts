@@ -1,4 +1,4 @@
-/** One of three brokers dies; whether anybody may still write is a matter of min.insync.replicas and acks. */
+/** One of three brokers is killed. min.insync.replicas and acks determine which producers can still write. */
 import type { Producer, ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
 import { records, settled } from "../settled.ts";
@@ -17,7 +17,7 @@ const PLANS: readonly ProducerPlan[] = [
   },
   {
     name: "3 needed, acks=all",
-    about: "min.insync.replicas=3, does not try again",
+    about: "min.insync.replicas=3, no retries",
     topic: THREE,
     partition: 0,
     acks: "all",
@@ -43,20 +43,21 @@ export const minInsync: Script = {
     await stage.createTopic(TWO, { partitions: 1, replicas, minInsync: 2 });
     await stage.createTopic(THREE, { partitions: 2, replicas, minInsync: 3 });
     stage.say(
-      `Three producers write to partitions that broker ${leader} leads. Brokers ${follower} and ${victim} copy them.`,
+      `Three producers write to partitions led by broker ${leader}. Brokers ${follower} and ${victim} are followers.`,
     );
     const producers = stage.produce(PLANS);
     stage.show(producers);
     await stage.pause(PHASE_MS);
-    await stage.act("kill", victim, `Broker ${victim} dies.`);
-    await stage.untilPartition(THREE, 1, ({ isr }) => isr.length === 2, "the in-sync replicas to become two");
+    await stage.act("kill", victim, `Broker ${victim} is killed.`);
+    await stage.untilPartition(THREE, 1, ({ isr }) => isr.length === 2, "the ISR to shrink to two replicas");
     stage.say("Two of three replicas are in sync.");
     await stage.pause(PHASE_MS);
     const [, refused, unreadable] = producers as [Producer, Producer, Producer];
     const acknowledged = unreadable.ledger.count("acknowledged");
     const readable = (await stage.readBack(THREE)).get(unreadable.plan.name)?.size ?? 0;
     stage.say(
-      `Of ${records(acknowledged)} that acks=1 got acknowledged, readers see ${readable}: the high watermark stands.`,
+      `Consumers see ${readable} of the ${records(acknowledged)} acknowledged with acks=1, because the high ` +
+        "watermark cannot advance.",
     );
     await stage.heal();
     await stage.pause(PHASE_MS / 2);
@@ -67,9 +68,11 @@ export const minInsync: Script = {
     return {
       clients,
       seen: [
-        `With two replicas needed, writes went on: the longest took ${seconds(producers[0]!.longestWaitMs)}.`,
-        `With three needed, acks=all had ${clients[1]!.counts.refused ?? 0} records refused${why === "" ? "" : ` with ${why}`}, and none of them was written.`,
-        `With three needed, acks=1 was acknowledged all the time, but at the end of the outage ${records(acknowledged - readable)} could not be read. They could when broker ${victim} was back.`,
+        `With min.insync.replicas=2, writes continued; the slowest took ${seconds(producers[0]!.longestWaitMs)}.`,
+        `With min.insync.replicas=3, acks=all had ${clients[1]!.counts.refused ?? 0} records ` +
+          `rejected${why === "" ? "" : ` with ${why}`}, and none of them were written.`,
+        "With min.insync.replicas=3, acks=1 writes were acknowledged throughout, but " +
+          `${records(acknowledged - readable)} could not be read until broker ${victim} returned.`,
       ],
     };
   },

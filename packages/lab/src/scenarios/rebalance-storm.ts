@@ -1,4 +1,7 @@
-/** A rolling restart of two groups on the same topic, one with each protocol: how often partitions change hands, and how long nobody has them. */
+/**
+ * A rolling restart of two groups on the same topic, one per protocol. Measures how often partitions are revoked and
+ * how long they have no owner.
+ */
 import { joinClassic, joinConsumer, type Member, type MemberPlace } from "../group-members.ts";
 import { Ownership } from "../ownership.ts";
 import type { Script } from "../script.ts";
@@ -56,7 +59,7 @@ export const rebalanceStorm: Script = {
       new Group(stage, {
         group: "lab-rebalance-storm-classic",
         name: "classic protocol",
-        about: "assignor range",
+        about: "range assignor",
         join: joinClassic,
       }),
       new Group(stage, {
@@ -67,7 +70,8 @@ export const rebalanceStorm: Script = {
       }),
     ];
     stage.say(
-      `Two groups of ${MEMBERS} members share the ${PARTITIONS} partitions of ${TOPIC}, each in its protocol. A member needs ${FINISH_MS / 1_000} s to finish its work before it gives a partition up.`,
+      `Two groups of ${MEMBERS} members, one per protocol, consume the ${PARTITIONS} partitions of ${TOPIC}. ` +
+        `A member needs ${FINISH_MS / 1_000} s to finish its work before releasing a partition.`,
     );
     for (const group of groups) for (let n = 0; n < MEMBERS; n++) group.join();
     const isShared = () => groups.every(({ ownership }) => ownership.isComplete);
@@ -88,7 +92,10 @@ export const rebalanceStorm: Script = {
       clients,
       seen: clients.map(({ name, counts }) => {
         const each = (counts.standstill_ms ?? 0) / PARTITIONS / 1_000;
-        return `With the ${name} ${counts.taken_away ?? 0} times a partition was taken from a member, in ${counts.rebalances ?? 0} rebalances. On average a partition had no reader for ${each.toFixed(1)} s.`;
+        return (
+          `The ${name} revoked a partition ${counts.taken_away ?? 0} times in ${counts.rebalances ?? 0} rebalances. ` +
+          `On average, each partition had no consumer for ${each.toFixed(1)} s.`
+        );
       }),
     };
   },

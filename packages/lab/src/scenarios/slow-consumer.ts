@@ -1,4 +1,7 @@
-/** Two members share the work. One needs longer for what a poll gives it than max.poll.interval.ms allows, until its polls are made smaller. */
+/**
+ * Two members share a topic. One exceeds max.poll.interval.ms while processing each poll, until max.poll.records is
+ * lowered.
+ */
 import { GroupWork } from "../group-work.ts";
 import type { Script } from "../script.ts";
 import { type MemberPlan, SlowMember } from "../slow-member.ts";
@@ -14,14 +17,14 @@ const COMMON = { group: GROUP, topic: TOPIC, maxPollIntervalMs: MAX_POLL_INTERVA
 const QUICK: MemberPlan = {
   ...COMMON,
   name: "quick",
-  about: "as good as no work",
+  about: "negligible processing time",
   maxPollRecords: MANY,
   workMsPerRecord: 0,
 };
 const slow = (maxPollRecords: number): MemberPlan => ({
   ...COMMON,
   name: `slow, ${maxPollRecords} at once`,
-  about: `${WORK_MS} ms for a record, max.poll.records=${maxPollRecords}`,
+  about: `${WORK_MS} ms per record, max.poll.records=${maxPollRecords}`,
   maxPollRecords,
   workMsPerRecord: WORK_MS,
 });
@@ -50,19 +53,21 @@ export const slowConsumer: Script = {
     for (const member of [quick, many, few]) stage.atEnd(() => member.stop());
     stage.show([quick, many]);
     stage.say(
-      `Two members join the group ${GROUP}. Each has ${MAX_POLL_INTERVAL_MS / 1_000} s from one poll to the next (max.poll.interval.ms).`,
+      `Two members join the group ${GROUP}. Each must poll at least every ${MAX_POLL_INTERVAL_MS / 1_000} s ` +
+        "(max.poll.interval.ms).",
     );
     quick.start();
     many.start();
     await stage.until(() => many.hasPartitions);
     stage.say(
-      `The slow one has a partition, and takes ${WORK_MS} ms for a record: ${(MANY * WORK_MS) / 1_000} s for the ${MANY} of a poll.`,
+      `The slow member owns a partition and takes ${WORK_MS} ms per record, or ${(MANY * WORK_MS) / 1_000} s ` +
+        `for a poll of ${MANY}.`,
     );
     await stage.until(() => (many.client.counts.thrown_out ?? 0) > 0);
-    stage.say("It was thrown out while it worked, cannot commit, and joins again.");
+    stage.say("The slow member was evicted while processing. It cannot commit, and rejoins the group.");
     await stage.pause(PHASE_MS);
     await many.stop();
-    stage.say(`It comes back with max.poll.records=${FEW}: a poll is now ${(FEW * WORK_MS) / 1_000} s of work.`);
+    stage.say(`It restarts with max.poll.records=${FEW}, so each poll takes ${(FEW * WORK_MS) / 1_000} s to process.`);
     stage.show([quick, many, few]);
     few.start();
     await stage.until(() => few.hasPartitions);
@@ -74,9 +79,10 @@ export const slowConsumer: Script = {
     return {
       clients,
       seen: [
-        `With ${MANY} records in a poll the slow member was thrown out ${times(before!.thrown_out ?? 0)}, and what it had read was not committed.`,
-        `${again} records were worked on more than once.`,
-        `With ${FEW} in a poll it ${after!.thrown_out === 0 ? "stayed" : `was thrown out ${times(after!.thrown_out ?? 0)}`}, at the same speed.`,
+        `With ${MANY} records per poll, the slow member was evicted ${times(before!.thrown_out ?? 0)}, and its ` +
+          "offsets were not committed.",
+        `${again} records were processed more than once.`,
+        `With ${FEW} records per poll at the same speed, it ${after!.thrown_out === 0 ? "stayed in the group" : `was evicted ${times(after!.thrown_out ?? 0)}`}.`,
       ],
     };
   },

@@ -1,4 +1,7 @@
-/** The leader is cut off with some of its clients: two brokers believe that they lead, and only one of them is right. */
+/**
+ * A network partition isolates the leader with some of its clients. Two brokers act as the leader, but only one can
+ * commit writes.
+ */
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
 import { records, settled } from "../settled.ts";
@@ -16,7 +19,7 @@ export const split: Script = {
       {
         ...place,
         name: "cut off, acks=1",
-        about: `reaches broker ${victim} alone`,
+        about: `reaches only broker ${victim}`,
         acks: 1,
         only: victim,
         deliveryTimeoutMs: 1_000,
@@ -24,7 +27,7 @@ export const split: Script = {
       {
         ...place,
         name: "cut off, acks=all",
-        about: `reaches broker ${victim} alone`,
+        about: `reaches only broker ${victim}`,
         acks: "all",
         only: victim,
         deliveryTimeoutMs: 1_000,
@@ -45,7 +48,7 @@ export const split: Script = {
     await stage.act(
       "isolate",
       victim,
-      `Broker ${victim} is cut off from the others. Two of the producers are on its side.`,
+      `Broker ${victim} is isolated from the other brokers. Two of the producers can reach only this broker.`,
     );
     const cut = producers.map(({ ledger }) => ledger.count("acknowledged"));
     const partition = await stage.untilPartition(
@@ -55,7 +58,8 @@ export const split: Script = {
       "a new leader",
     );
     stage.say(
-      `The others elected broker ${partition.leader}, in epoch ${partition.leaderEpoch}. Broker ${victim} does not know it and takes writes as before.`,
+      `Broker ${partition.leader} was elected leader in epoch ${partition.leaderEpoch}. Broker ${victim} is ` +
+        "unaware of this and still accepts writes.",
     );
     // It may wait for an answer of the old leader still, and then says nothing about the new one.
     const other = producers[2]!.ledger;
@@ -65,16 +69,18 @@ export const split: Script = {
     await Promise.all(producers.slice(0, 2).map((producer) => producer.stop()));
     const since = producers.map(({ ledger }, at) => ledger.count("acknowledged") - cut[at]!);
     await stage.heal();
-    stage.say(`Broker ${victim} has cut off what the new leader does not have.`);
+    stage.say(`Broker ${victim} has truncated the records that the new leader does not have.`);
     await stage.stopProducers();
     const clients = settled(producers, await stage.readBack(TOPIC));
     const [one, all, third] = clients.map(({ counts }) => counts.lost ?? 0);
     return {
       clients,
       seen: [
-        `After the cut, broker ${victim} acknowledged ${records(since[0]!)} with acks=1. ${one} of them are gone.`,
-        `With acks=all it acknowledged ${since[1]} after the cut, and ${all === 0 ? "none" : all} of them is gone: who waits for the followers is not deceived.`,
-        `On the other side ${records(since[2]!)} were acknowledged after the cut, by the new leader, and ${third === 0 ? "none" : third} of them is gone.`,
+        `While isolated, broker ${victim} acknowledged ${records(since[0]!)} with acks=1 and lost ${one} of them.`,
+        `With acks=all, it acknowledged ${since[1]} while isolated and lost ${all === 0 ? "none" : all}: acks=all ` +
+          "requires the followers to confirm each write.",
+        `On the other side, the new leader acknowledged ${records(since[2]!)} during the network partition and ` +
+          `lost ${third === 0 ? "none" : third}.`,
       ],
     };
   },

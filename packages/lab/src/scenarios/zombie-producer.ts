@@ -1,4 +1,7 @@
-/** Forty orders are to be written once. Their producer hangs half way, another begins anew, and then the first one wakes up and goes on. */
+/**
+ * Forty orders must be written exactly once. The producer hangs halfway, a replacement starts over, and then the first
+ * producer resumes.
+ */
 import type { LabClient, LabCount } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
 import type { Script } from "../script.ts";
@@ -69,11 +72,11 @@ export const zombieProducer: Script = {
     stage.say(`A producer writes ${ORDERS} orders, once without transactions and once in a transaction.`);
     await each(first, ({ writer }) => writer.begin());
     await each(first, (worker) => worker.write(stage, 0, HALF));
-    stage.say("Half way it hangs. It is taken for dead, and a replacement begins from the first order.");
+    stage.say("The producer hangs halfway. It is presumed dead, and a replacement starts from the first order.");
     await each(second, ({ writer }) => writer.begin());
     await each(second, (worker) => worker.write(stage, 0, ORDERS));
     await each(second, ({ writer }) => writer.commit());
-    stage.say("The first producer wakes up and goes on where it was.");
+    stage.say("The first producer resumes where it left off.");
     await each(first, (worker) => worker.write(stage, HALF, ORDERS));
     const ends = await Promise.all(first.map(({ writer }) => writer.commit()));
     const found = await stage.readBack(TOPIC);
@@ -90,9 +93,10 @@ export const zombieProducer: Script = {
     return {
       clients,
       seen: [
-        `Without transactions ${twice(0)} of ${ORDERS} orders are there twice: both producers were believed.`,
-        `With a transactional.id ${twice(1)} of ${ORDERS} are there twice. What the first producer wrote before was aborted when its replacement began.`,
-        `When it woke up, its writes were refused with ${error}, and its commit with ${ends[1]}.`,
+        `Without transactions, ${twice(0)} of ${ORDERS} orders were duplicated: the broker accepted both producers.`,
+        `With a transactional.id, ${twice(1)} of ${ORDERS} were duplicated. The first producer's transaction was ` +
+          "aborted when its replacement started.",
+        `When the first producer resumed, its writes were rejected with ${error} and its commit with ${ends[1]}.`,
       ],
     };
   },
