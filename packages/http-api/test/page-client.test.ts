@@ -52,8 +52,8 @@ test("refusals come as problems: of a call by rejection, of a subscription to on
     cluster.subscribe("orders", () => undefined, { partitions: [9], onError: resolve }),
   );
   expect(problem).toMatchObject({ status: 404 });
-  expect(() => connect("localhost:8080")).toThrow("such as http://localhost:8080, not localhost:8080");
-  expect(() => connect()).toThrow("not nothing");
+  expect(() => connect("localhost:8080")).toThrow("such as http://localhost:8080, but got localhost:8080");
+  expect(() => connect()).toThrow("but got nothing");
 });
 
 test("a topic that does not exist yet is waited for", async () => {
@@ -132,7 +132,7 @@ test("bytes are written as bytes, and what is no record is refused by name", asy
   const answer = await fetch(`${cluster.url}/topics/blobs/records`);
   expect(await answer.json()).toMatchObject({ records: [{ value: "AP8=", encoding: "base64" }, { value: "B/4=" }] });
   for (const wrong of ["hello", { key: "7" }, null, { value: undefined }])
-    await expect(cluster.produce("blobs", wrong as never)).rejects.toThrow("produce() takes records such as");
+    await expect(cluster.produce("blobs", wrong as never)).rejects.toThrow("produce() requires records such as");
 });
 
 test("topics are told by name, now and when they change", async () => {

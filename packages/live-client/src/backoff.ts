@@ -1,4 +1,7 @@
-/** Waits between attempts: 250 ms doubled up to 5 s, each made random by half, so that a thousand pages do not come back at once. */
+/**
+ * Reconnect backoff: starts at 250 ms and doubles up to 5 s, with 50% jitter so that many pages do not reconnect at
+ * once.
+ */
 export class Backoff {
   readonly #random: () => number;
   #attempt = 0;

@@ -16,7 +16,7 @@ import type { TailRecord } from "./tail-record.ts";
 import { subscribeWaiting } from "./waiting-subscription.ts";
 import { watchRows } from "./watch-rows.ts";
 
-/** The cluster at an address, in a page's words. Throws a TypeError when the address is none. */
+/** Creates the browser client for a cluster URL. Throws a TypeError if the URL is invalid. */
 export function openCluster(address: string | undefined): Cluster {
   const page = (globalThis as { location?: { readonly href: string; readonly origin: string } }).location;
   const url = baseOf(address ?? page?.origin, page?.href);
@@ -98,12 +98,12 @@ function baseOf(address: string | undefined, page: string | undefined): string {
   const url = address === undefined || !URL.canParse(address, page) ? null : new URL(address, page);
   if (url === null || !/^https?:$/.test(url.protocol))
     throw new TypeError(
-      `connect() takes the address of a cluster, such as http://localhost:8080, not ${address ?? "nothing"}`,
+      `connect() requires a cluster URL such as http://localhost:8080, but got ${address ?? "nothing"}`,
     );
   return (url.origin + url.pathname).replace(/\/+$/, "");
 }
 
-/** Browsers do not tell a page why it was not let in, so the likely reasons are said here, once. */
+/** Browsers do not tell a page why a connection failed, so this logs the likely causes once. */
 function explainSilence(socket: LiveSocket, url: string, origin: string | undefined): void {
   const stop = socket.onStatus(({ state, attempt }) => {
     if (state === "live") stop();
@@ -111,7 +111,7 @@ function explainSilence(socket: LiveSocket, url: string, origin: string | undefi
     stop();
     const allow =
       origin === undefined || url.startsWith(origin) ? "" : `, and was it started with --allow-origin ${origin}`;
-    console.warn(`Vitrine cannot be reached at ${url}; this page goes on trying. Does it run${allow}?`);
+    console.warn(`Vitrine cannot be reached at ${url}; retrying. Is it running${allow}?`);
   });
 }
 
@@ -121,7 +121,7 @@ function listOf(topics: string | readonly string[]): readonly string[] {
 
 function given<Value>(onRecords: OnRecords<Value>) {
   return ({ topic, partition, records }: RecordsEvent) =>
-    // A filter may leave nothing but a position to go on from.
+    // A filter may remove every record, leaving only the next position.
     records.length === 0 ? undefined : onRecords(records.map((record) => recordOf<Value>(topic, partition, record)));
 }
 
@@ -131,14 +131,16 @@ function recordOf<Value>(topic: string, partition: number, record: TailRecord): 
   return { topic, partition, offset, timestampMs, key, keyBase64, headers, value, text, encoding };
 }
 
-/** Pages are written without types too. */
+/** Callers may use plain JavaScript, without type checks. */
 function isRecord(given: unknown): given is ProducerRecord {
   return typeof given === "object" && given !== null && "value" in given && given.value !== undefined;
 }
 
 function envelopeOf(given: unknown): object {
   if (!isRecord(given))
-    throw new TypeError(`produce() takes records such as { key: "7", value: "hello" }, not ${JSON.stringify(given)}`);
+    throw new TypeError(
+      `produce() requires records such as { key: "7", value: "hello" }, but got ${JSON.stringify(given)}`,
+    );
   const { timestampMs, value, ...record } = given;
   const bytes = value instanceof ArrayBuffer ? new Uint8Array(value) : value;
   return {

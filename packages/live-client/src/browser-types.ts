@@ -1,104 +1,124 @@
-/** What pages see of a cluster. These declarations are published as they are, so this file imports nothing. */
+/**
+ * The public types of the browser client. These declarations are published as they are, so this file has no imports.
+ */
 
-/** A record as it was read. `Value` is what the page knows its values to be; nothing checks it. */
+/** A consumed record. `Value` is the value type that the caller expects; it is not checked at run time. */
 export interface ConsumerRecord<Value = unknown> {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
   /** Milliseconds since 1970. */
   readonly timestampMs: number;
-  /** null: no key. Bytes that are no text are base64, see `keyBase64`. */
+  /** Null if the record has no key. A binary key is base64-encoded; see `keyBase64`. */
   readonly key: string | null;
   readonly keyBase64: boolean;
   readonly headers: readonly (readonly [name: string, value: string | null])[];
-  /** JSON is parsed, other text is a string, bytes are base64 (see `encoding`); null: a tombstone. */
+  /** JSON is parsed, other text is a string, and binary data is base64 (see `encoding`). Null for a tombstone. */
   readonly value: Value;
-  /** The value as it was produced: numbers beyond 2^53 keep their digits here. */
+  /** The unparsed value. Use it for numbers beyond 2^53, which lose precision in `value`. */
   readonly text: string | null;
   readonly encoding: "json" | "text" | "base64";
 }
 
-/** A record to write. */
+/** A record to produce. */
 export interface ProducerRecord {
-  /** Records with the same key stay in order, on one partition. */
+  /** Records with the same key go to the same partition and stay in order. */
   readonly key?: string | null;
-  /** A `Uint8Array` or `ArrayBuffer` as its bytes, all else as JSON; null: a tombstone, which deletes the key in a compacted topic. */
+  /**
+   * A `Uint8Array` or `ArrayBuffer` is sent as bytes, and anything else as JSON. Null is a tombstone, which deletes the
+   * key in a compacted topic.
+   */
   readonly value: unknown;
   readonly headers?: Readonly<Record<string, string>>;
   readonly partition?: number;
-  /** Milliseconds since 1970; without it the time of arrival. */
+  /** Milliseconds since 1970. Defaults to the time the server receives the record. */
   readonly timestampMs?: number;
 }
 
-/** Where records went, per partition. */
+/** The offsets of the produced records in one partition. */
 export interface ProducedRange {
   readonly partition: number;
   readonly firstOffset: number;
   readonly lastOffset: number;
 }
 
-/** Why something was refused (RFC 9457); what calls reject with has it as `problem`. */
+/** An error description (RFC 9457). A failed call rejects with an error that has it as `problem`. */
 export interface Problem {
   readonly type: string;
   readonly title: string;
-  /** Of HTTP; 0: there was no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number;
-  /** What happened, to what, and what to do. */
+  /** What failed and how to fix it. */
   readonly detail: string;
   /** The same request may succeed later. */
   readonly retriable: boolean;
 }
 
-/** Records between two offsets that are not coming. */
+/** A range of offsets whose records will not be delivered. */
 export interface Gap {
   readonly topic: string;
   readonly partition: number;
   readonly from: number;
   readonly to: number;
-  /** `retention`: deleted before they were read. `truncated`, `topic_recreated`: forget what came from offset `to` on. */
+  /**
+   * `retention`: the records were deleted before they were read. `truncated` or `topic_recreated`: discard the records
+   * already received from offset `to` onwards.
+   */
   readonly reason: string;
 }
 
-/** Called with records in order per partition. They count as processed when it returns, or when its promise resolves; the next ones wait for that. */
+/**
+ * Receives records, in order per partition. They count as processed when the callback returns or its promise resolves;
+ * the next batch is delivered only then.
+ */
 export type OnRecords<Value> = (records: readonly ConsumerRecord<Value>[]) => void | Promise<void>;
 
 export interface SubscribeOptions {
   /**
-   * `latest` (default): what is written from now on. `earliest`: everything. `-100`: the last 100 of each partition, then what comes. Also a time
-   * (ISO 8601), or what `cursor()` gave before.
+   * Where to start. `latest` (default): new records only. `earliest`: all records. `-100`: the last 100 of each
+   * partition, then new records. Also accepts an ISO 8601 time or a value from `cursor()`.
    */
   readonly from?: string;
   readonly partitions?: readonly number[];
-  /** Only records with this key, or whose key begins so: the server leaves out the others. */
+  /** Delivers only records with this key or key prefix. The server applies the filter. */
   readonly filter?: { readonly key?: string; readonly keyPrefix?: string };
-  /** Everything that was there at the start has been read. */
+  /** Called once all records that existed when the subscription started have been read. */
   readonly onCaughtUp?: (topic: string) => void;
   readonly onGap?: (gap: Gap) => void;
-  /** The subscription has ended: it was refused, or `onRecords` failed. Without it the console is told. */
+  /**
+   * Called when the subscription ends because the server rejected it or `onRecords` failed. By default the error is
+   * logged to the browser console.
+   */
   readonly onError?: (problem: Problem) => void;
 }
 
 export interface GroupOptions {
-  /** A name that stays (`group.instance.id`): who comes back with it has the same partitions at once. */
+  /** A static member name (`group.instance.id`). A client that rejoins with it gets the same partitions immediately. */
   readonly member?: string;
-  /** Where a partition begins of which the group has committed nothing; default `earliest`. */
+  /** Where to start in a partition without a committed offset. Default `earliest`. */
   readonly from?: "earliest" | "latest";
-  /** All partitions that this member has now, by topic. */
+  /** Called with the member's full current assignment: partitions by topic. */
   readonly onAssigned?: (partitions: Readonly<Record<string, readonly number[]>>) => void;
   readonly onGap?: (gap: Gap) => void;
-  /** The membership has ended: it was refused, or `onRecords` failed. Without it the console is told. */
+  /**
+   * Called when the membership ends because the server rejected it or `onRecords` failed. By default the error is
+   * logged to the browser console.
+   */
   readonly onError?: (problem: Problem) => void;
 }
 
 export interface Membership {
   pause(): void;
   resume(): void;
-  /** Commits what was processed and leaves. */
+  /** Commits the processed records and leaves the group. */
   close(): void;
 }
 
 export interface Subscription extends Membership {
-  /** Where a later `subscribe` to the topic goes on (`from`), also after the page was loaded anew; null: not known yet. */
+  /**
+   * The current position in the topic, or null if not known yet. Pass it as `from` to resume in a later `subscribe`,
+   * even after a page reload.
+   */
   cursor(topic?: string): string | null;
 }
 
@@ -106,58 +126,75 @@ export interface TopicState {
   readonly name: string;
   readonly partitions: number;
   readonly replicationFactor: number;
-  /** Offsets between the beginning and the end, all partitions together. */
+  /** The number of offsets between log start and log end, summed over all partitions. */
   readonly records: number;
   readonly sizeBytes: number;
   readonly recordsPerSecond: number;
-  /** One of Kafka's own, such as `__consumer_offsets`. */
+  /** Whether this is an internal topic, such as `__consumer_offsets`. */
   readonly internal: boolean;
 }
 
 export interface GroupState {
   readonly id: string;
-  /** Kafka's word: `Stable`, `Empty`, `PreparingRebalance`, `CompletingRebalance`, `Dead`. */
+  /** The Kafka group state: `Stable`, `Empty`, `PreparingRebalance`, `CompletingRebalance` or `Dead`. */
   readonly state: string;
   readonly members: number;
   readonly topics: readonly string[];
-  /** Records that it is behind, all partitions together; null: not known. */
+  /** Total consumer lag in records, or null if unknown. */
   readonly lag: number | null;
-  /** How it is doing, as a sentence. */
+  /** The group's health status as a readable message. */
   readonly verdict: string;
 }
 
 export interface ConnectionStatus {
-  /** `waiting`: lost, and tried again by itself. `refused`: the server wants nothing more of this page. */
+  /**
+   * `waiting`: the connection was lost and is retried automatically. `refused`: the server rejected this page, and the
+   * connection is not retried.
+   */
   readonly state: "connecting" | "live" | "waiting" | "refused" | "closed";
-  /** Why the last connection ended; null: none has. */
+  /** Why the last connection ended, or null if none has ended. */
   readonly reason: string | null;
 }
 
-/** A cluster, over one connection that comes back by itself; subscriptions then go on where they were. */
+/**
+ * A cluster client. It uses one connection, reconnects automatically, and resumes subscriptions where they left off.
+ */
 export interface Cluster {
-  /** Base address that requests go to, without a slash at its end. */
+  /** The base URL for requests, without a trailing slash. */
   readonly url: string;
-  /** Follows topics: every page that does gets every record. A topic that does not exist yet is waited for, and read from its beginning. */
+  /**
+   * Subscribes to topics without a consumer group, so every subscriber gets every record. If a topic does not exist
+   * yet, waits for it and reads it from the beginning.
+   */
   subscribe<Value = unknown>(
     topics: string | readonly string[],
     onRecords: OnRecords<Value>,
     options?: SubscribeOptions,
   ): Subscription;
-  /** Follows topics as a member of a consumer group: its members share the records, and the group remembers how far it is. */
+  /**
+   * Subscribes to topics as a consumer group member. The members share the partitions, and the group stores the
+   * committed offsets.
+   */
   joinGroup<Value = unknown>(
     group: string,
     topics: string | readonly string[],
     onRecords: OnRecords<Value>,
     options?: GroupOptions,
   ): Membership;
-  /** Writes records; resolves when they are stored on all in-sync replicas. Rejects with an error that has a `problem`. */
+  /**
+   * Produces records. Resolves when all in-sync replicas have stored them, or rejects with an error that has a
+   * `problem`.
+   */
   produce(topic: string, records: ProducerRecord | readonly ProducerRecord[]): Promise<readonly ProducedRange[]>;
-  /** All topics, by name, now and after each change (once a second at most); returns the way to stop. */
+  /**
+   * Calls the listener with all topics, sorted by name, now and after each change (at most once per second). Returns a
+   * function that stops watching.
+   */
   watchTopics(listener: (topics: readonly TopicState[]) => void): () => void;
-  /** All consumer groups, likewise. */
+  /** Like `watchTopics`, for consumer groups. */
   watchGroups(listener: (groups: readonly GroupState[]) => void): () => void;
-  /** Called now and after each change; returns the way to stop. */
+  /** Calls the listener with the connection status now and after each change. Returns a function that removes it. */
   onStatus(listener: (status: ConnectionStatus) => void): () => void;
-  /** Ends the connection and all that is on it. */
+  /** Closes the connection and all its subscriptions. */
   close(): void;
 }

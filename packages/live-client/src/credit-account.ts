@@ -2,7 +2,7 @@ import type { RecordsRequest } from "./live-types.ts";
 
 const DEFAULT_CREDIT = { records: 500, bytes: 1_048_576 };
 
-/** The window of a record subscription, and what was processed of it and is not given back yet. */
+/** A record subscription's credit window, and the credit for processed records that has not been returned yet. */
 export class CreditAccount {
   readonly window: { readonly records: number; readonly bytes: number };
   readonly #isAutomatic: boolean;

@@ -25,8 +25,9 @@ import { WorkQueue } from "./work-queue.ts";
 const ACK_MS = 1_000;
 
 /**
- * A subscription as a member of a group, on the line. Batches are processed one after the other; what was processed is acknowledged in the
- * background, and all of it before partitions are given up. After a reconnect the group says where to go on.
+ * A subscription as a consumer group member. Batches are processed sequentially. Processed records are acknowledged in
+ * the background, and always before partitions are released. After a reconnect, consumption resumes at the position
+ * that the group provides.
  */
 export class GroupSubscription {
   id: SubId = 0;
@@ -49,7 +50,7 @@ export class GroupSubscription {
     this.#queue = new WorkQueue((error) => {
       this.#line.send({ t: "unsub", id: this.id });
       this.#line.ended();
-      this.fail(handlerFailed(error, "the member leaves, and another reads it again"));
+      this.fail(handlerFailed(error, "the member leaves the group, and the batch is redelivered to another member"));
     });
   }
 

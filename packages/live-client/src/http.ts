@@ -56,7 +56,7 @@ export interface CallOptions {
 /** Longer than the server tries to write (30 s by default): its answer says why it gave up. */
 const TIMEOUT_MS = 40_000;
 
-/** The REST interface with types. Every method throws a ProblemError where the answer is no success. */
+/** A typed REST client. Every method throws a ProblemError if the request fails. */
 export class HttpClient {
   readonly #options: HttpClientOptions;
 

@@ -1,6 +1,7 @@
 /**
- * Finds the members of a JSON text without parsing their values, so that a record's value keeps the digits it was produced with.
- * The text must be valid JSON, as a server of ours sends it; on anything else the result is undefined but it always ends.
+ * Locates the fields of a JSON text without parsing their values, so that numbers in record values keep all their
+ * digits. The input must be valid JSON, as the server sends it. For other input the result is undefined, but the scan
+ * always terminates.
  */
 
 /** Members of the object that begins at `at`: name to the raw text of the value. */

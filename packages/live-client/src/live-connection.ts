@@ -1,6 +1,6 @@
 /**
- * Keeps one connection to a cluster up: tries the gateways in turn, waits between attempts, notices silence, goes over to SSE where WebSockets
- * are blocked. What rides on it is `LiveSocket`'s.
+ * Maintains one connection to a cluster. It tries the gateways in turn with backoff, detects silence, and falls back to
+ * SSE if WebSockets are blocked. `LiveSocket` manages the subscriptions on it.
  *
  * idle -> connecting -> live -> waiting -> connecting ...; `refused` until `retryNow`, `stopped` until `start`.
  */
@@ -177,11 +177,11 @@ export class LiveConnection {
   #watch(startedAt: number): void {
     const now = performance.now();
     if (!this.#welcomed) {
-      if (now - startedAt > WELCOME_MS) this.#lost(LOST, "the gateway did not answer");
+      if (now - startedAt > WELCOME_MS) this.#lost(LOST, "the gateway did not respond");
       return;
     }
     const limit = this.#traffic.isWatching() ? SILENT_WATCHED_MS : SILENT_IDLE_MS;
-    if (now - (this.#heardAt ?? startedAt) > limit) this.#lost(LOST, "the gateway fell silent");
+    if (now - (this.#heardAt ?? startedAt) > limit) this.#lost(LOST, "the gateway stopped responding");
   }
 
   #onText(text: string, chars: number): void {

@@ -1,6 +1,7 @@
 /**
- * The live line to a cluster, for pages and programs: one connection, any number of views and record subscriptions on it, brought up again by
- * itself on the next gateway when it is lost. Views go on with the events that were missed and a fresh snap, records at their cursors.
+ * The live client for pages and programs: one connection that carries any number of views and record subscriptions, and
+ * reconnects automatically to the next gateway. Views resume with the missed events and a fresh snap; record
+ * subscriptions resume at their cursors.
  */
 import type { ClientFrame, Problem, SubId } from "@vitrine/api";
 import { GroupSubscription } from "./group-subscription.ts";

@@ -1,6 +1,6 @@
 import { httpProblem, type Problem } from "@vitrine/api";
 
-/** A request that failed, with the problem document that says why and whether a repeat is safe. */
+/** A failed request. Its problem document gives the reason and whether a retry is safe. */
 export class ProblemError extends Error {
   override readonly name = "ProblemError";
   readonly problem: Problem;
@@ -29,8 +29,10 @@ export function problemOf(status: number, text: string): Problem {
   return httpProblem({
     status,
     slug: "unexpected-answer",
-    title: "Unexpected answer",
-    detail: `the server answered with status ${status} and no problem document; something else may be listening there`,
+    title: "Unexpected response",
+    detail:
+      `the server responded with status ${status} and no problem document; another service may be listening at ` +
+      "this address",
     retriable: status === 502 || status === 503 || status === 504,
     sideEffects: "possible",
   });
@@ -42,8 +44,8 @@ export function noAnswer(method: string, what: string): Problem {
   return httpProblem({
     status: 0,
     slug: "no-answer",
-    title: "No answer",
-    detail: `${method} ${what} got no answer: the server cannot be reached or the connection was cut`,
+    title: "No response",
+    detail: `${method} ${what} got no response: the server is unreachable or the connection was closed`,
     retriable: true,
     sideEffects: reads ? "none" : "possible",
   });

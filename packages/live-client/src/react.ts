@@ -1,4 +1,7 @@
-/** `vitrine/react`: a cluster's records, topics and groups as the state of a component. Each takes what `connect()` gave, made once outside of it. */
+/**
+ * `vitrine/react`: hooks that expose a cluster's records, topics and groups as component state. Each takes the result
+ * of `connect()`; call that once, outside the component.
+ */
 import { useEffect, useState } from "react";
 import type {
   Cluster,
@@ -10,18 +13,18 @@ import type {
 } from "./browser-types.ts";
 
 export interface UseRecordsOptions extends Pick<SubscribeOptions, "from" | "partitions" | "filter"> {
-  /** How many of the newest are kept; default 100. */
+  /** How many of the most recent records to keep. Default 100. */
   readonly keep?: number;
 }
 
-/** The newest records of topics, oldest first, as they come. */
+/** Returns the most recent records of the topics, oldest first, and updates as new ones arrive. */
 export function useRecords<Value = unknown>(
   cluster: Cluster,
   topics: string | readonly string[],
   options: UseRecordsOptions = {},
 ): readonly ConsumerRecord<Value>[] {
   const [records, setRecords] = useState<readonly ConsumerRecord<Value>[]>([]);
-  // By what it says: components make the same request anew each time they render.
+  // Compared by value, because components create new argument objects on every render.
   const request = JSON.stringify([topics, options]);
   useEffect(() => {
     const [names, { keep = 100, ...requested }] = JSON.parse(request) as [string | string[], UseRecordsOptions];
@@ -46,21 +49,21 @@ export function useRecords<Value = unknown>(
   return records;
 }
 
-/** All topics, by name; empty until they are known. */
+/** Returns all topics, sorted by name. Empty until they have loaded. */
 export function useTopics(cluster: Cluster): readonly TopicState[] {
   const [topics, setTopics] = useState<readonly TopicState[]>([]);
   useEffect(() => cluster.watchTopics(setTopics), [cluster]);
   return topics;
 }
 
-/** All consumer groups, by id; empty until they are known. */
+/** Returns all consumer groups, sorted by id. Empty until they have loaded. */
 export function useGroups(cluster: Cluster): readonly GroupState[] {
   const [groups, setGroups] = useState<readonly GroupState[]>([]);
   useEffect(() => cluster.watchGroups(setGroups), [cluster]);
   return groups;
 }
 
-/** Whether the page is connected, and why not. */
+/** Returns the connection state and the reason for the last disconnect. */
 export function useStatus(cluster: Cluster): ConnectionStatus {
   const [status, setStatus] = useState<ConnectionStatus>({ state: "connecting", reason: null });
   useEffect(() => cluster.onStatus(setStatus), [cluster]);

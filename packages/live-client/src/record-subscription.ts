@@ -18,8 +18,8 @@ import { TopicIds } from "./topic-ids.ts";
 import { WorkQueue } from "./work-queue.ts";
 
 /**
- * One record subscription on the line. Its cursor moves when a batch was processed, so after a reconnect it goes on with the first record
- * that was not; batches that wait to be processed are bounded by the window that was granted.
+ * One record subscription. Its cursor advances after a batch is processed, so a reconnect resumes at the first
+ * unprocessed record. The granted credit window bounds the queued batches.
  */
 export class RecordSubscription {
   id: SubId = 0;
@@ -44,7 +44,7 @@ export class RecordSubscription {
     this.#queue = new WorkQueue((error) => {
       this.#line.send({ t: "unsub", id: this.id });
       this.#line.ended();
-      this.fail(handlerFailed(error, "the cursor stands before it"));
+      this.fail(handlerFailed(error, "the cursor remains before that batch"));
     });
     this.#from = request.from;
   }

@@ -1,7 +1,11 @@
-/** `/client.js`, for `<script type="module">`: as `vitrine/browser`, but without an address it speaks to the server that it came from. */
+/**
+ * `/client.js`, for `<script type="module">`. Same as `vitrine/browser`, except that the URL defaults to the server
+ * that served the file.
+ */
 import { openCluster } from "./browser-cluster.ts";
 import type { Cluster } from "./browser-types.ts";
 
+/** Connects to a gateway or broker. The URL defaults to the server that served this file. */
 export function connect(url: string = new URL(".", import.meta.url).href): Cluster {
   return openCluster(url);
 }

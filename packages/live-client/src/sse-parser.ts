@@ -5,7 +5,7 @@ export interface SseEvent {
   readonly id: string | null;
 }
 
-/** Cuts a stream of server-sent events, fed in any pieces. */
+/** Parses server-sent events from chunks of any size. */
 export class SseParser {
   #rest = "";
   #type = "message";

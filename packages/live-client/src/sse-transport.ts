@@ -1,7 +1,7 @@
 /**
- * SSE over fetch in the part of a WebSocket, where proxies block those: takes the client's frames, opens streams for what they ask, and gives
- * the streams' events back as frames. All views share one stream, each record subscription has its own; there are no credits, so records are
- * read no faster than they are taken, by TCP alone.
+ * A transport that emulates the WebSocket with SSE over fetch, for proxies that block WebSockets. It opens streams for
+ * the client's frames and returns their events as frames. All views share one stream, and each record subscription has
+ * its own. There are no credits; only TCP backpressure limits the record rate.
  */
 import {
   type ClientFrame,
@@ -222,20 +222,22 @@ function positionParameter(from: string): string {
 }
 
 function seekNeedsSocket() {
-  const detail = "this connection fell back to SSE, where a subscription cannot seek: subscribe again";
-  return httpProblem({ status: 501, slug: "no-seek", title: "No seek over SSE", detail });
+  const detail = "this connection fell back to SSE, which does not support seek; subscribe again instead";
+  return httpProblem({ status: 501, slug: "no-seek", title: "Seek is not supported over SSE", detail });
 }
 
 function groupNeedsSocket() {
   const detail =
-    "this connection fell back to SSE, where a subscription cannot be a member of a group: join with POST /groups/{group}/members and poll";
-  return httpProblem({ status: 501, slug: "no-groups", title: "No groups over SSE", detail });
+    "this connection fell back to SSE, which does not support consumer groups; join with " +
+    "POST /groups/{group}/members and poll";
+  return httpProblem({ status: 501, slug: "no-groups", title: "Groups are not supported over SSE", detail });
 }
 
 /** Type of the problem of a subscription to several topics: each is to be asked for by itself. */
 export const ONE_TOPIC = "/problems/one-topic";
 
 function oneTopicOnly() {
-  const detail = "this connection fell back to SSE, where a subscription has one topic: subscribe to each by itself";
-  return httpProblem({ status: 501, slug: "one-topic", title: "One topic over SSE", detail });
+  const detail =
+    "this connection fell back to SSE, which supports one topic per subscription; subscribe to each separately";
+  return httpProblem({ status: 501, slug: "one-topic", title: "One topic per subscription over SSE", detail });
 }

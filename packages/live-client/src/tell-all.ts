@@ -1,5 +1,6 @@
 /**
- * Calls every listener, also where one throws: the connection and the others go on. What was thrown shows up as any error that nobody caught.
+ * Calls every listener even if one throws, so the connection and the other listeners continue. The exception is
+ * reported as an uncaught error.
  */
 export function tellAll<Listener>(listeners: Iterable<Listener>, tell: (listener: Listener) => void): void {
   for (const listener of listeners)

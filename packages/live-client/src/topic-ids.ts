@@ -1,8 +1,9 @@
 import { type Cursor, parseCursor } from "@vitrine/api";
 
 /**
- * Which topics the positions in frames are in. They do not say it themselves: `subbed` or `assigned` does once, and the `gap` after which another
- * topic has the name. A cursor that is kept must say it, so that a topic made anew is noticed on the next connection too.
+ * Tracks the topic ids for positions in frames. Positions do not carry the id; it is sent once in `subbed` or
+ * `assigned`, and in the `gap` frame for a recreated topic. Stored cursors must include it so that a recreated topic is
+ * also detected on the next connection.
  */
 export class TopicIds {
   readonly #ids = new Map<string, string>();

@@ -1,9 +1,10 @@
-/** WebSockets that failed before anybody said welcome, in a row, after which SSE is tried. */
+/** Number of consecutive WebSocket connections that must fail before `welcome` for SSE to be tried. */
 const DOUBTED_AFTER = 2;
 
 /**
- * Whether to connect by WebSocket or by SSE. Where WebSockets fail, a proxy may block them, or the server may be away; SSE can do less, and is no way to come
- * back to a server that was restarted. So once SSE has got through, one more WebSocket tells which it was.
+ * Chooses between WebSocket and SSE. A failing WebSocket may mean a blocking proxy or a server outage. SSE has fewer
+ * features, so it should not be used just because the server restarted. Once SSE connects, one more WebSocket attempt
+ * determines the cause.
  */
 export class TransportChoice {
   #failures = 0;

@@ -2,7 +2,7 @@ import type { ClientFrame, ServerFrame, SubId } from "@vitrine/api";
 import type { ViewMessageFrame, WatchHandlers, WatchOptions } from "./live-types.ts";
 import { tellAll } from "./tell-all.ts";
 
-/** One view on the line: remembers how far its events came, notices a hole in the numbers, and asks again. */
+/** One view subscription. Tracks its event cursor, and resubscribes when it detects a gap in the sequence numbers. */
 export class ViewSubscription {
   readonly view: string;
   readonly watchers = new Map<WatchHandlers, WatchOptions>();

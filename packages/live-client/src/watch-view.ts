@@ -14,7 +14,7 @@ export interface WatchedView {
 /** Watches a view through the reducer `cluster-view`. Throws when there is no view of that name. */
 export function watchView(socket: LiveSocket, name: string, options: WatchOptions = {}): WatchedView {
   const state = newClusterView(name);
-  if (state === null) throw new RangeError(`there is no view ${JSON.stringify(name)}`);
+  if (state === null) throw new RangeError(`unknown view ${JSON.stringify(name)}`);
   const listeners = new Set<(keys: readonly string[]) => void>();
   const close = socket.watch(
     name,

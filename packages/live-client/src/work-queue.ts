@@ -1,9 +1,12 @@
-/** `stands()`: false once the queue was restarted or closed, so that what waited for something knows that it came too late. */
+/**
+ * `stands()` returns false once the queue has been restarted or closed, so that a task that was waiting can tell it is
+ * stale.
+ */
 export type Work = (stands: () => boolean) => void | Promise<void>;
 
 /**
- * What arrives on a subscription is worked off one after the other, in order of arrival: "undo from here" must not overtake the records before it.
- * Bounded by the window of the subscription.
+ * Processes a subscription's frames sequentially in arrival order, so that a truncation notice cannot overtake the
+ * records before it. Bounded by the subscription's credit window.
  */
 export class WorkQueue {
   readonly #onFailed: (error: unknown) => void;

@@ -13,8 +13,9 @@ interface Held {
 }
 
 /**
- * The gateway's tables of what each broker tells by itself: its connections, what clients pushed to it, how far compaction is where it leads. A broker
- * that falls silent takes all of it along, and brings it back when it speaks again: it tells only what has changed.
+ * The gateway's tables of per-broker reports: connections, pushed client metrics, and compaction progress of the
+ * partitions each broker leads. Brokers send only changes, so the gateway removes a silent broker's rows and restores
+ * them when it reports again.
  */
 export class BrokerRows {
   readonly #tables: LiveTables;

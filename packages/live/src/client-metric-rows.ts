@@ -4,7 +4,10 @@ import type { PushingClientReport } from "./source.ts";
 
 type Shown = Map<string, { readonly pushedAtMs: number; readonly keys: ReadonlySet<string> }>;
 
-/** Rows of the table `client_metrics` on a broker: what clients pushed to it (KIP-714). They change only when one pushes, or is gone. */
+/**
+ * Rows of a broker's `client_metrics` table: the metrics that clients pushed (KIP-714). They change only when a client
+ * pushes or goes away.
+ */
 export class ClientMetricRows {
   readonly #tables: LiveTables;
   readonly #selfId: NodeId;

@@ -9,7 +9,7 @@ interface Counted {
   readonly bytesOut: number;
 }
 
-/** Rows of the table `clients` on a broker: its own connections, with rates made of their counters once a second. */
+/** Rows of a broker's `clients` table: its connections, with rates computed from their counters once per second. */
 export class ClientRows {
   readonly #tables: LiveTables;
   readonly #selfId: NodeId;

@@ -35,7 +35,7 @@ const UNKNOWN_PAST: Verdict = {
   causes: [],
 };
 
-/** What is made of all rows together: load of the nodes, counts, the verdict, the sample of the charts. */
+/** Aggregates over all rows: node load, counts, the health status and the chart sample. */
 export class ClusterSummary {
   readonly #parts: SummaryParts;
   readonly #samples: string[] = [];

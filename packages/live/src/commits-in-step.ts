@@ -19,9 +19,10 @@ const END_FOLLOWS_MS = 3_000;
 const PARTITIONS_MAX = 100_000;
 
 /**
- * A commit is told by the coordinator and the end by the leader, each in its own time, so a commit may come before the end that it was read up to.
- * Until the end follows, the commit before it is shown, which was true a moment ago; where there was none, the end is not known. A commit by hand
- * past the end is shown after END_FOLLOWS_MS.
+ * Keeps committed and end offsets consistent. The coordinator reports commits and the leader reports end offsets
+ * independently, so a commit can arrive before the end offset it was read up to. Until the end offset catches up, the
+ * previous commit is shown; if there is none, the end offset is shown as unknown. A manual commit past the end is shown
+ * after END_FOLLOWS_MS.
  */
 export class CommitsInStep {
   readonly #shown = new Map<string, Shown>();

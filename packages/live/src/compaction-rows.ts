@@ -1,4 +1,4 @@
-/** Compaction in the live views: a broker's rows of it, and what all brokers tell of one topic. */
+/** Compaction in the live views: one broker's rows, and the totals for a topic across brokers. */
 import {
   type Compaction,
   compactionColumns,
@@ -10,7 +10,7 @@ import {
 import type { NodeId } from "@vitrine/core";
 import type { CompactionReport } from "./source.ts";
 
-/** Rows of the table `compactions` on a broker: the compacted topics of which it leads a partition. */
+/** Rows of a broker's `compactions` table: the compacted topics for which it leads a partition. */
 export class CompactionRows {
   readonly #tables: LiveTables;
   readonly #selfId: NodeId;

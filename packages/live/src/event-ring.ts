@@ -22,7 +22,7 @@ export interface RingStart {
 /** Events kept; the oldest goes, and who wanted it is told a gap. A few MB at most. */
 const EVENTS_KEPT = 10_000;
 
-/** The last events of the cluster, shared by all readers; a reader costs one number. */
+/** A ring buffer of recent cluster events, shared by all readers. The only state per reader is an index. */
 export class EventRing {
   readonly #entries: RingEntry[] = [];
   readonly #capacity: number;

@@ -38,9 +38,9 @@ type ToldMember = Omit<GroupMemberInfo, "target" | "revoking"> & Partial<GroupMe
 const GROUPS_MAX = 20_000;
 
 /**
- * The groups of the cluster as their coordinators tell. Of two coordinators of one partition of `__consumer_offsets` the one with the later
- * leader epoch is right, whenever it speaks; what it does not name, once it has loaded, does not exist. What a coordinator told that is gone
- * stays until its successor speaks.
+ * The cluster's groups as reported by their coordinators. If two coordinators report the same `__consumer_offsets`
+ * partition, the later leader epoch wins, regardless of arrival order. Once a coordinator has loaded, groups it does
+ * not report do not exist. A failed coordinator's last report remains until its successor reports.
  */
 export class GroupBoard {
   readonly #groups = new Map<string, HeldGroup>();

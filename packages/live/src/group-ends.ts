@@ -1,7 +1,7 @@
 /**
- * What group rows need of the log and the boards do not have: ends of partitions that others lead (on a broker), and the times of the records
- * at committed offsets. Asked of the leaders once a second at most, only so many at once,
- * and only while somebody looks or a small lag may be transaction markers.
+ * Fetches the log data that group rows need and the boards lack: end offsets of partitions led by other brokers, and
+ * the timestamps of the records at committed offsets. Leaders are queried at most once per second, with bounded
+ * concurrency, and only while a view is open or a small lag may consist of transaction markers.
  */
 import { type Ends, partitionColumns, partitionKey, type LiveTables } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";

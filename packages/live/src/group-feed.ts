@@ -1,6 +1,6 @@
 /**
- * Fills a broker's rows of the groups it coordinates: what the coordinator marked as changed is described once per tick; what happens to groups
- * becomes events at once.
+ * Fills a broker's rows for the groups it coordinates. Groups that the coordinator marked as changed are described once
+ * per tick; group events are emitted immediately.
  */
 import {
   commitColumns,
@@ -47,7 +47,7 @@ export class GroupFeed {
     this.#errors = parts.errors;
     // Inside the broker's turn nothing is read of the group yet: it is described after it.
     this.#stop = parts.groups.onEvent((notice) =>
-      queueMicrotask(() => this.#errors.run("view", "events of groups", () => parts.onEvents(this.#eventsOf(notice)))),
+      queueMicrotask(() => this.#errors.run("view", "group events", () => parts.onEvents(this.#eventsOf(notice)))),
     );
     for (const id of parts.groups.ids()) this.#show(id);
   }

@@ -1,6 +1,6 @@
 /**
- * Rows of `groups`, `group:ID` and the groups of a topic: what coordinators told, against the ends of the partitions. The list is made once a
- * second and when a group changes; the partitions of a group only while somebody looks at it.
+ * Rows of `groups`, `group:ID` and a topic's groups, combining coordinator reports with partition end offsets. The list
+ * is rebuilt once per second and when a group changes; a group's partitions only while its view is open.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import {

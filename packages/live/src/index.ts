@@ -1,4 +1,4 @@
-/** The live state of a cluster as tables that change in place, and the sources that fill them. No HTTP. */
+/** A cluster's live state as tables that are updated in place, and the sources that fill them. Independent of HTTP. */
 export { KeptMinutes, MINUTES_KEPT } from "./charts/kept-minutes.ts";
 export { CLUSTER_SERIES, type Figures, GROUP_SERIES, MINUTE_MS, type Minute, TOPIC_SERIES } from "./charts/minute.ts";
 export { BrokerRows } from "./broker-rows.ts";

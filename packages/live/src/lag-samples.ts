@@ -11,7 +11,7 @@ const SAMPLE_MS = 5_000;
 /** Partitions of all groups together that are looked at; those beyond it are judged by the present alone. */
 const PARTITIONS_MAX = 20_000;
 
-/** The last minute of every partition of every group, for the verdicts. */
+/** The last minute of lag samples for each group and partition, used for the health status. */
 export class LagSamples {
   readonly #byKey = new Map<string, LagSample[]>();
 

@@ -73,8 +73,9 @@ export interface PositionFeed {
 }
 
 /**
- * The live state of the cluster as this process knows it: boards that put rows together, the ring of events, and the sums made of them.
- * Metadata and events come from this process's engine at once; positions from a feed; states of processes from whoever owns them.
+ * The cluster's live state as this process knows it: the boards that assemble rows, the event ring and the aggregates.
+ * Metadata and events come directly from this process's engine, positions from a feed, and process states from the
+ * supervisor.
  */
 export class LiveCluster implements LiveSource {
   readonly tables = new LiveTables();
@@ -343,7 +344,7 @@ export class LiveCluster implements LiveSource {
   #push(events: readonly LiveEvent[], nowMs: number): void {
     for (const event of events) this.events.push(event, nowMs);
     if (events.length > 0)
-      for (const listener of this.#listeners) this.errors.run("news", "a listener to events", listener);
+      for (const listener of this.#listeners) this.errors.run("news", "an event listener", listener);
   }
 }
 

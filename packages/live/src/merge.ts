@@ -1,7 +1,8 @@
 /**
- * The gateway's merge: a line to every broker brings what each knows by itself (its node row, the partitions it leads, its part of the quorum).
- * Leaders, ISR and epochs do not come this way: the gateway's own engine has them at once. Positions are taken by leader epoch, never
- * by time of arrival. What a dead broker said last is kept, without its rates, and its age is told.
+ * The gateway's merge. A connection to each broker delivers that broker's local state: its node row, the partitions it
+ * leads and its quorum state. Leaders, ISR and epochs come directly from the gateway's own engine instead. Positions
+ * are ordered by leader epoch, never by arrival time. A dead broker's last report is retained without its rates, and
+ * its age is reported.
  */
 import {
   type DeltaFrame,
@@ -141,7 +142,7 @@ export class GatewayMerge implements PositionFeed {
     this.#lines.set(id, line);
     const opened = this.#openLine(baseUrl, {
       frame: (frame) =>
-        this.#cluster.errors.run("view", `what broker ${id} tells`, () => this.#onFrame(id, line, frame)),
+        this.#cluster.errors.run("view", `the reports of broker ${id}`, () => this.#onFrame(id, line, frame)),
       heard: () => {
         line.heardAt = performance.now();
         this.#engine.heardFrom?.(id);

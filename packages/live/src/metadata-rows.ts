@@ -21,8 +21,9 @@ export interface MetadataChanges {
 }
 
 /**
- * Compares what the engine says now with what it said before, puts the difference on the boards and tells it as events. An engine changes
- * its objects only by replacing them, so topics that did not change cost one comparison of references where it keeps them.
+ * Diffs the engine's current metadata against the previous state, applies the difference to the boards and emits it as
+ * events. An engine replaces objects instead of mutating them, so an unchanged topic costs one reference comparison if
+ * the engine retains its objects.
  */
 export class MetadataRows {
   readonly #engine: Engine;

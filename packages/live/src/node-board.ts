@@ -72,7 +72,10 @@ const NO_REPORT: NodeReport = {
   write_ms: null,
 };
 
-/** Rows of the table `nodes`: the configuration, the metadata, the owner of the processes and the process itself, put together. */
+/**
+ * Rows of the `nodes` table, combined from the configuration, the metadata, the supervisor and each process's own
+ * report.
+ */
 export class NodeBoard {
   readonly #tables: LiveTables;
   readonly #held = new Map<NodeId, Held>();

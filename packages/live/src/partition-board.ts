@@ -20,9 +20,9 @@ interface Held {
 }
 
 /**
- * Rows of the table `partitions`: metadata (leader, epochs, replicas, ISR) from this process's own view of the metadata log, positions from
- * whoever leads. Positions are taken by leader epoch, never by time of arrival: a deposed leader's late report changes nothing,
- * and what a dead leader said last stays until its successor speaks.
+ * Rows of the `partitions` table. Metadata (leader, epochs, replicas, ISR) comes from this process's view of the
+ * metadata log, and positions come from the leader. Positions are ordered by leader epoch, never by arrival time: a
+ * former leader's late report is ignored, and a dead leader's last report remains until its successor reports.
  */
 export class PartitionBoard {
   readonly #tables: LiveTables;

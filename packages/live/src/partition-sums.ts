@@ -1,6 +1,7 @@
 /**
- * Sums over the rows of partitions, of each topic and of all, kept by what changed: a second in which one partition is written costs one row, however
- * many there are. What depends on which processes are gone is asked with them, because that changes by itself.
+ * Incremental sums over partition rows, per topic and in total. A second in which one partition changes costs one row
+ * update, regardless of the partition count. Figures that depend on which processes are down take those processes as an
+ * argument, because they change independently of the rows.
  */
 import {
   type ClusterHealth,
@@ -28,7 +29,7 @@ interface NodeCounts {
   missing: number;
 }
 
-/** Counts are whole numbers, so what is taken away again leaves nothing behind. */
+/** Counts are integers, so adding and later subtracting a row leaves no rounding error. */
 export class PartitionTally {
   partitions = 0;
   underReplicated = 0;

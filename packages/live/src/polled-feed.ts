@@ -1,6 +1,6 @@
 /**
- * Positions, groups and the quorum of a cluster whose brokers tell nothing by themselves: they are asked, as any client may ask. What is asked follows
- * what it costs: a round rests nine times as long as it took, and no round begins while another runs.
+ * Polls positions, groups and the quorum with ordinary client requests, for clusters whose brokers do not push them.
+ * The rate adapts to the cost: each round is followed by a pause nine times its duration, and rounds never overlap.
  */
 import { partitionKey } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";

@@ -27,7 +27,7 @@ interface Known {
   readonly topics: ReadonlySet<string>;
 }
 
-/** Fills the board of groups by asking their coordinators in turn. */
+/** Fills the group board by polling the coordinators in turn. */
 export class PolledGroups {
   readonly #cluster: LiveCluster;
   readonly #engine: Engine;

@@ -21,8 +21,8 @@ interface Tracked {
 }
 
 /**
- * Fills the live state of a broker from its own positions: what the machines marked goes on the boards at a tick, rates once a second.
- * Partitions that nobody writes to cost nothing.
+ * Fills a broker's live state from its own positions. Changes that the state machines marked are applied at each tick,
+ * and rates once per second. Idle partitions cost nothing.
  */
 export class BrokerPositionFeed implements PositionFeed {
   readonly #cluster: LiveCluster;

@@ -1,7 +1,7 @@
 import type { NodeState, ProcessEvent, ProcessRow } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 
-/** Turns rows of process control into events: one when a process changes its state or is replaced by another. */
+/** Turns process control rows into events: one whenever a process changes state or is replaced. */
 export class ProcessStates {
   readonly #seen = new Map<NodeId, { readonly state: ProcessRow["state"]; readonly pid: number | null }>();
 

@@ -8,8 +8,8 @@ interface Held {
 }
 
 /**
- * The gateway's table `producers`. Of two brokers that tell of a partition the one with the later leader epoch is right, whenever it speaks;
- * what a dead leader said last stays until its successor tells.
+ * The gateway's `producers` table. If two brokers report the same partition, the later leader epoch wins, regardless of
+ * arrival order. A dead leader's last report remains until its successor reports.
  */
 export class ProducerMerge {
   readonly #tables: LiveTables;

@@ -1,7 +1,7 @@
 import { type LiveTables, partitionKey, producerColumns, producerKey, PRODUCERS_SHOWN } from "@vitrine/api";
 import type { NodePositions } from "./source.ts";
 
-/** Rows of the table `producers` on a broker: of the partitions that it leads, the producers that wrote last. */
+/** Rows of a broker's `producers` table: the most recent producers of the partitions it leads. */
 export class ProducerRows {
   readonly #tables: LiveTables;
   readonly #node: NodePositions;

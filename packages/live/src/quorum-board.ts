@@ -3,8 +3,8 @@ import type { NodeId } from "@vitrine/core";
 import type { QuorumReport } from "./source.ts";
 
 /**
- * Rows of the table `quorum`, put together from reports: each node knows its own role, epoch, vote and log; only the leader knows how far
- * the others are and when they last fetched. A leader of a later epoch overrules an earlier one.
+ * Rows of the `quorum` table, assembled from node reports. Each node knows its own role, epoch, vote and log; only the
+ * leader knows the others' progress and last fetch times. A leader with a later epoch overrides an earlier one.
  */
 export class QuorumBoard {
   readonly #tables: LiveTables;
@@ -48,7 +48,7 @@ export class QuorumBoard {
     const own = this.#reports.get(node)?.get(node);
     const seen = leader?.get(node);
     const base = own ?? seen;
-    if (base === undefined) throw new RangeError(`no report speaks of node ${node}`);
+    if (base === undefined) throw new RangeError(`no report includes node ${node}`);
     const silent = own !== undefined && this.#silent.has(node);
     return quorumColumns.row({
       ...base,

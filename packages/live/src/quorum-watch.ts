@@ -6,8 +6,8 @@ const ELECTION_MS = 1_000;
 const UNHEARD: ReadonlySet<NodeState> = new Set<NodeState>(["down", "stopped", "frozen", "isolated"]);
 
 /**
- * Whether to say that the controller quorum is there. Silence counts only when it has lasted longer than an election; a majority of voters
- * whose processes are known to be away counts at once, whatever was heard last.
+ * Decides whether to report the controller quorum as available. Silence counts as a loss only after it has lasted
+ * longer than an election. If a majority of the voter processes is known to be down, the loss is reported immediately.
  */
 export class QuorumWatch {
   /** null: heard. Before it was heard for the first time there is nothing to wait for. */

@@ -1,4 +1,4 @@
-/** How long each stage of a write took lately, from sums that only grow. */
+/** Recent latency of each write stage, derived from cumulative sums. */
 import { WRITE_PARTS, type WritePart } from "@vitrine/core";
 
 /** Of one stage, since the process began. */

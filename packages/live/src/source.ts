@@ -1,6 +1,7 @@
 /**
- * What the live faces (WebSocket, SSE) need of whoever knows the cluster, and what a broker has to tell for it. `LiveCluster` implements
- * `LiveSource` on brokers and on the gateway; a broker fills it from `NodePositions`, the gateway from the `node` views of all brokers.
+ * The interfaces between the live endpoints (WebSocket, SSE) and their data source, and what a broker must report.
+ * `LiveCluster` implements `LiveSource` on brokers and on the gateway. A broker fills it from `NodePositions`, and the
+ * gateway from all brokers' `node` views.
  */
 import type { GroupState, LiveTables, QuorumRole, ViewSpec } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";

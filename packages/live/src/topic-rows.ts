@@ -14,7 +14,7 @@ import { topicCompaction } from "./compaction-rows.ts";
 import type { TopicGroups } from "./group-rows.ts";
 import type { PartitionSums } from "./partition-sums.ts";
 
-/** Rows of the table `topics`, and the `info` of `topic:NAME`: sums over the partition rows. */
+/** Rows of the `topics` table and the `info` of `topic:NAME`: sums over the partition rows. */
 export class TopicRows {
   readonly #tables: LiveTables;
   readonly #sums: PartitionSums;

@@ -1,6 +1,6 @@
 /**
- * Rows of `transactions`: what coordinators and leaders say of open transactions, asked once a second while somebody looks. Where a coordinator is away,
- * its transactions stay as the last known until whoever takes over has told.
+ * Rows of `transactions`: open transactions as reported by coordinators and leaders, polled once per second while the
+ * view is open. If a coordinator is down, its transactions keep their last known state until its successor reports.
  */
 import {
   HELD_PARTITIONS_SHOWN,
@@ -64,7 +64,7 @@ export class TransactionRows {
   second(): void {
     if (this.#watchers === 0 || this.#round !== null) return;
     this.#round = this.#ask()
-      .catch((error: unknown) => this.#parts.errors.take("view", "the view of transactions", error))
+      .catch((error: unknown) => this.#parts.errors.take("view", "the transactions view", error))
       .finally(() => {
         this.#round = null;
       });

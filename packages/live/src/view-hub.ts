@@ -61,8 +61,8 @@ const QUIET_TICK_MS = 150;
 const CLOSE_MS = 250;
 
 /**
- * Serves live views from one source to all subscribers. On a tick it reads what changed since the version that the due subscribers hold, once
- * per view and version, and encodes it once. A subscriber that is behind costs a version number and an index in the ring, never a queue.
+ * Serves live views from one source to all subscribers. On each tick it reads and encodes the changes for the due
+ * subscribers, once per view and version. A lagging subscriber costs a version number and a ring index, never a queue.
  */
 export class ViewHub {
   readonly #source: LiveSource;

@@ -1,7 +1,7 @@
 /**
- * Since when the first record that a group has not committed waits, partition by partition. A busy member commits faster than the time of each
- * committed record can be read from the leader: until the newest is known, the last one that was read stands, for a moment. It is of an older
- * record, so the lag in seconds is rather told too large, by no more than its age.
+ * The timestamp of each group's first uncommitted record, per partition. A busy member commits faster than these
+ * timestamps can be read from the leader, so the last one read is used briefly until the newest is known. It belongs to
+ * an older record, so the time lag may be overstated, by at most the age of that reading.
  */
 import type { TimeQuestion } from "@vitrine/kafka-client";
 import type { GroupEnds } from "./group-ends.ts";

@@ -1,6 +1,6 @@
 /**
- * The minutes of the last day, as lines of JSON: in memory to answer from, and in a file to outlast the process. A minute without a line
- * is one in which nobody looked, and stays a hole.
+ * Per-minute chart data for the last day, as JSON lines: in memory for queries and in a file to survive restarts. A
+ * minute that was not observed has no line and remains a gap.
  */
 import { appendFileSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { LiveTables } from "@vitrine/api";

@@ -1,4 +1,4 @@
-/** A minute of the cluster in numbers, as charts of a day are made of them. */
+/** One minute of cluster metrics, the unit of the 24-hour charts. */
 import {
   groupColumns,
   type LiveTables,
@@ -42,7 +42,7 @@ const NAMED_EVERY_MS = 10_000;
 
 const RATES: ReadonlySet<string> = new Set(["in_msgs", "out_msgs", "in_bytes", "out_bytes"]);
 
-/** Collects the samples of the minute under way. */
+/** Collects the samples of the current minute. */
 export class MinuteSamples {
   #startMs = -1;
   #namedMs = -Infinity;
