@@ -88,7 +88,7 @@ export interface PreflightReport {
   readonly confirm: boolean;
 }
 
-/** What `verb` on `node` would do to leaders, writes and the quorum, in numbers and in sentences. */
+/** Predicts the effect of an action on leaders, writes and the quorum, as figures and messages. */
 export function preflight(input: PreflightInput): PreflightReport {
   const quorum = quorumAfter(input);
   const removes = !bringsBack(input);

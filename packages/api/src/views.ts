@@ -74,7 +74,7 @@ export function viewName(view: ViewSpec): string {
   }
 }
 
-/** Frames a second that a view gets when the client wishes nothing. 0: pushed only. */
+/** Default frames per second of a view. 0: frames are only pushed. */
 export function defaultHz(view: ViewSpec): number {
   switch (view.kind) {
     case "events":

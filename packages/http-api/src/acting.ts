@@ -18,7 +18,7 @@ function actorOf({ headers, socket }: FastifyRequest): Actor {
   };
 }
 
-/** The engine for a request that changes something: what the controller does for it stands in the log of actions under its caller. */
+/** The engine for a mutating request. The audit log attributes the controller's changes to the request's caller. */
 export function acting(engine: Engine, request: FastifyRequest): Engine {
   const actor = actorOf(request);
   return new Proxy(engine, {
@@ -32,7 +32,7 @@ export function acting(engine: Engine, request: FastifyRequest): Engine {
   });
 }
 
-/** Tells the log of actions what a request did where the controller has no part in it. */
+/** Records a change in the audit log when the controller is not involved in it. */
 export function noteAction(
   engine: Engine,
   request: FastifyRequest,

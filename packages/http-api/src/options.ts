@@ -16,7 +16,7 @@ import type { RecordFollower } from "./trace/record-follower.ts";
 export interface ProcessControl {
   /** Every broker and controller process, also those that are gone. Cheap: called per request and per tick. */
   rows(): readonly ProcessRow[];
-  /** Carries out one verb and resolves when the new state is reached (or given up on). Rejects never. */
+  /** Runs one action and resolves when the new state is reached or the attempt is abandoned. Never rejects. */
   run(command: ProcessCommand): Promise<ProcessResult>;
   /** A broker refuses what a full disk refuses, for so long; 0 ends it. Nothing is filled. */
   playFullDisk?(broker: number, forMs: number): void;
@@ -49,7 +49,7 @@ export interface LabPrognosis {
 
 export interface LabRun {
   readonly tell: (line: LabLine) => void;
-  /** A broker's process was brought from one state into another, for the log of actions. */
+  /** Reports a broker process's state change for the audit log. */
   readonly acted: (broker: number, before: string, after: string) => void;
   /** The caller does not listen any more: the scenario ends, and the cluster is made whole all the same. */
   readonly gone: AbortSignal;
@@ -111,7 +111,7 @@ export const DEFAULT_LIMITS: HttpLimits = {
   tailsMax: 2_000,
 };
 
-/** What every route, and the live faces, share. */
+/** State shared by all routes and the live endpoints. */
 export interface HttpContext {
   readonly engine: Engine;
   readonly role: "broker" | "gateway";
@@ -178,6 +178,6 @@ export interface HttpApiOptions {
   readonly errors?: ContainedErrors;
   /** The cluster keeps nothing beyond its end, so it may be reset over HTTP. */
   readonly ephemeral?: boolean;
-  /** AsyncAPI document of the live faces, served at /asyncapi.json. */
+  /** AsyncAPI document of the live endpoints, served at /asyncapi.json. */
   readonly asyncapi?: () => unknown;
 }

@@ -22,7 +22,7 @@ export interface Onward {
   readonly headers?: Readonly<Record<string, string>>;
   /** Told to the caller with the answer. */
   readonly servedBy?: string;
-  /** Where it was read already, unpacked. */
+  /** The decompressed body, if it has already been read. */
   readonly body?: Uint8Array | undefined;
   readonly signal?: AbortSignal;
   /** So long it may say nothing. */

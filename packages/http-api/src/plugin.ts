@@ -71,7 +71,7 @@ export async function httpApi(app: FastifyInstance, options: HttpApiOptions): Pr
   });
   addPrefix(app, context.pathPrefix);
   if (options.clusters !== undefined) passOnToClusters(app, options.clusters);
-  // Before the door, which may refuse an upgrade: whoever closes its socket has to know of it.
+  // Before the guard, which may reject an upgrade: the code that closes the socket must know about the upgrade.
   await acceptWebSockets(app);
   app.addHook("onRequest", (request, reply, done) => {
     reply.headers(SECURITY_HEADERS).headers(corsHeaders(context.guard.rules, request.headers));

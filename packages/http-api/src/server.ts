@@ -56,7 +56,7 @@ export function httpServerOptions(pathPrefix = ""): FastifyHttpOptions<Server> {
   };
 }
 
-/** A server with the HTTP face on it, not yet listening. */
+/** Creates a server with the HTTP API registered. It is not listening yet. */
 export async function createHttpServer(options: HttpApiOptions): Promise<FastifyInstance> {
   const app = Fastify(httpServerOptions(options.pathPrefix));
   app.server.maxConnections = options.limits?.connectionsMax ?? DEFAULT_LIMITS.connectionsMax;

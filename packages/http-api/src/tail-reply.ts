@@ -33,7 +33,7 @@ const FETCH_BYTES = 512 * 1024;
 /** What stands around the records of an event. */
 const AROUND_RECORDS_BYTES = 200;
 const COMMA = pieceOf(",");
-/** Above it ids are packed. */
+/** Above this many partitions, ids use the compact form. */
 const TEXT_IDS_MAX = 8;
 /** Browsers send the id back in a header, and nginx takes 8 KiB of one: some 1,200 partitions. */
 const ID_CHARS_MAX = 7_500;
@@ -106,7 +106,7 @@ function sseBody(event: Exclude<TailEvent, RecordsEvent>, { topicId }: RecordTai
   }
 }
 
-/** Up to 8 partitions in text, beyond that packed, so that ids stay small beside small records. */
+/** Text form for up to 8 partitions and compact form beyond, so that ids stay small relative to small records. */
 function idOf(tail: RecordTail): string {
   const positions = tail.positions();
   if (positions.size <= TEXT_IDS_MAX) return formatCursor(positions, tail.topicId);

@@ -94,7 +94,7 @@ function sayTooLarge(socket: WebSocket): void {
   socket.close = (code, reason) => close(code === 1009 ? CLOSE.frameTooLarge : code, reason);
 }
 
-/** Why an upgrade that may come in by the door is not taken, or null. */
+/** Why an upgrade that passed the guard is rejected, or null. */
 function refusal({ headers }: FastifyRequest, full: boolean): Problem | null {
   const offered = (headers["sec-websocket-protocol"] ?? "").split(",").map((name) => name.trim());
   if (!offered.includes(WS_SUBPROTOCOL)) {

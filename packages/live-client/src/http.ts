@@ -244,7 +244,7 @@ export class HttpClient {
     return this.json("POST", "/elections", { query });
   }
 
-  /** What the verb would do; nothing happens. */
+  /** Predicts the action's effect without running it. */
   preflight(kind: "broker" | "controller", id: number, verb: ProcessAction): Promise<PreflightReport> {
     return this.json("POST", `/${kind}s/${id}/${verb}`, { query: { dry_run: 1 } });
   }

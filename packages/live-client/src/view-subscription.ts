@@ -15,7 +15,7 @@ export class ViewSubscription {
     this.view = view;
   }
 
-  /** The highest wish of those who watch. */
+  /** The highest rate that any watcher requested. */
   get hz(): number | undefined {
     const requested = [...this.watchers.values()].flatMap((options) => options.hz ?? []);
     return requested.length === 0 ? undefined : Math.max(...requested);

@@ -14,8 +14,9 @@ export interface PolledQuorum {
 }
 
 /**
- * Asks the active controller what it knows of the quorum (KIP-595). Needed where controllers are processes of their own: they have no HTTP
- * face and so no view to subscribe to. null: nobody answered, or who did leads no more.
+ * Queries the active controller for the quorum state (KIP-595). Needed for dedicated controllers, which have no HTTP
+ * listener and so no view to subscribe to. Null if no controller responded, or the one that did is no longer the
+ * leader.
  */
 export async function pollQuorum(engine: Engine, nowMs: () => number): Promise<PolledQuorum | null> {
   const request = newDescribeQuorumRequest({

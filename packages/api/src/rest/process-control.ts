@@ -54,6 +54,6 @@ export const ProcessRow = Type.Object({
 });
 export type ProcessRow = Static<typeof ProcessRow>;
 
-/** Answer of `POST /brokers/{id}/{verb}`: the row afterwards. */
+/** Response of `POST /brokers/{id}/{verb}`: the process row after the action. */
 export const ProcessReply = Type.Object({ verb: ProcessActionSchema, process: ProcessRow });
 export type ProcessReply = Static<typeof ProcessReply>;

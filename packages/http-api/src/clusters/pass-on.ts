@@ -20,7 +20,7 @@ export function isPassedOn(request: FastifyRequest): boolean {
   return passedOn.has(request);
 }
 
-/** Before every other hook: the door and the rest are those of whoever answers. */
+/** Must precede every other hook: the target cluster's instance applies its own guard and hooks. */
 export function passOnToClusters(app: FastifyInstance, clusters: ServedClusters): void {
   app.addHook("onRequest", (request, reply, done) => {
     const path = readClusterPath(request.url);

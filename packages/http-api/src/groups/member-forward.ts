@@ -26,7 +26,7 @@ interface PassedOn {
   readonly has?: "hosts this member" | "leads the partition";
   readonly broker: BrokerInfo;
   readonly signal: AbortSignal;
-  /** Where it was read already, unpacked. */
+  /** The decompressed body, if it has already been read. */
   readonly body?: Uint8Array | undefined;
 }
 

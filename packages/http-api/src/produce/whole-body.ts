@@ -98,7 +98,7 @@ function refusedBefore(records: readonly NewRecord[], check: (record: NewRecord)
   return faults.length === 0 ? null : { ok: false, failure: faults[0]!.failure, faults };
 }
 
-/** Faults that are told; one is enough to know what to mend. */
+/** Maximum number of errors reported; the first usually shows what to fix. */
 const FAULTS_MAX = 20;
 
 function problemOfGroup(group: readonly Envelope[], { failure, faults = [] }: Refusal): Problem {

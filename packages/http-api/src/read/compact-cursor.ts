@@ -30,7 +30,7 @@ function pack(positions: Cursor): string {
   return Buffer.from(bytes).toString("base64url");
 }
 
-/** Reads a packed cursor; null when the text is not one. */
+/** Parses a compact cursor; null if the text is not one. */
 export function decodeCompactCursor(text: string): Cursor | null {
   const cursor = new Map<number, Position>();
   for (const part of text.split(",")) {

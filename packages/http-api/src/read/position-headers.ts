@@ -12,7 +12,7 @@ import type { ReadResult } from "./read-records.ts";
 /** Characters of these headers together. */
 export const POSITION_HEADERS_MAX = 2_000;
 
-/** `url`: of the request, path and query. Positions are written as text where that has room, else packed. */
+/** `url` is the request's path and query. Positions use the text form if it fits, and the compact form otherwise. */
 export function positionHeaders(url: string, topic: TopicInfo, result: ReadResult): Record<string, string> {
   const positions = new Map(result.parts.map((part) => [part.partition, part.next]));
   const cursors = [formatCursor(positions, topic.topicId), encodeCompactCursor(positions, topic.topicId)];

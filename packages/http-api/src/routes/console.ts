@@ -35,7 +35,10 @@ const TYPES = new Map(
   }),
 );
 
-/** What a browser asks for once, and keeps: packed anew each time it costs the gateway some 20 ms, and spares the line two thirds. */
+/**
+ * For files that a browser fetches once and caches. Compressing on each request takes about 20 ms and saves two thirds
+ * of the bytes.
+ */
 const COMPRESSED = new Set([".html", ".js", ".mjs", ".css", ".json", ".map", ".svg", ".txt"]);
 const COMPRESS_BYTES_MIN = 1_000;
 

@@ -62,7 +62,10 @@ export function processControlRoutes(
     );
 }
 
-/** Without metadata the preflight would report that no partition is affected. Verbs that bring a process back stay available. */
+/**
+ * Without metadata the preflight would report that no partition is affected. Actions that bring a process back stay
+ * available.
+ */
 function previewsOutage(request: FastifyRequest): boolean {
   const { query, params } = request as ActionRequest;
   return query.dry_run === true && !["restart", "unfreeze", "rejoin"].includes(params.verb);
@@ -148,7 +151,7 @@ function refusal(result: ProcessResult & { ok: false }, kind: string, id: number
   });
 }
 
-/** What the verb would do, from the metadata at hand and the rows of the processes. */
+/** Predicts the action's effect from the current metadata and process rows. */
 export function preflightOf(
   engine: Engine,
   control: ProcessControl,

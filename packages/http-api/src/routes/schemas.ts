@@ -49,7 +49,10 @@ export class InTypes {
 
 const PROBLEM = { "application/problem+json": { schema: ProblemSchema } };
 
-/** Response section of a route schema: bodies by status, and the problems it may answer with. What the door refuses (host, origin, size) is the default. */
+/**
+ * The response section of a route schema: bodies by status, and the possible problems. The default response covers
+ * rejections by the guard and limits (host, origin, size).
+ */
 export function replies(
   good: Readonly<Record<number, TSchema | InTypes>>,
   problems: readonly number[],

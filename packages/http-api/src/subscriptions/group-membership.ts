@@ -28,7 +28,7 @@ export interface GroupListener {
 
 const SESSION_MS = 45_000;
 const HEARTBEAT_MS_MAX = 3_000;
-/** The socket's pings tell whether the subscriber lives, so the group's patience is for its rebalances alone. */
+/** Socket pings detect a dead subscriber, so the group's timeout matters only for rebalances. */
 const MAX_POLL_INTERVAL_MS = 300_000;
 const ALIVE_MS = 1_000;
 /** Kafka's `auto.commit.interval.ms`. */
