@@ -93,7 +93,7 @@ describeWith(mountDisk(), "a disk of its own", ({ dir }) => {
     await expectProblem(refused, {
       status: 507,
       kafka: [56, "KAFKA_STORAGE_ERROR"],
-      detail: /nearly full \(\d+ MB free\): writes are refused until it has 640 MB/,
+      detail: /nearly full \(\d+ MB free\): writes are rejected until 640 MB are free/,
       sideEffects: "none",
     });
     const kept = await valuesOf(cluster!, "full");

@@ -1,6 +1,6 @@
 /**
- * Turns `messages/` into `src/gen/`: run `node packages/protocol/generate.ts` after changing a table. The output is committed; a test
- * generates again and compares.
+ * Generates `src/gen/` from `messages/`. Run `node packages/protocol/generate.ts` after changing a table. The output is
+ * committed, and a test checks that it is up to date.
  */
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

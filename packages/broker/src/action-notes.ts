@@ -1,6 +1,7 @@
 /**
- * The log of actions is the controller's. Acts that others carry out, on records, groups and processes, are told to it in a request that alters no
- * settings and carries a tag of ours: a controller that does not know the tag answers it like any other.
+ * The controller owns the audit log. A node that acts on records, groups or processes reports the action to it in a
+ * request that alters no configs and carries a private tag. A controller that does not know the tag handles the request
+ * as usual.
  */
 import { principalText, type ActionChange, type ActionType, type Actor } from "@vitrine/core";
 import {

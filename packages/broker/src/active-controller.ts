@@ -1,9 +1,10 @@
 /**
- * The controller of the cluster, while this node leads the metadata quorum: decides commands, appends what was decided through raft, and
- * gives the replies out once the high watermark has passed them.
+ * Runs the cluster's controller while this node leads the metadata quorum. It decides commands, appends the resulting
+ * records through raft, and sends each reply once the high watermark has passed its records.
  *
- * Starts only when everything of earlier epochs is committed and applied (KAFKA-15345), and is dropped, never patched, when leadership
- * ends: whatever it decided and could not commit is then unknown, and its callers are told NOT_CONTROLLER.
+ * The controller starts only after all records of earlier epochs are committed and applied (KAFKA-15345). When
+ * leadership ends it is discarded, never rolled back: the outcome of its uncommitted decisions is unknown, and their
+ * callers receive NOT_CONTROLLER.
  */
 import { invariant, type NodeId, type Offset } from "@vitrine/core";
 import {
@@ -142,7 +143,7 @@ export class ActiveController {
     if (!this.#controller) return;
     this.#controller = null;
     this.#suspect = null;
-    this.#runtime.logger("info", `node ${this.#runtime.config.nodeId} is not the active controller any more`);
+    this.#runtime.logger("info", `node ${this.#runtime.config.nodeId} is no longer the active controller`);
     for (const parked of this.#parked.splice(0)) parked.answer(false);
   }
 
@@ -165,14 +166,14 @@ export class ActiveController {
       const proposed = this.#quorum.raft.propose([batch], this.#runtime.nowMs);
       if (!proposed.ok) {
         // The working image is ahead of the log now, so this controller may not decide any more.
-        this.#runtime.logger("error", `the controller's decision was not taken by the metadata log: ${proposed.error}`);
+        this.#runtime.logger("error", `the metadata log rejected the controller's records: ${proposed.error}`);
         this.#deactivate();
         this.#quorum.raft.resign(this.#runtime.nowMs);
         this.#quorum.drain();
         onReply(null);
         return;
       }
-      invariant(proposed.firstOffset === nextOffset, "a decision was appended elsewhere than decided");
+      invariant(proposed.firstOffset === nextOffset, "the controller's records were appended at an unexpected offset");
     }
     const reply = decision.reply as ReplyOf<Type>;
     this.#parked.push({ endOffset: decision.endOffset, answer: (committed) => onReply(committed ? reply : null) });
@@ -208,7 +209,7 @@ export class ActiveController {
     const broker = this.#controller.image.brokers.get(suspect.brokerId);
     const heardMs = this.#controller.lastContactMs(suspect.brokerId) ?? -Infinity;
     if (!broker || broker.fenced || heardMs > suspect.activeSinceMs) return;
-    const reason = "it led the metadata quorum, fell silent, and has not been heard since";
+    const reason = "it stopped responding as leader of the metadata quorum and has sent no heartbeat since";
     this.execute({ type: "fenceBroker", brokerId: broker.id, brokerEpoch: broker.epoch, reason }, () => {});
   }
 
@@ -232,11 +233,12 @@ export class ActiveController {
       case "unclean-election":
         logger(
           "error",
-          `broker ${event.leader} leads ${event.topicName}-${event.partition} by unclean election: records may be lost`,
+          `broker ${event.leader} became leader of ${event.topicName}-${event.partition} in an unclean election: ` +
+            "records may be lost",
         );
         return;
       case "leaders-rebalanced":
-        logger("info", `${event.partitions} partitions went back to their preferred leaders`);
+        logger("info", `${event.partitions} partitions moved back to their preferred leaders`);
         return;
     }
   }

@@ -1,7 +1,7 @@
 /**
- * Batches on their way into the logs that this broker leads (B64 to B68). Most are checked and appended by the request that brings them. One that must
- * be unpacked is checked outside the turn; whatever comes for its partition in the meantime waits behind it, so that batches are appended in the order
- * in which they came.
+ * Validates produced batches and appends them to the logs that this broker leads (B64 to B68). Most are validated and
+ * appended while their request is handled. A batch that must be decompressed is validated outside the turn. Later
+ * batches for the same partition queue behind it, so that batches are appended in arrival order.
  */
 import type { LogKey } from "@vitrine/log";
 import type { TopicConfig } from "@vitrine/metadata";

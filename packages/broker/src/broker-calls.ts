@@ -1,4 +1,6 @@
-/** Requests of this broker to any broker, itself included: who leads a partition is not always another. */
+/**
+ * Sends requests from this broker to any broker, including itself, because this broker may be the partition's leader.
+ */
 import type { NodeId } from "@vitrine/core";
 import type { ApiRequest, Lane } from "./ports.ts";
 import type { Reply } from "./request.ts";

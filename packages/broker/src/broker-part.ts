@@ -1,4 +1,6 @@
-/** What a broker is made of: each part says when it wants to be called, and hears of changes of metadata. */
+/**
+ * The interface of a broker component. Each component reports its next deadline and is notified of metadata changes.
+ */
 import type { MetadataDelta } from "@vitrine/metadata";
 
 export interface BrokerPart {

@@ -1,9 +1,10 @@
 /**
- * One node: the machines put together, without I/O. What arrives queues in the inbox; one turn later the machines are stepped in order of
- * arrival, the turn's writes go to the storage thread as one message, and what waits for disk or cluster is given out (rules T1 to T12).
+ * One node: the state machines combined, without I/O. Inputs queue in the inbox. The next turn steps the state machines
+ * in arrival order, sends its writes to the storage thread as one message, and releases the responses that no longer
+ * wait for the disk or for replication (T1 to T12).
  *
- * The roles decide what is inside: every node follows the metadata log; a controller votes and may lead it; a broker registers, has
- * partitions and serves clients. A node without roles (the gateway) only follows.
+ * The node's roles determine its components. Every node follows the metadata log. A controller votes and may lead that
+ * log. A broker registers, hosts partitions and serves clients. A node without roles (the gateway) only follows.
  */
 import {
   ANONYMOUS,
@@ -107,7 +108,7 @@ export class Broker {
       logger: (level, message, fields) => options.logger?.(level, message, fields),
     });
     this.#changes = new News("metadata", this.errors);
-    this.#leaders = new News("the quorum", this.errors);
+    this.#leaders = new News("quorum", this.errors);
     this.#loop = new TurnLoop(options, {
       run: () => this.#run(),
       nextDeadlineMs: () => this.#nextDeadlineMs(),
@@ -254,12 +255,12 @@ export class Broker {
   }
 
   start(): void {
-    invariant(!this.#started, "a broker starts once");
+    invariant(!this.#started, "a broker can be started only once");
     this.#started = true;
     const { store, network } = this.#options;
     const selector = this.config.properties.get("replica.selector.class") ?? "";
     if (selector !== "" && !this.settings.readsFromNearest)
-      this.#runtime.logger("warn", `replica.selector.class ${selector} is not known: consumers read from leaders`);
+      this.#runtime.logger("warn", `unknown replica.selector.class ${selector}: consumers will read from leaders`);
     store.onEvent((event) => this.#runtime.enqueue(() => this.#onLogEvent(event)));
     network.onPeerEvent((event) => this.#runtime.enqueue(() => this.#onPeerEvent(event)));
     network.setEndpoints(peerEndpoints(this.#metadata.image, this.config));
@@ -438,7 +439,7 @@ export class Broker {
     }
     for (const part of this.#partList) part.applyDelta?.(delta);
     if (delta.clientQuotasChanged || delta.configs.some(({ resourceType }) => resourceType === "broker"))
-      this.errors.run("news", "the quotas of connections", () => this.connections.update(delta.after.clientQuotas));
+      this.errors.run("news", "the connection quota update", () => this.connections.update(delta.after.clientQuotas));
     for (const topic of delta.topicsDeleted)
       for (const index of topic.partitions.keys()) this.traffic.forget(partitionLogKey(topic.id, index));
     this.#loop.purgatory.touch(TOPICS_KEY);
@@ -449,7 +450,7 @@ export class Broker {
   #die(reason: string): void {
     if (this.#loop.hasEnded) return;
     this.#loop.end();
-    this.#runtime.logger("error", `the broker stops: ${reason}`);
+    this.#runtime.logger("error", `the broker is stopping: ${reason}`);
     this.#options.onFatal?.(reason);
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Partitions whose metadata has changed and that have not taken it up yet. A topic may have thousands, and a broker that dies may have led thousands:
- * they are taken up in slices, one in a turn, and the next when the disk has what the one before wrote. So heartbeats, elections and writes never wait
- * for more than one.
+ * Partitions with a metadata change that is not yet applied. A topic may have thousands of partitions, and a failed
+ * broker may have led thousands, so changes are applied in slices: one slice per turn, and the next once the previous
+ * slice's writes are on disk. Heartbeats, elections and writes therefore never wait for more than one slice.
  */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";

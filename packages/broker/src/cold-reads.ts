@@ -21,7 +21,7 @@ interface SharedRead {
   readonly onRead: ((read: ColdRead) => void)[];
 }
 
-/** Reads below the tail that wait for the disk, and whom their answers are for. */
+/** Tracks pending disk reads of batches that are no longer in memory, and the requests that wait for them. */
 export class ColdReads {
   readonly #waiting = new Map<number, (event: LogEvent) => void>();
   /** The newest read of each log. */
@@ -41,7 +41,7 @@ export class ColdReads {
    */
   readCold(log: PartitionLog, spec: ReadSpec, onRead: (read: ColdRead) => void): void {
     if (this.#waiting.size >= COLD_READS_MAX || this.#readers >= COLD_READS_MAX) {
-      onRead({ ok: false, error: "KAFKA_STORAGE_ERROR", reason: "too many reads from disk are waiting" });
+      onRead({ ok: false, error: "KAFKA_STORAGE_ERROR", reason: "too many disk reads are pending" });
       return;
     }
     this.#readers += 1;

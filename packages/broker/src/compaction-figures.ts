@@ -1,4 +1,4 @@
-/** What people are told of compaction, topic by topic: what waits for it, and what it has done since the process began. Pure. */
+/** Compaction statistics per topic: the backlog, and the work done since the process started. Pure. */
 import type { LogKey } from "@vitrine/log";
 
 /** Of the partitions of a topic that this broker leads; each replica compacts for itself, and the leader's speaks for them. */

@@ -1,4 +1,7 @@
-/** Requests to the active controller, wherever it is: in this process, or on a peer. Also the server side of the same requests. */
+/**
+ * Sends requests to the active controller, whether it runs in this process or on a peer. Also implements the server
+ * side of these requests.
+ */
 import { ANONYMOUS, type Actor, type NodeId, type Principal } from "@vitrine/core";
 import type { Asked, Command, CommandType, ScramKeys } from "@vitrine/metadata";
 import { errorCode } from "@vitrine/core";

@@ -1,6 +1,6 @@
 /**
- * Finds out at once who is dead: a connection to a registered broker that breaks, and a new one that is refused. Fencing early is always safe,
- * because epochs protect; a silent broker waits for its session.
+ * Detects a dead broker immediately: the connection to a registered broker breaks and a reconnect is refused. Fencing
+ * early is always safe because of epochs. A broker that is merely unresponsive is fenced when its session expires.
  */
 import type { NodeId } from "@vitrine/core";
 import { type BrokerRegistration, endpointOf, type MetadataImage } from "@vitrine/metadata";
@@ -53,12 +53,14 @@ export class DeadBrokers {
       // Fenced for it before in this life, and heard since: it lives, and its address is wrong or shut.
       const at = endpointOf(broker, "PEER");
       const address = at ? `${at.host}:${at.port}` : "unknown";
-      const sentence = `broker ${nodeId} is alive, but its peer address ${address} refuses connections: it cannot be followed`;
+      const sentence =
+        `broker ${nodeId} is alive, but its peer address ${address} refuses connections: followers cannot ` +
+        "fetch from it";
       this.#runtime.logger("error", sentence);
       return;
     }
     this.#fencedIn.set(nodeId, broker.epoch);
-    const reason = "its process is gone: the connection broke and a new one was refused";
+    const reason = "its process is gone: the connection broke and a reconnect was refused";
     active.execute<"fenceBroker">(
       { type: "fenceBroker", brokerId: nodeId, brokerEpoch: broker.epoch, reason },
       (reply) => {

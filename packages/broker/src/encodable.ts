@@ -20,7 +20,7 @@ export function isEncodable(request: ApiRequest, logger: Logger): boolean {
     return true;
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
-    logger("warn", `a request (${apiName(request.apiKey)}) was not sent to the controller: ${error.message}`);
+    logger("warn", `the ${apiName(request.apiKey)} request was not sent to the controller: ${error.message}`);
     return false;
   }
 }

@@ -1,4 +1,7 @@
-/** Takes the ISR changes that leaders want to the controller, many partitions in one AlterPartition, one request in flight. */
+/**
+ * Sends the ISR changes that leaders propose to the controller. One AlterPartition request covers many partitions, and
+ * only one is in flight.
+ */
 import type { LogKey } from "@vitrine/log";
 import type { AlterPartitionResponse } from "@vitrine/protocol/types";
 import { ApiKey } from "@vitrine/protocol/types";

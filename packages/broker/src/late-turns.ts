@@ -1,6 +1,7 @@
 /**
- * When a turn comes long after its time, this process stood still, and what others sent meanwhile lies unread. Whoever seems silent then gets the time
- * of two heartbeats to be heard; once, so that a process that stands still again and again does judge in the end.
+ * A turn that runs long after its deadline means that this process was paused, and that messages from other nodes are
+ * still unread. Nodes that appear unresponsive then get two heartbeat intervals of grace. The grace period is granted
+ * only once, so that a process that pauses repeatedly still detects failures.
  */
 const LATE_MS = 100;
 

@@ -1,13 +1,14 @@
 /**
- * A broker's life as the controller sees it.
+ * The broker's lifecycle as the controller sees it.
  *
  *   starting --registered--> recovering --unfenced--> running --stop--> draining --granted--> stopped
  *      ^                                                 |
  *      `------ STALE_BROKER_EPOCH, ID_NOT_REGISTERED ----'
  *
- * Registration asks for a new epoch; heartbeats keep it alive and carry the wish to be unfenced or to stop. The broker registers only
- * after it has caught up with what it knew to be committed, so that it can say which incarnation it follows (KIP-966): a process that
- * was killed but whose disk kept everything it had confirmed is as good as one that stopped in order.
+ * Registration requests a new broker epoch. Heartbeats keep the session alive and request unfencing or shutdown. The
+ * broker registers only after it has applied the metadata that it knew to be committed, so that it can report its
+ * previous broker epoch (KIP-966). A killed process whose disk kept everything it had acknowledged is equivalent to one
+ * that shut down cleanly.
  */
 import { HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER, errorFromCode, type Offset } from "@vitrine/core";
 import { METADATA_LOG } from "@vitrine/log";
@@ -110,7 +111,7 @@ export class Lifecycle {
     const { nowMs } = this.#runtime;
     if (this.#state === "stopped" || this.#isHeldBack()) return;
     if (this.#state === "draining" && nowMs >= this.#drainDeadlineMs) {
-      this.#runtime.logger("warn", "the controller did not grant the orderly stop in time; stopping without it");
+      this.#runtime.logger("warn", "the controller did not approve the controlled shutdown in time; stopping anyway");
       this.#stopped();
       return;
     }
@@ -193,7 +194,7 @@ export class Lifecycle {
         this.#stopped();
         return 0;
       }
-      logger("warn", `the controller does not know this broker's epoch any more (${error}); registering anew`);
+      logger("warn", `the controller no longer recognizes this broker's epoch (${error}); registering again`);
       this.#state = "starting";
       return 0;
     }
@@ -206,7 +207,10 @@ export class Lifecycle {
     const wasRunning = this.#state === "running";
     this.#state = reply.isFenced ? "recovering" : "running";
     if (wasRunning !== (this.#state === "running"))
-      logger("info", reply.isFenced ? "the controller has fenced this broker" : "this broker is unfenced and serves");
+      logger(
+        "info",
+        reply.isFenced ? "the controller has fenced this broker" : "this broker is unfenced and serving requests",
+      );
     // A fenced broker asks often: it is unfenced as soon as it has caught up with its own registration.
     return reply.isFenced ? RETRY_MS : settings.heartbeatIntervalMs;
   }

@@ -1,7 +1,8 @@
 /**
- * Compacts the logs of this broker whose topics ask for it, leader or follower alike: every replica its own, as in Kafka. Now and then it looks what
- * of each log may be compacted; while something is due it compacts the dirtiest, one at a time, step by step. Reading and packing happen in the disk's
- * own thread; here pieces are put in place, and the next is asked for when the one before is committed.
+ * Compacts this broker's logs of compacted topics. As in Kafka, every replica compacts its own log, whether leader or
+ * follower. The cleaner periodically checks each log for cleanable data and compacts the dirtiest log that is due, one
+ * at a time and in steps. The cleaner thread reads and compresses. This class installs each resulting piece and
+ * requests the next once that piece is committed.
  */
 import type { Offset } from "@vitrine/core";
 import {
@@ -322,7 +323,8 @@ export class LogCleaner {
     const isForPeople = changed && !partition.topicName.startsWith("__");
     this.#runtime.logger(
       isForPeople ? "info" : "debug",
-      `${partition.label}: compacted up to ${end}: ${counts.recordsKept} of ${counts.recordsRead} records and ${keptBytes} of ${readBytes} bytes stayed`,
+      `${partition.label}: compacted up to ${end}: retained ${counts.recordsKept} of ${counts.recordsRead} ` +
+        `records and ${keptBytes} of ${readBytes} bytes`,
       { dirtyFrom: plan.dirtyFrom, keys: counts.keys, ms: Math.round(cleanTimeMs) },
     );
     if (counts.recordsWithoutKey > 0)
@@ -350,17 +352,17 @@ export class LogCleaner {
     const { partition } = run;
     this.#end();
     if (error === "KAFKA_STORAGE_ERROR") {
-      this.#runtime.logger("warn", `${partition.label} could not be compacted: ${reason}; trying again`);
+      this.#runtime.logger("warn", `${partition.label} could not be compacted: ${reason}; retrying`);
       return;
     }
     this.#uncleanable.add(partitionLogKey(partition.topicId, partition.index));
     const advice =
       error === "CORRUPT_MESSAGE"
-        ? "Move this replica away and back to have it copied from another."
-        : "Every replica has it so: copy what is needed into a new topic.";
+        ? "Reassign this replica to another broker and back to copy it from a healthy replica."
+        : "All replicas have the same batch: copy the records that you need to a new topic.";
     this.#runtime.logger(
       "error",
-      `${partition.label} cannot be compacted and is left as it is until a restart: ${reason} ${advice}`,
+      `${partition.label} cannot be compacted and is skipped until the broker restarts: ${reason} ${advice}`,
     );
   }
 

@@ -89,11 +89,11 @@ export function checkSnapshotBytes(bytes: Uint8Array): string | null {
   const { batches, error } = splitBatches(bytes);
   if (error) return error.message;
   const damaged = batches.findIndex((batch) => !verifyBatchCrc(batch.bytes));
-  if (damaged >= 0) return `batch ${damaged} of the snapshot is damaged`;
+  if (damaged >= 0) return `batch ${damaged} of the snapshot is corrupt`;
   const last = batches.at(-1);
-  if (!last?.facts.isControl) return "the snapshot has no footer: it is not whole";
+  if (!last?.facts.isControl) return "the snapshot is incomplete: it has no footer";
   const end = batches.reduce((size, batch) => size + batch.bytes.byteLength, 0);
-  return end === bytes.byteLength ? null : "the snapshot is cut off";
+  return end === bytes.byteLength ? null : "the snapshot is truncated";
 }
 
 /** When a snapshot was taken. */

@@ -1,7 +1,8 @@
 /**
- * The cluster as it was: batches of the metadata log that were applied, kept with an image now and then to begin at (B98, B99).
+ * The cluster's history: the applied batches of the metadata log, with periodic images from which to replay them (B98,
+ * B99).
  *
- * Invariant: the steps of a span follow its image without a gap, and each span begins where the one before ends.
+ * Invariant: the steps of a span follow its image without a gap, and each span begins where the previous one ends.
  */
 import type { NodeId, Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";

@@ -1,8 +1,9 @@
 /**
- * From committed batches of the metadata log to images: reads what lies below raft's high watermark, in order, and gives the changes out: what was
- * read in one go as one change (B15), so that a past of many changes costs a starting broker no more than their outcome.
+ * Turns committed batches of the metadata log into images. It reads up to raft's high watermark, in order, and
+ * publishes everything from one read as a single delta (B15). A long history therefore costs a starting broker no more
+ * than its end result.
  *
- * Invariant: the position only grows; a batch is applied once. Cold reads (after a start) are one at a time.
+ * Invariants: the position only increases, and each batch is applied once. After a start, one disk read runs at a time.
  */
 import { invariant, type Offset } from "@vitrine/core";
 import { METADATA_LOG, type Batch, type SnapshotFile } from "@vitrine/log";
@@ -113,7 +114,7 @@ export class MetadataLog {
             // Damage does not heal: the node must not go on with a past that it cannot read. Anything else is asked for again.
             invariant(
               answer.error !== "CORRUPT_MESSAGE",
-              "the metadata log is damaged: remove this node's metadata.db, and it fetches the log anew",
+              "the metadata log is corrupt: delete this node's metadata.db so that the node fetches the log again",
             );
             this.#retryAtMs = this.#runtime.nowMs + RETRY_MS;
             this.#tell();

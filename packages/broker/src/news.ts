@@ -1,6 +1,6 @@
 import type { ContainedErrors } from "@vitrine/core";
 
-/** Whoever wants to hear of something. One that fails is noted, and the others are told all the same (B57). */
+/** A set of event listeners. If one throws, the error is recorded and the others are still notified (B57). */
 export class News<Told> {
   readonly #what: string;
   readonly #errors: ContainedErrors;
@@ -19,7 +19,6 @@ export class News<Told> {
   }
 
   tell(told: Told): void {
-    for (const listener of this.#listeners)
-      this.#errors.run("news", `a listener to ${this.#what}`, () => listener(told));
+    for (const listener of this.#listeners) this.#errors.run("news", `a ${this.#what} listener`, () => listener(told));
   }
 }

@@ -1,5 +1,6 @@
 /**
- * What the console sees of this node. Machines only mark what changed; whoever shows it reads the marked partitions once per tick.
+ * The console's view of this node. State machines only mark partitions as changed, and the live views read the marked
+ * partitions once per tick.
  */
 import type { NodeId, PartitionIndex } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";
@@ -133,7 +134,7 @@ export class Observer {
   }
 
   #contained(tell: RecordListener): RecordListener {
-    return (mark) => this.#parts.runtime.errors.run("news", "a follower of a record", () => tell(mark));
+    return (mark) => this.#parts.runtime.errors.run("news", "a record trace listener", () => tell(mark));
   }
 
   quorum(): ObservedQuorum {

@@ -1,6 +1,7 @@
 /**
- * One node asks another for somebody: whose request it is stands in the client id, because every version of every request has one. Kafka wraps such
- * requests in an Envelope; here peers trust each other, and the bytes of a large write are not copied once more.
+ * Forwards a request to another node on behalf of a principal. The principal is encoded in the client id, which every
+ * version of every request has. Kafka wraps such requests in an Envelope. Vitrine's peers trust each other, and this
+ * avoids another copy of a large write.
  */
 import { ANONYMOUS, type Actor, type Principal, principalText, readPrincipal } from "@vitrine/core";
 import type { ApiRequest, RequestContext } from "./ports.ts";

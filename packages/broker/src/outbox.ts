@@ -3,7 +3,8 @@ import type { Ticket } from "@vitrine/log";
 /**
  * The disk gate (T5): effects that depend on this turn's writes wait here until their ticket is committed.
  *
- * Invariant: held effects are ordered by ticket, because tickets only grow. After `failed` (T10) nothing held ever leaves.
+ * Invariant: held effects are ordered by ticket, because tickets only increase. After `failed`, no held effect is
+ * released (T10).
  */
 export class Outbox {
   readonly #held: { ticket: Ticket; run: () => void }[] = [];

@@ -1,4 +1,7 @@
-/** Carries out what partitions asked for while they were stepped, and tells the coordinators whose partitions they are. */
+/**
+ * Executes the effects that partitions produced while they were stepped, and notifies the coordinators of those
+ * partitions.
+ */
 import { invariant } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";
 import type { ReplicationEffect } from "@vitrine/replication";
@@ -33,7 +36,7 @@ export class PartitionEffects {
     const { effects } = partitions;
     for (let round = 0; effects.length > 0 || coordinators.some((host) => host.hasQueued); round++) {
       for (const host of coordinators) host.flush();
-      invariant(round < ROUNDS_MAX, "partitions keep asking for more within one turn");
+      invariant(round < ROUNDS_MAX, "partitions keep producing effects within one turn");
       for (const effect of effects.splice(0)) {
         this.#carryOut(effect);
         this.#runtime.touch(keyOf(effect));
@@ -55,13 +58,15 @@ export class PartitionEffects {
       case "failed":
         this.#runtime.logger(
           "error",
-          `replica ${partition.label} stopped following: ${effect.reason}. It stays as it is; where the leader's records are the right ones, take it off this broker and put it back, and it is copied anew`,
+          `replica ${partition.label} stopped following: ${effect.reason}. Its log is left unchanged. If the ` +
+            "leader's records are correct, reassign the replica to another broker and back to copy it again",
         );
         return;
       case "truncated":
         this.#runtime.logger(
           "info",
-          `replica ${partition.label} dropped [${effect.to}, ${effect.from}): its leader's history differs there`,
+          `replica ${partition.label} truncated offsets [${effect.to}, ${effect.from}): they diverge from the ` +
+            "leader's log",
         );
         return;
       case "roleChanged":

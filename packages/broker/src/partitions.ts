@@ -1,5 +1,6 @@
 /**
- * The partitions this broker has replicas of: made, changed and removed as metadata says, found once per request.
+ * The partitions with a replica on this broker. They are created, updated and removed according to metadata, and looked
+ * up once per request.
  */
 import { Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type { CommitSpan, LogKey } from "@vitrine/log";

@@ -1,4 +1,7 @@
-/** Where a node finds its peers: controllers from the configuration, brokers from the image. Never itself. */
+/**
+ * Resolves the endpoints of other nodes: controllers from the configuration and brokers from the image. It never
+ * returns this node.
+ */
 import type { NodeId } from "@vitrine/core";
 import { endpointOf, type MetadataImage } from "@vitrine/metadata";
 import type { BrokerConfig } from "./config.ts";

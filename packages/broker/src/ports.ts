@@ -1,6 +1,7 @@
 /**
- * Everything a broker needs from outside. Production gives sockets, threads and the real clock; the simulator gives virtual ones.
- * Nothing in this package reads a clock, sets a timer or opens a socket by itself.
+ * The interfaces through which a broker reaches the outside world. Production supplies sockets, threads and the real
+ * clock; the simulator supplies virtual ones. No code in this package reads a clock, sets a timer or opens a socket
+ * directly.
  */
 import type { Actor, NodeId, Principal } from "@vitrine/core";
 import type { ProduceCheck, ProduceRules } from "@vitrine/protocol";

@@ -1,6 +1,7 @@
 /**
- * Producer ids for idempotent producers. The controller gives blocks of a thousand, never the same twice (KIP-730); a broker hands out of
- * its block and asks for the next one when little is left. What is left when the process ends is never used.
+ * Allocates ids for idempotent producers. The controller grants unique blocks of 1,000 ids (KIP-730). A broker assigns
+ * ids from its block and requests the next block before it runs out. Ids that remain when the process exits are never
+ * used.
  */
 import { errorFromCode } from "@vitrine/core";
 import { ApiKey, newAllocateProducerIdsRequest, type AllocateProducerIdsResponse } from "@vitrine/protocol/types";
@@ -74,8 +75,8 @@ export class ProducerIds {
       const reply = result.ok ? (result.body as AllocateProducerIdsResponse) : null;
       if (reply?.errorCode === 0 && reply.producerIdLen > 0) this.#add(reply.producerIdStart, reply.producerIdLen);
       else {
-        const why = reply ? errorFromCode(reply.errorCode).name : result.ok ? "no answer" : result.reason;
-        this.#runtime.logger("warn", `the controller gave no producer ids: ${why}`);
+        const why = reply ? errorFromCode(reply.errorCode).name : result.ok ? "no response" : result.reason;
+        this.#runtime.logger("warn", `could not get producer ids from the controller: ${why}`);
       }
       this.#serve();
     });

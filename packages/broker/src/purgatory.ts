@@ -1,8 +1,9 @@
 /**
- * The cluster gate (T5): requests that wait for other brokers, as data with a deadline. Kafka's word for it.
+ * The cluster gate (T5), called the purgatory as in Kafka: holds requests that wait for other brokers, each with a
+ * deadline.
  *
- * An operation watches keys (partitions). When a watched key is touched, or the deadline passes, `tryComplete` is asked once at the end
- * of the turn; it answers the request and returns true, or returns false and stays.
+ * An operation watches keys (partitions). When a watched key is touched or the deadline passes, `tryComplete` is called
+ * once at the end of the turn. It either responds and returns true, or returns false and keeps waiting.
  */
 import { heapPop, heapPush } from "@vitrine/core";
 

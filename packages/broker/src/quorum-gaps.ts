@@ -1,6 +1,6 @@
 /**
- * The periods in which the metadata log says nothing true about the cluster, because no quorum could commit to it
- * (B98a). The log records only their end, an election; their start is known only to a node that was running.
+ * The periods in which the metadata log does not reflect the cluster's state, because no quorum could commit to it
+ * (B98a). The log records only the election that ends such a period. Only a running node knows when it began.
  */
 import type { Offset } from "@vitrine/core";
 

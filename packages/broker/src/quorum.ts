@@ -1,6 +1,4 @@
-/**
- * Drives raft: gives it what arrives, sends what it wants sent, through the disk gate where it says so.
- */
+/** Drives raft: passes it incoming messages and sends its outgoing ones, through the disk gate if raft requires it. */
 import { METADATA_LOG, type LogEvent, type PartitionLog } from "@vitrine/log";
 import type { NodeId, Offset } from "@vitrine/core";
 import {
@@ -182,7 +180,7 @@ export class Quorum {
       case "truncated":
         runtime.logger(
           "warn",
-          `uncommitted metadata from offset ${effect.offset} on is gone: another leader wrote there`,
+          `truncated uncommitted metadata from offset ${effect.offset}: another leader wrote different records there`,
         );
         return;
     }

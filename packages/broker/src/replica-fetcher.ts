@@ -1,4 +1,4 @@
-/** Sends what the fetch plans want, and gives them the answers: the follower's half of replication. */
+/** The follower side of replication: sends the requests that the fetch plans produce and passes the responses back. */
 import type { LogKey } from "@vitrine/log";
 import { verifyBatchCrc } from "@vitrine/protocol";
 import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";

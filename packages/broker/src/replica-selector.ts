@@ -1,6 +1,7 @@
 /**
- * Which replica a consumer should read from (KIP-392). Kafka's `RackAwareReplicaSelector`, by the class name that its users put into
- * `replica.selector.class`: the leader where it is in the consumer's rack, else the in-sync replica of that rack that has most, else the leader.
+ * Selects the replica that a consumer should read from (KIP-392). Implements Kafka's `RackAwareReplicaSelector`,
+ * enabled by that class name in `replica.selector.class`. It picks the leader if it is in the consumer's rack,
+ * otherwise the most caught-up in-sync replica in that rack, otherwise the leader.
  */
 import type { NodeId } from "@vitrine/core";
 import { clientEndpointOf, type MetadataImage } from "@vitrine/metadata";

@@ -1,4 +1,7 @@
-/** The shape of a handler: a decoded request in, one reply out, now or later, never awaited. */
+/**
+ * The handler interface: a handler receives a decoded request and replies exactly once, immediately or later. It is
+ * never awaited.
+ */
 import type { CompileTopicRegex } from "@vitrine/group-coordinator";
 import type { MetadataImage, ScramKeys } from "@vitrine/metadata";
 import type { FetchSessions } from "@vitrine/replication";

@@ -1,6 +1,7 @@
 /**
- * What a partition would lose at once under other settings of retention, by the rules that `retention.ts` goes by. Asked in a ListOffsets request for
- * the earliest offset with a tag of ours: a broker that does not know the tag answers where the log begins.
+ * Previews what a partition would lose immediately under different retention settings, using the rules of
+ * `retention.ts`. The query is a ListOffsets request for the earliest offset with a private tag. A broker that does not
+ * know the tag returns the log start offset.
  */
 import { Offset } from "@vitrine/core";
 import type { TopicConfig } from "@vitrine/metadata";

@@ -1,6 +1,7 @@
 /**
- * Looks at every partition this broker leads from time to time and moves its log start past what `retention.ms` and `retention.bytes` let go;
- * followers follow with their next fetch. Exact to the batch; the bytes leave when whole files are free.
+ * Periodically checks every partition that this broker leads and advances its log start offset according to
+ * `retention.ms` and `retention.bytes`. Followers adopt the new offset with their next fetch. Retention is exact to the
+ * batch, but disk space is freed only in whole files.
  */
 import { Offset } from "@vitrine/core";
 import type { MetadataDelta } from "@vitrine/metadata";
@@ -89,6 +90,6 @@ export class Retention {
     if (!partition.isLeader || target <= before) return;
     partition.deleteRecordsBefore(Offset(target));
     this.#runtime.touch(partitionLogKey(partition.topicId, partition.index));
-    this.#runtime.logger("info", `${partition.label}: records [${before}, ${target}) were let go by ${setting}`);
+    this.#runtime.logger("info", `${partition.label}: deleted records [${before}, ${target}) due to ${setting}`);
   }
 }

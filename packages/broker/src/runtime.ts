@@ -1,4 +1,4 @@
-/** What the parts of a broker share: configuration, ports, the time of this turn, and the two queues. */
+/** State shared by the broker's components: configuration, ports, the current turn's time, and the two queues. */
 import type { ContainedErrors, Offset, Random } from "@vitrine/core";
 import type {
   AbortedTransaction,

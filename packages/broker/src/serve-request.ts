@@ -31,7 +31,7 @@ function containedReply({ runtime }: BrokerParts, { apiKey }: ApiRequest, given:
     try {
       given(body, muteMs);
     } catch (error) {
-      const what = `an answer to ${apiName(apiKey)}`;
+      const what = `the ${apiName(apiKey)} response`;
       runtime.errors.take("answer", what, error);
       runtime.errors.run("answer", what, () => given("close"));
     }
@@ -48,7 +48,7 @@ function guarded(handler: Handler, parts: BrokerParts, request: ApiRequest, from
     handler(parts, request, from, reply);
   } catch (error) {
     if (error instanceof ProtocolError)
-      parts.runtime.logger("warn", `a request (${apiName(request.apiKey)}) cannot be carried out: ${error.message}`, {
+      parts.runtime.logger("warn", `invalid ${apiName(request.apiKey)} request: ${error.message}`, {
         remote: from.remote,
       });
     else if (READ_ONLY.has(request.apiKey)) parts.runtime.errors.take("answer", apiName(request.apiKey), error);

@@ -1,4 +1,7 @@
-/** What serves requests, put together: groups and transactions with their coordinators, quotas, fetch sessions, batches on their way in. */
+/**
+ * Assembles the components that serve requests: group and transaction coordinators, quotas, fetch sessions and arriving
+ * batches.
+ */
 import { ANONYMOUS, randomBelow } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { FetchSessions } from "@vitrine/replication";

@@ -1,4 +1,7 @@
-/** The static settings a broker reads while it runs, typed. Names and defaults are Kafka's; Vitrine's own begin with `vitrine.`. */
+/**
+ * The typed static settings that a running broker reads. Names and defaults are Kafka's; Vitrine's own start with
+ * `vitrine.`.
+ */
 import { DEFAULT_GROUP_SETTINGS, type GroupCoordinatorSettings } from "@vitrine/group-coordinator";
 import { DEFAULT_TRANSACTION_SETTINGS, type TransactionCoordinatorSettings } from "@vitrine/transaction-coordinator";
 import type { BrokerConfig } from "./config.ts";

@@ -1,6 +1,7 @@
 /**
- * Keeps requests from a node that has not caught up with the cluster metadata (B101, B102). From an empty or old image it would report that
- * brokers and topics do not exist, and clients act on that: they fail their records and forget their bootstrap addresses.
+ * Holds requests while the node has not caught up with the cluster metadata (B101, B102). With an empty or stale image
+ * the node would report that brokers and topics do not exist, and clients would then fail their records and drop their
+ * bootstrap addresses.
  */
 import { ApiKey, type FetchRequest } from "@vitrine/protocol/types";
 import { fetcherId } from "@vitrine/replication";

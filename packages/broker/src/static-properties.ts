@@ -1,4 +1,7 @@
-/** What a node was started with, as people write it, into Kafka's own spelling: everything that reads a setting can then compare and count. */
+/**
+ * Normalizes a node's start-up settings to Kafka's canonical form, so that the code that reads them can compare and
+ * parse them directly.
+ */
 import { type ConfigDef, parseConfigValue } from "@vitrine/core";
 import { brokerConfigDef } from "@vitrine/metadata";
 

@@ -1,4 +1,4 @@
-/** Counts what goes in and out, for rates in the console and counters in the metrics. Numbers only grow. */
+/** Monotonic counters of incoming and outgoing traffic, for the console's rates and for the metrics. */
 import type { LogKey } from "@vitrine/log";
 
 export interface Counters {

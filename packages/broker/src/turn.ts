@@ -1,6 +1,7 @@
 /**
- * The turn (T1 to T5): inputs queue; one turn later they run in order of arrival, then the machines' time passes, the turn's writes leave as
- * one hand-over, parked requests are settled, and what waits for no disk any more goes out.
+ * The turn, one iteration of the broker's event loop (T1 to T5). It runs the queued inputs in arrival order, advances
+ * the state machines' timers, submits its writes as one hand-over, completes parked requests, and releases the effects
+ * that no longer wait for the disk.
  */
 import type { LogStore, Ticket } from "@vitrine/log";
 import { Outbox } from "./outbox.ts";

@@ -1,4 +1,4 @@
-/** What every Kafka user knows, as an administrator sees it on three brokers. */
+/** Well-known Kafka behaviours, as an administrator sees them on three brokers. */
 import { errorFromCode, type NodeId } from "@vitrine/core";
 import {
   ApiKey,

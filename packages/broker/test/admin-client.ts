@@ -1,4 +1,4 @@
-/** What an administrator and a producer do to the small cluster, in Kafka's requests. */
+/** Admin and produce operations on the test cluster, sent as Kafka requests. */
 import { errorFromCode, ZERO_UUID, type NodeId } from "@vitrine/core";
 import { buildBatch, readRecords } from "@vitrine/protocol";
 import { splitBatches } from "@vitrine/protocol/batch";

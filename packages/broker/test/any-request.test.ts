@@ -1,4 +1,7 @@
-/** Well-made requests with anything in them, from clients: each is answered, or costs its connection, and no broker ends. */
+/**
+ * Well-formed client requests with arbitrary contents: each gets a response or closes its connection, and no broker
+ * stops.
+ */
 import { seededRandom, type Random, type Uuid } from "@vitrine/core";
 import { CLIENT_ADVERTISED, decodeRequest, encodeRequest, encodeResponse } from "@vitrine/protocol";
 import { expect, test } from "vitest";

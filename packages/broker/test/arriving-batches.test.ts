@@ -1,4 +1,6 @@
-/** Packed batches are checked outside the turn (here for a millisecond): what others see of it. */
+/**
+ * The observable effects of validating compressed batches outside the turn, which takes one millisecond in these tests.
+ */
 import { errorFromCode, ZERO_UUID } from "@vitrine/core";
 import { buildBatch, COMPRESSIONS, readRecords, type BatchOptions, type Compression } from "@vitrine/protocol";
 import { ATTRIBUTE, splitBatches } from "@vitrine/protocol/batch";

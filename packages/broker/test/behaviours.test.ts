@@ -1,4 +1,4 @@
-/** Words of Kafka and what they mean here, with the defaults of `vitrine broker` (Kafka's). */
+/** Kafka's basic semantics, with the defaults of `vitrine broker`, which are Kafka's. */
 import { errorFromCode, ZERO_UUID } from "@vitrine/core";
 import { readRecords } from "@vitrine/protocol";
 import { splitBatches } from "@vitrine/protocol/batch";

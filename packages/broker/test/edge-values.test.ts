@@ -1,4 +1,7 @@
-/** Good requests with one value at the end of its range. What is added to it later must still fit the record that it goes into: where not, the broker that writes it ends (B58). */
+/**
+ * Valid requests with one value at the limit of its range. Values derived from it must still fit their record, or the
+ * broker that writes the record would stop (B58).
+ */
 import { ZERO_UUID, type NodeId } from "@vitrine/core";
 import { decodeRequest, encodeRequest } from "@vitrine/protocol";
 import {

@@ -1,4 +1,6 @@
-/** A group member's requests to a small cluster, as a client would send them: it looks the coordinator up and sends there. */
+/**
+ * Sends a group member's requests to a test cluster as a client does: it finds the coordinator and sends them there.
+ */
 import type { Broker } from "@vitrine/broker";
 import { errorFromCode, ZERO_UUID, type NodeId } from "@vitrine/core";
 import {

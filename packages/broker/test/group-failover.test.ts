@@ -1,4 +1,4 @@
-/** What becomes of groups when their coordinator changes, and of the partition that they live in. */
+/** Groups and their `__consumer_offsets` partition across coordinator changes. */
 import { ZERO_UUID, type NodeId } from "@vitrine/core";
 import { groupPartition } from "@vitrine/group-coordinator";
 import {

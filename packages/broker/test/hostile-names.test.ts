@@ -1,4 +1,7 @@
-/** Names that users may choose and that code trips over, through the whole life of a group; each answer is written as its client would get it. */
+/**
+ * Legal names that tend to break code, used through a group's whole lifecycle. Each response is encoded as for a real
+ * client.
+ */
 import { errorFromCode } from "@vitrine/core";
 import { decodeRequest, encodeRequest, encodeResponse } from "@vitrine/protocol";
 import {
@@ -83,5 +86,5 @@ test("a name of bytes that are not UTF-8 is refused where it could not be writte
     return (decodeRequest(frame).body as JoinGroupRequest).groupId;
   };
   expect(join("~".repeat(10_922))).toBe("\ufffd".repeat(10_922));
-  expect(() => join("~".repeat(10_923))).toThrow(/10923 bytes that are not UTF-8/);
+  expect(() => join("~".repeat(10_923))).toThrow(/10923 bytes is not valid UTF-8/);
 });

@@ -1,4 +1,7 @@
-/** Words and errors as Apache Kafka 4.3 sends them: tools compare them as text. Asked of a broker of that version, request by request. */
+/**
+ * Strings and errors exactly as Apache Kafka 4.3 sends them, because tools compare them as text. Each was obtained from
+ * a broker of that version.
+ */
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import {
   ApiKey,

@@ -146,7 +146,7 @@ describe("B63 B66 records at fault", () => {
     expect(answer).toMatchObject({ error: "INVALID_RECORD", offset: -1 });
     expect(answer.recordErrors.map(({ batchIndex }) => batchIndex)).toEqual([1, 3]);
     expect(answer.recordErrors[0]!.batchIndexErrorMessage).toMatch(/without a key/);
-    expect(answer.errorMessage).toMatch(/2 of the batch's records are refused/);
+    expect(answer.errorMessage).toMatch(/2 of the batch's records are invalid/);
     expect(client.logOf("t").logEndOffset).toBe(0);
     expect(client.produce("t", records("a"), { compression: "gzip" })).toMatchObject({ error: "NONE", offset: 0 });
     // Tombstones have a key and no value.

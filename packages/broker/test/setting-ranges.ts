@@ -1,4 +1,4 @@
-/** The ends of each numeric setting's range, and a workload whose results show what a value does to a cluster. */
+/** The limits of each numeric setting's range, and a workload whose results show a value's effect on a cluster. */
 import { type ConfigDef, errorFromCode, ZERO_UUID } from "@vitrine/core";
 import { standInsOf, TOPIC_CONFIGS } from "@vitrine/metadata";
 import { encodeResponse, readRecords, splitBatches } from "@vitrine/protocol";

@@ -1,4 +1,7 @@
-/** A few nodes in one thread under virtual time: direct calls instead of sockets, memory instead of disks. For the rules of single requests; the simulator does the rest. */
+/**
+ * A few nodes in one thread under virtual time, with direct calls instead of sockets and memory instead of disks. It
+ * tests the rules of individual requests; the simulator covers the rest.
+ */
 import { ANONYMOUS, randomUuid, seededRandom, type NodeId } from "@vitrine/core";
 import { MemoryLogStore } from "@vitrine/log";
 import { newestVersion, PEER_ADVERTISED, recordFormat } from "@vitrine/protocol";

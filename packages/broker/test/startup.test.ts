@@ -1,4 +1,4 @@
-/** A starting node gives no answer from incomplete metadata. */
+/** A starting node never responds from incomplete metadata. */
 import { type NodeId, seededRandom } from "@vitrine/core";
 import { CLIENT_ADVERTISED } from "@vitrine/protocol";
 import {

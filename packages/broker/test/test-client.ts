@@ -1,4 +1,4 @@
-/** What a client does with a small cluster, in one line each. */
+/** One-line client operations on a test cluster. */
 import { errorFromCode, ZERO_UUID, type NodeId } from "@vitrine/core";
 import { buildBatch, readRecords, type BatchOptions, type RecordToWrite } from "@vitrine/protocol";
 import { splitBatches } from "@vitrine/protocol/batch";

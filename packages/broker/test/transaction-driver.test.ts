@@ -1,4 +1,4 @@
-/** What stands between the transaction coordinator and the partitions: the gate before them, and the delivery of markers. */
+/** The components between the transaction coordinator and the partitions: the transaction gate and marker delivery. */
 import { errorFromCode, ZERO_UUID, type NodeId } from "@vitrine/core";
 import { buildBatch, type BatchOptions } from "@vitrine/protocol";
 import {

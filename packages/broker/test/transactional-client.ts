@@ -1,4 +1,6 @@
-/** A transactional producer as its library behaves: it looks its coordinator up, and repeats what says that it may be repeated. */
+/**
+ * A transactional producer that behaves like a client library: it finds its coordinator and retries retriable errors.
+ */
 import { errorFromCode, ZERO_UUID, type ErrorName, type NodeId } from "@vitrine/core";
 import { buildBatch } from "@vitrine/protocol";
 import {

@@ -1,4 +1,4 @@
-/** What somebody did to the cluster: the words in which the log of actions keeps and tells it. */
+/** The types of audit log entries, as they are stored and returned. */
 
 export const ACTION_TYPES = [
   "create-topics",

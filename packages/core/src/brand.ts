@@ -1,2 +1,5 @@
-/** A value of type T that must not be mixed up with other values of T. The casts in the `as…` doors of this package are the only ones. */
+/**
+ * A value of type T that must not be confused with other values of T. The `as…` functions of this package contain the
+ * only casts to it.
+ */
 export type Brand<T, Name extends string> = T & { readonly __brand: Name };

@@ -1,7 +1,8 @@
 /**
- * Objects whose members are named by users: topics, settings, groups. Inside Vitrine such a thing is a Map; it is an object only where JSON begins
- * or ends. `constructor`, `toString` and `__proto__` are legal names of topics, and an ordinary object has members of these names already,
- * so objects are made and read by a chosen name with these two functions alone (`packages/chosen-names.test.ts` checks it).
+ * Objects whose keys are chosen by users, such as topic, setting and group names. Vitrine uses a Map internally and an
+ * object only at JSON boundaries. `constructor`, `toString` and `__proto__` are legal topic names, but an ordinary
+ * object already has these properties. Such objects must therefore be created and read only through these two
+ * functions, which `packages/chosen-names.test.ts` enforces.
  */
 
 /** An object with exactly these members: it has no prototype, so that nobody finds in it what nobody put there. The last of equal names stays. */

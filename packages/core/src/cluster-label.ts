@@ -1,4 +1,4 @@
-/** Settings of all brokers that say what people call the cluster, and by which colour they tell it from others. */
+/** The cluster-wide settings that give the cluster a display name and a colour. */
 export const CLUSTER_NAME = "vitrine.cluster.name";
 export const CLUSTER_COLOUR = "vitrine.cluster.colour";
 

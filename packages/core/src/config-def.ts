@@ -1,4 +1,7 @@
-/** One setting as Kafka documents it: the table of these feeds DescribeConfigs, REST, the console's form and the manual. */
+/**
+ * The definition of one setting, as Kafka documents it. These definitions feed DescribeConfigs, the REST API, the
+ * console's form and the manual.
+ */
 export interface ConfigDef {
   /** Kafka's name, for example `min.insync.replicas`. */
   readonly name: string;
@@ -93,7 +96,7 @@ function parseByType(def: ConfigDef, text: string): ParsedConfigValue {
       return !def.oneOf || def.oneOf.includes(text) ? taken(text) : wrong(`must be one of ${def.oneOf.join(", ")}`);
     case "list": {
       const items = text === "" ? [] : text.split(",").map(trimmed);
-      if (items.includes("")) return wrong("an item of the list is empty");
+      if (items.includes("")) return wrong("the list contains an empty item");
       const odd = def.oneOf && items.find((item) => !def.oneOf!.includes(item));
       if (odd !== undefined) return wrong(`${odd} is not one of ${def.oneOf!.join(", ")}`);
       return taken([...new Set(items)].join(","));
@@ -108,11 +111,11 @@ const BITS = { short: 16, int: 32, long: 64 } as const;
 
 function parseWhole(def: ConfigDef, text: string, bits: number): ParsedConfigValue {
   if (!/^[+-]?\d+$/.test(text))
-    return wrong(text === "" || Number.isNaN(Number(text)) ? "not a number" : "not a whole number");
+    return wrong(text === "" || Number.isNaN(Number(text)) ? "not a number" : "not an integer");
   // More digits than any long has are out of range, and not worth the arithmetic.
   const number = text.length > 100 ? null : BigInt(text);
   const beyond = 2n ** BigInt(bits - 1);
-  if (number === null || number >= beyond || number < -beyond) return wrong(`must be a number of ${bits} bits`);
+  if (number === null || number >= beyond || number < -beyond) return wrong(`must be a ${bits}-bit integer`);
   return outOfBounds(def, Number(number)) ?? taken(String(number));
 }
 

@@ -26,7 +26,7 @@ test("an error is contained, told with what and where, and counted by kind", () 
   errors.take("metric", "vitrine_topics", Object.create(null));
   expect(lines).toEqual([
     "an error was contained in the view groups: TypeError: push is no function",
-    "an error was contained in vitrine_topics: something without a text was thrown",
+    "an error was contained in vitrine_topics: a value that cannot be converted to a string was thrown",
   ]);
   expect([...errors.counts]).toEqual([
     ["view", 1],

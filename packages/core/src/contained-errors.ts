@@ -1,6 +1,7 @@
 /**
- * What shows or tells the state of a node must never end it: an error there costs one answer, view or number, is told in the log and counted.
- * What changes that state is not run in here: where it fails nobody knows what is true, and the node has to end (fail-stop).
+ * An error boundary for code that only reports a node's state. An error there must never stop the node: it loses one
+ * response, view or metric, and is logged and counted. Code that changes state does not run inside this boundary. If it
+ * fails, the state is unknown and the node must stop (fail-stop).
  */
 
 /** What was lost: an answer to a request, a view, a number of the metrics, news that a listener missed, or whatever a timer or a socket was about. */
@@ -69,6 +70,6 @@ function textOf(error: unknown): string {
   try {
     return String(error);
   } catch {
-    return "something without a text was thrown";
+    return "a value that cannot be converted to a string was thrown";
   }
 }

@@ -1,4 +1,4 @@
-/** A binary heap in an array, earliest deadline first: whoever waits costs nothing until it is its turn. */
+/** An array-based binary heap ordered by earliest deadline. An entry costs nothing until it is due. */
 export interface Deadline {
   readonly deadlineMs: number;
 }

@@ -1,4 +1,4 @@
-/** JSON whose whole numbers keep all their digits: those that a double does not hold are bigints here. */
+/** JSON with exact integers: an integer that a double cannot represent is a bigint. */
 
 import { ownValue } from "./chosen-names.ts";
 

@@ -1,4 +1,7 @@
-/** Something that must never be false was false: a bug of ours. In a broker's turn it ends the process; a broker that restarts from its log is safer than one that guesses. */
+/**
+ * A broken invariant, which is always a bug in Vitrine. Inside a broker's turn it stops the process, because restarting
+ * from the log is safer than continuing in an unknown state.
+ */
 export class InvariantViolation extends Error {
   override readonly name = "InvariantViolation";
 }

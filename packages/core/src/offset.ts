@@ -9,7 +9,7 @@ export type Offset = Brand<number, "Offset">;
 
 /** The door for offsets. Throws when the value is not a whole number in [0, 2^53). */
 export function Offset(value: number): Offset {
-  if (!Number.isSafeInteger(value) || value < 0) throw new InvariantViolation(`not an offset: ${value}`);
+  if (!Number.isSafeInteger(value) || value < 0) throw new InvariantViolation(`not a valid offset: ${value}`);
   return value as Offset;
 }
 

@@ -1,4 +1,4 @@
-/** Who asks, in Kafka's words: `User:alice`. */
+/** The identity of a requester, in Kafka's format: `User:alice`. */
 export interface Principal {
   /** `User` for people and programs. */
   readonly type: string;

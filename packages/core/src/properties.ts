@@ -1,4 +1,7 @@
-/** Java's format of settings, `.properties`: `key=value`, `key: value` or `key value`; # and ! begin comments; a backslash at the end goes on in the next line. */
+/**
+ * Java's `.properties` format: `key=value`, `key: value` or `key value`. # and ! start comments, and a trailing
+ * backslash continues the line.
+ */
 export function parseProperties(text: string): Map<string, string> {
   const found = new Map<string, string>();
   for (const line of logicalLines(text.replace(/^\uFEFF/, ""))) {

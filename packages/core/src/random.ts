@@ -1,4 +1,4 @@
-/** A source of random numbers. Machines get one passed in, so that a seed replays a run. */
+/** A source of random numbers. It is injected into state machines, so that a seed reproduces a run. */
 export interface Random {
   /** Uniform in [0, 2^32). */
   nextUint32(): number;

@@ -1,5 +1,6 @@
 /**
- * Parts of the time of a write, as its leader sees them. The leader's disk and the followers work at the same time, so they do not add up to the total.
+ * The components of write latency, as the leader sees them. The leader's disk and the followers work concurrently, so
+ * the components do not add up to the total.
  */
 export const WRITE_PARTS = [
   /** From the whole request to the leader's log. */

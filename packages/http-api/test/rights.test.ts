@@ -101,7 +101,7 @@ test("what Kafka quotes of its own program is left out of refusals", async () =>
   const h = await attached([[ApiKey.ListPartitionReassignments, newListPartitionReassignmentsResponse(refusal)]]);
   expect((await h.ask("GET", "/reassignments")).json).toMatchObject({
     status: 403,
-    detail: "reassignments cannot be listed: You are not allowed to do this to the cluster.",
+    detail: "reassignments cannot be listed: You are not authorized to perform this operation on the cluster.",
     hint,
   });
 });
@@ -120,7 +120,8 @@ test("who may not create a topic, or write to it, is told which of both", async 
   ]);
   expect((await h.ask("POST", "/topics/green/values", "hello")).json).toMatchObject({
     ...ofTopic,
-    detail: "green does not exist and cannot be created: You are not allowed to do this to the topic.",
+    detail:
+      "green does not exist and cannot be created: You are not authorized to perform this operation on the topic.",
   });
   h.engine.create("read-only", 1);
   const call = h.engine.call.bind(h.engine);

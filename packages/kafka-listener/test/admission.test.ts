@@ -65,7 +65,7 @@ test("a connection beyond max.connections.per.ip is closed, and the console can 
   expect(await askOn(first)).toBe("answered");
   expect(await askOn(await opened.raw(listener.port))).toBe("closed");
   expect(listener.clients().find(({ closedMs }) => closedMs !== null)).toMatchObject({
-    refusal: "has its 1 connections already (max.connections.per.ip)",
+    refusal: "reached its limit of 1 connections (max.connections.per.ip)",
     refusals: 1,
   });
   first.destroy();

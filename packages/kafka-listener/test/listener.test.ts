@@ -179,7 +179,7 @@ describe("bytes that lie, and sides that do not listen", () => {
   test.each([
     ["a frame above the bound", Buffer.from("7fffffff", "hex"), /exceeds the limit/],
     ["a negative length", Buffer.from("ffffffff00", "hex"), /length of -1/],
-    ["a frame without a header", Buffer.from("0000000200ff", "hex"), /bytes are needed/],
+    ["a frame without a header", Buffer.from("0000000200ff", "hex"), /must have at least 8 bytes/],
     ["a body that is none", Buffer.from("0000000a" + "00030009" + "00000001" + "ffff", "hex"), /Metadata request v9/],
   ])("%s ends the connection and says so; others go on", async (_what, bytes, says) => {
     const handler = new Inbox();

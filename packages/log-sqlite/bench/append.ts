@@ -1,6 +1,8 @@
 /**
- * How fast the disk takes batches: closed loop, one batch per hand-over, at most 32 MB on their way. Prints one line of JSON per row.
- *   node packages/log-sqlite/bench/append.ts [fsync|os] [seconds per row]
+ * Measures append throughput in a closed loop, with one batch per hand-over and at most 32 MB in flight. Prints one
+ * JSON line per result.
+ *
+ * Usage: node packages/log-sqlite/bench/append.ts [fsync|os] [seconds per result]
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

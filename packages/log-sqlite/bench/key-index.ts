@@ -1,6 +1,7 @@
 /**
- * What the index of keys costs, and what it saves. Prints one line of JSON per row.
- *   node packages/log-sqlite/bench/key-index.ts [million records]
+ * Measures the cost and benefit of the key index. Prints one JSON line per result.
+ *
+ * Usage: node packages/log-sqlite/bench/key-index.ts [million records]
  */
 import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";

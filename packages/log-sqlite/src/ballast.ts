@@ -1,4 +1,4 @@
-/** A file that only takes room, so that there is some to give up when the disk is full. */
+/** A file that only reserves disk space, which is released when the disk is full. */
 import { open, stat, unlink } from "node:fs/promises";
 import { unlinkSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,7 @@
-/** Entry of the checkpoint thread: moves WALs into their files on connections of its own, while the storage thread goes on committing. */
+/**
+ * Entry point of the checkpoint thread. It checkpoints WALs on its own connections while the storage thread keeps
+ * committing.
+ */
 import { existsSync } from "node:fs";
 import { parentPort, workerData } from "node:worker_threads";
 import Database from "better-sqlite3";

@@ -1,7 +1,8 @@
 /**
- * Who moves the WAL into the files. A checkpoint of 1.6 MB takes some 3 ms, in which nothing can be committed if the storage thread makes it; so
- * a thread of its own is asked after so much. It never is the only one: a WAL restarts only where a checkpoint finds no newer frame, which under
- * load happens to the storage thread alone, so past a larger bound SQLite checkpoints after a commit (`wal_autocheckpoint`).
+ * Schedules WAL checkpoints. A 1.6 MB checkpoint takes about 3 ms and would block commits on the storage thread, so a
+ * separate thread runs it once the WAL reaches that size. That thread is not enough: a WAL restarts only if a
+ * checkpoint finds no newer frame, and under load only the storage thread achieves that. Past a larger limit, SQLite
+ * therefore checkpoints after a commit (`wal_autocheckpoint`).
  */
 import { Worker } from "node:worker_threads";
 import type { FromCheckpoint, ToCheckpoint } from "./messages.ts";
@@ -70,9 +71,9 @@ export class Checkpointer {
     });
     worker.on("message", (message: FromCheckpoint) => {
       this.#isAsked = false;
-      if (message.type === "failed") this.#onFailed(`the WAL of ${message.path} could not be moved: ${message.reason}`);
+      if (message.type === "failed") this.#onFailed(`the WAL checkpoint of ${message.path} failed: ${message.reason}`);
     });
-    worker.on("error", (error) => this.#onFailed(`the checkpoint thread ended: ${String(error)}`));
+    worker.on("error", (error) => this.#onFailed(`the checkpoint thread exited: ${String(error)}`));
     return worker;
   }
 }

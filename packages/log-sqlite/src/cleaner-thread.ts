@@ -1,4 +1,7 @@
-/** Entry of the cleaner thread: looks through logs, computes what compaction leaves of them, and indexes keys. It reads; the storage thread writes all but the indexes. */
+/**
+ * Entry point of the cleaner thread. It scans logs, computes their compacted batches and builds key indexes. It writes
+ * only the indexes; the storage thread writes everything else.
+ */
 import { parentPort } from "node:worker_threads";
 import { Offset } from "@vitrine/core";
 import { type Batch, CleaningRun, type CleanStep, NO_TIME_MS, SegmentCutter, type Survey } from "@vitrine/log";
@@ -60,7 +63,7 @@ function openStored(batch: Uint8Array): ReturnType<typeof recordFormat.open> {
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
     const { baseOffset } = batchOf(batch).facts;
-    throw new ProtocolError(`the batch at offset ${baseOffset} cannot be unpacked: ${error.message}`, error.errorName);
+    throw new ProtocolError(`the batch at offset ${baseOffset} cannot be decoded: ${error.message}`, error.errorName);
   }
 }
 
@@ -81,7 +84,7 @@ function survey({ partitionId, places, spec }: SurveyMessage): Survey {
 
 function clean({ key, partitionId, places, run, plan, from }: CleanMessage): CleanStep {
   if (current?.number !== run) {
-    if (!plan) throw new Error("the compaction that this step belongs to is not known any more");
+    if (!plan) throw new Error("this step belongs to a compaction run that no longer exists");
     current = { number: run, run: new CleaningRun(plan, { ...recordFormat, open: openStored }) };
   }
   const read = (readFrom: Offset, upTo: Offset, maxBytes: number, maxBatches: number) => {

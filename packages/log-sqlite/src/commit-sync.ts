@@ -1,10 +1,11 @@
 /**
- * Makes the commits of one database durable: after `COMMIT` returned, its WAL is synced with fdatasync. It is what `synchronous=FULL` does, but SQLite
- * as it is built here calls fsync there, which also writes the times of the file: a journal commit of the file system, in which all brokers of the
- * machine wait for each other. A WAL that is written over from its beginning has nothing but its bytes to tell the disk.
+ * Makes a database's commits durable by calling fdatasync on its WAL after `COMMIT` returns. `synchronous=FULL` would
+ * do the same, but this SQLite build calls fsync, which also writes the file's timestamps. That forces a file system
+ * journal commit, in which all brokers on the host wait for each other. A WAL that is overwritten from its start needs
+ * only its data flushed.
  *
- * With `synchronous=NORMAL` SQLite leaves only this sync out: it still syncs the header of a WAL that begins anew, the WAL before a checkpoint, and
- * the database after it. A commit that is not whole when the power goes is found by its checksums.
+ * `synchronous=NORMAL` omits only this sync. SQLite still syncs the header of a restarted WAL, the WAL before a
+ * checkpoint, and the database after it. Checksums detect a commit that a power failure left incomplete.
  */
 import { closeSync, fdatasyncSync, openSync } from "node:fs";
 import { dirname } from "node:path";

@@ -12,7 +12,7 @@ export interface DiskStats {
 
 const KEPT = 2048;
 
-/** How long commits take: the newest KEPT of them. */
+/** The durations of the last KEPT commits. */
 export class CommitTimes {
   readonly #ms = new Float64Array(KEPT);
   #commits = 0;

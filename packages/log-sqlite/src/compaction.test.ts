@@ -1,4 +1,7 @@
-/** Compaction over real files: what the cleaner thread reads and the storage thread puts in place. What survives is tested in packages/log. */
+/**
+ * Compaction on real files: the cleaner thread reads and the storage thread installs the result. packages/log tests
+ * which records survive.
+ */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { Offset } from "@vitrine/core";
@@ -109,7 +112,7 @@ test("L64 a batch that cannot be unpacked is not taken for a damaged one", async
   sealBatch(bytes);
   await store.append(COMPACT, batchOf(bytes), put(1, "b"));
   const failure = compact(store, store.store.logs.get(COMPACT.key)!, 2);
-  await expect(failure).rejects.toThrow(/"INVALID_RECORD".*the batch at offset 0 cannot be unpacked: the gzip payload/);
+  await expect(failure).rejects.toThrow(/"INVALID_RECORD".*the batch at offset 0 cannot be decoded: the gzip payload/);
 });
 
 test("L76 L77 aborted records and then their marker go, wherever the index says that they were aborted", async () => {

@@ -1,4 +1,7 @@
-/** SQLite keeps the contract that the memory store keeps, also where every commit begins a new file and old files are emptied all the time. */
+/**
+ * The SQLite store passes the same contract as the in-memory store, even if every commit starts a new file and old
+ * files are emptied constantly.
+ */
 import { describeLogStoreContract, type LogStoreHarness } from "@vitrine/log/contract";
 import { freshDir, removeDir, TestStore } from "../test/open-store.ts";
 

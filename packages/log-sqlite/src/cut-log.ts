@@ -1,4 +1,7 @@
-/** Cutting a log at either end: exact at once in the state; rows of sealed files stay and are dead, rows of the tail's file go when the end is cut. */
+/**
+ * Truncates a log at either end. The log's state is exact immediately. Rows in sealed files remain as dead rows;
+ * truncating the end also deletes the rows in the active file.
+ */
 import { NO_TIME_MS } from "@vitrine/log";
 import { METADATA_FILE_NO } from "./file-names.ts";
 import type { LogState, Segment } from "./log-state.ts";

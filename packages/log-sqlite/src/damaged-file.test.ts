@@ -1,4 +1,4 @@
-/** L82: a damaged page in a file that is not written any more. */
+/** L82: a corrupt page in a sealed file. */
 import { readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Offset } from "@vitrine/core";

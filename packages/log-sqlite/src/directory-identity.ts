@@ -1,4 +1,7 @@
-/** directory.json: who this directory is. Copied or restored directories must get a new id, so that an old copy cannot vote. */
+/**
+ * directory.json holds the directory's id. A copied or restored directory must get a new id, so that a stale copy
+ * cannot vote.
+ */
 import { randomBytes } from "node:crypto";
 import { closeSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
@@ -30,7 +33,8 @@ export function readDirectoryIdentity(dir: string): DirectoryIdentity {
     );
   if (formatVersion > FORMAT_VERSION)
     throw new Error(
-      `${dir} was written by a newer Vitrine (format ${formatVersion}, this one knows ${FORMAT_VERSION}); start it with that version.`,
+      `${dir} was written by a newer Vitrine (format ${formatVersion}; this version supports ` +
+        `${FORMAT_VERSION}). Start it with that version.`,
     );
   return { directoryId: Uuid(directoryId), formatVersion };
 }

@@ -1,4 +1,6 @@
-/** What an error of the disk means, and what people are to do about it: room, rights, and damage ask for different things. */
+/**
+ * Turns a disk error into a message with the fix, which differs for a full disk, missing permissions and corruption.
+ */
 /** The code of an error of SQLite, such as SQLITE_FULL; null for any other error. */
 export function sqliteCode(error: unknown): string | null {
   // By its name: SQLite itself is loaded by the threads that use it.
@@ -32,10 +34,13 @@ export function whyNotOpened(dir: string, error: unknown): string {
   const code = sqliteCode(error);
   const systemCode = error instanceof Error && "syscall" in error && "code" in error ? String(error.code) : null;
   if (isFull(error) || systemCode === "ENOSPC" || systemCode === "EDQUOT")
-    return `${dir} cannot be opened, because its disk is full. Make room on that disk, but leave this directory as it is, and restart the node.`;
+    return (
+      `${dir} cannot be opened because its disk is full. Free space on that disk without changing this ` +
+      "directory, then restart the node."
+    );
   const told = `${dir} cannot be opened (${code ? `${code}: ` : ""}${why}).`;
   if (/^(?:EACCES|EPERM|EROFS)$/.test(systemCode ?? "") || /^SQLITE_(?:CANTOPEN|READONLY|PERM)/.test(code ?? ""))
-    return `${told} See that the user of this process may write there, to the files in it as well, and restart the node.`;
+    return `${told} Give the user of this process write access to the directory and its files, then restart the node.`;
   if (systemCode !== null || code?.startsWith("SQLITE_IOERR")) return `${told} Check the disk, then restart the node.`;
   return `${told} Restore it from a replica: move the directory away and restart the node.`;
 }

@@ -1,7 +1,8 @@
 /**
- * How far each data file had committed, kept outside of its WAL: a WAL that was cut, damaged or deleted makes SQLite forget commits without a word.
- * One line of fixed width per file, written after every commit (a write to the page cache) and synced with the checkpoint. It can only be behind
- * the database, so it never raises a false alarm; what it cannot see is a loss of the commits that were made after it reached the disk (power cut).
+ * Records each data file's commit count outside its WAL, because SQLite silently drops commits if a WAL is truncated,
+ * corrupted or deleted. The marker has one fixed-width line per file. It is written to the page cache after every
+ * commit and synced with the checkpoint. It can only lag behind the database, so it never reports a false loss. After a
+ * power failure it cannot detect the loss of commits made since its last sync.
  */
 import { closeSync, fdatasyncSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import { isMissing } from "./disk-errors.ts";

@@ -1,4 +1,7 @@
-/** What keeps the files few and small: rotation, moving a log between shards, emptying files that are mostly dead. */
+/**
+ * Keeps data files few and small: rotates them, moves logs between shards, and empties files that hold mostly dead
+ * rows.
+ */
 import type { LogDescriptor } from "@vitrine/log";
 import { floorOf } from "./cut-log.ts";
 import { METADATA_SHARD } from "./file-names.ts";

@@ -1,4 +1,7 @@
-/** Names in a log directory. A data file is `data-<shard>-<number>.db`; the number is unique in the directory and grows. */
+/**
+ * File names in a log directory. A data file is `data-<shard>-<number>.db`, where the number increases and is unique in
+ * the directory.
+ */
 export const METADATA_FILE = "metadata.db";
 /** The number that `segments.file_no` uses for metadata.db. */
 export const METADATA_FILE_NO = 0;

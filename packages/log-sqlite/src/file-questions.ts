@@ -1,4 +1,7 @@
-/** What the threads that read files have in common: a question, its answer or what is wrong with the files, and the end. */
+/**
+ * Code shared by the threads that read files: receiving a request, returning its result or a file error, and shutting
+ * down.
+ */
 import { type MessagePort, workerData } from "node:worker_threads";
 import { FileTurns } from "./file-turns.ts";
 import type { FromReader, IndexMessage, IndexStep, ReadPlace, ToReader } from "./messages.ts";

@@ -1,6 +1,7 @@
 /**
- * Lets the threads that read and the one that commits take turns at a file with a rollback journal, where SQLite lets only one of them in. Its locks
- * alone would do, but who waits for them asks again and again, and one who commits without a pause would hardly ever let a reader in.
+ * Alternates access to a rollback-journal file between the reading threads and the committing thread, because SQLite
+ * admits only one side at a time. SQLite's own locks would be correct, but waiters poll them, so a writer that commits
+ * continuously would starve the readers.
  */
 
 /** Places in the shared memory. */

@@ -1,4 +1,7 @@
-/** Which file holds what: rotation, retention by unlinking, copying forward, cuts across files, searches, and the full disk. */
+/**
+ * The placement of data in files: rotation, retention by unlinking, copying forward, truncation across files, searches
+ * and a full disk.
+ */
 import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Offset } from "@vitrine/core";
@@ -45,7 +48,7 @@ test("B59 a report that cannot be taken in makes the log directory fail", async 
   store.store.handOver({ checkpoint: true });
   await store.until(() => events.includes("failed"));
   expect(store.store.health.state).toBe("offline");
-  expect(store.logger.at(-1)).toMatch(/could not be taken in: TypeError: cannot read this/);
+  expect(store.logger.at(-1)).toMatch(/could not be processed: TypeError: cannot read this/);
 });
 
 describe("files", () => {
@@ -286,9 +289,9 @@ describe("a full disk", () => {
   test("gives up the ballast, commits what was handed over, and refuses more until there is room", async () => {
     const store = await open({ pagesMax: 40, freeSpacePollMs: 20 });
     await fill(store, 0, 20);
-    expect(store.logger.join()).toMatch(/is full: produce is refused/);
+    expect(store.logger.join()).toMatch(/is full: produce requests are rejected/);
     expect(await store.readAll(descriptor())).toEqual(batches(0, 20));
-    await whenFiles(() => store.logger.join().includes("There is room again"));
+    await whenFiles(() => store.logger.join().includes("Disk space is available again"));
     expect(store.store.health).toMatchObject({ state: "online", nearlyFull: false });
   });
 
@@ -310,7 +313,7 @@ describe("a full disk", () => {
     writeFileSync(join(dir, "ballast"), "room");
     const store = await open({ ballastBytes: Number.MAX_SAFE_INTEGER });
     expect(readdirSync(dir)).not.toContain("ballast");
-    expect(store.logger.join()).toMatch(/the ballast is given up, so that the node can start/);
+    expect(store.logger.join()).toMatch(/deleting the ballast file so that the node can start/);
   });
 
   // The device that is always full.
@@ -318,14 +321,12 @@ describe("a full disk", () => {
     skip(!existsSync("/dev/full"), "this system has no /dev/full");
     await (await open()).close();
     symlinkSync("/dev/full", join(dir, "durable-marker.new"));
-    await expect(open()).rejects.toThrow(
-      /its disk is full\. Make room on that disk, but leave this directory as it is/,
-    );
+    await expect(open()).rejects.toThrow(/its disk is full\. Free space on that disk without changing this directory/);
   });
 
   test("a directory that cannot be written to is no damaged one", async () => {
     mkdirSync(join(dir, "directory.lock"));
-    await expect(open()).rejects.toThrow(/SQLITE_CANTOPEN.*See that the user of this process may write there/);
+    await expect(open()).rejects.toThrow(/SQLITE_CANTOPEN.*Give the user of this process write access/);
   });
 
   test("a disk that plays full refuses as a full one, until it is told to end", async () => {
@@ -339,6 +340,6 @@ describe("a full disk", () => {
   test("nearly full is told before it happens", async () => {
     const store = await open({ freeBytesMin: Number.MAX_SAFE_INTEGER });
     expect(store.store.health.nearlyFull).toBe(true);
-    expect(store.logger.join()).toMatch(/produce is refused, reading goes on/);
+    expect(store.logger.join()).toMatch(/produce requests are rejected; reads still work/);
   });
 });

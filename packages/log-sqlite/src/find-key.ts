@@ -1,4 +1,4 @@
-/** Where records with a key lie: out of the index of each file that has one, else by looking through its batches. */
+/** Finds the batches that may contain a key, using each file's key index or, if it has none, scanning its batches. */
 import { rmSync } from "node:fs";
 import { Offset } from "@vitrine/core";
 import type { KeyPlaces, OffsetRange } from "@vitrine/log";

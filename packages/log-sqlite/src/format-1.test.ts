@@ -1,4 +1,7 @@
-/** What a directory of the first release holds, every later version opens whole. `test/format-1.json` is one, made by that release: file to its gzip in base64. */
+/**
+ * Every later version must open a directory of the first release without loss. `test/format-1.json` is such a
+ * directory, written by that release: it maps each file name to its gzipped contents in base64.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";

@@ -1,4 +1,7 @@
-/** Watches the room on the disk: says when produce must be refused, and lays the ballast when there is room for it. */
+/**
+ * Monitors free disk space. It reports when produce requests must be rejected, and creates the ballast file when there
+ * is space for it.
+ */
 import { statfs } from "node:fs/promises";
 import { type FileSystemBlocks, RESUME_FACTOR, spaceOf } from "@vitrine/log";
 import { layBallast } from "./ballast.ts";
@@ -58,12 +61,18 @@ export class FreeSpace {
   /** For people who want to see what a full disk does: nothing is filled, and it ends by itself. 0 ends it now. */
   playFull(forMs: number): void {
     this.#playsUntilMs = performance.now() + Math.min(forMs, PLAY_FULL_MS_MAX);
-    this.#logger("warn", forMs > 0 ? "The disk plays full: produce is refused." : "The disk plays full no more.");
+    this.#logger(
+      "warn",
+      forMs > 0 ? "Simulating a full disk: produce requests are rejected." : "No longer simulating a full disk.",
+    );
   }
 
   noteFull(): void {
     if (this.#fullAtBytes < 0)
-      this.#logger("error", `The disk of ${this.#options.dir} is full: produce is refused until there is room.`);
+      this.#logger(
+        "error",
+        `The disk of ${this.#options.dir} is full: produce requests are rejected until space is freed.`,
+      );
     this.#fullAtBytes = this.freeBytes;
     this.nearlyFull = true;
     void this.look();
@@ -95,12 +104,14 @@ export class FreeSpace {
       this.nearlyFull = true;
       this.#logger(
         "warn",
-        `Only ${Math.floor(this.freeBytes / MEBIBYTE)} MB are free for ${dir} (bound: ${Math.floor(freeBytesMin / MEBIBYTE)} MB): produce is refused, reading goes on. Make room on that disk, but leave this directory as it is.`,
+        `Only ${Math.floor(this.freeBytes / MEBIBYTE)} MB are free for ${dir} (minimum: ` +
+          `${Math.floor(freeBytesMin / MEBIBYTE)} MB): produce requests are rejected; reads still work. Free ` +
+          "space on that disk without changing this directory.",
       );
     } else if (this.nearlyFull && this.freeBytes >= freeBytesMin * RESUME_FACTOR) {
       this.nearlyFull = false;
       this.#fullAtBytes = -1;
-      this.#logger("info", `There is room again for ${dir}: produce is taken.`);
+      this.#logger("info", `Disk space is available again for ${dir}: produce requests are accepted.`);
     }
     if (this.#timer && !this.nearlyFull && this.freeBytes > freeBytesMin * RESUME_FACTOR + ballastBytes)
       this.#layBallast();

@@ -1,7 +1,7 @@
 /**
- * Which journal a data file has. With a write-ahead log a commit is synced once, and every byte is written twice: to the WAL, and from there to the
- * file. With a rollback journal new pages go to the file at once, but a commit takes five syncs, and nobody reads while it is made. So small
- * commits want the one, large ones the other.
+ * Chooses a data file's SQLite journal mode. With a write-ahead log, a commit needs one sync, but every byte is written
+ * twice: to the WAL and then to the file. With a rollback journal, new pages go directly to the file, but a commit
+ * needs five syncs and blocks readers. The WAL therefore suits small commits, and the rollback journal large ones.
  */
 export type JournalKind = "wal" | "rollback";
 
@@ -10,7 +10,7 @@ const LARGE_BYTES = 400 * 1024;
 /** So many commits are looked at together. */
 const JUDGED_COMMITS = 16;
 
-/** Judges the commits of one file (L83). */
+/** Chooses the journal mode from the sizes of one file's commits (L83). */
 export class JournalChoice {
   #wanted: JournalKind;
   #commits = 0;

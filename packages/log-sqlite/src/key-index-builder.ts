@@ -1,4 +1,4 @@
-/** Makes the index of the keys in a data file, in steps between which others use the thread. */
+/** Builds a data file's key index in steps, so that other work can use the thread in between. */
 import { statSync } from "node:fs";
 import { eachKeyHash, ProtocolError } from "@vitrine/protocol";
 import { findDamage } from "./find-damage.ts";

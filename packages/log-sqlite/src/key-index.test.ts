@@ -1,4 +1,4 @@
-/** The index of keys against what a reader finds, whatever happens to the log and its files. */
+/** Compares the key index with what a reader finds, after all kinds of changes to the log and its files. */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Offset } from "@vitrine/core";

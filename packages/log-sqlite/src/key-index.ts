@@ -1,9 +1,11 @@
 /**
- * Which batches of a data file hold a key: a file of its own beside it, `<data file>-keys`, made once when the data file is not written any more. It can always be
- * thrown away and made again, so it is never synced; each page has a checksum instead.
+ * The key index maps keys to the batches of a data file. It is a separate file, `<data file>-keys`, built once after
+ * the data file is sealed. It can always be deleted and rebuilt, so it is never synced; each page has a checksum
+ * instead.
  *
- * Pages of 4 KB hold 511 numbers and their CRC-32C. The first page names the runs, the last ones the partitions that were left out. A run is sorted, and its numbers are a hash of partition and key (30 bits) and
- * the row of the batch, counted from the run's first (23 bits).
+ * A 4 KB page holds 511 entries and their CRC-32C. The first page lists the runs, and the last pages list the omitted
+ * partitions. A run is sorted. Each entry is a hash of partition and key (30 bits) and the batch's row, relative to the
+ * run's first row (23 bits).
  */
 import { closeSync, existsSync, openSync, readSync, renameSync, rmSync, writeSync } from "node:fs";
 import { crc32c } from "@node-rs/crc32";
@@ -33,7 +35,7 @@ interface Run {
   readonly firstPage: number;
 }
 
-/** A page is not what was written: the index is worth nothing. */
+/** A page of the index is corrupt, so the index cannot be used. */
 export class DamagedKeyIndex extends Error {}
 
 export class KeyIndexWriter {
@@ -114,7 +116,7 @@ export class KeyIndexWriter {
   }
 
   #write(numbers: Float64Array, firstPage: number): void {
-    invariant(this.#fd !== null, "an index that is finished is not written");
+    invariant(this.#fd !== null, "a finished index cannot be written to");
     const pages = Math.ceil(numbers.length / PAGE_ENTRIES);
     for (let page = 0; page < pages; page += WRITE_PAGES) {
       const count = Math.min(WRITE_PAGES, pages - page);

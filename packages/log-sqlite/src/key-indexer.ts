@@ -1,4 +1,7 @@
-/** Has the keys of data files indexed that are not written any more, one after the other, and slowly while records are written. */
+/**
+ * Schedules the key indexing of sealed data files, one file at a time, and slows it down while records are being
+ * written.
+ */
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import type { LogKey } from "@vitrine/log";
@@ -109,7 +112,10 @@ export class KeyIndexer {
   #onStep(fileNo: number, path: string, step: IndexStep | null): void {
     if (step === null || step.isDone || step.fault !== null) this.#due.delete(fileNo);
     if (step?.fault && existsSync(path) && !this.#isStopped)
-      this.#ports.logger("warn", `The keys of ${path} are not indexed (${step.fault}); searches look through it.`);
+      this.#ports.logger(
+        "warn",
+        `The key index of ${path} could not be built (${step.fault}); key searches will scan the file.`,
+      );
     const isBusy = this.#ports.idleShare() < IDLE_SHARE_MIN || this.#isBusy;
     this.#pause(Math.min(PAUSE_MS_MAX, (step?.tookMs ?? 0) * (isBusy ? PAUSES.busy : PAUSES.idle)));
   }

@@ -1,4 +1,4 @@
-/** Large commits go to a file without a write-ahead log: what others meet there. */
+/** Large commits go to a file without a write-ahead log. Tests how other readers and writers behave on that file. */
 import { closeSync, copyFileSync, existsSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import Database from "better-sqlite3";

@@ -1,4 +1,4 @@
-/** L84: what is not needed any more leaves the disk, also where its neighbours in the same files stay. */
+/** L84: deleted data is removed from disk, even if other data in the same files is retained. */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { Offset } from "@vitrine/core";

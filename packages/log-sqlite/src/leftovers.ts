@@ -1,7 +1,9 @@
 /**
- * L84: which file is emptied although much in it is needed. A file stays for as long as anything in it is, so what leaves before its neighbours (a deleted
- * topic, a shortened retention) would stay for as long as they do. While records just grow old, each look at retention takes more out of a file, and soon it
- * goes as a whole: only one from which nothing has left for a while is worth the copying, or any where room is short.
+ * Selects files to empty even though they hold much live data (L84). A file exists as long as any of its data is live,
+ * so data that is deleted early (a deleted topic, a shortened retention) would otherwise stay on disk as long as the
+ * rest. When records simply age, each retention check frees more of a file, and soon the whole file is deleted. Copying
+ * is therefore worthwhile only for a file in which nothing has been freed for a while, or for any file when disk space
+ * is low.
  */
 import { statfsSync } from "node:fs";
 import { RESUME_FACTOR, spaceOf } from "@vitrine/log";

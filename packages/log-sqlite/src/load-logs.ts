@@ -1,4 +1,7 @@
-/** Reads the side tables of the files that are written: all that must be known at start. No batch is touched, whatever the size of the log. */
+/**
+ * Reads the state needed at start-up from the side tables of the active files. It reads no batches, whatever the size
+ * of the log.
+ */
 import { Offset, Uuid } from "@vitrine/core";
 import type { EpochEntry, LogKey, ProducerEntry } from "@vitrine/log";
 import type { LogState, Segment, SideTables } from "./log-state.ts";

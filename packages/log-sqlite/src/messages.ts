@@ -1,4 +1,7 @@
-/** What the threads of the disk say to each other. Payload bytes are never cloned: an append names a place in a shared slab. */
+/**
+ * Messages between the storage threads. Payload bytes are never cloned: an append refers to a range of a shared memory
+ * slab.
+ */
 import type {
   AbortedTransaction,
   CleanStep,

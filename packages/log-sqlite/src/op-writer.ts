@@ -1,4 +1,6 @@
-/** Turns operations into rows. State changes in memory first; the row of a log is written once per transaction, by `flush`. */
+/**
+ * Turns operations into rows. State changes in memory first, and `flush` writes each log's row once per transaction.
+ */
 import { invariant, unreachable } from "@vitrine/core";
 import type { LogDescriptor } from "@vitrine/log";
 import { METADATA_FILE_NO } from "./file-names.ts";
@@ -178,7 +180,7 @@ export class OpWriter {
       log.highWatermark = offset;
       return;
     }
-    invariant(offset >= log.logEnd, `a batch of ${key} at ${offset} came after the log had reached ${log.logEnd}`);
+    invariant(offset >= log.logEnd, `a batch of ${key} at offset ${offset} is below the log end offset ${log.logEnd}`);
     const { lastOffset, maxTimestampMs } = insertBatch(file, log, rows, at, slabs);
     log.logEnd = lastOffset + 1;
     log.tailBytes += length;
@@ -347,6 +349,6 @@ function insertBatch(
 
 function bytesOf(place: SharedBytes, slabs: readonly Buffer[]): Buffer {
   const slab = slabs[place.slab];
-  invariant(slab, "the message carries the slab it names");
+  invariant(slab, "the message must include the slab that it refers to");
   return slab.subarray(place.at, place.at + place.length);
 }

@@ -1,4 +1,7 @@
-/** In which order a directory is opened: nothing is told as durable that a power cut could still take. Files are real, their syncs are watched. */
+/**
+ * The order of steps in opening a directory: nothing that a power failure could still lose is reported as durable. The
+ * tests use real files and observe their syncs.
+ */
 import { copyFileSync, fdatasyncSync, fsyncSync, openSync, readdirSync, renameSync } from "node:fs";
 import { basename, join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";

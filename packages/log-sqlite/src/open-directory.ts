@@ -1,4 +1,7 @@
-/** Opens a log directory in the storage thread: lock, files, what was lost, what is known. */
+/**
+ * Opens a log directory in the storage thread: takes the lock, opens the files, detects lost commits and loads the
+ * logs' state.
+ */
 import { existsSync, readFileSync, rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import Database from "better-sqlite3";
@@ -18,7 +21,7 @@ import { Shards } from "./shards.ts";
 import { Storage } from "./storage.ts";
 import { syncDirectory, syncJournals } from "./synced-files.ts";
 
-/** The directory must not be opened; the message is a sentence for people. */
+/** The directory must not be opened. The message is meant for the user. */
 export class DirectoryRefused extends Error {
   override readonly name = "DirectoryRefused";
 }
@@ -39,7 +42,7 @@ export function openDirectory(
     post({ type: "log", level, message, fields: { dir: options.dir, ...fields } });
   const lock = lockDirectory(options.dir);
   if (isShortOfRoom(options) && releaseBallast(options.dir))
-    say("warn", `The disk of ${options.dir} is full: the ballast is given up, so that the node can start.`);
+    say("warn", `The disk of ${options.dir} is full: deleting the ballast file so that the node can start.`);
   // Before anything is read: all that is found counts as durable, votes and the marker's commits included.
   if (options.durability === "fsync") syncJournals(options.dir);
   const markerPath = join(options.dir, MARKER_FILE);
@@ -58,23 +61,23 @@ export function openDirectory(
   if (lost)
     say(
       "error",
-      `${markerPath} cannot be read (${unread}): nobody knows whether confirmed records are missing. The node goes on with what is there and fetches the rest from other replicas.`,
+      `${markerPath} cannot be read (${unread}), so acknowledged records may be missing. The node continues ` +
+        "with the data it has and fetches the rest from other replicas.",
     );
   for (const [fileNo, commits] of expected) {
     const file = shards.file(fileNo);
     if (file && file.commits >= commits) continue;
     lost = true;
     if (!file)
-      say(
-        "error",
-        `A data file (number ${fileNo}) is missing from ${options.dir}: records that were confirmed are gone.`,
-        { fileNo },
-      );
+      say("error", `A data file (number ${fileNo}) is missing from ${options.dir}: acknowledged records were lost.`, {
+        fileNo,
+      });
     else {
-      const how = withoutWal.has(file.path) ? "its -wal file is missing" : "its -wal file was cut or damaged";
+      const how = withoutWal.has(file.path) ? "its -wal file is missing" : "its -wal file was truncated or damaged";
       say(
         "error",
-        `${file.path} has lost commits that were confirmed (${commits - file.commits} of ${commits}; ${how}). The node goes on with what is left and must fetch the rest from other replicas.`,
+        `${file.path} has lost acknowledged commits (${commits - file.commits} of ${commits}; ${how}). The ` +
+          "node continues with the remaining data and must fetch the rest from other replicas.",
         { fileNo, expected: commits, found: file.commits },
       );
     }
@@ -86,14 +89,15 @@ export function openDirectory(
   if (storage.repairLayout(stale, lost, (message) => say("error", message))) lost = true;
   if (lost)
     for (const path of storage.setOrphansAside())
-      say("warn", `${path} holds records that nothing knows of any more; it is kept for you to look at.`);
+      say("warn", `${path} contains records that no log refers to; it is kept for inspection.`);
   // The marker's new name, the note that is gone, files set aside: a power cut must not bring back what was there before.
   syncDirectory(options.dir);
   const unclean = lastDurability === "os" && !orderly && expected.size > 0;
   if (unclean)
     say(
       "warn",
-      `${options.dir} was not closed in order, and its commits were left to the page cache: confirmed records may be missing.`,
+      `${options.dir} was not shut down cleanly, and its commits were not synced to disk: acknowledged ` +
+        "records may be missing.",
     );
   return { storage, lock, cleanShutdown: !lost && !unclean };
 }
@@ -171,7 +175,7 @@ function lockDirectory(dir: string): Database.Database {
     db.close();
     if (sqliteCode(error)?.startsWith("SQLITE_BUSY"))
       throw new DirectoryRefused(
-        `${dir} is in use by another process; stop that one first, or give this node a directory of its own.`,
+        `${dir} is in use by another process; stop that process first, or give this node its own directory.`,
       );
     throw error;
   }

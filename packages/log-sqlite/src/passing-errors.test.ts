@@ -1,4 +1,4 @@
-/** What passes by itself is no failure of the disk: another connection's lock, want of room. */
+/** Transient errors, such as another connection's lock or a lack of space, do not fail the disk. */
 import { existsSync, readdirSync, readlinkSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { Offset } from "@vitrine/core";
@@ -79,7 +79,7 @@ test("an orderly stop that cannot be noted is no failure", async ({ skip }) => {
   symlinkSync("/dev/full", join(dir, "clean-shutdown.json"));
   await store.close();
   expect(store.events.map(({ type }) => type)).not.toContain("failed");
-  expect(store.logger.join()).toMatch(/could not be noted: Error: ENOSPC/);
+  expect(store.logger.join()).toMatch(/could not be recorded: Error: ENOSPC/);
 });
 
 test("a file that found no room to be made keeps none", ({ skip }) => {

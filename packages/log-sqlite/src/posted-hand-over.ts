@@ -102,7 +102,7 @@ class Posting {
   #placeOf(bytes: Uint8Array): SharedBytes {
     const shared = bytes.buffer instanceof SharedArrayBuffer ? bytes : this.#memory.adopt(bytes);
     const { buffer } = shared;
-    invariant(buffer instanceof SharedArrayBuffer, "slabs are shared memory");
+    invariant(buffer instanceof SharedArrayBuffer, "slabs must be shared memory");
     // Mostly the slab used last.
     let slab = this.#slabs.lastIndexOf(buffer);
     if (slab === -1) slab = this.#slabs.push(buffer) - 1;

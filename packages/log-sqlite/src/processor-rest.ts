@@ -1,4 +1,4 @@
-/** How much of the machine's processors nobody uses: other nodes and other programs may need them, too. */
+/** Measures the host's idle CPU capacity, which other nodes and programs may also need. */
 import { type CpuInfo, cpus } from "node:os";
 
 /** The system counts in steps of 10 ms, so a share of less time than this says nothing. */

@@ -1,4 +1,6 @@
-/** Producers as rows: what is a list of numbers is JSON, so that a row is one write. */
+/**
+ * Converts producer state to and from rows. Lists of numbers are stored as JSON, so that each producer takes one write.
+ */
 import { Offset } from "@vitrine/core";
 import type { ProducerBatch, ProducerEntry, ProducerMarker } from "@vitrine/log";
 import type { ProducerRow, Statements } from "./statements.ts";

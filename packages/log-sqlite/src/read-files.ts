@@ -1,4 +1,7 @@
-/** Read-only connections of one reading thread: a few files stay open, and every byte is checked before it leaves. */
+/**
+ * The read-only connections of one reading thread. A few files stay open, and every batch is verified before it is
+ * returned.
+ */
 import { Offset } from "@vitrine/core";
 import { type AbortedTransaction, NO_TIME_MS } from "@vitrine/log";
 import Database from "better-sqlite3";
@@ -49,7 +52,7 @@ export interface ReadFile {
 
 export type Place = ReadPlace & { readonly path: string };
 
-/** A batch that is not what was stored: the sentence says where and what to do. */
+/** A corrupt batch. The message gives its location and the fix. */
 export class DamagedBatch extends Error {}
 
 export class ReadFiles {
@@ -134,7 +137,8 @@ export function checkRow(key: string, place: Place, row: BatchRow): void {
   const damage = findDamage(row.bytes, row.base_offset);
   if (damage)
     throw new DamagedBatch(
-      `The batch at offset ${row.base_offset} of ${key} in ${place.path} is damaged: ${damage}. Other batches are fine; fetch this one from another replica.`,
+      `The batch at offset ${row.base_offset} of ${key} in ${place.path} is damaged: ${damage}. Other ` +
+        "batches are not affected; fetch this one from another replica.",
     );
 }
 

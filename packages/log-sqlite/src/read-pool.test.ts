@@ -17,9 +17,9 @@ test("reader threads that end one after the other are given up for a while, not 
       pool.onReport(resolve);
       pool.read(1, key, { from: Offset(0), upTo: Offset(1), maxBytes: 1 });
     });
-  const ended = { error: "KAFKA_STORAGE_ERROR", reason: expect.stringContaining("a reader thread ended") };
+  const ended = { error: "KAFKA_STORAGE_ERROR", reason: expect.stringContaining("a reader thread exited") };
   for (let i = 0; i < 10; i++) expect(await read()).toMatchObject(ended);
-  expect(await read()).toMatchObject({ reason: expect.stringContaining("the next is tried in a while") });
+  expect(await read()).toMatchObject({ reason: expect.stringContaining("another will be started after a delay") });
   vi.advanceTimersByTime(30_000);
   expect(await read()).toMatchObject(ended);
 });

@@ -1,4 +1,7 @@
-/** Plans cold reads and gives them to the reader threads: knows where each log's batches lie, and asks again when a file moved meanwhile. */
+/**
+ * Plans disk reads and dispatches them to the reader threads. It knows which files hold each log's batches, and retries
+ * a read if the batches moved to another file in the meantime.
+ */
 import { Worker } from "node:worker_threads";
 import { Offset } from "@vitrine/core";
 import type {
@@ -232,7 +235,7 @@ export class ReadPool {
     }
     const reader = this.#reader();
     if (!reader) {
-      const why = `${DEATHS_MAX} ${this.#kind} threads have ended one after the other; the next is tried in a while`;
+      const why = `${DEATHS_MAX} ${this.#kind} threads exited in a row; another will be started after a delay`;
       setImmediate(() => this.#report(unanswered(id, why)));
       return;
     }
@@ -339,7 +342,7 @@ export class ReadPool {
       for (const [id, pending] of this.#pending) {
         if (pending.reader !== reader) continue;
         this.#pending.delete(id);
-        this.#report(unanswered(id, `a ${this.#kind} thread ended: ${why}`));
+        this.#report(unanswered(id, `a ${this.#kind} thread exited: ${why}`));
       }
     };
     let why = "no reason given";

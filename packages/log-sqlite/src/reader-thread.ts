@@ -1,4 +1,4 @@
-/** Entry of a reader thread: reads what is not in memory any more. */
+/** Entry point of a reader thread, which reads batches that are no longer in memory. */
 import { statSync } from "node:fs";
 import { parentPort } from "node:worker_threads";
 import { batchOf } from "./batch-header.ts";

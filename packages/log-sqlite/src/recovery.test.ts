@@ -1,4 +1,4 @@
-/** What is left after a stop, a crash and damage. Real files, real threads. */
+/** Recovery after a shutdown, a crash and corruption, with real files and threads. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -196,7 +196,7 @@ describe("damage", () => {
     truncateSync(walPath(), Math.floor(statSync(walPath()).size * 0.7));
     const after = await open();
     expect(after.store.cleanShutdown).toBe(false);
-    expect(after.logger.join()).toMatch(/lost commits that were confirmed .* cut or damaged/);
+    expect(after.logger.join()).toMatch(/lost acknowledged commits .* truncated or damaged/);
     const left = await after.offsets(descriptor());
     expect(left.length).toBeLessThan(60);
     expect(left).toEqual(left.map((_, offset) => offset));

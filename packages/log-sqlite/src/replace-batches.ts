@@ -1,6 +1,7 @@
 /**
- * Compaction: other batches in place of a range. Rows of the file that is written go and come; in files that are not written any more the old rows
- * stay and are dead, because `segments` says where else the range lies now. One transaction, whose cost is that of the range.
+ * Replaces an offset range with its compacted batches. In the active file, the old rows are deleted and new ones
+ * inserted. In sealed files the old rows remain as dead rows, because `segments` now points to the range's new
+ * location. This is one transaction, whose cost is proportional to the range.
  */
 import { floorOf, newestOf, rangeOf } from "./cut-log.ts";
 import { type LogState, lowestFirst, mergeSegments, type Segment } from "./log-state.ts";

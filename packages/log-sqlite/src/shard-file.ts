@@ -1,4 +1,7 @@
-/** One database file, opened for writing by the storage thread alone: pragmas, schema, prepared statements, transactions. */
+/**
+ * One database file, which only the storage thread opens for writing: pragmas, schema, prepared statements and
+ * transactions.
+ */
 import { readFileSync, rmSync } from "node:fs";
 import Database from "better-sqlite3";
 import { CommitSync } from "./commit-sync.ts";
@@ -45,7 +48,10 @@ export function whySqliteRefused(version: string): string | null {
     if (part > refused) return null;
     if (part < refused) break;
   }
-  return `SQLite ${version} may lose confirmed records (a bug in its write-ahead log up to 3.51.2); install better-sqlite3 12.9 or newer.`;
+  return (
+    `SQLite ${version} may lose acknowledged records (a write-ahead log bug in versions up to 3.51.2); ` +
+    "install better-sqlite3 12.9 or newer."
+  );
 }
 
 export class ShardFile {

@@ -1,4 +1,7 @@
-/** The database files of a log directory: which one each shard writes, which ones are sealed, and who may still need them. */
+/**
+ * The database files of a log directory: each shard's active file, the sealed files, and the logs that may still need
+ * them.
+ */
 import { existsSync, readdirSync, renameSync, rm, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { invariant } from "@vitrine/core";
@@ -99,7 +102,7 @@ export class Shards {
       if (!this.#active.has(entry.shard)) {
         const file = openFinished(entry.path, this.#fileOptions);
         if (!file) {
-          unfinished.push(`${entry.path} was never finished; it held nothing and is removed.`);
+          unfinished.push(`${entry.path} was never fully created; it held no data and is being removed.`);
           removeFiles(entry.path);
           continue;
         }
@@ -125,7 +128,7 @@ export class Shards {
 
   get metadata(): ShardFile {
     const file = this.#active.get(METADATA_SHARD);
-    invariant(file, "metadata.db is open");
+    invariant(file, "metadata.db must be open");
     return file;
   }
 
@@ -206,7 +209,9 @@ export class Shards {
       if (this.isActive(fileNo) || !isDamage(error)) throw error;
       if (!this.#damaged.has(fileNo))
         this.#onDamaged(
-          `${this.files.get(fileNo)?.path} has damaged pages (${String(error)}). What is whole in it is still read, and it goes when its records have expired. To have them whole again, move its partitions to another node and back.`,
+          `${this.files.get(fileNo)?.path} has damaged pages (${String(error)}). Its intact batches can still be ` +
+            "read, and the file is deleted when its records expire. To restore the damaged records, reassign its " +
+            "partitions to another node and back.",
         );
       this.#damaged.add(fileNo);
       return null;
@@ -220,7 +225,7 @@ export class Shards {
   /** The file that tells the truth about a log. */
   truth(fileNo: number): ShardFile {
     const file = this.#activeByNo.get(fileNo);
-    invariant(file, `file ${fileNo} is open for writing`);
+    invariant(file, `file ${fileNo} must be open for writing`);
     return file;
   }
 
@@ -312,7 +317,8 @@ export class Shards {
   #openOrCreateMetadata(path: string, unfinished: string[]): void {
     let file = sizeOfFile(path) > 0 ? openFinished(path, this.#fileOptions) : null;
     if (!file) {
-      if (sizeOfFile(path) > 0) unfinished.push(`${path} was never finished; it held nothing and is made anew.`);
+      if (sizeOfFile(path) > 0)
+        unfinished.push(`${path} was never fully created; it held no data and is being recreated.`);
       removeFiles(path);
       const identity = {
         fileNo: METADATA_FILE_NO,

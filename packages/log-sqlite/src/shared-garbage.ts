@@ -1,6 +1,7 @@
 /**
- * V8 does not count shared memory when it decides whether to collect garbage: dead slabs would pile up by the gigabyte in a thread that makes little
- * other garbage. So a thread counts what it comes to hold, and asks for a collection itself.
+ * V8 ignores shared memory when it schedules garbage collection, so gigabytes of unused slabs could accumulate in a
+ * thread that creates little other garbage. Each thread therefore counts the shared memory it receives and triggers
+ * collections itself.
  */
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -13,7 +14,7 @@ const AGED_EVERY_BYTES = 512 * MEBIBYTE;
 /** More than V8 lets ordinary memory grow before it begins a major collection. */
 const PRESSURE_BYTES = 72 * MEBIBYTE;
 
-/** For memory that is held for a while, as what a log keeps of its newest batches: only a major collection finds it. */
+/** For long-lived memory, such as a log's cached batches, which only a major collection frees. */
 export class KeptGarbage {
   #bytes = 0;
 
@@ -25,7 +26,10 @@ export class KeptGarbage {
   }
 }
 
-/** For memory that is let go a moment later. A minor collection, which looks at what is young alone, takes a tenth of the time of a major one. */
+/**
+ * For short-lived memory. A minor collection scans only the young generation and takes a tenth of the time of a major
+ * one.
+ */
 export class PassingGarbage {
   readonly #agedEveryBytes: number;
   #bytes = 0;

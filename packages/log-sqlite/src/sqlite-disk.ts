@@ -1,4 +1,4 @@
-/** The disk of packages/log over SQLite: this thread's side. It posts hand-overs, plans reads, and never waits. */
+/** The broker-thread side of the SQLite LogDisk (packages/log). It posts hand-overs, plans reads and never blocks. */
 import { mkdirSync } from "node:fs";
 import { Worker } from "node:worker_threads";
 import { type Uuid } from "@vitrine/core";
@@ -76,7 +76,7 @@ function idleShareOfMachine(): () => number {
 function whenOpened(worker: Worker, logger: Logger): Promise<OpenedDirectory> {
   return new Promise((resolve, reject) => {
     worker.on("error", reject);
-    worker.on("exit", () => reject(new Error("The storage thread ended before the log directory was open.")));
+    worker.on("exit", () => reject(new Error("The storage thread exited before the log directory was opened.")));
     const listen = (message: FromStorage) => {
       if (message.type === "log") logger(message.level, message.message, message.fields);
       else if (message.type === "refused") reject(new Error(message.reason));
@@ -146,16 +146,17 @@ export class SqliteDisk implements LogDisk {
       } catch (error) {
         // From here on memory and disk may differ (fail-stop).
         this.#fail(
-          `A report of the storage thread of ${options.dir} could not be taken in: ${String(error)}. Restart the node.`,
+          `A message from the storage thread of ${options.dir} could not be processed: ${String(error)}. Restart ` +
+            "the node.",
         );
       }
     });
     worker.on("error", (error) =>
-      this.#fail(`The storage thread of ${options.dir} ended: ${String(error)}. Restart the node.`),
+      this.#fail(`The storage thread of ${options.dir} exited: ${String(error)}. Restart the node.`),
     );
     worker.on("exit", () => {
       this.#exited = true;
-      if (!this.#closed) this.#fail(`The storage thread of ${options.dir} ended. Restart the node.`);
+      if (!this.#closed) this.#fail(`The storage thread of ${options.dir} exited. Restart the node.`);
       this.#whenClosed?.();
     });
     free.start();

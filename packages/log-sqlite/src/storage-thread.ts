@@ -1,4 +1,6 @@
-/** Entry of the storage thread: takes hand-overs in order, commits whatever waits, reports. */
+/**
+ * Entry point of the storage thread. It receives hand-overs in order, commits all pending ones and reports the result.
+ */
 import { closeSync, fsyncSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
@@ -107,7 +109,7 @@ function noteCleanShutdown(brokerEpoch: number): void {
       closeSync(fd);
     }
   } catch (error) {
-    const message = `The orderly stop of ${options.dir} could not be noted: ${String(error)}.`;
+    const message = `The clean shutdown of ${options.dir} could not be recorded: ${String(error)}.`;
     post({ type: "log", level: "warn", message, fields: {} });
   }
 }

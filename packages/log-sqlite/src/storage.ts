@@ -1,4 +1,7 @@
-/** The heart of the storage thread: hand-overs in, one transaction per file for all that wait, tickets out. */
+/**
+ * The core of the storage thread. It writes all pending hand-overs in one transaction per file and returns their
+ * tickets.
+ */
 import { performance } from "node:perf_hooks";
 import { type LogDescriptor, type LogKey, type SizeReport, takesAway, type Ticket } from "@vitrine/log";
 import { releaseBallast } from "./ballast.ts";
@@ -188,7 +191,8 @@ export class Storage {
       gone = true;
       const { key, topicName, partition } = log.descriptor;
       say(
-        `Data file ${missing.fileNo} is missing: ${topicName}-${partition} (${key}) begins at offset ${missing.untilOffset} now.`,
+        `Data file ${missing.fileNo} is missing: ${topicName}-${partition} (${key}) now starts at offset ` +
+          `${missing.untilOffset}.`,
       );
       log.segments = log.segments.filter((segment) => segment.fromOffset >= missing.untilOffset);
       log.logStart = Math.max(log.logStart, missing.untilOffset);
@@ -384,7 +388,9 @@ export class Storage {
     }
     this.#post({
       type: "failed",
-      reason: `The log directory ${this.shards.dir} failed (${why}); nothing is written there any more. Check the disk, then restart the node.`,
+      reason:
+        `The log directory ${this.shards.dir} failed (${why}) and accepts no more writes. Check the disk, then ` +
+        "restart the node.",
     });
   }
 }

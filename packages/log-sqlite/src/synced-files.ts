@@ -1,4 +1,4 @@
-/** What must not be left to the page cache: a process that is killed leaves it to the next one, a power cut takes it away. */
+/** Syncs data that must not remain only in the page cache, which survives a killed process but not a power failure. */
 import { closeSync, fdatasyncSync, fsyncSync, openSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 

@@ -1,4 +1,4 @@
-/** `performance.now()` begins anew in each thread; the clock beneath it is one. */
+/** `performance.now()` has a different origin in each thread, but the underlying clock is shared. */
 const ORIGIN_MS = findOrigin();
 
 /** Of several looks at both clocks the quickest counts: a thread that begins is often interrupted, by milliseconds, between one and the other. */

@@ -1,4 +1,4 @@
-/** Directories of earlier versions, in which headers without a time hid that of the records. */
+/** Directories of earlier versions, in which a batch header without a timestamp hid its records' timestamps. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { Offset } from "@vitrine/core";

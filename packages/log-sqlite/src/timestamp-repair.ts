@@ -1,7 +1,8 @@
 /**
- * Files of earlier versions: a batch whose header has no greatest time (Sarama before 1.45.1 leaves it out) was stored as it came and filed under the time of
- * the batch before it. Retention would delete fresh records, and searches by time would not find them. Here such batches get their own time, beside the
- * commits, from the oldest file on. Doing it twice changes nothing, so that a stop in between is no matter.
+ * Repairs files of earlier versions. They stored a batch whose header has no max timestamp (Sarama before 1.45.1 omits
+ * it) unchanged and indexed it under the previous batch's timestamp. Retention would then delete recent records, and
+ * timestamp searches would miss them. The repair gives such batches their own timestamp. It runs between commits,
+ * oldest file first, and is idempotent, so it can be interrupted safely.
  */
 import { performance } from "node:perf_hooks";
 import { filedAtAppend, NO_TIME_MS } from "@vitrine/log";

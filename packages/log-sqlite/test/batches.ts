@@ -1,4 +1,4 @@
-/** Record batches whose header and checksum are right; what is in them is noise. */
+/** Record batches with a valid header and checksum and a meaningless payload. */
 import { crc32c } from "@node-rs/crc32";
 import type { Batch } from "@vitrine/log";
 import { batchOf } from "../src/batch-header.ts";

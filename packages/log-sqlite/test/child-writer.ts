@@ -1,4 +1,7 @@
-/** A process to be killed: appends to two partitions for ever and prints each ticket that it was told of. Arguments: directory, durability, size of a batch. */
+/**
+ * A process for tests to kill. It appends to two partitions indefinitely and prints each committed ticket. Arguments:
+ * directory, durability, batch size.
+ */
 import { writeSync } from "node:fs";
 import { openSqliteLogStore } from "../src/index.ts";
 import { makeBatch } from "./batches.ts";

@@ -1,4 +1,4 @@
-/** Collects garbage for the first time as soon as the gate opens, and then says how it went. */
+/** Runs its first garbage collection as soon as the gate opens, then reports the result. */
 import { parentPort, workerData } from "node:worker_threads";
 import { PassingGarbage } from "../src/shared-garbage.ts";
 

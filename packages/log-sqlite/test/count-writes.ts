@@ -1,4 +1,7 @@
-/** A process of its own, so that the system counts its writes alone: appends batches of 1 MB and prints how many bytes it wrote for each of theirs. Argument: directory. */
+/**
+ * Appends 1 MB batches and prints the write amplification. It runs as a separate process, so that the operating system
+ * counts only its writes. Argument: directory.
+ */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { QueuedStore } from "@vitrine/log";

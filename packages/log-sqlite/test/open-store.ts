@@ -1,4 +1,4 @@
-/** A store over a real directory, and the waiting that a test needs. */
+/** A store on a real directory, with helpers that wait for its events. */
 import { afterEach, beforeEach } from "vitest";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

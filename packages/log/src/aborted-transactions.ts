@@ -1,4 +1,4 @@
-/** Which transactions were aborted: readers of committed records drop theirs (KIP-98). Lists are in the order of the markers. */
+/** Aborted transactions, whose records `read_committed` consumers skip (KIP-98). Lists are in marker order. */
 import type { Offset } from "@vitrine/core";
 import type { LogOp } from "./log-op.ts";
 import type { Batch } from "./partition-log.ts";
@@ -64,7 +64,7 @@ export function abortedAfter(all: readonly AbortedTransaction[], op: LogOp): rea
   }
 }
 
-/** Those that the newest batches of a log need: with markers that are in memory. Older ones are on disk alone. */
+/** The aborted transactions whose markers are still in memory. Older ones are only on disk. */
 export class RecentAborted {
   #all: AbortedTransaction[] = [];
   #lookAt = LOOKED_AT;

@@ -29,8 +29,9 @@ export const ROW_BYTES = COLUMNS * 8 + 8;
 const WELL_FILLED = 1 / 4;
 
 /**
- * Batches one behind the other, as rows of numbers beside the buffers that hold the bytes; a batch is made of its row when it is read. As objects they
- * would all outlive the young generation, and copying them there made the pauses that small acknowledged writes wait for.
+ * Stores consecutive batches as rows of numbers next to the buffers that hold their bytes. A batch object is created
+ * only when its row is read. Long-lived objects would be promoted out of V8's young generation, and those garbage
+ * collection pauses delay small acknowledged writes.
  */
 export class BatchRows {
   readonly #rows: Float64Array;

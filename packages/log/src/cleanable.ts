@@ -1,4 +1,7 @@
-/** What of a log may be compacted now, and whether it is worth it (Kafka's LogCleanerManager): decided by its dirty segments alone. */
+/**
+ * Determines from a log's dirty segments which part can be compacted now and whether that is worthwhile (Kafka's
+ * LogCleanerManager).
+ */
 import type { Offset } from "@vitrine/core";
 import type { VirtualSegment } from "./virtual-segments.ts";
 

@@ -1,4 +1,7 @@
-/** One compaction of one log, in steps of bounded size: first its keys are noted, then its batches are filtered piece by piece, from the oldest on. */
+/**
+ * One compaction run on one log, in bounded steps. It first builds the key map, then filters the batches piece by
+ * piece, oldest first.
+ */
 import { Offset } from "@vitrine/core";
 import type { AbortedTransaction } from "./aborted-transactions.ts";
 import { Compaction, type CompactionCounts, type CompactionPlan, type RecordFormat } from "./compaction.ts";

@@ -1,9 +1,12 @@
 /**
- * Which records survive compaction (Kafka's Cleaner): of each key the newest below the cleaner's end, at its old offset and time; a tombstone until
- * `delete.retention.ms` after it was first cleaned (KIP-534). A batch keeps its first and last offset whatever is taken out of it. Records of aborted
- * transactions go; the marker of a transaction stays until its last record has been gone for as long as a tombstone stays.
+ * Decides which records survive compaction (Kafka's Cleaner). The newest record of each key below the run's end offset
+ * is retained, with its original offset and timestamp. A tombstone is retained for `delete.retention.ms` after it was
+ * first cleaned (KIP-534). A batch keeps its first and last offset, whichever records are removed. Records of aborted
+ * transactions are removed. A transaction marker is retained for `delete.retention.ms` after the transaction's last
+ * record was removed.
  *
- * Two passes: every key of the dirty part is noted, then all of the log below the end is filtered. Nothing here reads or writes.
+ * There are two passes: the first maps every key in the dirty range, and the second filters the whole log below the end
+ * offset. This file does no I/O.
  */
 import type { BatchFacts, Offset } from "@vitrine/core";
 import type { AbortedTransaction } from "./aborted-transactions.ts";

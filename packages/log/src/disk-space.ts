@@ -1,4 +1,4 @@
-/** How much room a disk has, and how much it has to have. Pure. */
+/** Free disk space and the thresholds for it. Pure. */
 
 /** Below this a disk counts as nearly full, and produce is refused. */
 export const FREE_BYTES_MIN = 512 * 1024 * 1024;

@@ -14,7 +14,7 @@ export interface EpochEnd {
 }
 
 /**
- * Which leader epoch wrote which offsets (KIP-101, KIP-279): the memory by which a follower finds where it diverges.
+ * Maps leader epochs to their start offsets (KIP-101, KIP-279), so that a follower can find where its log diverges.
  * Invariant: entries strictly increase in epoch and in start offset.
  */
 export class EpochCache {
@@ -43,7 +43,7 @@ export class EpochCache {
 
   /** Notes that an epoch begins at an offset. Entries that contradict it (a later start or epoch) give way, as in Kafka; the same epoch again changes nothing. */
   assign(epoch: number, startOffset: Offset): void {
-    invariant(epoch >= 0, `not a leader epoch: ${epoch}`);
+    invariant(epoch >= 0, `not a valid leader epoch: ${epoch}`);
     const last = this.#entries.at(-1);
     if (last && last.epoch === epoch && last.startOffset <= startOffset) return;
     // Never in place: a hand-over that waits for the disk still holds the array of its moment.

@@ -1,6 +1,7 @@
 /**
- * The time under which a batch is filed: that of its newest record. Where no record has one it is the time of its append, below zero, so that no search
- * by time finds the batch and it still grows old (Kafka goes by the time at which the segment's file was last written). -1: nothing is known.
+ * The timestamp under which a batch is indexed, normally that of its newest record. If no record has a timestamp, it is
+ * the append time encoded as a negative number: timestamp searches never find the batch, but it still ages for
+ * retention. (Kafka uses the segment file's modification time.) -1 means unknown.
  */
 import type { Batch } from "./partition-log.ts";
 

@@ -10,8 +10,8 @@ const FIRST_SLOTS = 1024;
 const FULLNESS_MAX = 0.75;
 
 /**
- * The newest offset of each key: a hash table of digests in one piece of memory, because five million keys as objects would be half a gigabyte.
- * It begins small and doubles; `keysMax` is where it says that it is full.
+ * Maps each key to its newest offset. It is a hash table of digests in one buffer, because five million keys would take
+ * half a gigabyte as objects. The table starts small, doubles as needed, and reports that it is full at `keysMax`.
  */
 export class KeyOffsets {
   readonly #keysMax: number;
@@ -20,7 +20,7 @@ export class KeyOffsets {
   #size = 0;
 
   constructor(keysMax: number) {
-    invariant(keysMax >= 1, "a map of keys holds at least one");
+    invariant(keysMax >= 1, "a key map must have room for at least one key");
     this.#keysMax = keysMax;
     this.#words = new Uint32Array(FIRST_SLOTS * SLOT_WORDS);
   }

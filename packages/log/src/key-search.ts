@@ -1,4 +1,7 @@
-/** Where in a log the records with one key may lie. Keys are known by a number, which two may share: whoever reads the records compares their keys. */
+/**
+ * Finds the offset ranges that may contain a key. Keys are identified by a hash, which can collide, so the caller must
+ * compare the keys of the records it reads.
+ */
 import type { Offset } from "@vitrine/core";
 import type { OffsetRange } from "./log-disk.ts";
 

@@ -1,6 +1,7 @@
 /**
- * The disk beneath the logs of a node: takes hand-overs in order, reports, and reads what the tail does not hold any more. Memory and SQLite
- * implement it; QueuedStore (queued-store.ts) makes a LogStore of either, so that what the broker sees is the same code over both.
+ * The storage backend of a node's logs. It accepts hand-overs in order, reports their commits, and reads batches that
+ * are no longer in memory. There are in-memory and SQLite implementations. QueuedStore (queued-store.ts) builds a
+ * LogStore on either, so the broker runs the same code on both.
  */
 import type { Offset, Uuid } from "@vitrine/core";
 import type { AbortedTransaction } from "./aborted-transactions.ts";

@@ -1,4 +1,4 @@
-/** Compaction on a disk in memory: everything lies in an array. */
+/** Compaction for the in-memory disk, which stores its batches in an array. */
 import type { Offset } from "@vitrine/core";
 import { type AbortedTransaction, abortedIn } from "./aborted-transactions.ts";
 import type { DiskReport } from "./log-disk.ts";
@@ -45,7 +45,7 @@ export class MemoryCleaner {
   /** The next step over what is stored now; a log that is gone is empty. */
   step(id: number, log: CleanableLog = EMPTY, { run: number, plan, from }: CleanRequest): DiskReport {
     if (!this.#format)
-      return { type: "clean-failed", id, error: "KAFKA_STORAGE_ERROR", reason: "this disk does not know records" };
+      return { type: "clean-failed", id, error: "KAFKA_STORAGE_ERROR", reason: "this disk cannot decode records" };
     if (this.#run?.number !== number) this.#run = { number, run: new CleaningRun(plan, this.#format) };
     try {
       const read = (readFrom: Offset, upTo: Offset, maxBytes: number, maxBatches: number) => {

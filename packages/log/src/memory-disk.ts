@@ -1,6 +1,6 @@
 /**
- * A disk in memory that does nothing by itself: whoever drives it says when a hand-over is committed, when reads are answered, when it
- * fails, and what a crash keeps. The simulator's disk, and with `auto` the gateway's.
+ * A passive in-memory disk. Its driver decides when a hand-over commits, when reads complete, when the disk fails, and
+ * what survives a crash. The simulator uses it, and so does the gateway, in `auto` mode.
  */
 import { invariant, Offset, type Uuid } from "@vitrine/core";
 import { abortedAfter, abortedAmong, type AbortedTransaction } from "./aborted-transactions.ts";
@@ -306,7 +306,7 @@ function applyOp(before: StoredLog, op: LogChange, growing: Map<LogKey, Batch[]>
   const log = aborted === before.aborted ? before : { ...before, aborted };
   switch (op.type) {
     case "append": {
-      invariant(op.batch.facts.baseOffset >= log.logEndOffset, `the disk got a batch of ${op.key} out of order`);
+      invariant(op.batch.facts.baseOffset >= log.logEndOffset, `the disk received a batch of ${op.key} out of order`);
       let batches = growing.get(op.key);
       if (!batches || batches !== log.batches) growing.set(op.key, (batches = [...log.batches]));
       batches.push(op.batch);

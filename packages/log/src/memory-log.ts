@@ -2,7 +2,10 @@ import type { Uuid } from "@vitrine/core";
 import { emptyDisk, MemoryDisk, type DurableState, type MemoryDiskOptions } from "./memory-disk.ts";
 import { QueuedStore, type QueuedStoreOptions } from "./queued-store.ts";
 
-/** A LogStore in memory, with its disk at hand: for tests, for the simulator, and with `auto` for a node that keeps nothing (the gateway). */
+/**
+ * An in-memory LogStore that exposes its disk. It serves tests, the simulator and, in `auto` mode, nodes that persist
+ * nothing (the gateway).
+ */
 export class MemoryLogStore extends QueuedStore {
   readonly disk: MemoryDisk;
 

@@ -1,6 +1,6 @@
 /**
- * The transactions that hold the last stable offset back: those without a marker, and those whose marker is not committed yet, for until the high
- * watermark has passed it the next leader may not have it.
+ * The transactions that hold back the last stable offset: those without a marker, and those whose marker is not yet
+ * committed. Until the high watermark passes a marker, the next leader may not have it.
  */
 import type { Offset } from "@vitrine/core";
 

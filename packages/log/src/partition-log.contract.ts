@@ -1,4 +1,4 @@
-/** What every LogStore does, whatever lies beneath it. Rules by number: SPEC.md. */
+/** The contract suite that every LogStore must pass, whatever its backend. Rule numbers refer to SPEC.md. */
 import { Offset, Uuid } from "@vitrine/core";
 import { afterEach, describe, expect, test } from "vitest";
 import { appendAll, testBatch } from "../test/batches.ts";
@@ -243,11 +243,11 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       const { driver: broker, log } = await open();
       const batches = [0, 1, 2].map((baseOffset) => testBatch({ baseOffset }));
       for (const batch of batches) log.append(batch);
-      expect(() => log.replace(Offset(0), Offset(1), [])).toThrow(/settled/);
+      expect(() => log.replace(Offset(0), Offset(1), [])).toThrow(/are committed and durable/);
       await broker.commit();
-      expect(() => log.replace(Offset(0), Offset(1), [])).toThrow(/settled/);
+      expect(() => log.replace(Offset(0), Offset(1), [])).toThrow(/are committed and durable/);
       log.setHighWatermark(Offset(2));
-      expect(() => log.replace(Offset(0), Offset(3), [])).toThrow(/settled/);
+      expect(() => log.replace(Offset(0), Offset(3), [])).toThrow(/are committed and durable/);
       expect(() => log.replace(Offset(0), Offset(1), [batches[1]!])).toThrow(/order/);
       expect(() => log.replace(Offset(0), Offset(2), batches.slice(0, 2).reverse())).toThrow(/order/);
     });

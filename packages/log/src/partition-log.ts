@@ -1,9 +1,10 @@
 /**
- * The port between the machines and the disk. Two implementations share one contract suite: memory (simulator, tests) and SQLite.
+ * The interface between the state machines and the disk. Its two implementations, in-memory (simulator, tests) and
+ * SQLite, share one contract suite.
  *
- * Appending, truncating and reading the tail are synchronous; durability and cold reads come back as events (rules T3 to T10).
- * Words (T8): highWatermark <= durableEndOffset <= logEndOffset for a partition's log. In the metadata log a majority may pass this
- * node's own disk, so there only highWatermark <= logEndOffset holds.
+ * Appends, truncations and reads from memory are synchronous. Commits and disk reads complete as events (T3 to T10).
+ * For a partition's log, highWatermark <= durableEndOffset <= logEndOffset (T8). In the metadata log a majority may be
+ * ahead of this node's disk, so only highWatermark <= logEndOffset holds.
  */
 import type { BatchFacts, Brand, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 import type { AbortedTransaction } from "./aborted-transactions.ts";

@@ -95,7 +95,10 @@ export function nextSequence(sequence: number, by = 1): number {
   return sum > SEQUENCE_LAST ? sum - SEQUENCE_LAST - 1 : sum;
 }
 
-/** What idempotent producers have written to one partition: finds duplicates and gaps by sequence number, and knows which transactions are open. */
+/**
+ * The state of idempotent producers in one partition. It detects duplicates and gaps by sequence number and tracks open
+ * transactions.
+ */
 export class ProducerState {
   readonly transactions = new OpenTransactions();
   /** Least recently used first. */
@@ -287,7 +290,7 @@ export class ProducerState {
   }
 
   #put(entry: ProducerEntry): void {
-    invariant(entry.producerId >= 0, "a producer id is needed");
+    invariant(entry.producerId >= 0, "a producer id is required");
     if (this.#entries === NO_ENTRIES) this.#entries = new Map();
     this.#entries.set(entry.producerId, entry);
     this.#markDirty(entry.producerId);

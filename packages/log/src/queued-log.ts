@@ -1,8 +1,9 @@
 /**
- * One log as the broker sees it: answers at once from memory, and queues what the disk must do.
+ * One log as the broker sees it: it responds immediately from memory and queues the disk operations.
  *
- * The durable end (T7): `diskEnd` is where the disk stood at the last ticket it reported. A truncation that is queued or under way bounds the
- * durable end from the moment it is asked for, so that an append which replaced what was cut off is never taken for durable too early.
+ * The durable end (T7): `diskEnd` is the disk's end offset at the last reported ticket. A queued or in-flight
+ * truncation caps the durable end as soon as it is requested, so that an append that replaces truncated records is
+ * never considered durable too early.
  */
 import { type BatchFacts, invariant, Offset } from "@vitrine/core";
 import {
@@ -151,11 +152,17 @@ export class QueuedLog implements PartitionLog {
     const { key } = this.#descriptor;
     invariant(
       facts.baseOffset >= this.#logEnd,
-      `append to ${key} at ${facts.baseOffset}, below its end ${this.#logEnd}`,
+      `append to ${key} at offset ${facts.baseOffset} is below its log end offset ${this.#logEnd}`,
     );
-    invariant(facts.lastOffset >= facts.baseOffset, `append to ${key}: the batch ends before it begins`);
+    invariant(
+      facts.lastOffset >= facts.baseOffset,
+      `append to ${key}: the batch's last offset is below its base offset`,
+    );
     const latestEpoch = this.epochs.latestEpoch;
-    invariant(facts.leaderEpoch >= latestEpoch, `append to ${key} in epoch ${facts.leaderEpoch}, below ${latestEpoch}`);
+    invariant(
+      facts.leaderEpoch >= latestEpoch,
+      `append to ${key} in epoch ${facts.leaderEpoch} is below its latest epoch ${latestEpoch}`,
+    );
     const bytes = this.#queue.adopt(batch.bytes);
     const stored = { facts: this.#withTime(facts, bytes), bytes };
     const { maxTimestampMs } = stored.facts;
@@ -191,7 +198,7 @@ export class QueuedLog implements PartitionLog {
     const { key } = this.#descriptor;
     invariant(
       options.unclean === true || offset >= this.#highWatermark,
-      `truncation of ${key} to ${offset}, below its high watermark ${this.#highWatermark}`,
+      `truncation of ${key} to ${offset} is below its high watermark ${this.#highWatermark}`,
     );
     // Also where no record goes: an epoch entry at the end that the leader does not know would be asked about for ever (KAFKA-10706).
     this.epochs.truncateFromEnd(offset < this.#logEnd ? offset : this.#logEnd);
@@ -231,8 +238,14 @@ export class QueuedLog implements PartitionLog {
   setHighWatermark(offset: Offset): void {
     if (offset === this.#highWatermark) return;
     const { key } = this.#descriptor;
-    invariant(offset <= this.#logEnd, `high watermark ${offset} of ${key} beyond its end ${this.#logEnd}`);
-    invariant(offset > this.#highWatermark, `high watermark of ${key} from ${this.#highWatermark} back to ${offset}`);
+    invariant(
+      offset <= this.#logEnd,
+      `high watermark ${offset} of ${key} is beyond its log end offset ${this.#logEnd}`,
+    );
+    invariant(
+      offset > this.#highWatermark,
+      `high watermark of ${key} would move back from ${this.#highWatermark} to ${offset}`,
+    );
     this.#highWatermark = offset;
     this.producers.transactions.onHighWatermark(offset);
     this.highWatermarkChanged = true;
@@ -244,7 +257,7 @@ export class QueuedLog implements PartitionLog {
     const { key } = this.#descriptor;
     invariant(
       offset <= this.#highWatermark,
-      `log start ${offset} of ${key} above its high watermark ${this.#highWatermark}`,
+      `log start offset ${offset} of ${key} is above its high watermark ${this.#highWatermark}`,
     );
     this.#logStart = offset;
     this.#sizeBytes -= this.tail.dropBelow(offset);
@@ -306,11 +319,14 @@ export class QueuedLog implements PartitionLog {
   replace(from: Offset, upTo: Offset, batches: readonly Batch[]): void {
     const { key } = this.#descriptor;
     const settled = Math.min(this.#highWatermark, this.durableEndOffset);
-    invariant(upTo <= settled, `compaction of ${key} up to ${upTo}, where only what lies below ${settled} is settled`);
+    invariant(
+      upTo <= settled,
+      `cannot compact ${key} up to ${upTo}: only offsets below ${settled} are committed and durable`,
+    );
     let before = from - 1;
     for (const { facts } of batches) {
       const isInside = facts.lastOffset >= from && facts.lastOffset < upTo && facts.lastOffset >= facts.baseOffset;
-      invariant(isInside && facts.lastOffset > before, `compaction of [${from}, ${upTo}) of ${key} out of order`);
+      invariant(isInside && facts.lastOffset > before, `compaction of [${from}, ${upTo}) of ${key} is out of order`);
       before = facts.lastOffset;
     }
     if (upTo <= this.#logStart) return;
@@ -327,7 +343,10 @@ export class QueuedLog implements PartitionLog {
   setCleanedTo(offset: Offset, changed: boolean): void {
     if (offset === this.#cleanedTo && !changed) return;
     const { key } = this.#descriptor;
-    invariant(offset <= this.#logEnd, `${key} compacted up to ${offset}, beyond its end ${this.#logEnd}`);
+    invariant(
+      offset <= this.#logEnd,
+      `${key} was compacted up to ${offset}, beyond its log end offset ${this.#logEnd}`,
+    );
     this.#cleanedTo = offset;
     if (changed) this.#cleanings++;
     this.#queue.push(this, { type: "cleaned-to", key, offset, cleanings: this.#cleanings });

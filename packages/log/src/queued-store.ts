@@ -1,6 +1,7 @@
 /**
- * A LogStore over any disk: the tails, the tickets and the one hand-over per turn. Bounded: the tails share a budget of bytes, and what is
- * handed over and not committed is told as `uncommittedBytes`, at whose bound the broker takes no more (T12).
+ * A LogStore on any disk. It manages the in-memory tails, the tickets and the one hand-over per turn. Memory is
+ * bounded: the tails share a byte budget, and data that is handed over but not committed is reported as
+ * `uncommittedBytes`. The broker stops accepting writes when that reaches its limit (T12).
  */
 import { invariant, Offset, type Uuid } from "@vitrine/core";
 import { abortedAmong, type AbortedTransaction, byFirstOffset } from "./aborted-transactions.ts";

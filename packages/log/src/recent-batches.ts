@@ -7,10 +7,11 @@ const PIECE_ROWS_MIN = 16;
 const PIECE_ROWS_MAX = 1024;
 
 /**
- * The newest batches of one log, in memory: what followers and readers near the end are served from. Kept in pieces, so that no push ever moves what
- * is there.
+ * The tail of one log: its newest batches, cached in memory to serve followers and consumers near the log end. They are
+ * stored in chunks, so that a push never moves existing entries.
  *
- * Invariant: covers [start, log end) without exception; what a queued write still touches is never evicted (T7).
+ * Invariants: the tail covers [start, log end) without gaps, and a batch that a queued write still uses is never
+ * evicted (T7).
  */
 export class RecentBatches {
   /** None is empty but the last one. */

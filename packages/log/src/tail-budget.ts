@@ -1,6 +1,6 @@
 /**
- * The memory that the tails of a store's logs share. A batch leaves it when the budget is full, when as much was written since as the budget, or when it
- * is minutes old; of each log the newest ones stay.
+ * The memory budget shared by the tails of a store's logs. A batch is evicted when the budget is full, when a budget's
+ * worth of data has been written after it, or when it is several minutes old. Each log retains its newest batches.
  */
 import type { Offset } from "@vitrine/core";
 import { memoryOf, type RecentBatches } from "./recent-batches.ts";

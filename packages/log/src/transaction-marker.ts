@@ -1,4 +1,7 @@
-/** The record that ends a transaction in a partition (KIP-98): a control batch of the transaction coordinator, never compressed. */
+/**
+ * The record that ends a transaction in a partition (KIP-98): an uncompressed control batch from the transaction
+ * coordinator.
+ */
 const HEADER_BYTES = 61;
 const RECORD_COUNT_AT = 57;
 const KEY_BYTES = 4;

@@ -1,6 +1,6 @@
 /**
- * Segments of a partition as Kafka would have cut them. Here many partitions share a file, so they exist only as rules: what lies in the newest one
- * (the active segment) is never compacted, and the lags of compaction count by segment.
+ * The segments into which Kafka would have rolled a partition. Vitrine stores many partitions in one file, so segments
+ * are only computed: the active segment is never compacted, and compaction lags are measured per segment.
  */
 import type { Offset } from "@vitrine/core";
 
@@ -47,7 +47,9 @@ export interface Survey {
 /** Segments that one survey gives at most. */
 const SEGMENTS_MAX = 1_000;
 
-/** Cuts batches into segments as Kafka rolls: before the batch that would make one too large, or comes too long after its first. */
+/**
+ * Splits batches into segments as Kafka does: it rolls before a batch that would make the segment too large or too old.
+ */
 export class SegmentCutter {
   readonly #spec: SurveySpec;
   readonly #segments: VirtualSegment[] = [];

@@ -1,4 +1,4 @@
-/** A log that is compacted in one thread, for the rules of what survives. */
+/** A log that is compacted in the test's thread, to test which records survive. */
 import { Offset, Uuid } from "@vitrine/core";
 import type { CleanStep } from "../src/cleaning-run.ts";
 import { type CompactionPlan, lastOffsetsOf } from "../src/compaction.ts";
@@ -10,7 +10,7 @@ import { descriptorOf } from "./store-driver.ts";
 const DIRECTORY = Uuid("d0000000000000000000aA");
 export const RETENTION_MS = 100;
 
-/** A log in memory whose disk does everything at once when it is told to. */
+/** An in-memory log whose disk completes all pending work on request. */
 export class TestLog {
   readonly store = new MemoryLogStore(DIRECTORY, { format: jsonFormat, tailBytesMax: 1 });
   readonly log: PartitionLog;

@@ -1,4 +1,4 @@
-/** Batches with keys and values in a format of the tests' own (JSON): what compaction decides does not depend on how records are written. */
+/** Batches with keys and values in a JSON test format. Compaction decisions do not depend on the record encoding. */
 import { hash } from "node:crypto";
 import { type BatchFacts, Offset } from "@vitrine/core";
 import type { RecordFormat } from "../src/compaction.ts";

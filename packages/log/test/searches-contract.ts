@@ -1,4 +1,7 @@
-/** What every LogStore finds by time, size and age, in memory and on disk: part of the contract suite. Rules by number: SPEC.md. */
+/**
+ * The part of the LogStore contract that covers lookups by time, size and age, in memory and on disk. Rule numbers
+ * refer to SPEC.md.
+ */
 import { Offset } from "@vitrine/core";
 import { expect, test } from "vitest";
 import type { PartitionLog } from "../src/partition-log.ts";

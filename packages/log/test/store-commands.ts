@@ -1,4 +1,4 @@
-/** What a random history does to a store: commands as fast-check makes them and makes them smaller. */
+/** The commands that fast-check generates and shrinks to drive a store through a random history. */
 import fc from "fast-check";
 import { descriptorOf } from "./store-driver.ts";
 

@@ -44,7 +44,7 @@ export const metadataDescriptor: LogDescriptor = {
   retentionClass: "metadata",
 };
 
-/** Plays the broker: takes the events of a store, over its lives, and waits for them. */
+/** Stands in for the broker: collects a store's events across restarts and waits for them. */
 export class StoreDriver {
   #harness: LogStoreHarness;
   #lastTicket: number;

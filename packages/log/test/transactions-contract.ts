@@ -1,4 +1,4 @@
-/** What every LogStore does with transactions: part of the contract suite. Rules by number: SPEC.md. */
+/** The part of the LogStore contract that covers transactions. Rule numbers refer to SPEC.md. */
 import { Offset } from "@vitrine/core";
 import { expect, test } from "vitest";
 import type { PartitionLog } from "../src/partition-log.ts";

@@ -1,6 +1,7 @@
 /**
- * Records to image. Loading, following and deciding all use this one function; a record that cannot be applied is a bug or damage and
- * ends the process (a standby that swallowed it would become active with a hole, KAFKA-14275).
+ * Applies records to an image. Loading, following and deciding all use this function. A record that cannot be applied
+ * indicates a bug or corruption and stops the process, because a standby controller that skipped it could become active
+ * with incomplete state (KAFKA-14275).
  */
 import type { Offset } from "@vitrine/core";
 import { InvariantViolation, invariant } from "@vitrine/core";
@@ -30,7 +31,7 @@ export function applyRecords(
 ): { readonly image: MetadataImage; readonly delta: MetadataDelta } {
   invariant(
     position.offset >= image.offset,
-    `records end at ${position.offset}, the image is at ${image.offset} already`,
+    `the records end at offset ${position.offset}, but the image is already at ${image.offset}`,
   );
   const draft = new ImageDraft(image);
   for (const record of records) applyRecord(draft, record);
@@ -91,7 +92,8 @@ export function applyRecord(draft: ImageDraft, record: MetadataRecord): void {
       return; // MetadataLoader has taken the markers apart already
     default:
       throw new InvariantViolation(
-        `the metadata log holds a ${record.type}, which this version does not know: it was written by a newer version, start that one`,
+        `the metadata log contains an unknown record type, ${record.type}: it was written by a newer version ` +
+          "of Vitrine; start that version",
       );
   }
 }
@@ -134,7 +136,7 @@ function registerBroker(draft: ImageDraft, broker: BrokerRegistration): void {
 function registered(draft: ImageDraft, id: number, epoch: number): BrokerRegistration {
   const broker = draft.broker(id);
   invariant(broker, `broker ${id} is not registered`);
-  invariant(broker.epoch === epoch, `broker ${id} has epoch ${broker.epoch}, the record says ${epoch}`);
+  invariant(broker.epoch === epoch, `broker ${id} has epoch ${broker.epoch}, but the record specifies ${epoch}`);
   return broker;
 }
 
@@ -186,13 +188,13 @@ export function changedPartition(old: PartitionImage, record: RecordOf<"Partitio
 
 function changePartition(draft: ImageDraft, record: RecordOf<"PartitionChangeRecord">): void {
   const old = draft.partition(record.topicId, record.partitionId);
-  invariant(old, `partition ${record.partitionId} of topic id ${record.topicId} is unknown, it cannot change`);
+  invariant(old, `cannot change unknown partition ${record.partitionId} of topic id ${record.topicId}`);
   draft.setPartition(record.topicId, record.partitionId, changedPartition(old, record));
 }
 
 function clearElr(draft: ImageDraft, topicName: string): void {
   const topic = draft.topicByName(topicName);
-  invariant(topic, `topic ${topicName} is unknown, its eligible leaders cannot be cleared`);
+  invariant(topic, `cannot clear the eligible leader replicas of unknown topic ${topicName}`);
   for (const [index, partition] of topic.partitions)
     if (partition.elr.length > 0 || partition.lastKnownElr.length > 0)
       draft.setPartition(topic.id, index, {
@@ -210,5 +212,7 @@ function recoveryState(code: number): LeaderRecoveryState {
 function resourceType(code: number): ResourceType {
   const type = resourceTypeOf(code);
   if (type !== null) return type;
-  throw new InvariantViolation(`the metadata log sets a resource of type ${code}, which this version does not know`);
+  throw new InvariantViolation(
+    `the metadata log configures a resource of type ${code}, which this version does not support`,
+  );
 }

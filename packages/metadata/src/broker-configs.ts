@@ -1,6 +1,7 @@
 /**
- * The settings of a broker or controller: all of Kafka 4.3 that DescribeConfigs lists, with its names, types, bounds and defaults (`vitrine
- * broker` runs with these; `vitrine up` overrides a few). `dynamic` ones can be changed while it runs, for one broker or for all.
+ * Broker and controller settings: all that Kafka 4.3 lists in DescribeConfigs, with Kafka's names, types, ranges and
+ * defaults. `vitrine broker` uses these defaults, and `vitrine up` overrides a few. `dynamic` settings can be changed
+ * at run time, per broker or cluster-wide.
  */
 import type { ConfigDef } from "@vitrine/core";
 import { CLUSTER } from "./broker-configs/cluster.ts";

@@ -1,4 +1,4 @@
-/** Subscriptions to the metrics of clients (KIP-714): resources of the type `client-metrics`, each with these settings. */
+/** The settings of client metrics subscriptions (KIP-714), which are resources of type `client-metrics`. */
 import type { ConfigDef } from "@vitrine/core";
 import { int, list } from "./broker-configs/notation.ts";
 
@@ -32,14 +32,24 @@ export function readClientPattern(text: string): ClientPattern | null {
 }
 
 export const CLIENT_METRICS_CONFIGS: readonly ConfigDef[] = [
-  int("interval.ms", 300_000, "Time between two reports of a client, in milliseconds.", { min: 100, max: 3_600_000 }),
-  list("match", "", "Which clients: client_id=PATTERN and the like, all of which must hold. Empty: all clients.", {
-    check(value) {
-      const wrong = value.split(",").find((item) => value !== "" && readClientPattern(item) === null);
-      return wrong === undefined ? null : `${wrong} must be one of ${CLIENT_MATCHES.join(", ")}, = and a pattern`;
-    },
+  int("interval.ms", 300_000, "Interval at which a client pushes its metrics, in milliseconds.", {
+    min: 100,
+    max: 3_600_000,
   }),
-  list("metrics", "", "Beginnings of the names of the metrics that are wanted. *: all. Empty: none."),
+  list(
+    "match",
+    "",
+    "Client selectors, such as client_id=PATTERN. A client must match all of them. If empty, all clients match.",
+    {
+      check(value) {
+        const wrong = value.split(",").find((item) => value !== "" && readClientPattern(item) === null);
+        return wrong === undefined
+          ? null
+          : `${wrong} must have the form NAME=PATTERN, where NAME is one of ${CLIENT_MATCHES.join(", ")}`;
+      },
+    },
+  ),
+  list("metrics", "", "Name prefixes of the requested metrics; * requests all. If empty, none are requested."),
 ];
 
 const byName = new Map(CLIENT_METRICS_CONFIGS.map((def) => [def.name, def]));

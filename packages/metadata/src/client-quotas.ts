@@ -1,4 +1,4 @@
-/** Client quotas (KIP-13, 55, 124, 546, 599, 612): the keys there are, and DescribeClientQuotas. */
+/** Client quotas (KIP-13, 55, 124, 546, 599, 612): the supported quota keys, and DescribeClientQuotas. */
 import type { ErrorName } from "@vitrine/core";
 import { errorCode, InvariantViolation } from "@vitrine/core";
 import type {
@@ -41,7 +41,8 @@ export function quotaEntity(record: RecordOf<"ClientQuotaRecord">): QuotaEntity 
   for (const { entityType, entityName } of record.entity) {
     if (!isQuotaEntityType(entityType))
       throw new InvariantViolation(
-        `the metadata log holds a quota of a ${entityType}, which this version does not know: it was written by a newer version, start that one`,
+        `the metadata log contains a quota for the unknown entity type ${entityType}: it was written by a ` +
+          "newer version of Vitrine; start that version",
       );
     entity.set(entityType, entityName);
   }
@@ -87,11 +88,11 @@ function wrongFilter(
     if (!isQuotaEntityType(entityType))
       return { error: "UNSUPPORTED_VERSION", message: `Unsupported entity type ${entityType}.` };
     if (matchType !== EXACT && matchType !== DEFAULT && matchType !== ANY)
-      return invalid(`Unknown match type ${matchType}: 0 is exact, 1 the default, 2 any.`);
+      return invalid(`Unknown match type ${matchType}: use 0 (exact), 1 (default) or 2 (any).`);
     if (matchType === EXACT && match === null)
-      return invalid("The filter asks for an exact match, but names nothing to match.");
+      return invalid("The filter requests an exact match but specifies no name.");
     if (matchType !== EXACT && match !== null)
-      return invalid(`The filter names ${match}, but does not ask for an exact match.`);
+      return invalid(`The filter specifies the name ${match} but does not request an exact match.`);
   }
   if (seen.has("ip") && seen.size > 1)
     return invalid("Invalid entity filter component combination, specified both IP and user or client id.");

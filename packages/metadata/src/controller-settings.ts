@@ -1,4 +1,4 @@
-/** Settings of a controller, from the names and defaults of Kafka's table. */
+/** Controller settings, read with the names and defaults of the broker settings table. */
 import { brokerConfigDef } from "./broker-configs.ts";
 import type { ControllerSettings } from "./controller-types.ts";
 

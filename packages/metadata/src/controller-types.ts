@@ -1,4 +1,4 @@
-/** The words between the active controller and its driver. */
+/** The types exchanged between the active controller and its driver. */
 import type { ActionChange, ActionType, Actor, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 import type { MetadataRecord } from "./records.ts";
 import type * as wire from "@vitrine/protocol/types";

@@ -1,11 +1,12 @@
 /**
  * The active controller of the metadata quorum.
  *
- * It owns the working image: everything decided so far, also what is not committed yet. Beside it only soft state (when brokers were last
- * heard of). A controller that loses leadership is dropped; the next one begins from the image that replay gives (T-rules, architecture 3.2).
+ * It owns the working image, which includes decisions that are not yet committed. Its only other state is the brokers'
+ * last heartbeat times, which are not persisted. A controller that loses leadership is discarded, and the next one
+ * starts from the replayed image.
  *
- * Made when this node has become leader and has replayed the log up to the beginning of its epoch (KAFKA-15345); the first command
- * is `becameActive`.
+ * It is created once this node is the leader and has replayed the log up to the start of its epoch (KAFKA-15345). The
+ * first command is `becameActive`.
  */
 import type { Offset, Random } from "@vitrine/core";
 import { Offset as toOffset, invariant } from "@vitrine/core";
@@ -61,7 +62,7 @@ export class Controller {
   decide<T extends CommandType>(command: { readonly type: T } & Command<T>, at: At): Decision<ReplyOf<T>> {
     invariant(
       at.nextOffset >= this.#image.offset,
-      `the controller has decided up to ${this.#image.offset}, the log ends at ${at.nextOffset}`,
+      `the controller's image is at offset ${this.#image.offset}, but the log ends at ${at.nextOffset}`,
     );
     const draft = new Draft(this.#image, at, this.#epoch);
     const reply = this.#handlers[command.type](this.#control, draft, command);

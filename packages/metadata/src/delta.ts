@@ -1,4 +1,4 @@
-/** What changed between two images: brokers become leader or follower by it, the event timeline is written from it. */
+/** The difference between two images. It drives leader and follower transitions and feeds the event timeline. */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import type { BrokerRegistration, MetadataImage, PartitionImage, ResourceType, TopicImage } from "./image.ts";
 

@@ -1,4 +1,7 @@
-/** DescribeConfigs: every setting of a topic or broker with value, source, synonyms and documentation. Also answers REST and the console's form. */
+/**
+ * DescribeConfigs: every setting of a topic or broker with its value, source, synonyms and documentation. The REST API
+ * and the console's form use it too.
+ */
 import type { ConfigDef, ErrorName } from "@vitrine/core";
 import { checkTopicName, errorCode } from "@vitrine/core";
 import { BROKER_CONFIGS, brokerConfigDef, isOfCluster } from "./broker-configs.ts";
@@ -146,7 +149,7 @@ function entry(
     readOnly,
     sensitive,
     type: def.type,
-    documentation: def.idle ? `${def.doc} Has no effect here.` : def.doc,
+    documentation: def.idle ? `${def.doc} Has no effect in Vitrine.` : def.doc,
     synonyms: synonyms.map(({ name, value, source }) => ({ name, value: sensitive ? null : value, source })),
   };
 }
@@ -205,12 +208,16 @@ function entriesOf(image: MetadataImage, type: number, name: string, node: NodeC
   if (type === BROKER_RESOURCE) {
     if (name === "") return { ok: true, entries: clusterDefaultEntries(image) };
     if (name === String(node.brokerId)) return { ok: true, entries: brokerConfigEntries(image, node) };
-    const message = `Settings of broker ${name} were asked for on broker ${node.brokerId}; ask broker ${name} itself.`;
+    const message =
+      `The settings of broker ${name} were requested from broker ${node.brokerId}; send the request to ` +
+      `broker ${name}.`;
     return { ok: false, error: "INVALID_REQUEST", message };
   }
   if (type === BROKER_LOGGER_RESOURCE) {
     if (name === String(node.brokerId)) return { ok: true, entries: [loggerEntry(node)] };
-    const message = `Loggers of broker ${name} were asked for on broker ${node.brokerId}; ask broker ${name} itself.`;
+    const message =
+      `The loggers of broker ${name} were requested from broker ${node.brokerId}; send the request to broker ` +
+      `${name}.`;
     return { ok: false, error: "INVALID_REQUEST", message };
   }
   if (name !== "" && type === CLIENT_METRICS_RESOURCE)
@@ -218,7 +225,7 @@ function entriesOf(image: MetadataImage, type: number, name: string, node: NodeC
   if (name !== "" && resourceTypeOf(type) === "group")
     return { ok: true, entries: groupConfigEntries(image, name, node) };
   const message =
-    name === "" ? "A group and a subscription have a name." : `Resources of type ${type} have no settings here.`;
+    name === "" ? "A group or subscription name must not be empty." : `Resource type ${type} is not supported.`;
   return { ok: false, error: "INVALID_REQUEST", message };
 }
 
@@ -226,8 +233,7 @@ function entriesOf(image: MetadataImage, type: number, name: string, node: NodeC
 function loggerEntry(node: NodeConfigs): ConfigEntry {
   const value = (node.staticConfigs.get("vitrine.log.level") ?? "info").toUpperCase();
   const source = "DYNAMIC_BROKER_LOGGER";
-  const documentation =
-    "What the broker writes into its log: DEBUG, INFO, WARN or ERROR. Set by vitrine.log.level at the start.";
+  const documentation = "Log level of the broker: DEBUG, INFO, WARN or ERROR. Set by vitrine.log.level at start-up.";
   return {
     name: "root",
     value,

@@ -1,4 +1,7 @@
-/** Compares two images. After records only what they touched is compared; after a snapshot everything. */
+/**
+ * Compares two images. After records were applied it compares only the entries that they touched; after a snapshot it
+ * compares everything.
+ */
 import { ownValue, type NodeId, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type { BrokerDelta, ConfigDelta, MetadataDelta, PartitionDelta } from "./delta.ts";
 import type { Touched } from "./image-draft.ts";

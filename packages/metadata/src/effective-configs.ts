@@ -1,6 +1,6 @@
 /**
- * What a setting is in effect, and where that comes from. Order for a topic: set on the topic, on the broker, for all brokers, in the
- * broker's file, Kafka's default.
+ * Resolves the effective value of a setting and its source. The precedence for a topic is: topic, broker, cluster-wide
+ * default, the broker's properties file, Kafka's default.
  */
 import type { ConfigDef, NodeId } from "@vitrine/core";
 import { parseConfigValue } from "@vitrine/core";

@@ -1,4 +1,7 @@
-/** Features of the cluster (KIP-584): what this program knows, in Kafka's names. Clients hear of them through ApiVersions. */
+/**
+ * The cluster features (KIP-584) that this version supports, under Kafka's names. Clients discover them through
+ * ApiVersions.
+ */
 import type { BrokerRegistration, FeatureRange } from "./image.ts";
 
 export const METADATA_VERSION = "metadata.version";

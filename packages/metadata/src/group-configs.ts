@@ -1,4 +1,7 @@
-/** Settings of single groups (KIP-848, KIP-932, KIP-1071): Kafka's names and bounds. Those of share and streams groups are kept and told; such groups are not served yet. */
+/**
+ * Per-group settings (KIP-848, KIP-932, KIP-1071), with Kafka's names and ranges. Settings of share and streams groups
+ * are stored and described, but those group types are not supported.
+ */
 import type { ConfigDef } from "@vitrine/core";
 import { flag, int, text } from "./broker-configs/notation.ts";
 
@@ -9,24 +12,24 @@ function ofBroker(name: string, value: number, doc: string, min: number): Config
 }
 
 export const GROUP_CONFIGS: readonly ConfigDef[] = [
-  ofBroker("consumer.assignment.interval.ms", 1_000, "Shortest time between assignments, in milliseconds.", 0),
+  ofBroker("consumer.assignment.interval.ms", 1_000, "Minimum interval between assignments, in milliseconds.", 0),
   ofBroker(
     "consumer.heartbeat.interval.ms",
     5_000,
-    "Time between heartbeats of a consumer group's members, in milliseconds.",
+    "Heartbeat interval of the consumer group's members, in milliseconds.",
     1,
   ),
   ofBroker(
     "consumer.session.timeout.ms",
     45_000,
-    "Silence after which a member of a consumer group is out, in milliseconds.",
+    "Session timeout of the consumer group's members, in milliseconds.",
     1,
   ),
-  ofBroker("share.assignment.interval.ms", 1_000, "Shortest time between assignments, in milliseconds.", 0),
+  ofBroker("share.assignment.interval.ms", 1_000, "Minimum interval between assignments, in milliseconds.", 0),
   text(
     "share.auto.offset.reset",
     "latest",
-    "Where a share group begins: latest, earliest, or by_duration: with an ISO 8601 duration.",
+    "Where a share group starts consuming: latest, earliest, or by_duration: with an ISO 8601 duration.",
     {
       idle: true,
       check: (value) =>
@@ -35,51 +38,36 @@ export const GROUP_CONFIGS: readonly ConfigDef[] = [
           : "must be latest, earliest, or by_duration: with an ISO 8601 duration",
     },
   ),
-  ofBroker("share.delivery.count.limit", 5, "How often a record is delivered before it is given up.", 2),
+  ofBroker("share.delivery.count.limit", 5, "Maximum number of delivery attempts for a record.", 2),
   ofBroker(
     "share.heartbeat.interval.ms",
     5_000,
-    "Time between heartbeats of a share group's members, in milliseconds.",
+    "Heartbeat interval of the share group's members, in milliseconds.",
     1,
   ),
   text("share.isolation.level", "read_uncommitted", "Whether records of open transactions are delivered.", {
     oneOf: ["read_committed", "read_uncommitted"],
     idle: true,
   }),
-  ofBroker(
-    "share.partition.max.record.locks",
-    2_000,
-    "Records of a partition that may be with members at the same time.",
-    100,
-  ),
-  ofBroker("share.record.lock.duration.ms", 30_000, "Time that a member has for a record, in milliseconds.", 1_000),
-  flag("share.renew.acknowledge.enable", true, "Whether a member may ask for more time.", { idle: true }),
-  ofBroker(
-    "share.session.timeout.ms",
-    45_000,
-    "Silence after which a member of a share group is out, in milliseconds.",
-    1,
-  ),
-  ofBroker("streams.assignment.interval.ms", 1_000, "Shortest time between assignments, in milliseconds.", 0),
+  ofBroker("share.partition.max.record.locks", 2_000, "Maximum number of locked records per partition.", 100),
+  ofBroker("share.record.lock.duration.ms", 30_000, "Duration of a member's lock on a record, in milliseconds.", 1_000),
+  flag("share.renew.acknowledge.enable", true, "Whether a member may renew its lock on a record.", { idle: true }),
+  ofBroker("share.session.timeout.ms", 45_000, "Session timeout of the share group's members, in milliseconds.", 1),
+  ofBroker("streams.assignment.interval.ms", 1_000, "Minimum interval between assignments, in milliseconds.", 0),
   ofBroker(
     "streams.heartbeat.interval.ms",
     5_000,
-    "Time between heartbeats of a streams group's members, in milliseconds.",
+    "Heartbeat interval of the streams group's members, in milliseconds.",
     1,
   ),
   ofBroker(
     "streams.initial.rebalance.delay.ms",
     3_000,
-    "Wait for more members before the first assignment, in milliseconds.",
+    "Time to wait for more members before the first rebalance, in milliseconds.",
     0,
   ),
-  ofBroker("streams.num.standby.replicas", 0, "Standby copies of each task.", 0),
-  ofBroker(
-    "streams.session.timeout.ms",
-    45_000,
-    "Silence after which a member of a streams group is out, in milliseconds.",
-    1,
-  ),
+  ofBroker("streams.num.standby.replicas", 0, "Number of standby replicas per task.", 0),
+  ofBroker("streams.session.timeout.ms", 45_000, "Session timeout of the streams group's members, in milliseconds.", 1),
 ];
 
 const byName = new Map(GROUP_CONFIGS.map((def) => [def.name, def]));

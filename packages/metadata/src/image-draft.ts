@@ -1,4 +1,7 @@
-/** A copy of an image that is being changed: each map is copied once, when first touched, and what was touched is remembered for the delta. */
+/**
+ * A mutable copy of an image. Each map is copied on its first write, and the touched entries are recorded for the
+ * delta.
+ */
 import type { Action, NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import { invariant } from "@vitrine/core";
 import type {
@@ -85,15 +88,15 @@ export class ImageDraft {
   }
 
   addTopic(id: Uuid, name: string): void {
-    invariant(!this.#topics().has(id), `topic id ${id} exists already`);
-    invariant(!(this.#topicsByName ?? this.#base.topicsByName).has(name), `topic ${name} exists already`);
+    invariant(!this.#topics().has(id), `topic id ${id} already exists`);
+    invariant(!(this.#topicsByName ?? this.#base.topicsByName).has(name), `topic ${name} already exists`);
     this.#touch(id);
     this.#putTopic({ id, name, partitions: new PartitionMap() });
   }
 
   removeTopic(id: Uuid): void {
     const topic = this.#topics().get(id);
-    invariant(topic, `topic id ${id} is unknown, it cannot be removed`);
+    invariant(topic, `cannot remove unknown topic id ${id}`);
     const touched = this.#touch(id);
     for (const partition of topic.partitions.keys()) touched.add(partition);
     this.#topicDrafts.delete(id);
@@ -192,7 +195,7 @@ export class ImageDraft {
     const known = this.#topicDrafts.get(id);
     if (known) return known;
     const topic = this.#topics().get(id);
-    invariant(topic, `topic id ${id} is unknown, its partitions cannot change`);
+    invariant(topic, `cannot change the partitions of unknown topic id ${id}`);
     return this.#putTopic({ id, name: topic.name, partitions: new PartitionMap(topic.partitions) });
   }
 

@@ -1,6 +1,6 @@
 /**
- * The state of the cluster at one position of the metadata log. Immutable: `applyRecords` makes a new one that shares what did not change,
- * so that a reader may keep an image for as long as it likes.
+ * The state of the cluster at one offset of the metadata log. An image is immutable: `applyRecords` returns a new one
+ * that shares the unchanged parts, so a reader may hold an image indefinitely.
  */
 import type { Action, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 import { Offset as offset } from "@vitrine/core";

@@ -1,4 +1,4 @@
-/** Metadata of the cluster: the image that every node keeps, and the controller that decides what it becomes. Pure. */
+/** Cluster metadata: the image that every node holds, and the controller that decides its changes. Pure. */
 export * from "./apply.ts";
 export * from "./broker-configs.ts";
 export * from "./client-metrics-configs.ts";

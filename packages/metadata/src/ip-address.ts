@@ -1,6 +1,7 @@
 /**
- * An IP address in one spelling, so that two texts of one address are the same word: IPv4 as 127.0.0.1, also where it comes inside IPv6
- * (::ffff:127.0.0.1), IPv6 as eight groups without leading zeros. null: it is no address; names of hosts are none.
+ * Normalizes an IP address, so that equal addresses compare equal as strings. IPv4 is written as 127.0.0.1, even if it
+ * is mapped into IPv6 (::ffff:127.0.0.1). IPv6 is written as eight groups without leading zeros. Returns null for
+ * anything else, including host names.
  */
 export function canonicalAddress(text: string): string | null {
   if (!text.includes(":")) return ipv4(text)?.join(".") ?? null;

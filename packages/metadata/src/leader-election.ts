@@ -1,9 +1,11 @@
 /**
- * Decides what becomes of one partition: who leads, who is in the ISR, who is eligible. Every change of a partition that the controller
- * makes goes through here, so that the invariants hold in one place:
- *   ISR subset of replicas; ISR and ELR disjoint; ELR empty while the ISR has min.insync.replicas members (KIP-966).
- * Election order: the leader stays where it may; else the first replica of the ISR that is alive; else, with an empty ISR, of the ELR; else
- * the last leader, once nobody is left to wait for; else, only if configured, anybody alive (unclean, data may be lost); else none.
+ * Decides a partition's leader, ISR and eligible leader replicas (ELR). Every partition change that the controller
+ * makes goes through this file, which maintains the invariants: the ISR is a subset of the replicas, ISR and ELR are
+ * disjoint, and the ELR is empty while the ISR has min.insync.replicas members (KIP-966).
+ *
+ * Election order: the current leader, if it is still acceptable; the first live replica in the ISR; if the ISR is
+ * empty, the first live replica in the ELR; the last known leader, once there is no other replica to wait for; any live
+ * replica, only if unclean election is enabled (data may be lost); otherwise no leader.
  */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";

@@ -1,6 +1,6 @@
 /**
- * Committed batches to images. Records between BeginTransaction and EndTransaction become visible together, also when they came in
- * several batches (KIP-868); until then the image stands.
+ * Turns committed batches into images. Records between BeginTransaction and EndTransaction become visible together,
+ * even if they span several batches (KIP-868). Until then the image does not change.
  */
 import type { Offset } from "@vitrine/core";
 import { Offset as toOffset, invariant } from "@vitrine/core";
@@ -75,12 +75,12 @@ export class MetadataLoader {
         this.#held = [];
         return;
       case "EndTransactionRecord":
-        invariant(this.#held !== null, "a metadata transaction ends that never began");
+        invariant(this.#held !== null, "a metadata transaction was ended but never begun");
         for (const held of this.#held) visible.push(held);
         this.#held = null;
         return;
       case "AbortTransactionRecord":
-        invariant(this.#held !== null, "a metadata transaction is aborted that never began");
+        invariant(this.#held !== null, "a metadata transaction was aborted but never begun");
         this.#held = null;
         return;
       default:

@@ -28,5 +28,5 @@ test("partitions come in the order of their numbers, as they were when the walk 
   }
   expect(seen).toEqual([...map.keys()]);
   expect([map.has(-1), map.has(0.5), map.has(300), new PartitionMap().size]).toEqual([false, false, false, 0]);
-  expect(() => map.set(301, ledBy(1))).toThrow("partition 301 of a topic that has 300");
+  expect(() => map.set(301, ledBy(1))).toThrow("partition 301 is out of range for a topic with 300");
 });

@@ -1,6 +1,6 @@
 /**
- * The partitions of a topic, by number, in blocks that a copy shares with its original: to change one of ten thousand copies one block and not the whole
- * map, for each batch of the metadata log.
+ * A topic's partitions by index, stored in blocks that a copy shares with its original. Changing one of 10,000
+ * partitions then copies one block per metadata batch instead of the whole map.
  */
 import { invariant, type PartitionIndex } from "@vitrine/core";
 import type { PartitionImage } from "./image.ts";
@@ -37,7 +37,10 @@ export class PartitionMap implements ReadonlyMap<PartitionIndex, PartitionImage>
 
   /** Only before a reader has this map. A new partition has the next number. */
   set(index: PartitionIndex, partition: PartitionImage): void {
-    invariant(index >= 0 && index <= this.#size, `partition ${index} of a topic that has ${this.#size}`);
+    invariant(
+      index >= 0 && index <= this.#size,
+      `partition ${index} is out of range for a topic with ${this.#size} partitions`,
+    );
     const at = index >> BLOCK_BITS;
     if (!this.#own.has(at)) {
       this.#own.add(at);

@@ -1,6 +1,7 @@
 /**
- * Where the replicas of new partitions go. Leaders go round all live brokers, followers shift by one more with each round so that no two
- * brokers share all their partitions, racks are spread first. A fenced broker gets a replica only where there are too few live ones.
+ * Places the replicas of new partitions. Leaders are assigned round-robin across the live brokers. The followers shift
+ * by one more position in each round, so that no two brokers share all their partitions. Spreading across racks has
+ * priority. A fenced broker gets a replica only if there are too few live brokers.
  */
 import type { NodeId, Random } from "@vitrine/core";
 import { randomBelow } from "@vitrine/core";

@@ -1,6 +1,6 @@
 /**
- * What will happen if these nodes go down: the preflight before a stop, a kill or a freeze. It runs the controller's own fencing on a copy
- * of the image, so that it cannot promise what the controller would not do.
+ * Previews the effect of nodes going down, before a stop, kill or freeze. It runs the controller's own fencing logic on
+ * a copy of the image, so the preview cannot differ from what the controller would do.
  */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import { seededRandom } from "@vitrine/core";

@@ -1,6 +1,6 @@
 /**
- * The records of the metadata log (Kafka's `__cluster_metadata` schemas). Types come from the wire tables; turning them into bytes is
- * the codec's job. The constructors here fill what a record needs, so that whole record lists can be compared in tests.
+ * The records of the metadata log (Kafka's `__cluster_metadata` schemas). The types come from the protocol tables, and
+ * the codec serializes them. These constructors fill in every field, so that tests can compare whole record lists.
  */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import type {

@@ -1,4 +1,4 @@
-/** Values that stand more than once in a request; in one pass, because requests may name a million things. */
+/** Finds duplicate values in a request in one pass, because a request may contain a million entries. */
 export function repeated<Value>(values: Iterable<Value>): ReadonlySet<Value> {
   const seen = new Set<Value>();
   const again = new Set<Value>();

@@ -1,4 +1,4 @@
-/** SCRAM credentials (KIP-554): DescribeUserScramCredentials. Nobody is told salts or keys. */
+/** DescribeUserScramCredentials (KIP-554). Salts and keys are never returned. */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import type {
   DescribeUserScramCredentialsRequest,

@@ -1,6 +1,6 @@
 /**
- * The lists of a partition (replicas, ISR, directories) are the same in thousands of others: one array stands for all that are equal, else they would
- * be most of what a process holds in memory for an idle partition. Nobody changes them.
+ * Interns the lists of a partition (replicas, ISR, directories), which are equal across thousands of partitions.
+ * Separate arrays would account for most of an idle partition's memory. The shared arrays must never be mutated.
  */
 import type { NodeId, Uuid } from "@vitrine/core";
 

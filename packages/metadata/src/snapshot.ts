@@ -1,4 +1,4 @@
-/** Image to records and back. Replaying a snapshot on nothing gives an equal image. */
+/** Converts an image to records and back. Replaying a snapshot on an empty image yields an equal image. */
 import { actionRecord } from "./actions/action-record.ts";
 import type { AppliedTo } from "./apply.ts";
 import { applyRecords } from "./apply.ts";

@@ -70,8 +70,8 @@ export class TestCluster {
         epoch: this.epoch,
       }).image;
     }
-    invariant(decision.endOffset === this.log.length, "a decision ends where its records end");
-    invariant(sameCluster(this.follower, this.controller.image), "a follower knows what the controller knows");
+    invariant(decision.endOffset === this.log.length, "a decision's end offset must be the end of its records");
+    invariant(sameCluster(this.follower, this.controller.image), "the follower's image must equal the controller's");
     return decision;
   }
 
@@ -130,7 +130,7 @@ export class TestCluster {
   }
 
   join(id: NodeId, options: RegisterOptions = {}): void {
-    invariant(this.register(id, options).reply.errorCode === 0, `broker ${id} was refused`);
+    invariant(this.register(id, options).reply.errorCode === 0, `the registration of broker ${id} was rejected`);
     this.heartbeat(id);
   }
 
@@ -151,7 +151,7 @@ export class TestCluster {
       request: newCreateTopicsRequest({ topics: [full], validateOnly }),
     });
     const result = reply.topics[0];
-    invariant(result, "one topic, one result");
+    invariant(result, "expected one result for one topic");
     return { result, records };
   }
 
@@ -226,7 +226,7 @@ export class TestCluster {
       }),
     });
     const response = reply.responses[0];
-    invariant(response, "one resource, one response");
+    invariant(response, "expected one response for one resource");
     return { errorCode: response.errorCode, errorMessage: response.errorMessage, records };
   }
 

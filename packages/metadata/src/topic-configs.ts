@@ -1,4 +1,7 @@
-/** Every setting a topic can have: Kafka's names, types, defaults and bounds. DescribeConfigs, REST, the console's form and the manual read this table. */
+/**
+ * Every topic setting, with Kafka's names, types, defaults and ranges. DescribeConfigs, the REST API, the console's
+ * form and the manual read this table.
+ */
 import type { ConfigDef } from "@vitrine/core";
 import { checkGzipLevel } from "./broker-configs/notation.ts";
 
@@ -21,7 +24,9 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: "delete",
     oneOf: ["compact", "delete"],
     brokerDefault: "log.cleanup.policy",
-    doc: "How old records leave: delete drops them by age and size, compact keeps the newest value of each key; both may be given.",
+    doc:
+      "Cleanup policy: delete removes old records by age and size, and compact retains the latest value of " +
+      "each key. The two can be combined.",
   },
   {
     name: "compression.gzip.level",
@@ -31,7 +36,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     max: 9,
     check: checkGzipLevel,
     brokerDefault: "compression.gzip.level",
-    doc: "Level when compression.type is gzip; -1 is the library's default.",
+    doc: "Compression level if compression.type is gzip; -1 means the library's default.",
   },
   {
     name: "compression.lz4.level",
@@ -40,7 +45,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     min: 1,
     max: 17,
     brokerDefault: "compression.lz4.level",
-    doc: "Level when compression.type is lz4.",
+    doc: "Compression level if compression.type is lz4.",
   },
   {
     name: "compression.type",
@@ -48,7 +53,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: "producer",
     oneOf: ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"],
     brokerDefault: "compression.type",
-    doc: "How batches are kept; producer keeps them as they were sent.",
+    doc: "Compression type of stored batches; producer retains the producer's compression.",
   },
   {
     name: "compression.zstd.level",
@@ -57,19 +62,23 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     min: -131_072,
     max: 22,
     brokerDefault: "compression.zstd.level",
-    doc: "Level when compression.type is zstd.",
+    doc: "Compression level if compression.type is zstd.",
   },
   {
     name: "confluent.key.schema.validation",
     type: "boolean",
     default: "false",
-    doc: "Whether keys have to name a schema that is registered for them, in the subject TOPIC-key. Apache Kafka has no such setting.",
+    doc:
+      "Whether keys must reference a schema registered under the subject TOPIC-key. Apache Kafka has no such " +
+      "setting.",
   },
   {
     name: "confluent.value.schema.validation",
     type: "boolean",
     default: "false",
-    doc: "Whether values have to name a schema that is registered for them, in the subject TOPIC-value. Apache Kafka has no such setting.",
+    doc:
+      "Whether values must reference a schema registered under the subject TOPIC-value. Apache Kafka has no " +
+      "such setting.",
   },
   {
     name: "delete.retention.ms",
@@ -77,7 +86,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: "86400000",
     min: 0,
     brokerDefault: "log.cleaner.delete.retention.ms",
-    doc: "How long a tombstone stays readable on a compacted topic, in milliseconds.",
+    doc: "Retention time of tombstones in a compacted topic, in milliseconds.",
   },
   {
     name: "file.delete.delay.ms",
@@ -85,7 +94,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: "60000",
     min: 0,
     brokerDefault: "log.segment.delete.delay.ms",
-    doc: "Time between giving a file up and removing it, in milliseconds.",
+    doc: "Delay before an obsolete file is deleted, in milliseconds.",
   },
   {
     name: "flush.messages",
@@ -93,7 +102,9 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: LONG_MAX,
     min: 1,
     brokerDefault: "log.flush.interval.messages",
-    doc: "Records after which a flush is forced; storage here flushes before it acknowledges, so it is accepted without effect.",
+    doc:
+      "Number of records after which a flush is forced. Has no effect, because Vitrine flushes before it " +
+      "acknowledges.",
   },
   {
     name: "flush.ms",
@@ -101,13 +112,13 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: LONG_MAX,
     min: 0,
     brokerDefault: "log.flush.interval.ms",
-    doc: "Time after which a flush is forced; storage here flushes before it acknowledges, so it is accepted without effect.",
+    doc: "Time after which a flush is forced. Has no effect, because Vitrine flushes before it acknowledges.",
   },
   {
     name: "follower.replication.throttled.replicas",
     type: "list",
     default: "",
-    doc: "Replicas (partition:broker, or *) whose fetching is throttled.",
+    doc: "Replicas (partition:broker, or *) that are throttled on the follower side.",
     check: checkThrottledReplicas,
   },
   {
@@ -117,13 +128,13 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     min: 0,
     max: INT_MAX,
     brokerDefault: "log.index.interval.bytes",
-    doc: "Density of Kafka's offset index; every batch is indexed here, so it is accepted without effect.",
+    doc: "Interval between entries of Kafka's offset index. Has no effect, because Vitrine indexes every batch.",
   },
   {
     name: "leader.replication.throttled.replicas",
     type: "list",
     default: "",
-    doc: "Replicas (partition:broker, or *) whose serving of followers is throttled.",
+    doc: "Replicas (partition:broker, or *) that are throttled on the leader side.",
     check: checkThrottledReplicas,
   },
   {
@@ -132,7 +143,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: "-2",
     min: -2,
     brokerDefault: "log.local.retention.bytes",
-    doc: "Bytes kept locally when older data is in remote storage; -2 follows retention.bytes.",
+    doc: "Bytes retained locally with tiered storage; -2 means the value of retention.bytes.",
   },
   {
     name: "local.retention.ms",
@@ -140,7 +151,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: "-2",
     min: -2,
     brokerDefault: "log.local.retention.ms",
-    doc: "Time kept locally when older data is in remote storage, in milliseconds; -2 follows retention.ms.",
+    doc: "Local retention time with tiered storage, in milliseconds; -2 means the value of retention.ms.",
   },
   {
     name: "max.compaction.lag.ms",
@@ -148,7 +159,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: LONG_MAX,
     min: 1,
     brokerDefault: "log.cleaner.max.compaction.lag.ms",
-    doc: "Longest time a record may stay uncompacted, in milliseconds.",
+    doc: "Maximum time that a record remains ineligible for compaction, in milliseconds.",
   },
   {
     name: "max.message.bytes",
@@ -157,7 +168,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     min: 0,
     max: INT_MAX,
     brokerDefault: "message.max.bytes",
-    doc: "Largest record batch the topic takes, in bytes, after compression.",
+    doc: "Maximum record batch size after compression, in bytes.",
   },
   {
     name: "message.timestamp.after.max.ms",
@@ -165,7 +176,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: "3600000",
     min: 0,
     brokerDefault: "log.message.timestamp.after.max.ms",
-    doc: "How far a record's timestamp may lie in the future, in milliseconds, when message.timestamp.type is CreateTime.",
+    doc: "How far a record's timestamp may be in the future, in milliseconds, if message.timestamp.type is CreateTime.",
   },
   {
     name: "message.timestamp.before.max.ms",
@@ -173,7 +184,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: LONG_MAX,
     min: 0,
     brokerDefault: "log.message.timestamp.before.max.ms",
-    doc: "How far a record's timestamp may lie in the past, in milliseconds, when message.timestamp.type is CreateTime.",
+    doc: "How far a record's timestamp may be in the past, in milliseconds, if message.timestamp.type is CreateTime.",
   },
   {
     name: "message.timestamp.type",
@@ -181,7 +192,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: "CreateTime",
     oneOf: ["CreateTime", "LogAppendTime"],
     brokerDefault: "log.message.timestamp.type",
-    doc: "Whose clock stamps a record: the producer's, or the leader's when it appends.",
+    doc: "Source of record timestamps: the producer (CreateTime) or the leader (LogAppendTime).",
   },
   {
     name: "min.cleanable.dirty.ratio",
@@ -190,7 +201,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     min: 0,
     max: 1,
     brokerDefault: "log.cleaner.min.cleanable.ratio",
-    doc: "Share of the log that must be uncompacted before compaction runs.",
+    doc: "Fraction of the log that must be uncompacted before compaction runs.",
   },
   {
     name: "min.compaction.lag.ms",
@@ -198,7 +209,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: "0",
     min: 0,
     brokerDefault: "log.cleaner.min.compaction.lag.ms",
-    doc: "Shortest time a record stays uncompacted, in milliseconds.",
+    doc: "Minimum time that a record remains uncompacted, in milliseconds.",
   },
   {
     name: "min.insync.replicas",
@@ -207,39 +218,41 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     min: 1,
     max: INT_MAX,
     brokerDefault: "min.insync.replicas",
-    doc: "In-sync replicas, the leader among them, that must have a record before it counts as committed; with fewer, acks=all is refused.",
+    doc:
+      "Minimum number of in-sync replicas, including the leader, that must have a record before it is " +
+      "committed. With fewer, acks=all writes are rejected.",
   },
   {
     name: "preallocate",
     type: "boolean",
     default: "false",
     brokerDefault: "log.preallocate",
-    doc: "Whether Kafka reserves a segment's space at once; accepted without effect.",
+    doc: "Whether Kafka preallocates segment files. Has no effect in Vitrine.",
   },
   {
     name: "remote.log.copy.disable",
     type: "boolean",
     default: "false",
-    doc: "Stops copying to remote storage while what is there stays readable.",
+    doc: "Whether to stop copying to remote storage. Data already there remains readable.",
   },
   {
     name: "remote.log.delete.on.disable",
     type: "boolean",
     default: "false",
-    doc: "Whether turning remote storage off deletes what is there.",
+    doc: "Whether disabling remote storage deletes the remote data.",
   },
   {
     name: "remote.storage.enable",
     type: "boolean",
     default: "false",
-    doc: "Keeps older data in remote storage. Not available here: true is refused.",
+    doc: "Whether tiered storage is enabled. Vitrine does not support it and rejects true.",
   },
   {
     name: "retention.bytes",
     type: "long",
     default: "-1",
     brokerDefault: "log.retention.bytes",
-    doc: "Bytes a partition keeps before the oldest leave; -1 is no limit.",
+    doc: "Maximum size of a partition before its oldest records are deleted, in bytes; -1 means no limit.",
   },
   {
     name: "retention.ms",
@@ -247,7 +260,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: "604800000",
     min: -1,
     brokerDefault: "log.retention.ms",
-    doc: "How long records are kept, in milliseconds; -1 is for ever.",
+    doc: "How long records are retained, in milliseconds; -1 means no limit.",
   },
   {
     name: "segment.bytes",
@@ -256,7 +269,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     min: 1_048_576,
     max: INT_MAX,
     brokerDefault: "log.segment.bytes",
-    doc: "Size at which a segment ends and a new one begins, in bytes. Compaction goes by segments: it leaves the newest one alone.",
+    doc: "Size at which a new segment is rolled, in bytes. The active segment is never compacted.",
   },
   {
     name: "segment.index.bytes",
@@ -265,7 +278,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     min: 4,
     max: INT_MAX,
     brokerDefault: "log.index.size.max.bytes",
-    doc: "Size of Kafka's segment index; accepted without effect.",
+    doc: "Size of Kafka's segment index. Has no effect in Vitrine.",
   },
   {
     name: "segment.jitter.ms",
@@ -273,7 +286,9 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: "0",
     min: 0,
     brokerDefault: "log.roll.jitter.ms",
-    doc: "Random time taken off segment.ms, so that files do not roll together, in milliseconds; accepted without effect.",
+    doc:
+      "Maximum random jitter subtracted from segment.ms so that segments do not roll together, in " +
+      "milliseconds. Has no effect in Vitrine.",
   },
   {
     name: "segment.ms",
@@ -281,21 +296,25 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
     default: "604800000",
     min: 1,
     brokerDefault: "log.roll.ms",
-    doc: "Time between the first record of a segment and the one with which a new one begins, in milliseconds. Compaction goes by segments: it leaves the newest one alone.",
+    doc:
+      "Time after a segment's first record from which the next record rolls a new segment, in milliseconds. " +
+      "The active segment is never compacted.",
   },
   {
     name: "unclean.leader.election.enable",
     type: "boolean",
     default: "false",
     brokerDefault: "unclean.leader.election.enable",
-    doc: "Whether a replica that may lack acknowledged records can lead when nobody else can: availability at the price of data.",
+    doc:
+      "Whether an out-of-sync replica may become leader as a last resort. This restores availability but may " +
+      "lose acknowledged records.",
   },
   {
     name: "vitrine.key.index.enable",
     type: "boolean",
     default: "true",
     brokerDefault: "vitrine.key.index.enable",
-    doc: "Whether an index of keys is kept beside the records, by which a key is found at once. Kafka has no such setting.",
+    doc: "Whether record keys are indexed for fast lookup by key. Apache Kafka has no such setting.",
   },
 ];
 

@@ -1,6 +1,7 @@
 /**
- * What the check of a produced batch costs, in CPU seconds per million records of 100 bytes: `node packages/protocol/bench/validate.ts`. Shares of one
- * run can be compared also while others use the machine; each figure is the least of several rounds.
+ * Measures the cost of validating produced batches, in CPU seconds per million 100-byte records. Run `node
+ * packages/protocol/bench/validate.ts`. Each figure is the minimum of several rounds, so the figures of one run are
+ * comparable even on a busy host.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { BATCH_HEADER_BYTES } from "../src/batch.ts";
@@ -69,17 +70,17 @@ async function secondsPerMillion(
 }
 
 for (const recordCount of SIZES) {
-  console.log(`\n${recordCount} records a batch, CPU seconds per million records:`);
+  console.log(`\n${recordCount} records per batch, CPU seconds per million records:`);
   const say = (what: string, seconds: number) => console.log(`  ${what.padEnd(28)} ${seconds.toFixed(4)}`);
   for (const compression of COMPRESSIONS) {
     const all = batches(recordCount, compression);
     const measure = async (what: string, run: (batch: Uint8Array) => void) =>
       say(`${compression}: ${what}`, await secondsPerMillion(recordCount, all, run));
-    if (compression === "none") await measure("CRC alone", computeBatchCrc);
-    else await measure("unpacking alone", (batch) => decompress(compression, batch.subarray(BATCH_HEADER_BYTES)));
-    await measure("the whole check", (batch) => {
+    if (compression === "none") await measure("CRC only", computeBatchCrc);
+    else await measure("decompression only", (batch) => decompress(compression, batch.subarray(BATCH_HEADER_BYTES)));
+    await measure("full validation", (batch) => {
       const check = validateProduceBatch(batch, rules);
-      if (!check.ok || check.bytes !== batch) throw new Error("a good batch did not pass as it is");
+      if (!check.ok || check.bytes !== batch) throw new Error("a valid batch was rejected or modified");
     });
   }
 }

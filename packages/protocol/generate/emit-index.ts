@@ -46,8 +46,8 @@ export function emitCodecs(apis: readonly ApiTable[], schemas: readonly SchemaFi
   out += "];\n";
   const groups: [string, string, MessageTable["kind"][]][] = [
     ["METADATA_CODECS", "Records of the metadata log.", ["metadata"]],
-    ["KEY_CODECS", "Keys of the coordinators' topics; the version they begin with is the record type.", ["key"]],
-    ["VALUE_CODECS", "Values of the coordinators' topics.", ["value"]],
+    ["KEY_CODECS", "Record keys of the coordinators' topics. The leading version field is the record type.", ["key"]],
+    ["VALUE_CODECS", "Record values of the coordinators' topics.", ["value"]],
     ["DATA_CODECS", "Messages inside other messages, control records and files.", ["data", "header", "storage"]],
   ];
   for (const [constant, doc, kinds] of groups) {

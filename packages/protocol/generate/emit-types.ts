@@ -42,7 +42,7 @@ function struct(message: MessageTable, name: string, fields: readonly FieldTable
   let out = `\n${doc}export interface ${name} {\n`;
   for (const field of fields) out += fieldDoc(field) + `  ${field.name}: ${fieldType(message, field)};\n`;
   for (const { name: field } of fields.filter((entry) => mayLieInPieces(message, entry)))
-    out += `  /** Written instead of \`${field}\`, one behind the other, from where they lie. */\n  ${field}InPieces?: readonly Uint8Array[];\n`;
+    out += `  /** Written instead of \`${field}\`, in order, without concatenating the pieces first. */\n  ${field}InPieces?: readonly Uint8Array[];\n`;
   if (flexible) out += "  unknownTags?: readonly UnknownTag[];\n";
   out += `}\n\nexport function new${name}(from: Partial<${name}> = {}): ${name} {\n  return {\n`;
   for (const field of fields)

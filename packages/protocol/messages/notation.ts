@@ -1,14 +1,23 @@
 /**
- * The notation of the message tables. One line per field, indented under the struct it belongs to:
+ * The notation of the message tables. Each field is one line, indented under its struct:
  *
  *     name   type   versions   attributes
  *
- * Types are Kafka's words; `[]T` is an array, `?` means nullable in every version that has the field. A type that is no primitive is a
- * struct, defined by the indented lines below its first use or by a line `struct Name versions`. Attributes, separated by commas:
- * `nullable 5+` (nullable in these versions only), `tag 0` (in the tag section), `default X`, `ignorable` (dropped silently when a version
- * lacks it), `key` (unique in its array), `slice` (bytes kept as a view), `rigid` (not compact even in flexible versions), `wide` (an int64 that
- * uses all its bits, as hashes do: a bigint), `clamped` (an int64 that clients choose: who means the end of the log, or counts in nanoseconds, may go
- * beyond 2^53, which is read as the greatest number there is), `of topicName`.
+ * Types use Kafka's names. `[]T` is an array, and `?` means nullable in every version that has the field. Any
+ * non-primitive type is a struct, defined by the indented lines below its first use or by a line `struct Name
+ * versions`. Attributes are separated by commas:
+ *
+ * - `nullable 5+`: nullable only in these versions
+ * - `tag 0`: a tagged field
+ * - `default X`: the default value
+ * - `ignorable`: dropped silently if a version lacks the field
+ * - `key`: unique within its array
+ * - `slice`: bytes are kept as a view
+ * - `rigid`: not compact, even in flexible versions
+ * - `wide`: an int64 that uses all its bits, such as a hash; read as a bigint
+ * - `clamped`: an int64 chosen by clients, which may exceed 2^53 to mean the log end or by using nanoseconds; such a
+ *   value is read as the largest safe integer
+ * - `of topicName`: the entity type
  */
 
 /** Versions from `min` to `max`, both inclusive; `max` is Infinity for "3+". */
@@ -169,7 +178,7 @@ function parseFields(message: string, text: string): { fields: FieldTable[]; str
     }
     const field = parseField(message, line.trim());
     const into = open[depth];
-    if (into === undefined) throw new Error(`${message}: nothing to put this line under: ${line}`);
+    if (into === undefined) throw new Error(`${message}: this line has no parent: ${line}`);
     into.push(field);
     open.length = depth + 1;
     if (!isPrimitive(field.type)) {
@@ -194,7 +203,7 @@ export function isPrimitive(type: string): type is Primitive {
 
 function parseField(message: string, line: string): FieldTable {
   const match = /^(\w+) +(\[\])?(\w+)(\?)? +(\S+)(?: +(.+))?$/.exec(line);
-  if (!match) throw new Error(`${message}: cannot read the line: ${line}`);
+  if (!match) throw new Error(`${message}: cannot parse the line: ${line}`);
   const versions = parseRange(match[5]!);
   const field = {
     name: match[1]!,

@@ -1,6 +1,6 @@
 /**
- * The record batch, format v2 (KIP-98), seen from outside: its 61-byte header, read and patched without decoding a record. Pure: usable in
- * machines and in the browser. Entry `@vitrine/protocol/batch`.
+ * Reads and patches the 61-byte header of a v2 record batch (KIP-98) without decoding its records. Pure, so state
+ * machines and the browser can use it. Entry point: `@vitrine/protocol/batch`.
  */
 import { Offset, type BatchFacts } from "@vitrine/core";
 
@@ -50,7 +50,7 @@ export function readBatchFacts(bytes: Uint8Array, at = 0): BatchFacts | BatchErr
     return { reason: "magic", message: unknownFormat(view.getInt8(BATCH_AT.magic)) };
   const sizeBytes = BATCH_PREFIX_BYTES + view.getInt32(BATCH_AT.batchLength);
   if (sizeBytes < BATCH_HEADER_BYTES)
-    return { reason: "length", message: `a batch states a length of ${sizeBytes} bytes, less than its header` };
+    return { reason: "length", message: `the batch length of ${sizeBytes} bytes is smaller than a batch header` };
   if (left < sizeBytes) return truncated(left, sizeBytes);
   const attributes = view.getInt16(BATCH_AT.attributes);
   const baseOffset = int64(view, BATCH_AT.baseOffset);
@@ -63,14 +63,15 @@ export function readBatchFacts(bytes: Uint8Array, at = 0): BatchFacts | BatchErr
   if (baseOffset < 0 || lastOffsetDelta < 0 || recordCount < 0 || !Number.isSafeInteger(lastOffset))
     return {
       reason: "number",
-      message: `a batch of ${recordCount} records from offset ${baseOffset} to ${lastOffset}`,
+      message: `invalid batch header: ${recordCount} records from offset ${baseOffset} to ${lastOffset}`,
     };
-  if (!Number.isSafeInteger(producerId))
-    return { reason: "number", message: "the producer id of the batch is beyond 2^53" };
+  if (!Number.isSafeInteger(producerId)) return { reason: "number", message: "the batch's producer id exceeds 2^53" };
   if (!Number.isSafeInteger(baseTimestampMs) || !Number.isSafeInteger(maxTimestampMs))
     return {
       reason: "time",
-      message: `the batch is of ${view.getBigInt64(BATCH_AT.baseTimestamp)} to ${view.getBigInt64(BATCH_AT.maxTimestamp)}: times are milliseconds since 1970, and this looks like nanoseconds`,
+      message:
+        `the batch's timestamps (${view.getBigInt64(BATCH_AT.baseTimestamp)} to ` +
+        `${view.getBigInt64(BATCH_AT.maxTimestamp)}) look like nanoseconds: use milliseconds since 1970`,
     };
   return {
     baseOffset: Offset(baseOffset),
@@ -130,13 +131,13 @@ export function splitBatches(bytes: Uint8Array): { readonly batches: BatchSlice[
 }
 
 function unknownFormat(magic: number): string {
-  const age = magic === 0 || magic === 1 ? " (of before Kafka 0.11; use a client of 0.11 or newer)" : "";
+  const age = magic === 0 || magic === 1 ? " (from before Kafka 0.11; use a client for 0.11 or newer)" : "";
   return `record format ${magic}${age} is not supported: only format 2 is`;
 }
 
 function truncated(left: number, whole?: number): BatchError {
   const of = whole === undefined ? "" : ` of ${whole}`;
-  return { reason: "truncated", message: `the batch is cut off after ${left}${of} bytes` };
+  return { reason: "truncated", message: `the batch is truncated after ${left}${of} bytes` };
 }
 
 function int64(view: DataView, at: number): number {

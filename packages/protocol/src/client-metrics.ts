@@ -1,4 +1,7 @@
-/** What clients push with PushTelemetry (KIP-714): OpenTelemetry's MetricsData (its protobuf, metrics.proto v1), packed like a record batch. */
+/**
+ * Decodes the payload of PushTelemetry (KIP-714): OpenTelemetry's MetricsData protobuf (metrics.proto v1), compressed
+ * like a record batch.
+ */
 import { PbfReader } from "pbf";
 import { ProtocolError } from "./protocol-error.ts";
 import { compressionOf, decompress } from "./records/compression.ts";
@@ -22,7 +25,7 @@ const NUMBERS_MAX = 10_000;
  */
 export function readClientMetrics(bytes: Uint8Array, compressionType: number, maxBytes: number): ClientMetric[] {
   const compression = compressionOf(compressionType);
-  if (compression === null) throw new ProtocolError(`compression type ${compressionType} is not known`);
+  if (compression === null) throw new ProtocolError(`unknown compression type ${compressionType}`);
   const data = decompress(compression, bytes, maxBytes);
   const report: Report = { metrics: [], room: NUMBERS_MAX };
   const pbf = new PbfReader(data);
@@ -34,7 +37,7 @@ export function readClientMetrics(bytes: Uint8Array, compressionType: number, ma
   }
   // The reader takes what is there of a text that is cut off, and only its position tells.
   if (pbf.pos !== data.length)
-    throw new ProtocolError("the metrics cannot be read: they are cut off", "INVALID_RECORD");
+    throw new ProtocolError("the metrics cannot be read: the payload is truncated", "INVALID_RECORD");
   return report.metrics;
 }
 

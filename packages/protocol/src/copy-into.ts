@@ -1,4 +1,4 @@
-/** Below this a call out of JavaScript costs more than it saves. */
+/** Below this size, a native call costs more than it saves. */
 const NATIVE_FROM_BYTES = 512;
 
 /**

@@ -12,10 +12,10 @@ for (const codec of API_CODECS) byKey[codec.key] = codec;
 export function codecOf(apiKey: number, apiVersion: number): ApiCodec {
   const codec = byKey[apiKey];
   const row = apiRow(apiKey);
-  if (!codec || !row) throw new ProtocolError(`there is no API key ${apiKey}`, "UNSUPPORTED_VERSION");
+  if (!codec || !row) throw new ProtocolError(`unknown API key ${apiKey}`, "UNSUPPORTED_VERSION");
   if (apiVersion < row.min || apiVersion > row.max)
     throw new ProtocolError(
-      `${row.name} has versions ${row.min} to ${row.max}, not ${apiVersion}`,
+      `${row.name} supports versions ${row.min} to ${row.max}, not ${apiVersion}`,
       "UNSUPPORTED_VERSION",
     );
   return codec;
@@ -36,7 +36,8 @@ export interface RequestNumbers {
 
 /** Enough of a request to refuse it: read without trusting the rest. Throws ProtocolError where not even that is there. */
 export function peekRequest(frame: Uint8Array): RequestNumbers {
-  if (frame.length < 8) throw new ProtocolError(`8 bytes are needed for a request, ${frame.length} are there`);
+  if (frame.length < 8)
+    throw new ProtocolError(`a request must have at least 8 bytes, but this one has ${frame.length}`);
   return { apiKey: int16At(frame, 0), apiVersion: int16At(frame, 2), correlationId: int32At(frame, 4) };
 }
 

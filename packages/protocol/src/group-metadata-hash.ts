@@ -1,6 +1,7 @@
 /**
- * How a consumer group knows that its topics have changed (KIP-1101): a hash over them, kept in `ConsumerGroupMetadataValue`. The same numbers as
- * Kafka's (`Utils.computeTopicHash`, `computeGroupHash`), so that a coordinator of either kind goes on without a rebalance.
+ * The hash by which a consumer group detects changes to its topics (KIP-1101), stored in `ConsumerGroupMetadataValue`.
+ * It equals Kafka's (`Utils.computeTopicHash`, `computeGroupHash`), so that either implementation's coordinator can
+ * take over without a rebalance.
  */
 import { uuidToBytes, type Uuid } from "@vitrine/core";
 import { xxh3 } from "@node-rs/xxhash";

@@ -1,4 +1,6 @@
-/** Kafka's wire format for Node: codec, frames, record batches. The pure halves are `./types` and `./batch`. */
+/**
+ * Kafka's wire format for Node: codec, frames and record batches. `./types` and `./batch` are the pure entry points.
+ */
 export * from "./types.ts";
 export * from "./batch.ts";
 export * from "./client-metrics.ts";

@@ -1,6 +1,6 @@
 /**
- * Between our own nodes ListOffsets also tells where the records with a key may lie: question and answer are numbers in a private tag, which a broker of an earlier
- * version leaves out of its answer.
+ * Between Vitrine nodes, ListOffsets can also return the offset ranges that may contain a key. The query and its result
+ * are numbers in a private tag, which older brokers omit from their response.
  */
 import { KEY_SEARCH_TAG, numbersTag, tagNumbers, type UnknownTag } from "./tags.ts";
 

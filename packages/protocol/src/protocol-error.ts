@@ -1,8 +1,8 @@
 import type { ErrorName } from "@vitrine/core";
 
 /**
- * Bytes that are not what they claim to be, or a message that cannot be written at the version asked for. The only thing the codec throws;
- * the listener turns it into a reply or a closed connection.
+ * Malformed input, or a message that cannot be encoded in the requested version. It is the only error that the codec
+ * throws. The listener turns it into an error response or closes the connection.
  */
 export class ProtocolError extends Error {
   override readonly name = "ProtocolError";

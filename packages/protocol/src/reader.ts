@@ -4,8 +4,8 @@ import { ProtocolError } from "./protocol-error.ts";
 import type { UnknownTag } from "./tags.ts";
 
 /**
- * Typed reads over a view of the bytes. Every read is checked against the end of the view, so nothing is ever allocated by a stated size;
- * bytes and records come out as views, not copies. Throws ProtocolError and nothing else.
+ * Typed reads from a byte view. Every read is bounds-checked, so memory is never allocated from an unverified size
+ * field. Bytes and records are returned as views, not copies. Throws only ProtocolError.
  */
 export class Reader {
   readonly source: Uint8Array;
@@ -28,7 +28,7 @@ export class Reader {
   take(length: number): number {
     const at = this.at;
     if (length > this.end - at)
-      throw new ProtocolError(`${length} bytes are needed at byte ${at}, ${this.end - at} are left`);
+      throw new ProtocolError(`${length} bytes are needed at byte ${at}, but only ${this.end - at} remain`);
     this.at = at + length;
     return at;
   }
@@ -71,7 +71,7 @@ export class Reader {
   int64(): number {
     const at = this.take(8);
     const value = this.#int64At(at);
-    if (!Number.isSafeInteger(value)) throw new ProtocolError(`the 64-bit number at byte ${at} is beyond 2^53`);
+    if (!Number.isSafeInteger(value)) throw new ProtocolError(`the 64-bit integer at byte ${at} exceeds 2^53`);
     return value;
   }
 
@@ -105,7 +105,7 @@ export class Reader {
         return value;
       }
     }
-    throw new ProtocolError(`the variable-length number before byte ${this.at} is longer than 32 bits`);
+    throw new ProtocolError(`the varint before byte ${this.at} is longer than 32 bits`);
   }
 
   /** Zig-zag varint of 32 bits. */
@@ -138,13 +138,13 @@ export class Reader {
         return low % 2 === 0 ? low / 2 : -(low + 1) / 2;
       }
     }
-    throw new ProtocolError(`the variable-length number at byte ${start} is beyond 2^53`);
+    throw new ProtocolError(`the varlong at byte ${start} exceeds 2^53`);
   }
 
   /** Number of elements of an array that is not null; each takes at least `leastSize` bytes, so a wild count is refused here. */
   arrayLength(flexible: boolean, leastSize: number): number {
     const count = this.nullableArrayLength(flexible, leastSize);
-    if (count < 0) throw new ProtocolError(`an array that must not be null is null at byte ${this.at}`);
+    if (count < 0) throw new ProtocolError(`a non-nullable array is null at byte ${this.at}`);
     return count;
   }
 
@@ -152,19 +152,21 @@ export class Reader {
   nullableArrayLength(flexible: boolean, leastSize: number): number {
     const count = flexible ? this.uvarint() - 1 : this.int32();
     if (count < -1 || count * leastSize > this.end - this.at)
-      throw new ProtocolError(`an array of ${count} elements does not fit the ${this.end - this.at} bytes left`);
+      throw new ProtocolError(
+        `an array of ${count} elements does not fit in the remaining ${this.end - this.at} bytes`,
+      );
     this.#spend(count);
     return count;
   }
 
   #spend(elements: number): void {
     this.elementsLeft -= elements;
-    if (this.elementsLeft < 0) throw new ProtocolError(`the message holds more array elements than are allowed`);
+    if (this.elementsLeft < 0) throw new ProtocolError("the message contains more array elements than are allowed");
   }
 
   string(flexible: boolean): string {
     const value = this.nullableString(flexible);
-    if (value === null) throw new ProtocolError(`a string that must not be null is null at byte ${this.at}`);
+    if (value === null) throw new ProtocolError(`a non-nullable string is null at byte ${this.at}`);
     return value;
   }
 
@@ -172,22 +174,22 @@ export class Reader {
     const length = flexible ? this.uvarint() - 1 : this.int16();
     if (length < 0) {
       if (length === -1) return null;
-      throw new ProtocolError(`a string of ${length} bytes at byte ${this.at}`);
+      throw new ProtocolError(`invalid string length ${length} at byte ${this.at}`);
     }
-    if (length > 0x7fff) throw new ProtocolError(`a string of ${length} bytes: the longest allowed is 32767`);
+    if (length > 0x7fff) throw new ProtocolError(`a string of ${length} bytes exceeds the maximum of 32767`);
     const at = this.take(length);
     if (length === 0) return "";
     this.#text ??= bufferOf(this.source);
     const text = this.#text.toString("utf8", at, at + length);
     // Each byte that is no UTF-8 becomes a character of three: what was read must be possible to write, or it would stop whoever logs it.
     if (length > 0x7fff / 3 && text.includes("\ufffd") && Buffer.byteLength(text) > 0x7fff)
-      throw new ProtocolError(`a string of ${length} bytes that are not UTF-8`);
+      throw new ProtocolError(`a string of ${length} bytes is not valid UTF-8`);
     return text;
   }
 
   bytes(flexible: boolean): Uint8Array {
     const value = this.nullableBytes(flexible);
-    if (value === null) throw new ProtocolError(`bytes that must not be null are null at byte ${this.at}`);
+    if (value === null) throw new ProtocolError(`a non-nullable bytes field is null at byte ${this.at}`);
     return value;
   }
 
@@ -195,7 +197,7 @@ export class Reader {
     const length = flexible ? this.uvarint() - 1 : this.int32();
     if (length < 0) {
       if (length === -1) return null;
-      throw new ProtocolError(`a field of ${length} bytes at byte ${this.at}`);
+      throw new ProtocolError(`invalid field length ${length} at byte ${this.at}`);
     }
     return this.slice(length);
   }
@@ -210,20 +212,24 @@ export class Reader {
   /** Number of the next tag; tags ascend. */
   tag(previous: number): number {
     const tag = this.uvarint();
-    if (tag <= previous) throw new ProtocolError(`tag ${tag} follows tag ${previous}: tags must ascend`);
+    if (tag <= previous) throw new ProtocolError(`tag ${tag} follows tag ${previous}: tags must be in ascending order`);
     return tag;
   }
 
   /** Where the tag's bytes end. */
   tagEnd(): number {
     const size = this.uvarint();
-    if (size > this.end - this.at) throw new ProtocolError(`a tag of ${size} bytes, ${this.end - this.at} are left`);
+    if (size > this.end - this.at)
+      throw new ProtocolError(
+        `a tagged field of ${size} bytes does not fit in the remaining ${this.end - this.at} bytes`,
+      );
     return this.at + size;
   }
 
   /** A known tag must fill the size it states. */
   tagDone(end: number): void {
-    if (this.at !== end) throw new ProtocolError(`a tag ends at byte ${this.at} and states byte ${end}`);
+    if (this.at !== end)
+      throw new ProtocolError(`a tagged field ends at byte ${this.at}, but its size specifies byte ${end}`);
   }
 
   /** The tag section of a struct of which no tag is known. */
@@ -231,7 +237,7 @@ export class Reader {
     let count = this.uvarint();
     if (count === 0) return undefined;
     if (count * 2 > this.end - this.at)
-      throw new ProtocolError(`${count} tags do not fit the ${this.end - this.at} bytes left`);
+      throw new ProtocolError(`${count} tagged fields do not fit in the remaining ${this.end - this.at} bytes`);
     this.#spend(count);
     const tags: UnknownTag[] = [];
     for (let previous = -1; count > 0; count--) {

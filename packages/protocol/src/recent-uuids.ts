@@ -1,6 +1,7 @@
 /**
- * Ids between bytes and text. The same few topics come with every request and with each record of the metadata log, so the newest are remembered, each in
- * the slot that its bytes or letters say: nothing grows, and what shares a slot is only made anew.
+ * Converts UUIDs between bytes and text, with a cache. The same few topic ids appear in every request and metadata
+ * record. Each id is cached in a slot derived from its value, so the cache has a fixed size, and a collision only
+ * causes a recomputation.
  */
 import { uuidFromBytes, uuidToBytes, type Uuid, ZERO_UUID } from "@vitrine/core";
 

@@ -1,4 +1,4 @@
-/** A tagged field (KIP-482) that the table does not know: kept as it came, written back as it was. */
+/** A tagged field (KIP-482) that is not in the table. It is preserved and written back unchanged. */
 export interface UnknownTag {
   readonly tag: number;
   readonly data: Uint8Array;

@@ -1,6 +1,6 @@
 /**
- * The pure entry (`@vitrine/protocol/types`): types of every message and record, constructors that fill defaults, numbers of the API keys.
- * Nothing here touches bytes or Node.
+ * The pure entry point (`@vitrine/protocol/types`): the types of all messages and records, constructors that fill in
+ * defaults, and the API key numbers. It uses neither buffers nor Node APIs.
  */
 export * from "./gen/types.ts";
 export { ApiKey } from "./gen/api-map.ts";

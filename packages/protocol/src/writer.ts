@@ -10,7 +10,7 @@ const COPY_OUT_BELOW = 16_384;
 /** In a message that goes out in parts, longer fields are not copied but sent from where they lie. */
 const PART_FROM = 4096;
 
-/** Typed writes into a growing buffer that is used again and again. Throws ProtocolError when a value does not fit its type. */
+/** Typed writes into a growing, reusable buffer. Throws ProtocolError if a value does not fit its type. */
 export class Writer {
   #buffer: Buffer = Buffer.allocUnsafeSlow(FIRST_CAPACITY);
   #view: DataView = viewOf(this.#buffer);
@@ -172,9 +172,9 @@ export class Writer {
   }
 
   string(value: string | null, flexible: boolean): void {
-    if (value === null) throw new ProtocolError("a string is null where this version does not allow it");
+    if (value === null) throw new ProtocolError("a string is null, which this version does not allow");
     const length = Buffer.byteLength(value);
-    if (length > 0x7fff) throw new ProtocolError(`a string of ${length} bytes: the longest allowed is 32767`);
+    if (length > 0x7fff) throw new ProtocolError(`a string of ${length} bytes exceeds the maximum of 32767`);
     if (flexible) this.uvarint(length + 1);
     else this.int16(length);
     const at = this.take(length);
@@ -188,7 +188,7 @@ export class Writer {
   }
 
   bytes(value: Uint8Array | null, flexible: boolean): void {
-    if (value === null) throw new ProtocolError("bytes are null where this version does not allow it");
+    if (value === null) throw new ProtocolError("a bytes field is null, which this version does not allow");
     if (flexible) this.uvarint(value.length + 1);
     else this.int32(value.length);
     this.raw(value);
@@ -254,7 +254,7 @@ export class Writer {
       this.raw(data);
     }
     if (next < tags.length && tags[next]!.tag === below)
-      throw new ProtocolError(`tag ${below} has a name in this version`);
+      throw new ProtocolError(`tag ${below} is a known field in this version and cannot be written as an unknown tag`);
     return next;
   }
 
@@ -266,10 +266,7 @@ export class Writer {
 
 /** A value stands in a field that the version does not have and that may not be dropped. */
 export function absent(field: string, version: number): never {
-  throw new ProtocolError(
-    `version ${version} has no ${field}, and its value may not be dropped`,
-    "UNSUPPORTED_VERSION",
-  );
+  throw new ProtocolError(`version ${version} has no ${field}, and the field is not ignorable`, "UNSUPPORTED_VERSION");
 }
 
 /** Null where the version does not allow it. */
@@ -278,7 +275,7 @@ export function notNull(field: string, version: number): never {
 }
 
 function outOfRange(type: string, value: number | bigint): never {
-  throw new ProtocolError(`${value} does not fit ${type}`);
+  throw new ProtocolError(`${value} does not fit in ${type}`);
 }
 
 function viewOf(buffer: Buffer): DataView {

@@ -108,5 +108,5 @@ test("a header alone keeps offsets, producer and sequence, as Kafka writes it", 
 test("bytes that are no records are refused as damage", () => {
   const batch = buildBatch([{ key: bytes("k"), value: bytes("v"), timestampMs: 1 }]);
   batch[61] = 0x7e;
-  expect(() => recordFormat.open(batch)).toThrow(/broken record/);
+  expect(() => recordFormat.open(batch)).toThrow(/malformed record/);
 });

@@ -1,4 +1,7 @@
-/** Bytes from outside, arbitrary and mutated. Whatever they are, there is a value or a ProtocolError, and no memory by a stated size. */
+/**
+ * Arbitrary and mutated input. Decoding must yield a value or a ProtocolError, and must not allocate memory from a size
+ * field.
+ */
 import { seededRandom } from "@vitrine/core";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -129,8 +132,8 @@ describe("request and response frames", () => {
       [behind(0xff, 0xff, 0xff, 0xff, 0x0f), /an array of 4294967294 elements does not fit/],
       [behind(0xff, 0xff, 0xff, 0xff, 0x7f), /is longer than 32 bits/],
       [behind(2, ...Array<number>(16).fill(0), 0xff, 0xff, 0x03), /a string of 65534 bytes/],
-      [behind(1, 1, 1, 0xff, 0xff, 0xff, 0xff, 0x0f), /tags do not fit/],
-      [Buffer.from([0, 3, 0, 1, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 1, 0xff, 0xfb]), /a string of -5 bytes/],
+      [behind(1, 1, 1, 0xff, 0xff, 0xff, 0xff, 0x0f), /tagged fields do not fit/],
+      [Buffer.from([0, 3, 0, 1, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 1, 0xff, 0xfb]), /invalid string length -5/],
     ] as const) {
       expect(() => decodeRequest(wrong)).toThrow(ProtocolError);
       expect(() => decodeRequest(wrong)).toThrow(reason);

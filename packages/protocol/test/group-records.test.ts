@@ -1,4 +1,7 @@
-/** The bytes of `__consumer_offsets`. The vectors are packed by hand from Kafka's schemas with Python's struct, not by this code. */
+/**
+ * The encoding of `__consumer_offsets`. The test vectors were built from Kafka's schemas with Python's struct,
+ * independently of this code.
+ */
 import { uuidFromBytes, ZERO_UUID } from "@vitrine/core";
 import { describe, expect, test } from "vitest";
 import type { GroupRecord } from "../src/group-record.ts";

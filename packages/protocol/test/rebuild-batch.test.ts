@@ -126,7 +126,7 @@ describe("a batch in the topic's own codec", () => {
       compression: { type: "uncompressed" },
     });
     expect(check).toMatchObject({ ok: false, error: "MESSAGE_TOO_LARGE" });
-    if (!check.ok) expect(check.message).toMatch(/as uncompressed/);
+    if (!check.ok) expect(check.message).toMatch(/compression type \(uncompressed\)/);
   });
 });
 
@@ -169,6 +169,6 @@ describe("records at fault are named one by one", () => {
     const check = validateProduceBatch(buildBatch(keyless), { ...rules, compacted: true });
     if (check.ok) throw new Error("it was taken");
     expect(check.recordErrors).toHaveLength(1_000);
-    expect(check.message).toMatch(/^3000 of the batch's records are refused/);
+    expect(check.message).toMatch(/^3000 of the batch's records are invalid/);
   });
 });

@@ -1,4 +1,7 @@
-/** Payloads as other libraries than the Java client's write them: what Kafka's own decoders read is read here, and nothing is let in that they cannot read. */
+/**
+ * Compressed payloads as non-Java libraries write them. Vitrine must read what Kafka's decoders read and reject what
+ * they cannot.
+ */
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { BATCH_AT, BATCH_HEADER_BYTES } from "../src/batch.ts";

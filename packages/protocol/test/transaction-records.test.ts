@@ -1,4 +1,7 @@
-/** The bytes of `__transaction_state`. The vectors are packed by hand from Kafka's schemas with Python's struct, not by this code. */
+/**
+ * The encoding of `__transaction_state`. The test vectors were built from Kafka's schemas with Python's struct,
+ * independently of this code.
+ */
 import { describe, expect, test } from "vitest";
 import { newTransactionLogValue, type TransactionLogValue } from "../src/gen/types.ts";
 import { ProtocolError } from "../src/protocol-error.ts";

@@ -1,4 +1,7 @@
-/** What a broker makes of batches whose header, records and payload do not agree. The errors are those that Apache Kafka 4.3 gives, unless a case says why not. */
+/**
+ * Validation of batches whose header, records and payload are inconsistent. The errors are those of Apache Kafka 4.3,
+ * unless a case explains a difference.
+ */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ATTRIBUTE, BATCH_AT, BATCH_HEADER_BYTES } from "../src/batch.ts";
@@ -172,7 +175,7 @@ describe.each(COMPRESSIONS)("a batch in %s", (codec) => {
     };
     const plain = (batchIndex: number, what: string) => ({
       batchIndex,
-      message: expect.stringContaining(`its ${what} names no schema`) as string,
+      message: expect.stringContaining(`its ${what} has no schema id`) as string,
     });
     const values = new Map([
       [7, 0],

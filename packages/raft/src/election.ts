@@ -1,6 +1,6 @@
 /**
- * Elections (KIP-595, KIP-996): the candidate's side and the voter's side of pre-vote and vote. A pre-vote changes nothing on either
- * side; a vote is on disk before it is told (gate).
+ * Elections (KIP-595, KIP-996): the candidate's and the voter's side of pre-vote and vote. A pre-vote changes no state
+ * on either side. A vote is persisted before the response is sent (the gate).
  */
 import { type NodeId, ZERO_UUID } from "@vitrine/core";
 import { becomeLeader } from "./leader.ts";

@@ -1,4 +1,4 @@
-/** What goes into the machine (events) and what comes out of it (effects). */
+/** The inputs (events) and outputs (effects) of the state machine. */
 import type { ErrorName, NodeId, Offset } from "@vitrine/core";
 import type { Batch, Ticket } from "@vitrine/log";
 import type { RaftRequest, RaftResponse } from "./messages.ts";

@@ -1,7 +1,7 @@
 /**
- * How a leader answers fetches of the log. The order of checks matters: epoch, then divergence, and only then does a fetch offset count
- * (KAFKA-13141). A fetch with nothing to get is parked as data and answered on new records, a higher high watermark, its deadline, or
- * loss of leadership.
+ * Serves fetches on the leader. The order of checks matters: the fetch offset counts as progress only after the epoch
+ * and divergence checks (KAFKA-13141). A fetch with no data to return is parked until new records arrive, the high
+ * watermark advances, its deadline passes or leadership is lost.
  */
 import { type ErrorName, Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";

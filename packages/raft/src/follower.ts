@@ -1,6 +1,6 @@
 /**
- * The follower's side: fetch from the leader, cut where the logs diverge, append, and fetch on only when all of it is on disk (voters;
- * KAFKA-13884). A node that knows no leader asks the voters in turn.
+ * The follower: fetches from the leader, truncates where the logs diverge, and appends. A voter sends its next fetch
+ * only after all of that is on disk (KAFKA-13884). A node that knows no leader queries the voters in rotation.
  */
 import { invariant, type NodeId, Offset, ZERO_UUID } from "@vitrine/core";
 import { startPreVote, startVote } from "./election.ts";
@@ -129,9 +129,10 @@ function appendAll(core: RaftCore, response: FetchResponse): void {
     const { facts } = batch;
     invariant(
       facts.baseOffset === log.logEndOffset,
-      `leader ${response.leaderId} sent a batch at ${facts.baseOffset}, the log ends at ${log.logEndOffset}`,
+      `leader ${response.leaderId} sent a batch at offset ${facts.baseOffset}, but the log ends at ` +
+        `${log.logEndOffset}`,
     );
-    invariant(facts.leaderEpoch <= core.epoch, `batch of epoch ${facts.leaderEpoch} in epoch ${core.epoch}`);
+    invariant(facts.leaderEpoch <= core.epoch, `received a batch of epoch ${facts.leaderEpoch} in epoch ${core.epoch}`);
     log.append(batch);
   }
   if (response.batches.length > 0) core.writtenTicket = core.store.nextTicket;
@@ -151,10 +152,10 @@ function truncateToEpoch(core: RaftCore, diverging: { readonly epoch: number; re
   const own = log.epochs.endOffsetFor(diverging.epoch, log.logEndOffset);
   const ownEnd = own.epoch === -1 ? log.logEndOffset : own.endOffset;
   const target = Offset(Math.max(log.logStartOffset, Math.min(diverging.endOffset, ownEnd)));
-  invariant(target < log.logEndOffset, `told to truncate to ${target}, but the log ends at ${log.logEndOffset}`);
+  invariant(target < log.logEndOffset, `cannot truncate to ${target}: the log ends at ${log.logEndOffset}`);
   invariant(
     target >= log.highWatermark,
-    `told to truncate to ${target}, below the high watermark ${log.highWatermark}: committed records would be lost`,
+    `cannot truncate to ${target}, below the high watermark ${log.highWatermark}: committed records would be lost`,
   );
   log.truncateTo(target, { unclean: target < log.highWatermark });
   core.writtenTicket = core.store.nextTicket;

@@ -1,7 +1,7 @@
 /**
- * The leader: appends, answers fetches, moves the high watermark over what a majority has on disk, and makes sure that it still has a
- * majority. Nothing of an older epoch is committed by counting: only what lies past this epoch's first record is (Raft figure 8,
- * KAFKA-12619).
+ * The leader: appends, serves fetches, advances the high watermark to the offset that a majority has on disk, and
+ * checks that it still has a quorum. It never commits records of an older epoch by counting replicas; they commit only
+ * once this epoch's first record does (Raft figure 8, KAFKA-12619).
  */
 import { invariant, type NodeId, Offset, ZERO_UUID } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";
@@ -47,8 +47,11 @@ export function becomeLeader(core: RaftCore, won: Candidate, nowMs: number): voi
 /** A batch of ours must continue the log in this epoch. */
 export function checkBatch(core: RaftCore, batch: Batch, baseOffset: Offset): void {
   const { facts } = batch;
-  invariant(facts.baseOffset === baseOffset, `batch at ${facts.baseOffset}, the log ends at ${baseOffset}`);
-  invariant(facts.leaderEpoch === core.epoch, `batch of epoch ${facts.leaderEpoch} in epoch ${core.epoch}`);
+  invariant(
+    facts.baseOffset === baseOffset,
+    `proposed a batch at offset ${facts.baseOffset}, but the log ends at ${baseOffset}`,
+  );
+  invariant(facts.leaderEpoch === core.epoch, `proposed a batch of epoch ${facts.leaderEpoch} in epoch ${core.epoch}`);
 }
 
 /** Deadlines of the leader: quorum, voters that do not fetch, parked fetches. */

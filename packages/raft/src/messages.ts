@@ -1,6 +1,7 @@
 /**
- * What voters and observers say to each other: compact forms of Kafka's Vote (52), BeginQuorumEpoch (53), EndQuorumEpoch (54),
- * Fetch (1) on the metadata partition, and FetchSnapshot (59). The broker maps them to the wire; raft knows no versions.
+ * The messages between voters and observers: compact forms of Kafka's Vote (52), BeginQuorumEpoch (53), EndQuorumEpoch
+ * (54), Fetch (1) on the metadata partition, and FetchSnapshot (59). The broker maps them to the wire format, so raft
+ * is independent of API versions.
  */
 import type { ErrorName, NodeId, Offset, Uuid } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";

@@ -1,31 +1,31 @@
 /**
- * The states of a node in the quorum, and how they follow each other (KIP-595, KIP-996).
+ * The states of a quorum node and their transitions (KIP-595, KIP-996).
  *
- *   Unattached   knows an epoch but no leader of it. Voters wait for their election time; everybody asks voters for the leader.
- *   Prospective  (voter) asks whether it would win: pre-vote in the current epoch, nothing is written, nobody is disturbed.
- *   Candidate    (voter) took a new epoch, voted for itself, asks for votes.
- *   Leader       (voter) appends, answers fetches, moves the high watermark.
- *   Resigned     (voter) was leader of this epoch and gave up; serves nothing.
+ *   Unattached   knows an epoch but not its leader. It queries the voters; a voter also runs its election timer.
+ *   Prospective  (voter) runs a pre-vote in the current epoch, which writes nothing and disrupts no other node.
+ *   Candidate    (voter) has started a new epoch, voted for itself, and requests votes.
+ *   Leader       (voter) appends, serves fetches and advances the high watermark.
+ *   Resigned     (voter) led this epoch and has stepped down; it serves nothing.
  *   Follower     knows the leader of its epoch and fetches from it.
  *
- *   Unattached  -> Prospective   election time
- *               -> Follower      BeginQuorumEpoch, or somebody names the leader
- *   Prospective -> Candidate     majority granted the pre-vote; at once when this is the only voter
- *               -> Follower      the leader turns out to live; or pre-vote lost and a leader is known
- *               -> Unattached    pre-vote lost and no leader known
- *   Candidate   -> Leader        majority granted the vote
- *               -> Unattached    vote lost (same epoch; the vote for itself stays)
- *               -> Follower      another won this epoch
- *   Leader      -> Resigned      orderly stop, or no majority fetched for 1.5 fetch timeouts
- *   Resigned    -> Prospective   election time
- *   Follower    -> Prospective   no successful fetch for the fetch timeout, leader refused or gave up
- *               -> Candidate     the leader resigned and named this node first
+ *   Unattached  -> Prospective   election timeout
+ *               -> Follower      BeginQuorumEpoch, or another node reports the leader
+ *   Prospective -> Candidate     a majority granted the pre-vote; immediately if this is the only voter
+ *               -> Follower      the leader is alive after all, or the pre-vote is lost and a leader is known
+ *               -> Unattached    the pre-vote is lost and no leader is known
+ *   Candidate   -> Leader        a majority granted the vote
+ *               -> Unattached    the election is lost (same epoch; the vote for itself remains)
+ *               -> Follower      another node won this epoch
+ *   Leader      -> Resigned      graceful shutdown, or no majority fetched for 1.5 fetch timeouts
+ *   Resigned    -> Prospective   election timeout
+ *   Follower    -> Prospective   fetch timeout, or the leader refused a connection or resigned
+ *               -> Candidate     the leader resigned and named this node as its first successor
  *               -> Unattached    (observer) as above
  *   any         -> Unattached    a higher epoch without a leader
  *   any         -> Follower      a higher epoch with a leader
  *
- * Observers are only ever Unattached or Follower. A restarted node is Unattached or Follower: leadership of an epoch is never
- * resumed (KAFKA-10527). Invariants: the epoch never decreases; one vote per epoch; one leader per epoch.
+ * Observers are always Unattached or Follower. So is a restarted node, which never resumes leadership of an epoch
+ * (KAFKA-10527). Invariants: the epoch never decreases; one vote per epoch; one leader per epoch.
  */
 import type { NodeId, Offset } from "@vitrine/core";
 import type { ParkedFetch } from "./parked-fetches.ts";

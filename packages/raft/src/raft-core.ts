@@ -1,6 +1,7 @@
 /**
- * What all parts of the machine share: state, epoch and vote, effects, requests in flight. Changes of state go through here, so that
- * each is written down before its effects may leave (the gate), and each forgets the requests of the state before.
+ * State shared by all parts of the state machine: role, epoch, vote, effects and in-flight requests. All transitions go
+ * through this class, which persists each one before its effects are released (the gate) and discards the previous
+ * state's requests.
  */
 import { invariant, type NodeId, randomBelow, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { LogStore, PartitionLog, QuorumStateRecord, Ticket } from "@vitrine/log";
@@ -74,8 +75,11 @@ export class RaftCore {
 
   /** Enters a state of the same or a higher epoch. Requests of the state before are forgotten: their answers come too late. */
   enter(state: QuorumState): void {
-    invariant(state.epoch >= this.state.epoch, `epoch would fall from ${this.state.epoch} to ${state.epoch}`);
-    invariant(this.isVoter || state.role === "unattached" || state.role === "follower", `observer as ${state.role}`);
+    invariant(state.epoch >= this.state.epoch, `the epoch would decrease from ${this.state.epoch} to ${state.epoch}`);
+    invariant(
+      this.isVoter || state.role === "unattached" || state.role === "follower",
+      `an observer cannot become ${state.role}`,
+    );
     const before = this.state;
     if (state.epoch > before.epoch) {
       this.votedId = -1;

@@ -1,9 +1,10 @@
 /**
- * KRaft as a step machine (KIP-595, 630, 996): events and time go in, effects come out; no clock, timer, socket or promise inside.
- * The log and the quorum's state live behind the log port; what depends on the disk carries a gate. States: quorum-state.ts.
+ * KRaft as a step machine (KIP-595, KIP-630, KIP-996). It takes events and the current time and returns effects; it
+ * uses no clock, timer, socket or promise. The log and the quorum state are stored through the log interface, and an
+ * effect that depends on the disk carries a gate. See quorum-state.ts for the states.
  *
- * The driver: `step` for everything that happened, `propose` for records, then `drainEffects` once at the end of the turn, before or after
- * the store's hand-over; then a tick at `nextDeadlineMs`.
+ * The driver calls `step` for every event and `propose` for records. It calls `drainEffects` once at the end of the
+ * turn, before or after the store's hand-over, and sends a tick at `nextDeadlineMs`.
  */
 import { type ErrorName, invariant, type NodeId, Offset, unreachable, type Uuid } from "@vitrine/core";
 import type { Batch, LogStore, PartitionLog } from "@vitrine/log";
@@ -128,7 +129,7 @@ export class Raft {
       checkBatch(core, batch, end);
       end = Offset(batch.facts.lastOffset + 1);
     }
-    invariant(end > firstOffset, "nothing was proposed");
+    invariant(end > firstOffset, "a proposal must not be empty");
     for (const batch of batches) core.log.append(batch);
     return { ok: true, firstOffset, lastOffset: Offset(end - 1), epoch: core.epoch };
   }
@@ -141,7 +142,7 @@ export class Raft {
 
   /** The driver saved a snapshot of everything below endOffset, which is the end of a batch: the log start may move. */
   snapshotTaken(snapshot: { readonly endOffset: Offset; readonly epoch: number }): void {
-    invariant(snapshot.endOffset <= this.#core.log.highWatermark, "a snapshot holds committed records only");
+    invariant(snapshot.endOffset <= this.#core.log.highWatermark, "a snapshot may contain only committed records");
     moveLogStart(this.#core, snapshot.endOffset);
   }
 

@@ -11,8 +11,9 @@ export interface InFlight {
 }
 
 /**
- * At most one request per node and type waits; a newer one replaces it. An answer counts only if it is the one that is waited for:
- * late and duplicated ones are nothing (R18; without this, a stale diverging answer truncates below the high watermark).
+ * Tracks at most one in-flight request per node and type; a newer request replaces the older. Only the response to the
+ * tracked request is accepted, and late or duplicate responses are ignored (R18). Otherwise a stale diverging response
+ * could truncate the log below the high watermark.
  */
 export class RequestsInFlight {
   readonly #byId = new Map<number, InFlight>();

@@ -2,7 +2,7 @@ import { invariant } from "@vitrine/core";
 import type { SnapshotFile } from "@vitrine/log";
 import type { SnapshotId } from "./messages.ts";
 
-/** A snapshot on its way in, chunk by chunk. It lives in the follower's state and is forgotten with it. */
+/** A snapshot that is being downloaded in chunks. It belongs to the follower state and is discarded with it. */
 export class SnapshotDownload {
   readonly id: SnapshotId;
   #chunks: Uint8Array[] = [];

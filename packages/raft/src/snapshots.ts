@@ -1,6 +1,6 @@
 /**
- * Snapshots between nodes (KIP-630): the leader serves chunks of its newest one; the follower collects, checks, and then in one
- * hand-over saves it and begins its log anew at the snapshot's end.
+ * Snapshot transfer (KIP-630). The leader serves chunks of its newest snapshot. The follower collects and verifies
+ * them, then saves the snapshot and restarts its log at the snapshot's end offset in one hand-over.
  */
 import { Offset } from "@vitrine/core";
 import { refresh, reviewAbstention } from "./follower.ts";

@@ -1,4 +1,7 @@
-/** The transitions that many causes lead to: following a leader, losing all, and what another node's word about epochs does. */
+/**
+ * Transitions with several triggers: following a leader, becoming unattached, and reacting to the epoch that another
+ * node reports.
+ */
 import { invariant, type NodeId } from "@vitrine/core";
 import type { RaftCore } from "./raft-core.ts";
 
@@ -71,5 +74,5 @@ function learnHigherEpoch(
 }
 
 function twoLeaders(told: { readonly epoch: number; readonly leaderId: NodeId }, known: NodeId): string {
-  return `two leaders of epoch ${told.epoch}: ${known} is known and ${told.leaderId} was named`;
+  return `two leaders in epoch ${told.epoch}: ${known} is known, but ${told.leaderId} was reported`;
 }

@@ -1,6 +1,6 @@
 /**
- * What a leader knows of the replicas of its log: how far each is, when it last fetched. Owns the arithmetic of the high watermark and
- * of the check-quorum. Voters are counted; observers are only remembered.
+ * The leader's view of its replicas: each one's end offset and last fetch time. Computes the high watermark and the
+ * check-quorum deadline. Only voters count; observers are tracked for reporting.
  */
 import type { NodeId, Offset } from "@vitrine/core";
 

@@ -1,4 +1,4 @@
-/** One node whose neighbours are played by hand. */
+/** One node whose peers are scripted by the test. */
 import { Offset, ZERO_UUID, type ErrorName, type Uuid } from "@vitrine/core";
 import { expect } from "vitest";
 import type { FetchRequest, RaftEffect, RaftRequest, RaftResponse, VoteRequest } from "../src/index.ts";

@@ -1,4 +1,4 @@
-/** Rules by table; numbers are SPEC.md's. */
+/** Table-driven tests of the rules in SPEC.md. */
 import { describe, expect, test } from "vitest";
 import type { RaftRequest } from "../src/index.ts";
 import { Bench, begin, fetched, voteRequest } from "./bench.ts";

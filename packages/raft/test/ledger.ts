@@ -1,4 +1,4 @@
-/** The one truth of a simulated quorum, and the rules R31 to R39 checked against it after every event. */
+/** The reference state of a simulated quorum. Rules R31 to R39 are checked against it after every event. */
 import { invariant, type NodeId } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";
 import type { RaftEffect } from "../src/index.ts";

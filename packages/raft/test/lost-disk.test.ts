@@ -1,4 +1,4 @@
-/** A voter that comes back without its log: it had been counted for what was committed (R40). */
+/** A voter that counted toward committed records restarts without its log (R40). */
 import { Offset } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { Bench, begin, fetched, voteRequest } from "./bench.ts";

@@ -1,6 +1,6 @@
 /**
- * Deliberate mistakes, for measuring the tests: each must be caught, or green seeds prove nothing. They are put between a Raft and its
- * disk, log and wire, so that no switch for them exists in the machine.
+ * Deliberate bugs that validate the tests: each must be caught, or passing seeds prove nothing. They are injected
+ * between a Raft and its disk, log and network, so the state machine needs no switches for them.
  */
 import { type NodeId, Offset } from "@vitrine/core";
 import type { LogStore, PartitionLog, Ticket } from "@vitrine/log";
@@ -35,7 +35,7 @@ export type RaftBug =
 /** Stands for a sender that does not exist: what is answered to it goes nowhere. */
 export const NOBODY = Symbol("nobody");
 
-/** The mistakes of one node, in one life of its process. */
+/** The bugs injected into one incarnation of a node. */
 export class PlantedBugs {
   readonly #bugs: ReadonlySet<RaftBug>;
   readonly #voters: readonly NodeId[];

@@ -1,14 +1,20 @@
 /**
- * Text scenarios: commands, `----`, and what came of them, as in etcd's data-driven tests. The network delivers nothing by itself.
+ * Text scenarios in the style of etcd's data-driven tests: commands, `----`, and the expected output. The network
+ * delivers messages only on command.
  *
- *   cluster voters=1,2,3 [observers=4] [kept=N] [chunk=N] [fetch=N] [bugs=name]   start 1 2|all   crash 1 [keep=N]
- *   tick +500 [1 2]       time passes, then the nodes (default: all) get a tick
- *   deliver 1>2|all       what waits on the link(s) now arrives     again 1>2  a copy of the first arrives     drop 1>2|all
- *   hold 1>2 / release 1>2  `settle` does not touch the link / does again
- *   commit 1|all          hand-overs reach the disk                  commit-one 1
- *   settle                deliver and commit until nothing moves; time stands     spread  the same without the disks
- *   propose 1 text   resign 1   snapshot 1   refused 2 1 (node 2 is refused by 1)   connected 2 1   fail 2 1 (requests of 2 to 1 time out)
- *   show [1]   log [1]   queue
+ *   cluster voters=1,2,3 [observers=4] [kept=N] [chunk=N] [fetch=N] [bugs=name]
+ *   start 1 2|all, crash 1 [keep=N], propose 1 text, resign 1, snapshot 1
+ *   tick +500 [1 2]             advances time, then ticks the nodes (default: all)
+ *   deliver 1>2|all             delivers the messages queued on the links
+ *   again 1>2                   delivers a copy of the first queued message
+ *   drop 1>2|all                drops the queued messages
+ *   hold 1>2, release 1>2       excludes the link from `settle`, or includes it again
+ *   commit 1|all, commit-one 1  commits hand-overs to disk
+ *   settle                      delivers and commits until nothing changes, without advancing time
+ *   spread                      the same without committing
+ *   refused 2 1, connected 2 1  node 1 refuses or accepts node 2's connection
+ *   fail 2 1                    node 2's requests to node 1 time out
+ *   show [1], log [1], queue    print state
  */
 import { invariant, seededRandom, type NodeId } from "@vitrine/core";
 import type { RaftEffect, RaftRequest, RaftResponse } from "../src/index.ts";

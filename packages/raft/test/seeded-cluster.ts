@@ -1,6 +1,7 @@
 /**
- * A whole quorum in virtual time, driven by one seed: messages that are late, lost, twice or out of order, cuts in one direction, crashes
- * that lose what was not reported as written, late disks, pauses. Rules R31 to R39 are checked after every event.
+ * A whole quorum in virtual time, driven by one seed. It injects delayed, lost, duplicated and reordered messages,
+ * one-way partitions, crashes that lose unreported writes, slow disks and pauses. Rules R31 to R39 are checked after
+ * every event.
  */
 import { invariant, randomBelow, seededRandom, type NodeId, type Random } from "@vitrine/core";
 import type { RaftLimits } from "../src/index.ts";

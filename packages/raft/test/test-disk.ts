@@ -1,4 +1,7 @@
-/** A disk that survives crashes: hand-overs reach it one by one when told. What was reported is kept; of the rest, as many as the crash says. */
+/**
+ * A disk that survives crashes. It commits hand-overs one at a time, on command. A crash keeps all reported hand-overs
+ * and a specified number of the others.
+ */
 import { Offset, type NodeId, type Uuid } from "@vitrine/core";
 import {
   type Batch,

@@ -1,4 +1,4 @@
-/** Rules by table; numbers are SPEC.md's. */
+/** Table-driven tests of the rules in SPEC.md. */
 import { Offset, type ErrorName, type Uuid } from "@vitrine/core";
 import { describe, expect, test } from "vitest";
 import type { VoteRequest } from "../src/index.ts";

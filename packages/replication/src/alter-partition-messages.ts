@@ -1,4 +1,4 @@
-/** Between Kafka's AlterPartition message and the `alterPartition` effects of many partitions, sent together. */
+/** Converts between the `alterPartition` effects of many partitions and one Kafka AlterPartition message. */
 import { errorFromCode, type NodeId, type Uuid } from "@vitrine/core";
 import {
   type AlterPartitionRequest,

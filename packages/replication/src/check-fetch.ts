@@ -1,4 +1,4 @@
-/** Whether a fetch can be served from a log, for leaders and for followers that serve consumers. */
+/** Checks whether a log can serve a fetch. Used by leaders, and by followers that serve consumers. */
 import type { Offset } from "@vitrine/core";
 import type { PartitionLog } from "@vitrine/log";
 import { endOfEpoch } from "./log-epochs.ts";

@@ -1,4 +1,7 @@
-/** How long the disk of this broker takes lately, as it says itself: what waits for a processor meanwhile is no slow disk. */
+/**
+ * The recent commit latency of this broker's disk, as the disk reports it, so that waiting for a CPU is not mistaken
+ * for a slow disk.
+ */
 import type { CommitSpan } from "@vitrine/log";
 
 /** Commits that take longer are waited for: a disk that is quicker has stored all before much more has come. */

@@ -1,4 +1,7 @@
-/** What a partition asks of its broker. Effects are pushed to one list that all partitions of a broker share; the broker empties it each turn. */
+/**
+ * The actions that a partition requests from its broker. All partitions push their effects to one shared list, which
+ * the broker drains each turn.
+ */
 import type { NodeId, Offset } from "@vitrine/core";
 import type { Partition } from "./partition.ts";
 import type { AlterPartitionItem } from "./types.ts";

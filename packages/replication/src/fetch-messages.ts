@@ -1,4 +1,4 @@
-/** Between Kafka's Fetch message and what this package works with. Pure translation, no decision. */
+/** Converts between Kafka's Fetch messages and this package's types. It makes no decisions. */
 import { errorFromCode, isOffset, type NodeId, type Uuid } from "@vitrine/core";
 import {
   FIRST_PRIVATE_TAG,

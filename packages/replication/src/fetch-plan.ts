@@ -1,11 +1,13 @@
 /**
- * One follower's fetches from one leader broker: one request in flight, over all partitions that broker leads for us, in an
- * incremental fetch session (KIP-227). Only partitions in which something happened are looked at, so that an idle one costs nothing.
+ * Plans a follower's fetches from one leader broker. One request is in flight, covering all partitions that we follow
+ * from that broker in an incremental fetch session (KIP-227). Only changed partitions are visited, so idle ones cost
+ * nothing.
  *
- * When to ask: at once after an answer that brought much; after one that brought little or nothing, with our disk still busy, when the disk
- * reports (the question carries the new durable ends); when all is quiet, with a wait at the leader. While the disk is slow a question waits at the
- * leader all the time, so that what comes in goes with the next commit and not with the one after it; the disk's news then travels alone. A waiting
- * request is overtaken by a new one, on another connection, when partitions come in: a new leader needs our first fetch before it can commit anything.
+ * After a large response, the next fetch is sent immediately. After a small or empty one, if the local disk is still
+ * busy, it is sent when the disk commits, so that it carries the new durable ends. When idle, the fetch waits at the
+ * leader. While the disk is slow, a fetch always waits at the leader, so that new records join the next commit rather
+ * than the one after it; durable ends are then reported in separate requests. When partitions are added, a new request
+ * on another connection overtakes the waiting one, because a new leader cannot commit anything before our first fetch.
  */
 import type { NodeId } from "@vitrine/core";
 import type { DiskPace } from "./disk-pace.ts";

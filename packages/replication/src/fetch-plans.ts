@@ -1,4 +1,7 @@
-/** All fetch plans of a broker, one per leader it follows. The broker tells it of partitions, answers and failures, and sends what `next` gives. */
+/**
+ * A broker's fetch plans, one for each leader that it follows. The broker reports partitions, responses and failures,
+ * and sends the requests that `next` returns.
+ */
 import type { NodeId } from "@vitrine/core";
 import { earliest } from "./deadline.ts";
 import { DiskPace } from "./disk-pace.ts";

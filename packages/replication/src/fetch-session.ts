@@ -1,11 +1,12 @@
 /**
- * Incremental fetch sessions (KIP-227), the leader's side: remembers what each fetcher asked for, so that a request names only what
- * changed and an answer carries only what is new. Serves followers and consumers.
+ * The leader's side of incremental fetch sessions (KIP-227), for followers and consumers. A session remembers what its
+ * fetcher requested, so that a request lists only changed partitions and a response carries only new data.
  *
- * A session knows in which of its partitions something happened since it last had nothing to say of them. Only those are looked at.
+ * A session tracks which of its partitions have changed since they last had nothing to report, and visits only those.
  *
- * Bounded by `slots`. At the bound an old session gives way: one unused for `minEvictionMs`, or a consumer's to a follower's; if
- * none may go, the fetcher gets session id 0 and goes on with full requests.
+ * The cache holds at most `slots` sessions. When it is full, it evicts a session unused for `minEvictionMs`, or a
+ * consumer's session in favour of a follower's. If none can be evicted, the fetcher gets session id 0 and continues
+ * with full requests.
  */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";

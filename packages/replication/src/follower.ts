@@ -1,9 +1,10 @@
 /**
- * The follower's side of a partition: asks its leader, truncates where histories differ, appends, follows the high watermark.
+ * The follower side of a partition: fetches from the leader, truncates where the logs diverge, appends, and tracks the
+ * high watermark.
  *
- * Two positions (F1): the log end is where it fetches, the log's durable end is what it vouches for. It fetches ahead while its
- * disk works. One question is in flight at a time, and only the answer to that very question, in the same leader epoch and at the same
- * position, is taken (KAFKA-13207).
+ * It has two positions (F1): it fetches at the log end offset and acknowledges up to the durable end, so it can fetch
+ * ahead while its disk is writing. One fetch is in flight at a time. Only the response to that fetch is accepted, and
+ * only in the same leader epoch and at the same position (KAFKA-13207).
  */
 import { type NodeId, Offset, invariant } from "@vitrine/core";
 import { readBatchFacts } from "@vitrine/protocol/batch";
@@ -95,8 +96,8 @@ export class Follower {
     const { log } = this.#context;
     if (offset < log.highWatermark && !this.unclean) {
       return this.#fail(
-        `leader ${this.leader} (epoch ${this.leaderEpoch}) differs from this replica from offset ${offset} on, ` +
-          `but everything below ${log.highWatermark} is committed here`,
+        `the log of leader ${this.leader} (epoch ${this.leaderEpoch}) diverges from this replica at offset ` +
+          `${offset}, but this replica has committed everything below ${log.highWatermark}`,
       );
     }
     const from = log.logEndOffset;
@@ -114,7 +115,8 @@ export class Follower {
     if (leaderLogStart < 0) return { kind: "retry", error: "OFFSET_OUT_OF_RANGE" };
     if (!belowLeader && !empty && !this.unclean) {
       return this.#fail(
-        `leader ${this.leader} (epoch ${this.leaderEpoch}) ends before our log end ${log.logEndOffset}`,
+        `the log of leader ${this.leader} (epoch ${this.leaderEpoch}) ends before this replica's log end ` +
+          `offset ${log.logEndOffset}`,
       );
     }
     return this.#startAnewAt(Offset(leaderLogStart));
@@ -171,7 +173,10 @@ export class Follower {
       log.setLogStartOffset(Offset(start));
       this.#context.push({ type: "logStart", logStartOffset: Offset(start) });
     }
-    invariant(log.highWatermark <= log.logEndOffset, `high watermark past the log end in ${this.#context.label}`);
+    invariant(
+      log.highWatermark <= log.logEndOffset,
+      `the high watermark of ${this.#context.label} is beyond the log end offset`,
+    );
   }
 
   #fail(reason: string): FetchOutcome {

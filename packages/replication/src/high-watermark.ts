@@ -1,4 +1,4 @@
-/** The high watermark rule (P6, P7; KAFKA-15583), apart from everything else so that it can be read and tested alone. */
+/** The high watermark rule (P6, P7; KAFKA-15583), isolated so that it can be read and tested on its own. */
 export interface HighWatermarkInput {
   readonly highWatermark: number;
   readonly logEndOffset: number;

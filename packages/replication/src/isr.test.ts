@@ -26,7 +26,7 @@ test("P15 while an expansion is in flight the larger set counts, while a shrink 
 test("P15 a second proposal while one is in flight is a bug", () => {
   const isr = state();
   isr.propose(1, [1], "shrink");
-  expect(() => isr.propose(2, [1, 2, 3], "expand")).toThrow("one AlterPartition in flight");
+  expect(() => isr.propose(2, [1, 2, 3], "expand")).toThrow("only one AlterPartition request may be in flight");
 });
 
 test("P16 success commits the answer's ISR and partition epoch", () => {

@@ -1,14 +1,14 @@
 /**
- * The in-sync replica set of one partition at its leader: what the controller has committed, and at most one proposal in flight.
+ * A partition's ISR on its leader: the set that the controller has committed, and at most one proposal in flight.
  *
  *   committed --propose--> pending --ok / newer metadata--> committed'
- *                             |  definite refusal ------> committed (rolled back)
- *                             |  no answer, NOT_CONTROLLER -> pending, asked again with the same partition epoch
- *                             `- "you are behind" -------> pending, waits for metadata
+ *                             |  definite rejection ----------> committed (rolled back)
+ *                             |  no response, NOT_CONTROLLER -> pending, retried with the same partition epoch
+ *                             `- stale epoch error -----------> pending, waits for metadata
  *
- * While a proposal is in flight the high watermark counts the maximal ISR: everybody who may be in it, whichever way the answer goes.
- * A proposal is rolled back only on a definite refusal; after "you are behind" an earlier copy of it may have been carried out.
- * Source: KIP-497, Partition.scala.
+ * While a proposal is in flight, the high watermark uses the maximal ISR: every replica that may be in the ISR,
+ * whatever the outcome. A proposal is rolled back only on a definite rejection, because after a stale epoch error an
+ * earlier attempt may have been applied. Sources: KIP-497, Partition.scala.
  */
 import { type NodeId, invariant } from "@vitrine/core";
 import type { AlterPartitionOutcome } from "./types.ts";
@@ -45,7 +45,7 @@ export class IsrState {
   }
 
   propose(requestId: number, isr: readonly NodeId[], change: PendingIsr["change"]): PendingIsr {
-    invariant(this.pending === null, "one AlterPartition in flight");
+    invariant(this.pending === null, "only one AlterPartition request may be in flight");
     this.pending = { requestId, isr, change, retryAtMs: null, attempts: 1 };
     return this.pending;
   }

@@ -1,8 +1,9 @@
 /**
- * The leader's side of a partition: gives offsets, knows its followers, moves the high watermark.
+ * The leader side of a partition: assigns offsets, tracks followers and advances the high watermark.
  *
- * Begins when metadata names this node leader of a new epoch, ends with that epoch. Invariants: durable end of the log >= high
- * watermark; the high watermark never decreases; at most one AlterPartition in flight (isr.ts).
+ * An instance lives for one leader epoch, from the metadata change that makes this node the leader. Invariants: the
+ * log's durable end >= high watermark; the high watermark never decreases; at most one AlterPartition is in flight
+ * (isr.ts).
  */
 import { type BatchFacts, type ErrorName, type NodeId, Offset, invariant } from "@vitrine/core";
 import { isBatchError, patchBatch, readBatchFacts } from "@vitrine/protocol/batch";
@@ -73,8 +74,8 @@ export class Leader {
       const { producerId, producerEpoch, baseSequence } = request.facts;
       const how =
         checked.error === "INVALID_TXN_STATE"
-          ? `wrote to ${this.#context.label} outside the transaction that it has open there`
-          : `sent sequence ${baseSequence} to ${this.#context.label} out of turn`;
+          ? `sent a non-transactional batch to ${this.#context.label} while it has a transaction open there`
+          : `sent sequence ${baseSequence} to ${this.#context.label} out of order`;
       return refuse(checked.error, `producer ${producerId} (epoch ${producerEpoch}) ${how}`);
     }
     return this.#write(request.bytes, request.facts, request.nowMs);
@@ -87,18 +88,19 @@ export class Leader {
     if (checked !== "ok") {
       const { producerId, producerEpoch, coordinatorEpoch } = marker;
       const of = `producer ${producerId} (epoch ${producerEpoch}, coordinator epoch ${coordinatorEpoch})`;
-      return refuse(checked, `a transaction marker of ${of} is older than what ${label} has of that producer`);
+      return refuse(checked, `a transaction marker of ${of} is older than that producer's state in ${label}`);
     }
     const bytes = this.#context.markerBatch(marker);
     const facts = readBatchFacts(bytes);
-    invariant(!isBatchError(facts), "a transaction marker is a batch");
+    invariant(!isBatchError(facts), "a transaction marker must be a valid batch");
     return this.#write(bytes, facts, marker.nowMs);
   }
 
   #notEnoughReplicas(): AppendResult {
     return refuse(
       "NOT_ENOUGH_REPLICAS",
-      `${this.#context.label} has ISR [${this.isr.committed.join(", ")}], min.insync.replicas is ${this.minIsr}: acks=all is refused`,
+      `${this.#context.label} has ISR [${this.isr.committed.join(", ")}], min.insync.replicas is ` +
+        `${this.minIsr}: acks=all writes are rejected`,
     );
   }
 

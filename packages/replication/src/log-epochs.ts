@@ -1,4 +1,4 @@
-/** The two questions that replication asks of a log's epoch cache (KIP-101, KIP-279), in one place. */
+/** The two lookups that replication makes in a log's leader epoch cache (KIP-101, KIP-279). */
 import type { PartitionLog } from "@vitrine/log";
 import type { DivergingEpoch } from "./types.ts";
 

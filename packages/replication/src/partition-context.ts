@@ -1,4 +1,4 @@
-/** What a role (leader, follower) needs of the partition it plays in. Implemented by Partition alone. */
+/** The interface through which a role (leader or follower) uses its partition. Only Partition implements it. */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import type { PartitionLog } from "@vitrine/log";
 import type { EffectSink, ReplicationEffect } from "./effects.ts";
@@ -16,7 +16,7 @@ export type PartitionEffect = ReplicationEffect extends infer Effect
 
 const NO_LIVENESS: Liveness = new Map();
 
-/** Without closures of its own: a broker has tens of thousands. */
+/** Holds no closures, because a broker has tens of thousands of instances. */
 export class PartitionContext {
   liveness: Liveness = NO_LIVENESS;
   /** min.insync.replicas as configured; roles bound it by the number of replicas. */

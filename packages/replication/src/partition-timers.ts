@@ -1,4 +1,4 @@
-/** When partitions want to be called though nothing happens. Nobody walks over those that want nothing. */
+/** The timers of partitions. Partitions without a deadline are never visited. */
 import { heapPop, heapPush, type Deadline } from "@vitrine/core";
 import type { Partition } from "./partition.ts";
 

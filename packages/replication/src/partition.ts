@@ -1,12 +1,12 @@
 /**
- * One partition on one node. Its role follows from metadata alone:
+ * One partition on one node. Metadata alone determines its role:
  *
- *   leader   : metadata names this node        (leader.ts)
- *   follower : metadata names another node     (follower.ts)
- *   offline  : no leader, not a replica here any more, or this node's own leadership of an earlier life
+ *   leader   : this node is the leader     (leader.ts)
+ *   follower : another node is the leader  (follower.ts)
+ *   offline  : there is no leader, this node is no longer a replica, or the leader is its previous incarnation
  *
- * A new leader epoch replaces the role object, and with it everything that was known under the old epoch. Metadata of an older epoch,
- * or of a partition epoch already known, changes nothing.
+ * A new leader epoch replaces the role object and all state from the old epoch. Metadata with an older leader epoch or
+ * an already known partition epoch is ignored.
  */
 import { type ErrorName, type NodeId, Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type { PartitionLog } from "@vitrine/log";

@@ -1,4 +1,4 @@
-/** A fetch request as the plan wants it, before it is put into Kafka's message (fetch-messages.ts). */
+/** A planned fetch request, before fetch-messages.ts converts it to Kafka's message. */
 import type { Brand, NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import type { FollowerFetchPosition } from "./types.ts";
 

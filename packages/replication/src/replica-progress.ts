@@ -1,6 +1,6 @@
 /**
- * What a leader knows of one follower, within one leader epoch. Begins unknown in each epoch, so that nothing a follower said to
- * somebody else, or before its last restart (KAFKA-15221), counts here.
+ * The leader's view of one follower, within one leader epoch. It starts as unknown in each epoch, so that progress
+ * reported to another leader, or before the follower's last restart (KAFKA-15221), does not count.
  */
 import type { NodeId, Offset } from "@vitrine/core";
 

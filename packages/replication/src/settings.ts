@@ -1,4 +1,4 @@
-/** Kafka's settings that this package obeys; all in milliseconds. */
+/** The Kafka settings that this package uses, all in milliseconds. */
 export interface ReplicationSettings {
   /** `replica.lag.time.max.ms`: how long a replica may stay behind before it leaves the ISR. */
   readonly replicaLagTimeMaxMs: number;

@@ -1,4 +1,4 @@
-/** Words shared by the files of this package: what goes into a partition and what comes out of it. */
+/** Types shared within this package: the inputs and outputs of a partition. */
 import type { BatchFacts, ErrorName, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 
 /** What the metadata image says about one partition (PartitionRegistration in Kafka). */

@@ -1,6 +1,6 @@
 /**
- * What came from one leader and is not on our disk yet, and what is there and the leader does not know. So nobody walks over partitions in which
- * nothing happens. Also how long our disk takes lately.
+ * Tracks which data fetched from one leader is not yet on the local disk, and which is on disk but not yet reported to
+ * the leader, so that idle partitions are never visited. Also tracks recent disk latency.
  */
 import type { Partition } from "./partition.ts";
 

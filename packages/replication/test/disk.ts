@@ -1,4 +1,4 @@
-/** A machine's disk in the harness: what survives a crash, and the store over it in this life. */
+/** A node's disk in the harness: the data that survives a crash, and the current incarnation's store on it. */
 import { randomUuid, seededRandom } from "@vitrine/core";
 import {
   type Batch,

@@ -1,6 +1,7 @@
 /**
- * Two or three replicas of one partition under virtual time: messages that are late, lost, doubled and out of order, disks that are slow,
- * crashes that lose what was not committed, leaders that move. After every event the invariants of `invariants.ts` are looked at.
+ * Two or three replicas of one partition under virtual time. It injects delayed, lost, duplicated and reordered
+ * messages, slow disks, crashes that lose uncommitted writes, and leader changes. The invariants of `invariants.ts` are
+ * checked after every event.
  */
 import { type NodeId, Offset, type Random, randomBelow, seededRandom } from "@vitrine/core";
 import { type AlterPartitionItem, DEFAULT_REPLICATION_SETTINGS, type ReplicationEffect } from "../src/index.ts";

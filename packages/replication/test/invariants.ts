@@ -1,4 +1,4 @@
-/** What must hold of the replicas of one partition, whatever happens (the rules of `packages/sim/SPEC.md`); throws where it does not. */
+/** The invariants of one partition's replicas (the rules of `packages/sim/SPEC.md`). Throws on a violation. */
 import type { NodeId } from "@vitrine/core";
 import type { Disk } from "./disk.ts";
 import { valueOf } from "./test-batch.ts";

@@ -1,6 +1,7 @@
 /**
- * Runs a text scenario against one partition (node 1 of 1, 2, 3). A line that begins with `>` is a command; the lines below it are what it
- * must answer: its result, then the effects. Commands and their words are listed in `commands` below.
+ * Runs a text scenario against one partition (node 1 of replicas 1, 2, 3). A line that starts with `>` is a command.
+ * The lines after it are the expected output: the result, then the effects. `commands` below lists the commands and
+ * their arguments.
  */
 import { type BatchFacts, type NodeId, Offset, Uuid } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";

@@ -1,4 +1,4 @@
-/** Batches for tests: a real v2 header, a payload of our choice, and a checksum in the CRC's place that `isSound` checks. */
+/** Test batches: a real v2 header, an arbitrary payload, and a checksum in the CRC field that `isSound` verifies. */
 import { type BatchFacts, Offset } from "@vitrine/core";
 import type { TransactionMarkerSpec } from "../src/index.ts";
 import {

@@ -1,4 +1,7 @@
-/** One broker of the harness: a store, a partition, its fetch plans and session cache; everything that leaves it goes through `Outside`. */
+/**
+ * One broker of the harness: a store, a partition, its fetch plans and its session cache. All output goes through
+ * `Outside`.
+ */
 import { errorCode, type NodeId, Offset, type Random, randomBelow, Uuid } from "@vitrine/core";
 import type { Batch, LogKey, LogStore } from "@vitrine/log";
 import {

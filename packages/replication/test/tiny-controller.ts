@@ -1,4 +1,7 @@
-/** A controller of one partition, correct and in memory: decides by the rules of `packages/metadata`, so that the harness can judge leaders and followers alone. */
+/**
+ * A correct in-memory controller for one partition. It follows the rules of `packages/metadata`, so that the harness
+ * tests only leaders and followers.
+ */
 import type { ErrorName, NodeId } from "@vitrine/core";
 import type { AlterPartitionItem, AlterPartitionOutcome, BrokerLiveness, PartitionAssignment } from "../src/index.ts";
 

@@ -1,4 +1,7 @@
-/** Virtual milliseconds: events run in order of their time, those of one moment in the order in which they were asked for. */
+/**
+ * A virtual millisecond clock. Events run in time order, and simultaneous events in the order in which they were
+ * scheduled.
+ */
 interface Event {
   readonly atMs: number;
   readonly order: number;

@@ -1,9 +1,10 @@
 /**
- * A partition of a coordinator's topic that this broker leads, in one leader epoch, with the machine that coordinates what is in it:
+ * A partition of a coordinator's topic that this broker leads, in one leader epoch, together with its coordinator state
+ * machine. States:
  *
- *   loading : the log is replayed, and the high watermark has to reach where it ended when leadership began
- *   active  : requests are decided; records wait in `queue` until the turn's inputs are through, then become one batch
- *   stopped : led elsewhere, or an append failed; everything parked was told so
+ *   loading : the log is being replayed; the high watermark must reach the log end offset at which leadership began
+ *   active  : requests are handled; records wait in `queue` until the turn's inputs are done, then form one batch
+ *   stopped : leadership moved or an append failed; all waiting requests have received an error
  */
 import { Offset, type ErrorName } from "@vitrine/core";
 import { buildBatch, type RecordToWrite } from "@vitrine/protocol";
@@ -174,7 +175,7 @@ export class CoordinatedPartition<
       runtime.touch(partitionLogKey(partition.topicId, partition.index));
       runtime.logger(
         "debug",
-        `${partition.label}: the log begins at ${startOffset}, all that is still true was written anew`,
+        `${partition.label}: rewrote all live records; the log now starts at offset ${startOffset}`,
       );
     }
     if (this.#rewrite.isDue(partition.log) && this.writeError === null) this.#rewrite.begin(this.#at().nextOffset);

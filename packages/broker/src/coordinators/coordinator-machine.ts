@@ -1,7 +1,8 @@
 /**
- * What the state machine of a coordinator is to its host, and what the host has to know of its topic (Kafka: CoordinatorShard). Groups are one tenant,
- * transactions another. A machine decides by records: what it decides counts as applied, is appended in that order, and is true for others once it is
- * committed. It lives as long as this broker leads the partition in one epoch, and is never patched back: after a failed append a new one replays.
+ * The interface between a coordinator's state machine and its host, and the description of its topic (Kafka's
+ * CoordinatorShard). Groups and transactions each implement it. The state machine expresses decisions as records, which
+ * take effect in memory at once, are appended in order, and become visible to others once committed. An instance lives
+ * for one leader epoch and is never rolled back: after a failed append, a new instance replays the log.
  */
 import type { ErrorName, Offset } from "@vitrine/core";
 

@@ -1,4 +1,4 @@
-/** The topic in which coordinators of one kind write: made when somebody first asks for one of them. */
+/** The internal topic of one kind of coordinator. It is created on the first request for such a coordinator. */
 import { errorCode, type PartitionIndex } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { ApiKey, newCreateTopicsRequest, type CreateTopicsResponse } from "@vitrine/protocol/types";
@@ -74,7 +74,8 @@ export class CoordinatorTopic {
       if (wrong)
         this.#runtime.logger(
           "warn",
-          `${name} could not be created: ${answer?.errorMessage ?? "the controller did not answer"}; ${tenants} wait until it can`,
+          `${name} could not be created: ${answer?.errorMessage ?? "the controller did not respond"}; ${tenants} ` +
+            "are unavailable until it exists",
         );
     });
   }

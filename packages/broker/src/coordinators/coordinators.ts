@@ -1,6 +1,7 @@
 /**
- * The coordinators of one kind on this broker: one for each partition of their topic that it leads, made when leadership begins and dropped when it
- * ends (KAFKA-10614: by leader epoch, so that quick changes cannot mix two lives up).
+ * The coordinators of one kind on this broker, one for each partition of their topic that it leads. A coordinator is
+ * created when leadership begins and discarded when it ends. Both are keyed by leader epoch, so that rapid leader
+ * changes cannot mix up two instances (KAFKA-10614).
  */
 import type { ErrorName, PartitionIndex } from "@vitrine/core";
 import type { Partition } from "@vitrine/replication";
@@ -157,7 +158,7 @@ export class Coordinators<
     if (recordCount > 0)
       this.#runtime.logger(
         "info",
-        `coordinating the ${this.#kind.tenants} of ${at.partition.label}: ${recordCount} records were replayed`,
+        `loaded the ${this.#kind.tenants} of ${at.partition.label}: replayed ${recordCount} records`,
       );
     this.#events.onActive(at, recordCount);
   }
@@ -166,7 +167,7 @@ export class Coordinators<
   #onFailed(at: CoordinatedPartition<Entry, Decision, Machine>): void {
     this.#runtime.logger(
       "warn",
-      `the ${this.#kind.tenants} of ${at.partition.label} are loaded anew: their records were not accepted`,
+      `reloading the ${this.#kind.tenants} of ${at.partition.label}: their records could not be appended`,
     );
     this.#stop(at);
     if (at.partition.isLeader) this.#begin(at.partition);

@@ -1,11 +1,12 @@
 /**
- * Keeps a partition of a coordinator's topic short. The topic is compacted, but compaction leaves the newest segment alone (100 MiB: a million records),
- * and what a coordinator must replay before it serves is to stay below a moment. So when most of the log says what is said again later, all that is
- * still true is written anew at its end; once that is committed the log begins there (what DeleteRecords does). Readers of the topic see repeated
- * records.
+ * Keeps a partition of a coordinator's topic short. The topic is compacted, but compaction skips the active segment
+ * (100 MiB, about a million records), and a coordinator must replay its log quickly before it can serve. When most of
+ * the log is superseded, all live records are rewritten at its end. Once they are committed, the log start offset moves
+ * to the first of them, as with DeleteRecords. Consumers of the topic see repeated records.
  *
- * Piece by piece, a piece for each turn: what changes meanwhile is written by the change itself, after the place where the rewriting began. What an open
- * transaction may change is written when that is over: of two records with one key the later one counts, and the transaction's own must be it.
+ * The rewrite proceeds one piece per turn. A concurrent change writes its own record, after the offset where the
+ * rewrite began. A key that an open transaction may change is rewritten only after the transaction ends, because the
+ * later of two records with the same key wins, and that must be the transaction's.
  */
 import { Offset } from "@vitrine/core";
 

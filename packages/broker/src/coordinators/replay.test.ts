@@ -39,7 +39,7 @@ test("B41 a log that cannot be read is tried again ever more rarely, and loaded 
   replay.begin();
   for (; runtime.nowMs < 600_000; runtime.nowMs += 100) replay.tick(runtime.nowMs);
   expect(told.length).toBeLessThan(30);
-  expect(told[0]).toMatch(/groups, which wait; trying again in 1 s.*the batch is damaged/);
+  expect(told[0]).toMatch(/groups, which are unavailable; retrying in 1 s.*the batch is damaged/);
   read = { ok: true, batches: [{ bytes, facts }] };
   runtime.nowMs += 30_000;
   replay.tick(runtime.nowMs);

@@ -1,4 +1,4 @@
-/** Reads a led partition of a coordinator's topic from its beginning to where it ended when leadership began, piece by piece. */
+/** Reads a partition of a coordinator's topic in pieces, from the log start to the offset at which leadership began. */
 import { Offset } from "@vitrine/core";
 import type { Batch, PartitionLog } from "@vitrine/log";
 import { iterateRecords, readControlBatch } from "@vitrine/protocol";
@@ -112,7 +112,9 @@ export class Replay {
     const { topicName, partition } = log.descriptor;
     runtime.logger(
       "warn",
-      `${topicName}-${partition} cannot be read to load its ${tenants}, which wait; trying again in ${this.#pauseMs / 1_000} s. If it stays so, let another replica lead this partition: ${reason}`,
+      `cannot read ${topicName}-${partition} to load its ${tenants}, which are unavailable; retrying in ` +
+        `${this.#pauseMs / 1_000} s. If this persists, move the partition's leadership to another replica. ` +
+        `Cause: ${reason}`,
     );
     this.#retryAtMs = runtime.nowMs + this.#pauseMs;
     this.#pauseMs = Math.min(2 * this.#pauseMs, RETRY_MS_MAX);

@@ -1,4 +1,4 @@
-/** `__consumer_offsets`: what groups write, as it stands in the log. */
+/** Converts between group records and their format in `__consumer_offsets`. */
 import type { GroupLogEntry } from "@vitrine/group-coordinator";
 import { decodeGroupRecord, encodeGroupRecord } from "@vitrine/protocol";
 import type { TransactionMarker, TransactionProducer, Written } from "../coordinators/coordinator-machine.ts";

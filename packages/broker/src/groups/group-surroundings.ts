@@ -1,4 +1,4 @@
-/** What the coordinators of groups see of the cluster: topics, and each group's own settings. */
+/** The cluster state that group coordinators can read: topics and per-group configs. */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 import type { ClusterView, ConsumerGroupConfig, TopicFacts } from "@vitrine/group-coordinator";
 import {

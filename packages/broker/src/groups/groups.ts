@@ -1,4 +1,7 @@
-/** The groups that this broker coordinates: those of the partitions of `__consumer_offsets` that it leads. Also what the live views see of them. */
+/**
+ * The groups that this broker coordinates, which are those in the `__consumer_offsets` partitions it leads. Also
+ * exposes them to the live views.
+ */
 import { unreachable, type ErrorName, type PartitionIndex } from "@vitrine/core";
 import {
   GroupCoordinator,
@@ -224,8 +227,7 @@ export class Groups implements GroupObserver {
   #tell(event: GroupNotice): void {
     const sentence = sentenceOf(event);
     if (sentence) this.#runtime.logger("info", sentence);
-    for (const listener of this.#listeners)
-      this.#runtime.errors.run("news", "a listener to groups", () => listener(event));
+    for (const listener of this.#listeners) this.#runtime.errors.run("news", "a group listener", () => listener(event));
   }
 }
 
@@ -236,9 +238,9 @@ function sentenceOf(event: GroupNotice): string | null {
     case "memberJoined":
       return `group ${event.groupId}: member ${event.memberId} of client ${event.clientId} joined (${event.reason})`;
     case "memberLeft":
-      return `group ${event.groupId}: member ${event.memberId} is gone (${event.reason})`;
+      return `group ${event.groupId}: member ${event.memberId} was removed (${event.reason})`;
     case "groupDeleted":
-      return `group ${event.groupId} is deleted: ${event.reason}`;
+      return `group ${event.groupId} was deleted: ${event.reason}`;
     case "loaded":
     case "unloaded":
       return null;

@@ -1,14 +1,17 @@
 /**
- * Produce, versions 3 to 13 (0 to 2 are advertised for old librdkafka and refused).
+ * Produce, versions 3 to 13. Versions 0 to 2 are advertised for old librdkafka but rejected.
  *
- * - One batch per partition, format 2, checked to its last record before it is appended; kept byte for byte, unless it claims what is not so, or the
- *   topic has a `compression.type` of its own or LogAppendTime (B51 to B53, B61 to B63). v8+ is told which records are at fault.
- * - acks=0: no response. acks=1: after this broker's commit (disk gate). acks=all: when the high watermark passes it (cluster gate).
- * - acks=all below min.insync.replicas: NOT_ENOUGH_REPLICAS, nothing appended (KIP-966: the high watermark stands for any acks then).
- * - Internal topics and control batches are refused from clients.
- * - v10+: the current leader comes with NOT_LEADER_OR_FOLLOWER (KIP-951). v13+: topic ids.
- * - A transactional batch is taken once its partition takes part in the transaction: up to v11 the client has said so, and the coordinator confirms it; from
- *   v12 on it is added here (KIP-890).
+ * - One batch per partition, in format 2. Every record is validated before the append. The batch is stored byte for
+ *   byte unless its header is wrong, or the topic sets `compression.type` or LogAppendTime (B51 to B53, B61 to B63).
+ *   v8+ reports the invalid records.
+ * - acks=0 has no response. acks=1 responds after this broker's disk commit (outbox). acks=all responds once the high
+ *   watermark passes the batch (purgatory).
+ * - acks=all below min.insync.replicas fails with NOT_ENOUGH_REPLICAS and appends nothing. In that state the high
+ *   watermark does not advance for any acks (KIP-966).
+ * - Clients cannot write to internal topics or write control batches.
+ * - v10+: NOT_LEADER_OR_FOLLOWER includes the current leader (KIP-951). v13+: topic ids.
+ * - A transactional batch is accepted once its partition is in the transaction. Up to v11 the client adds the partition
+ *   and the coordinator verifies it; from v12 the broker adds it (KIP-890).
  */
 import { errorCode, isInternalTopic, type Offset, ZERO_UUID, type ErrorName, type Uuid } from "@vitrine/core";
 import { FREE_MEBIBYTES_TO_RESUME } from "@vitrine/log";
@@ -112,7 +115,7 @@ export const produce: Handler = (parts, request, from, reply) => {
             }));
             // What the client itself makes wrong, not what the cluster is in: a person looks for it at the client.
             if (appended.error === "INVALID_RECORD" || appended.error === "CORRUPT_MESSAGE")
-              from.noteRefusal?.(`wrote to ${partition.label}: ${appended.message}`);
+              from.noteRefusal?.(`sent an invalid batch to ${partition.label}: ${appended.message}`);
             refuse(appended);
             return;
           }
@@ -167,16 +170,17 @@ const ABORTABLE_SINCE = 11;
 
 const NO_TRANSACTIONAL_ID = {
   error: "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
-  message: "a batch says that it belongs to a transaction, and the request names no transactional.id",
+  message: "the batch is transactional, but the request has no transactional.id",
 } as const;
 const NO_TRANSACTION = {
   error: "INVALID_TXN_STATE",
-  message: "the batch is part of no transaction that is under way: it was aborted, or another producer has taken over",
+  message:
+    "the batch belongs to no ongoing transaction: the transaction was aborted, or another producer has taken over",
 } as const;
 
 const AHEAD = {
   error: "OUT_OF_ORDER_SEQUENCE_NUMBER",
-  message: "an earlier batch of this producer is still to come: the partition knows nothing of it yet",
+  message: "an earlier batch of this producer has not been appended to the partition yet and must be retried first",
 } as const;
 
 const LED_ANEW = writeErrorOf("NOT_LEADER_OR_FOLLOWER", { concurrentTransactions: true, abortable: true });
@@ -230,7 +234,7 @@ interface Refusal {
 
 function unknownTarget({ name, topicId }: { readonly name: string; readonly topicId: Uuid }, index: number): Refusal {
   const error = topicId !== ZERO_UUID ? "UNKNOWN_TOPIC_ID" : "UNKNOWN_TOPIC_OR_PARTITION";
-  return { error, message: `this broker knows no partition ${name || topicId}-${index}` };
+  return { error, message: `partition ${name || topicId}-${index} is unknown to this broker` };
 }
 
 /** Where a batch goes as things are now, or why it goes nowhere. Asked again when the batch has had to wait. */
@@ -244,15 +248,17 @@ function targetOf(
   const { health } = parts.runtime.store;
   const { id, name } = topic;
   if (acks !== -1 && acks !== 0 && acks !== 1)
-    return { error: "INVALID_REQUIRED_ACKS", message: `acks=${acks}: only 0, 1 and -1 (all) mean something` };
+    return { error: "INVALID_REQUIRED_ACKS", message: `acks=${acks} is invalid: use 0, 1 or -1 (all)` };
   if (isInternalTopic(name) && listener !== "local")
-    return { error: "INVALID_TOPIC_EXCEPTION", message: `${name} belongs to the cluster: clients cannot write to it` };
+    return { error: "INVALID_TOPIC_EXCEPTION", message: `${name} is an internal topic: clients cannot write to it` };
   if (health.state === "offline")
     return { error: "KAFKA_STORAGE_ERROR", message: "the log directory of this broker is offline after an I/O error" };
   if (health.nearlyFull)
     return {
       error: "KAFKA_STORAGE_ERROR",
-      message: `the disk of this broker is nearly full (${Math.floor(health.freeBytes / 2 ** 20)} MB free): writes are refused until it has ${FREE_MEBIBYTES_TO_RESUME} MB, reading goes on`,
+      message:
+        `the disk of this broker is nearly full (${Math.floor(health.freeBytes / 2 ** 20)} MB free): writes ` +
+        `are rejected until ${FREE_MEBIBYTES_TO_RESUME} MB are free; reads still work`,
     };
   const partition = parts.partitions.current(id, index);
   if (partition?.isLeader) return partition;
@@ -327,14 +333,17 @@ function explain(parts: BrokerParts, { partition }: Waiting, error: ErrorName): 
       const reached = parts.lifecycle?.isHeard(parts.runtime.nowMs) ?? true;
       const minIsr = partition.state.role === "leader" ? partition.state.minIsr : 0;
       const why = !reached
-        ? "this broker cannot reach the controller quorum, so replicas that are gone cannot leave the ISR"
+        ? "this broker cannot reach the controller quorum, so failed replicas cannot be removed from the ISR"
         : isr.length < minIsr
           ? `the ISR shrank to [${isr.join(", ")}], and min.insync.replicas is ${minIsr}`
-          : `the in-sync replicas [${isr.join(", ")}] did not all confirm it in time`;
+          : `the in-sync replicas [${isr.join(", ")}] did not all acknowledge it in time`;
       return `${label}: the record is in the leader's log but not committed: ${why}; it may still be committed later`;
     }
     case "NOT_ENOUGH_REPLICAS_AFTER_APPEND":
-      return `${label}: the record is committed, but the ISR has shrunk to [${isr.join(", ")}] since, below min.insync.replicas`;
+      return (
+        `${label}: the record is committed, but the ISR has since shrunk to [${isr.join(", ")}], below ` +
+        "min.insync.replicas"
+      );
     default:
       return `${label}: leadership moved before the record was committed; it may or may not have survived`;
   }

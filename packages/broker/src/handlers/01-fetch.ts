@@ -1,15 +1,18 @@
 /**
- * Fetch, versions 4 to 18, for consumers, followers and (metadata partition) controllers and observers.
+ * Fetch, versions 4 to 18, for consumers, followers and, on the metadata partition, controllers and observers.
  *
- * - Whole batches, the first of which holds the asked offset; at least one batch per answer, however large (KIP-74).
- * - Consumers read below the high watermark, with isolation level 1 below the last stable offset and with the aborted transactions among what they get
- *   (KIP-98); followers up to the log end.
- * - A follower's fetch is its acknowledgement: progress is taken on arrival, once, and only after the divergence check (KIP-595 form, KAFKA-13141).
- * - Waits until min.bytes are there or max.wait.ms is over; errors and divergence answer at once.
- * - Below the tail the disk is read by a reader thread; the request waits as data.
+ * - Returns whole batches, starting with the one that contains the fetch offset, and at least one batch however large
+ *   it is (KIP-74).
+ * - Consumers read below the high watermark. With isolation level 1 they read below the last stable offset and also
+ *   receive the aborted transactions in the returned range (KIP-98). Followers read up to the log end offset.
+ * - A follower's fetch is its acknowledgement. Its progress is recorded once, on arrival, and only after the divergence
+ *   check (as in KIP-595; KAFKA-13141).
+ * - Waits until min.bytes are available or max.wait.ms has passed. Errors and divergence are returned immediately.
+ * - A reader thread reads batches that are no longer in memory, while the request is parked.
  * - v7+: incremental sessions (KIP-227). v12+: diverging epochs. v13+: topic ids. v15+: replica epoch.
- * - v11+: with `replica.selector.class` a consumer is sent to a replica in its rack; followers serve below the high watermark they know (KIP-392).
- * - Followers on the client listener are refused.
+ * - v11+: with `replica.selector.class`, a consumer is redirected to a replica in its rack. A follower serves records
+ *   below its own high watermark (KIP-392).
+ * - Follower fetches on a client listener are rejected.
  */
 import { errorCode, isOffset, Offset, ZERO_UUID, type NodeId, type Uuid } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";

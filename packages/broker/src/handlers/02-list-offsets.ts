@@ -1,14 +1,17 @@
 /**
- * ListOffsets, versions 1 to 11: offset by timestamp, or one of the special positions.
+ * ListOffsets, versions 1 to 11: looks up an offset by timestamp or by one of the special values.
  *
- * - -1 latest: the high watermark, with isolation level 1 the last stable offset; OFFSET_NOT_AVAILABLE (before v5 LEADER_NOT_AVAILABLE) until what earlier leaders may have
- *   acknowledged is under it (KIP-207).
- * - -2 earliest and -4 earliest local: the log start. -5 latest tiered and -6 earliest that waits to be: nothing is tiered, answers -1.
- * - t >= 0: the first record with timestamp >= t, below the same; -1 when there is none. -3: the one with the largest timestamp. Asks the
- *   disk; waits as data. While the high watermark lags behind an election, what is found below it is an answer, and only "none" is refused as for -1.
- * - Versions that do not know a special position are told UNSUPPORTED_VERSION.
- * - A partition with the private tag of `key-places.ts` is asked for the places of a key instead.
- * - Only the leader answers (also for replicas, which nobody sends any more).
+ * - -1 (latest): the high watermark, or the last stable offset with isolation level 1. Returns OFFSET_NOT_AVAILABLE
+ *   (LEADER_NOT_AVAILABLE before v5) until the high watermark covers everything that earlier leaders may have
+ *   acknowledged (KIP-207).
+ * - -2 (earliest) and -4 (earliest local): the log start offset. -5 (latest tiered) and -6 (earliest pending upload):
+ *   -1, because there is no tiered storage.
+ * - t >= 0: the first record with timestamp >= t, below the same limit, or -1 if there is none. -3: the record with the
+ *   largest timestamp. The request is parked while the disk is searched. While the high watermark lags after an
+ *   election, a match below it is returned; only an empty result fails as for -1.
+ * - A special value that the request version does not define returns UNSUPPORTED_VERSION.
+ * - A partition with the private tag of `key-places.ts` is searched for the offset ranges of a key instead.
+ * - Only the leader responds, even to requests from replicas, which no longer send this request.
  */
 import { errorCode, type ErrorName, Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";

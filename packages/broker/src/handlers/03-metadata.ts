@@ -1,13 +1,16 @@
 /**
- * Metadata, versions 0 to 13: brokers, topics, leaders, ISR.
+ * Metadata, versions 0 to 13: brokers, topics, leaders and ISRs.
  *
- * - v0: an empty list asks for all topics; later null does, and empty asks for none. Who asks for a topic twice is answered once.
- * - Unknown names are created when the client allows it (v4+, before that always) and the broker does; the answer waits a moment for the
- *   new topic, else it says UNKNOWN_TOPIC_OR_PARTITION and the client asks again.
- * - Only unfenced brokers are listed. `controllerId` is a broker that forwards to the controller (in KRaft it need not be the controller).
- * - While all brokers are fenced the connection is closed: given an empty list, clients drop every address they know (B103).
- * - v8+: what the client may do, when it asks: without an authorizer everything.
- * - v10+: topic ids; v12+: also asked for by id.
+ * - In v0 an empty list requests all topics. In later versions null requests all and an empty list none. A topic that
+ *   is listed twice is returned once.
+ * - Unknown topics are created if the broker and the client allow it (before v4 the client always does). The response
+ *   waits briefly for the new topic; otherwise it returns UNKNOWN_TOPIC_OR_PARTITION and the client retries.
+ * - Only unfenced brokers are listed. `controllerId` is a broker that forwards to the controller; in KRaft it need not
+ *   be the controller.
+ * - If all brokers are fenced, the connection is closed, because clients that receive an empty broker list drop every
+ *   address they know (B103).
+ * - v8+: authorized operations on request. There is no authorizer, so all operations are allowed.
+ * - v10+: topic ids. v12+: lookup by topic id.
  */
 import { checkTopicName, errorCode, isInternalTopic, ZERO_UUID, type ErrorName } from "@vitrine/core";
 import { clientEndpointOf, type MetadataImage, type TopicImage } from "@vitrine/metadata";

@@ -1,10 +1,10 @@
 /**
- * OffsetCommit, versions 2 to 10: stores how far a group has read.
+ * OffsetCommit, versions 2 to 10: stores a group's offsets.
  *
- * - Only the group's coordinator; the answer leaves when the offsets are committed on the in-sync replicas.
- * - A topic or partition that does not exist is UNKNOWN_TOPIC_OR_PARTITION for itself; the others are stored.
- * - v2 to v4: an offset may have a retention of its own. v7+: static members. v9+: GROUP_ID_NOT_FOUND for a group that does not exist.
- * - v10+: topic ids; unknown ones are UNKNOWN_TOPIC_ID. The id is kept with the offset, whatever the version.
+ * - Served only by the group's coordinator, which responds once the offsets are committed on the in-sync replicas.
+ * - An unknown topic or partition gets UNKNOWN_TOPIC_OR_PARTITION; the other offsets are stored.
+ * - v2 to v4: a retention time per commit. v7+: static members. v9+: GROUP_ID_NOT_FOUND for an unknown group.
+ * - v10+: topic ids; an unknown id gets UNKNOWN_TOPIC_ID. All versions store the topic id with the offset.
  */
 import { errorCode, ZERO_UUID, type ErrorName } from "@vitrine/core";
 import { commitRefusal } from "@vitrine/group-coordinator";

@@ -1,9 +1,10 @@
 /**
- * OffsetFetch, versions 1 to 10: how far groups have read.
+ * OffsetFetch, versions 1 to 10: returns the committed offsets of groups.
  *
- * - Only the group's coordinator. An offset that is not there is -1, also where the group or the topic does not exist.
- * - v2+: all topics of the group (null), and errors of the whole group. v7+: `requireStable`. v8+: several groups in one request.
- * - v10+: topic ids; unknown ones are UNKNOWN_TOPIC_ID, and offsets of topics without an id are left out of "all topics".
+ * - Served only by the group's coordinator. A missing offset is -1, even if the group or topic does not exist.
+ * - v2+: null requests all topics of the group, and there is a group-level error. v7+: `requireStable`. v8+: several
+ *   groups per request.
+ * - v10+: topic ids; an unknown id gets UNKNOWN_TOPIC_ID. A request for all topics omits topics without an id.
  */
 import { errorCode, ZERO_UUID, type ErrorName } from "@vitrine/core";
 import type { TopicImage } from "@vitrine/metadata";

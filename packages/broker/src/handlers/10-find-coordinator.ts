@@ -1,9 +1,11 @@
 /**
- * FindCoordinator, versions 0 to 6: which broker coordinates a group (key type 0) or a transactional id (1). Others: INVALID_REQUEST.
+ * FindCoordinator, versions 0 to 6: finds the coordinator of a group (key type 0) or a transactional id (key type 1).
+ * Other key types get INVALID_REQUEST.
  *
- * - The leader of its partition of `__consumer_offsets` or `__transaction_state`. The first who asks creates the topic; the answer waits a moment for it,
- *   and for a leader, else it says COORDINATOR_NOT_AVAILABLE and the client asks again.
- * - v4+: several keys in one request.
+ * - The coordinator is the leader of the key's partition of `__consumer_offsets` or `__transaction_state`. The first
+ *   request creates that topic. The response waits briefly for the topic and a leader; otherwise it returns
+ *   COORDINATOR_NOT_AVAILABLE and the client retries.
+ * - v4+: several keys per request.
  */
 import { errorCode, errorInfo, type ErrorName } from "@vitrine/core";
 import { clientEndpointOf } from "@vitrine/metadata";

@@ -1,10 +1,12 @@
 /**
- * JoinGroup, versions 0 to 9: enters a group, or says that a member is still there when the group rebalances.
+ * JoinGroup, versions 0 to 9: joins a group, or rejoins it during a rebalance.
  *
- * - Only the group's coordinator. The answer waits until all members have joined, at most the longest rebalance timeout;
- *   the first generation of an empty group waits `group.initial.rebalance.delay.ms` for more members.
- * - v0: the session timeout is the rebalance timeout too. v4+: MEMBER_ID_REQUIRED (KIP-394). v5+: static members (KIP-345).
- *   v7+: the protocol's name may be null. v8+: a reason (KIP-800). v9+: a leader may be told to skip the assignment (KIP-814).
+ * - Served only by the group's coordinator. The response waits until all members have joined, at most for the longest
+ *   rebalance timeout. The first generation of an empty group waits `group.initial.rebalance.delay.ms` for more
+ *   members.
+ * - v0: the session timeout is also the rebalance timeout. v4+: MEMBER_ID_REQUIRED (KIP-394). v5+: static members
+ *   (KIP-345). v7+: the protocol name may be null. v8+: a reason (KIP-800). v9+: the coordinator can make the leader
+ *   skip the assignment (KIP-814).
  */
 import { errorCode } from "@vitrine/core";
 import { newJoinGroupResponse, type JoinGroupRequest } from "@vitrine/protocol/types";

@@ -1,7 +1,7 @@
 /**
- * Heartbeat, versions 0 to 4: a member is alive, and learns that the group rebalances.
+ * Heartbeat, versions 0 to 4: keeps a member's session alive and notifies the member of a rebalance.
  *
- * - Only the group's coordinator; while that loads the answer is NONE, so that nobody leaves a group for it.
+ * - Served only by the group's coordinator. While it is loading it returns NONE, so that no member leaves its group.
  * - v3+: static members.
  */
 import { errorCode } from "@vitrine/core";

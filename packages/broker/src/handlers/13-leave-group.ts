@@ -1,7 +1,8 @@
 /**
- * LeaveGroup, versions 0 to 5: members leave, or are removed by an operator.
+ * LeaveGroup, versions 0 to 5: members leave a group, or an operator removes them.
  *
- * - Only the group's coordinator. v0 to v2: one member, its error is that of the whole answer. v3+: a list, members also by instance id
+ * - Served only by the group's coordinator.
+ * - v0 to v2: one member, whose error is the top-level error. v3+: a list of members, optionally by instance id
  *   (KIP-345). v5+: a reason (KIP-800).
  */
 import { errorCode } from "@vitrine/core";

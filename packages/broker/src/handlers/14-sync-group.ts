@@ -1,8 +1,8 @@
 /**
- * SyncGroup, versions 0 to 5: the leader hands in the assignment, every member receives its part.
+ * SyncGroup, versions 0 to 5: the group leader submits the assignment, and each member receives its part.
  *
- * - Only the group's coordinator. The answers wait for the leader, and until the generation is committed.
- * - v3+: static members. v5+: protocol type and name are compared, and must be there (KIP-559).
+ * - Served only by the group's coordinator. Responses wait for the leader's request and for the generation's commit.
+ * - v3+: static members. v5+: the protocol type and name are required and must match (KIP-559).
  */
 import { errorCode } from "@vitrine/core";
 import { newSyncGroupResponse, type SyncGroupRequest } from "@vitrine/protocol/types";

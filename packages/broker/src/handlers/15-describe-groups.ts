@@ -1,8 +1,9 @@
 /**
- * DescribeGroups, versions 0 to 6: state and members of groups.
+ * DescribeGroups, versions 0 to 6: the state and members of groups.
  *
- * - Only their coordinator; each group has its own error. A group that does not exist is "Dead"; v6+: GROUP_ID_NOT_FOUND as well (KIP-1043).
- * - v3+: what the client may do with the group, on request: everything, as there is no authorizer. v4+: instance ids.
+ * - Served only by each group's coordinator, with an error per group. An unknown group has the state "Dead"; v6+ also
+ *   returns GROUP_ID_NOT_FOUND (KIP-1043).
+ * - v3+: authorized operations on request (all, because there is no authorizer). v4+: instance ids.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {

@@ -1,8 +1,8 @@
 /**
- * ListGroups, versions 0 to 5: the groups that this broker coordinates; whoever wants all asks every broker.
+ * ListGroups, versions 0 to 5: the groups that this broker coordinates. To list all groups, clients query every broker.
  *
- * - While one of its coordinators loads: COORDINATOR_LOAD_IN_PROGRESS, a list with holes would be taken for the whole.
- * - v4+: states, and a filter by them. v5+: types, and a filter by them (KIP-848).
+ * - Returns COORDINATOR_LOAD_IN_PROGRESS while any coordinator is loading, because a partial list would look complete.
+ * - v4+: states and a state filter. v5+: types and a type filter (KIP-848).
  */
 import { errorCode } from "@vitrine/core";
 import {

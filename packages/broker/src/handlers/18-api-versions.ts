@@ -1,10 +1,10 @@
 /**
- * ApiVersions, versions 0 to 4 (KIP-511): what this listener serves, and nothing that does not work.
+ * ApiVersions, versions 0 to 4 (KIP-511): lists only the APIs that work on this listener.
  *
- * - A version beyond ours is answered by the listener itself, with a v0 body and error 35.
- * - v3+: the client says who it is; a malformed name is INVALID_REQUEST.
- * - v3: supported features that begin at 0 are left out, because older clients take 0 for a mistake (KAFKA-17011).
- * - Only features that work are finalized; clients change their ways by them.
+ * - The listener itself responds to an unsupported version, with a v0 body and error 35.
+ * - v3+: the client sends its software name and version; a malformed value gets INVALID_REQUEST.
+ * - v3: supported features with minimum version 0 are omitted, because older clients treat 0 as an error (KAFKA-17011).
+ * - Only implemented features are finalized, because clients change their behaviour based on them.
  */
 import { errorCode } from "@vitrine/core";
 import { SUPPORTED_FEATURES } from "@vitrine/metadata";
@@ -26,7 +26,8 @@ export const apiVersions: Handler = (parts, request, from, reply) => {
     (CLIENT_SOFTWARE.test(body.clientSoftwareName) && CLIENT_SOFTWARE.test(body.clientSoftwareVersion));
   if (!isNamed) {
     from.noteRefusal?.(
-      "gave a client software name or version in ApiVersions that is empty or has other characters than letters, digits, '-' and '.'",
+      "sent an invalid client software name or version in ApiVersions: it must be non-empty and contain only " +
+        "letters, digits, '-' and '.'",
     );
     reply(newApiVersionsResponse({ errorCode: errorCode("INVALID_REQUEST") }));
     return;

@@ -1,10 +1,12 @@
 /**
- * DeleteRecords, versions 0 to 2: raises the log start of a partition, at its leader.
+ * DeleteRecords, versions 0 to 2: advances a partition's log start offset on its leader.
  *
- * - The offset is exclusive; -1 means the high watermark; above the high watermark is OFFSET_OUT_OF_RANGE.
- * - The answer waits until every live replica has raised its log start too (`lowWatermark`), else REQUEST_TIMED_OUT with how far they are.
- * - Refused, in this order: what does not exist, clients on internal topics (INVALID_TOPIC_EXCEPTION), what is led elsewhere, and topics that are
- *   compacted and nothing else (POLICY_VIOLATION).
+ * - The offset is exclusive, and -1 means the high watermark. An offset above the high watermark gets
+ *   OFFSET_OUT_OF_RANGE.
+ * - The response waits until every live replica has advanced its log start offset (`lowWatermark`). On timeout it
+ *   returns REQUEST_TIMED_OUT with the current low watermark.
+ * - Rejected, in this order: unknown partitions, client requests for internal topics (INVALID_TOPIC_EXCEPTION),
+ *   partitions led by another broker, and compact-only topics (POLICY_VIOLATION).
  */
 import { errorCode, isInternalTopic, type ActionChange, type ErrorName } from "@vitrine/core";
 import type { TopicConfig } from "@vitrine/metadata";

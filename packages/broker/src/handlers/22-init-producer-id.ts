@@ -1,10 +1,12 @@
 /**
- * InitProducerId, versions 0 to 5: an id to write with, so that nothing is written twice.
+ * InitProducerId, versions 0 to 5: assigns a producer id for idempotent writes.
  *
- * - Without a transactional id: an id that nobody has, with epoch 0. A producer that names the id it had (v3+, KIP-360) gets a new one, as in Kafka: a client
- *   bumps its epoch by itself and comes here only when it needs another id. While the controller cannot be asked: COORDINATOR_LOAD_IN_PROGRESS, on which
- *   every client tries again.
- * - With one: its coordinator decides. It keeps the id, raises the epoch, and so fences whoever had it before.
+ * - Without a transactional id: returns an unused id with epoch 0. As in Kafka, a producer that sends its previous id
+ *   (v3+, KIP-360) also gets a new one, because clients bump the epoch locally and send this request only when they
+ *   need another id. While the controller is unreachable it returns COORDINATOR_LOAD_IN_PROGRESS, which every client
+ *   retries.
+ * - With a transactional id: the transaction coordinator keeps the producer id and bumps the epoch, which fences the
+ *   previous producer.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { newInitProducerIdResponse, type InitProducerIdRequest } from "@vitrine/protocol/types";

@@ -1,6 +1,7 @@
 /**
- * OffsetForLeaderEpoch, versions 2 to 4 (KIP-101, KIP-279, KIP-320): where a leader epoch ends, so that a consumer finds out whether the log it read
- * was cut. The largest epoch at or below the asked one, and its end; -1 and -1 for an epoch newer than all that the log knows. Only the leader answers.
+ * OffsetForLeaderEpoch, versions 2 to 4 (KIP-101, KIP-279, KIP-320): lets a consumer detect log truncation. Returns the
+ * largest epoch at or below the requested one and its end offset, or -1 and -1 for an epoch newer than any in the log.
+ * Only the leader responds.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {

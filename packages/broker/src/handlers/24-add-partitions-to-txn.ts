@@ -1,8 +1,11 @@
 /**
- * AddPartitionsToTxn, versions 0 to 5: partitions that a transaction writes to, so that each gets a marker at its end.
+ * AddPartitionsToTxn, versions 0 to 5: registers the partitions that a transaction writes to, so that each gets a
+ * marker when it ends.
  *
- * - Up to version 3 from clients, for one transaction. From 4 on from brokers, for several: added for clients of transactions v2, or only verified (KIP-890).
- * - A partition that does not exist fails the whole transaction of the request: the others are OPERATION_NOT_ATTEMPTED.
+ * - Clients send versions 0 to 3, for one transaction. Brokers send v4+, for several: they add partitions for
+ *   transactions v2 clients and only verify them for older clients (KIP-890).
+ * - One unknown partition fails all partitions of that transaction in the request; the others get
+ *   OPERATION_NOT_ATTEMPTED.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {

@@ -1,7 +1,9 @@
 /**
- * AddOffsetsToTxn, versions 0 to 4: the transaction commits offsets of a group, so the group's partition of `__consumer_offsets` takes part in it.
+ * AddOffsetsToTxn, versions 0 to 4: adds a group's `__consumer_offsets` partition to a transaction that commits the
+ * group's offsets.
  *
- * Where no group has ever been, the answer waits for that topic: Kafka knows the partition without it, so kafkajs takes a refusal for the end.
+ * If that topic does not exist yet, the response waits for it. Kafka computes the partition without the topic and never
+ * fails here, so kafkajs treats an error as fatal.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { newAddOffsetsToTxnResponse, type AddOffsetsToTxnRequest } from "@vitrine/protocol/types";

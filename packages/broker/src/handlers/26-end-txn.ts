@@ -1,6 +1,6 @@
 /**
- * EndTxn, versions 0 to 5: the transaction counts, or never was. The answer leaves when that is decided for good; the markers follow.
- * v5 (KIP-890): the answer brings the epoch of the next transaction.
+ * EndTxn, versions 0 to 5: commits or aborts a transaction. The response is sent once the decision is committed, and
+ * the markers are written afterwards. v5 returns the epoch for the next transaction (KIP-890).
  */
 import { errorCode } from "@vitrine/core";
 import { newEndTxnResponse, type EndTxnRequest } from "@vitrine/protocol/types";

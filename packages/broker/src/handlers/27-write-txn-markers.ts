@@ -1,9 +1,10 @@
 /**
- * WriteTxnMarkers, versions 1 and 2: ends transactions in partitions led here, by the word of their coordinator, or of somebody who ends a hanging one by
- * hand (KIP-664).
+ * WriteTxnMarkers, versions 1 and 2: ends transactions in partitions that this broker leads. Sent by a transaction
+ * coordinator, or by an operator who aborts a hanging transaction (KIP-664).
  *
- * - Answered when the markers are committed on the in-sync replicas, or after `request.timeout.ms`.
- * - In `__consumer_offsets` the group coordinator writes them, because the offsets of the transaction count from then on.
+ * - Responds once the markers are committed on the in-sync replicas, or after `request.timeout.ms`.
+ * - In `__consumer_offsets` the group coordinator writes the markers, because they make the transaction's offsets take
+ *   effect.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {

@@ -1,9 +1,11 @@
 /**
- * TxnOffsetCommit, versions 0 to 5: offsets of a group that count with the producer's transaction.
+ * TxnOffsetCommit, versions 0 to 5: commits a group's offsets as part of a transaction.
  *
- * - Only the group's coordinator; the answer leaves when they are written on the in-sync replicas. Readers see them after the transaction's marker.
- * - The group's partition must take part in the transaction: up to version 4 the client has said so (AddOffsetsToTxn), from 5 on it is done here (KIP-890).
- * - A topic or partition that does not exist is UNKNOWN_TOPIC_OR_PARTITION for itself; the others are stored.
+ * - Served only by the group's coordinator, which responds once the offsets are on the in-sync replicas. They become
+ *   visible after the transaction's marker.
+ * - The group's partition must be in the transaction. Up to v4 the client adds it (AddOffsetsToTxn); from v5 the broker
+ *   does (KIP-890).
+ * - An unknown topic or partition gets UNKNOWN_TOPIC_OR_PARTITION; the other offsets are stored.
  */
 import { errorCode, type ErrorName, type Uuid } from "@vitrine/core";
 import { transactionCommitRefusal } from "@vitrine/group-coordinator";

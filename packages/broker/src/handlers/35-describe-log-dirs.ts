@@ -1,9 +1,9 @@
 /**
- * DescribeLogDirs, versions 1 to 5: what the replicas on this broker weigh, and the disk under them.
+ * DescribeLogDirs, versions 1 to 5: the sizes of this broker's replicas and the capacity of its disk.
  *
- * - A node keeps its data in one directory; after an I/O error it is answered with KAFKA_STORAGE_ERROR.
- * - The lag is by how much a replica is behind what it knows to be committed, as in Kafka: 0 nearly always.
- * - No replica ever moves between directories: there is no future replica, and no cordoned directory (v5).
+ * - A node has one log directory. After an I/O error it is reported with KAFKA_STORAGE_ERROR.
+ * - As in Kafka, the offset lag is how far a replica is behind its own high watermark, which is nearly always 0.
+ * - Replicas never move between directories, so there are no future replicas and no cordoned directories (v5).
  */
 import { errorCode } from "@vitrine/core";
 import {

@@ -1,8 +1,9 @@
 /**
- * DeleteGroups, versions 0 to 2: groups without members, with their offsets.
+ * DeleteGroups, versions 0 to 2: deletes empty groups and their offsets.
  *
- * - Only their coordinator; each group has its own error: GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP. A name that is given twice counts once.
- * - The answer leaves when the deletions are committed.
+ * - Served only by each group's coordinator, with an error per group (GROUP_ID_NOT_FOUND, NON_EMPTY_GROUP). Duplicate
+ *   names are ignored.
+ * - Responds once the deletions are committed.
  */
 import { errorCode } from "@vitrine/core";
 import {

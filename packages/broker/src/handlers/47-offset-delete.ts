@@ -1,8 +1,9 @@
 /**
- * OffsetDelete, version 0: single offsets of a group.
+ * OffsetDelete, version 0: deletes individual offsets of a group.
  *
- * - Only the group's coordinator. GROUP_SUBSCRIBED_TO_TOPIC where a member reads the topic; NON_EMPTY_GROUP where it is not known what
- *   members read. A topic or partition that does not exist is UNKNOWN_TOPIC_OR_PARTITION for itself.
+ * - Served only by the group's coordinator. Returns GROUP_SUBSCRIBED_TO_TOPIC if a member subscribes to the topic, and
+ *   NON_EMPTY_GROUP if the members' subscriptions are unknown.
+ * - An unknown topic or partition gets its own UNKNOWN_TOPIC_OR_PARTITION.
  */
 import { errorCode } from "@vitrine/core";
 import { newOffsetDeleteResponse, type OffsetDeleteRequest, type OffsetDeleteResponse } from "@vitrine/protocol/types";

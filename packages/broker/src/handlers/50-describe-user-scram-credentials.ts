@@ -1,4 +1,7 @@
-/** DescribeUserScramCredentials, version 0: which users have which credentials, from this node's image. Never a salt or a key. */
+/**
+ * DescribeUserScramCredentials, version 0: lists the users' credentials from this node's image. Salts and keys are
+ * never returned.
+ */
 import { describeUserScramCredentials } from "@vitrine/metadata";
 import type { DescribeUserScramCredentialsRequest } from "@vitrine/protocol/types";
 import type { Handler } from "../request.ts";

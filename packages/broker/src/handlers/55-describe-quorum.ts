@@ -1,6 +1,7 @@
 /**
- * DescribeQuorum, versions 0 to 2: voters and observers with their log ends, as the quorum's leader sees them. A client may ask any broker, which
- * asks the leader; a node that is asked by another, and does not lead, answers NOT_LEADER_OR_FOLLOWER. v2: directories, and where the voters listen.
+ * DescribeQuorum, versions 0 to 2: voters and observers with their log end offsets, as the quorum leader sees them. Any
+ * broker forwards a client's request to the leader. A non-leader responds to another node's request with
+ * NOT_LEADER_OR_FOLLOWER. v2 adds directory ids and voter endpoints.
  */
 import { errorCode, ZERO_UUID } from "@vitrine/core";
 import {

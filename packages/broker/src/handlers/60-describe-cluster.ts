@@ -1,4 +1,7 @@
-/** DescribeCluster, versions 0 to 2: cluster id, brokers with their client addresses, a broker that forwards to the controller. v1: brokers only, as nobody else answers here (KIP-919). v2: fenced brokers on request. */
+/**
+ * DescribeCluster, versions 0 to 2: the cluster id, the brokers with their client addresses, and a broker that forwards
+ * to the controller. v1: only the broker endpoint type is supported (KIP-919). v2: fenced brokers on request.
+ */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { clientEndpointOf } from "@vitrine/metadata";
 import { newDescribeClusterResponse, type DescribeClusterRequest } from "@vitrine/protocol/types";
@@ -44,7 +47,7 @@ function otherEndpoints(endpointType: number): object {
   const error: ErrorName = endpointType === CONTROLLERS ? "MISMATCHED_ENDPOINT_TYPE" : "UNSUPPORTED_ENDPOINT_TYPE";
   const errorMessage =
     endpointType === CONTROLLERS
-      ? "this is a broker: controllers are told of by DescribeQuorum"
-      : `there are no endpoints of type ${endpointType}: 1 stands for brokers, 2 for controllers`;
+      ? "this endpoint is a broker: use DescribeQuorum to list the controllers"
+      : `unsupported endpoint type ${endpointType}: use 1 for brokers or 2 for controllers`;
   return newDescribeClusterResponse({ errorCode: errorCode(error), errorMessage });
 }

@@ -1,4 +1,7 @@
-/** DescribeProducers, version 0 (KIP-664): the idempotent producers that a replica remembers, and their open transactions. Clients ask the leader, or the broker that a person named. */
+/**
+ * DescribeProducers, version 0 (KIP-664): a replica's idempotent producers and their open transactions. Clients query
+ * the leader, or a broker that the user specifies.
+ */
 import { checkTopicName, errorCode, type ErrorName } from "@vitrine/core";
 import type { ProducerEntry } from "@vitrine/log";
 import {
@@ -19,7 +22,7 @@ export const describeProducers: Handler = (parts, request, _from, reply) => {
       const illegal = checkTopicName(name);
       if (illegal !== null) return refuse("INVALID_TOPIC_EXCEPTION", illegal);
       if (!found?.partitions.has(partitionIndex))
-        return refuse("UNKNOWN_TOPIC_OR_PARTITION", `this broker knows no partition ${name}-${partitionIndex}`);
+        return refuse("UNKNOWN_TOPIC_OR_PARTITION", `partition ${name}-${partitionIndex} is unknown to this broker`);
       const partition = parts.partitions.current(found.id, partitionIndex);
       if (!partition)
         return refuse("NOT_LEADER_OR_FOLLOWER", `this broker has no replica of ${name}-${partitionIndex}`);

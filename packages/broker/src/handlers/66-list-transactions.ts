@@ -1,8 +1,9 @@
 /**
- * ListTransactions, versions 0 to 2: the transactional ids that this broker coordinates; whoever wants all asks every broker (KIP-664).
+ * ListTransactions, versions 0 to 2 (KIP-664): the transactional ids that this broker coordinates. To list all of them,
+ * clients query every broker.
  *
- * - While one of its coordinators loads: COORDINATOR_LOAD_IN_PROGRESS, a list with holes would be taken for the whole.
- * - v1+: only those that run for longer than a duration (KIP-994). v2+: only ids that match a regular expression as a whole (RE2, KIP-1152).
+ * - Returns COORDINATOR_LOAD_IN_PROGRESS while any coordinator is loading, because a partial list would look complete.
+ * - v1+: a minimum duration filter (KIP-994). v2+: a regular expression that must match the whole id (RE2, KIP-1152).
  */
 import { errorCode } from "@vitrine/core";
 import {
@@ -40,5 +41,5 @@ export const listTransactions: Handler = (parts, request, _from, reply) => {
 /** null: every id will do. */
 function compile({ compileRegex }: BrokerParts, pattern: string | null): ReturnType<CompileTopicRegex> | null {
   if (pattern === null || pattern === "") return null;
-  return compileRegex?.(pattern) ?? { ok: false, reason: "this broker reads no regular expressions" };
+  return compileRegex?.(pattern) ?? { ok: false, reason: "this broker does not support regular expressions" };
 }

@@ -1,8 +1,8 @@
 /**
- * ConsumerGroupHeartbeat, versions 0 and 1 (KIP-848): everything that members of consumer groups have to say and to hear.
+ * ConsumerGroupHeartbeat, versions 0 and 1 (KIP-848): carries all membership and assignment traffic of consumer groups.
  *
- * - Only the group's coordinator. UNSUPPORTED_VERSION while `group.version` is not finalized at 1.
- * - v1: members make their ids themselves (KIP-1082), and subscribe by regular expressions.
+ * - Served only by the group's coordinator. Returns UNSUPPORTED_VERSION unless `group.version` is finalized at 1.
+ * - v1: members generate their own ids (KIP-1082) and can subscribe by regular expression.
  */
 import { errorCode } from "@vitrine/core";
 import { newConsumerGroupHeartbeatResponse, type ConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";

@@ -1,8 +1,9 @@
 /**
- * ConsumerGroupDescribe, versions 0 and 1 (KIP-848): state, epochs and members of consumer groups.
+ * ConsumerGroupDescribe, versions 0 and 1 (KIP-848): the state, epochs and members of consumer groups.
  *
- * - Only their coordinator; each group has its own error. GROUP_ID_NOT_FOUND for a classic one: DescribeGroups knows those.
- * - v1: which protocol each member speaks.
+ * - Served only by each group's coordinator, with an error per group. A classic group gets GROUP_ID_NOT_FOUND; use
+ *   DescribeGroups for it.
+ * - v1: the protocol that each member uses.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {

@@ -1,4 +1,7 @@
-/** GetTelemetrySubscriptions, version 0 (KIP-714): which metrics a client should push, and how often. Without a subscription none. */
+/**
+ * GetTelemetrySubscriptions, version 0 (KIP-714): which metrics a client should push, and how often. Without a
+ * subscription, no metrics are requested.
+ */
 import { errorCode } from "@vitrine/core";
 import { newGetTelemetrySubscriptionsResponse, type GetTelemetrySubscriptionsRequest } from "@vitrine/protocol/types";
 import type { ApiRequest, RequestContext } from "../ports.ts";

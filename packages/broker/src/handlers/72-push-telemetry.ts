@@ -1,4 +1,7 @@
-/** PushTelemetry, version 0 (KIP-714): a client's own metrics. What cannot be read is INVALID_RECORD; nothing of it is kept. */
+/**
+ * PushTelemetry, version 0 (KIP-714): receives a client's metrics. An unreadable payload gets INVALID_RECORD and is
+ * discarded entirely.
+ */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { type ClientMetric, ProtocolError, readClientMetrics } from "@vitrine/protocol";
 import { newPushTelemetryResponse, type PushTelemetryRequest } from "@vitrine/protocol/types";
@@ -20,7 +23,7 @@ export const pushTelemetry: Handler = ({ runtime, telemetry }, request, from, re
         : readClientMetrics(body.metrics, body.compressionType, settings.telemetryMaxBytes);
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
-    from.noteRefusal?.(`pushed metrics that cannot be taken: ${error.message}`);
+    from.noteRefusal?.(`pushed invalid metrics: ${error.message}`);
     return answer("INVALID_RECORD");
   }
   const client = {

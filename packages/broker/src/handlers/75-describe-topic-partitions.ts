@@ -1,9 +1,10 @@
 /**
- * DescribeTopicPartitions, version 0 (KIP-966): topics page by page, with their eligible leader replicas.
+ * DescribeTopicPartitions, version 0 (KIP-966): a paginated list of topics with their eligible leader replicas.
  *
- * - Topics come in order of name; no names ask for all. An answer carries at most so many partitions (`max.request.partition.size.limit`, or fewer when
- *   the client says so); where it ends, a cursor says how to go on.
- * - A cursor begins at its topic and partition; a topic that is gone meanwhile is passed over when all were asked for.
+ * - Topics are sorted by name, and an empty list requests all. A response holds at most
+ *   `max.request.partition.size.limit` partitions, or the client's lower limit, and a cursor for the next page.
+ * - A cursor names the first topic and partition of a page. A request for all topics skips a topic that was deleted
+ *   between pages.
  */
 import { checkTopicName, errorCode, isInternalTopic, ZERO_UUID, type ErrorName } from "@vitrine/core";
 import type { MetadataImage, PartitionImage, TopicImage } from "@vitrine/metadata";

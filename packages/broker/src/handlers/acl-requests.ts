@@ -1,6 +1,6 @@
 /**
- * DescribeAcls, CreateAcls and DeleteAcls, versions 1 to 3: there is no authorizer, and they say so as a Kafka without one does
- * (SECURITY_DISABLED). Clients take it for an answer, where a missing key would end the connection.
+ * DescribeAcls, CreateAcls and DeleteAcls, versions 1 to 3: return SECURITY_DISABLED, as Kafka does without an
+ * authorizer. Clients handle that error, whereas a missing API key would close the connection.
  */
 import { errorCode } from "@vitrine/core";
 import {
@@ -14,7 +14,7 @@ import type { Handler } from "../request.ts";
 
 const NO_AUTHORIZER = {
   errorCode: errorCode("SECURITY_DISABLED"),
-  errorMessage: "no authorizer is configured: everybody may do everything",
+  errorMessage: "no authorizer is configured: all operations are allowed",
 } as const;
 
 export const describeAcls: Handler = (_parts, _request, _from, reply) => reply(newDescribeAclsResponse(NO_AUTHORIZER));

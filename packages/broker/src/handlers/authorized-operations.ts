@@ -1,4 +1,7 @@
-/** What a client may do, as a field of bits, for whoever asks. Without an authorizer everybody may do everything (Kafka's `AclEntry.supportedOperations`). */
+/**
+ * Authorized operations as bit fields. Without an authorizer, all operations are allowed (Kafka's
+ * `AclEntry.supportedOperations`).
+ */
 
 /** Kafka's numbers of operations. */
 const READ = 3;

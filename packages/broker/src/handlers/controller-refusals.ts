@@ -1,4 +1,7 @@
-/** How each of a client's requests to the controller is told that it could not be carried out: per item where its answer has items. */
+/**
+ * Builds the error response for each controller request from a client, with an error per item if the response has
+ * items.
+ */
 import { errorCode, ZERO_UUID, type ErrorName } from "@vitrine/core";
 import {
   ApiKey,

@@ -1,8 +1,8 @@
 /**
- * Requests that the active controller answers. On the controller itself they are decided here; elsewhere a client's request is sent on to
- * the controller (KIP-590 with plain forwarding: our peers trust each other), and while there is none it waits, as in Kafka: clients are not
- * made for NOT_CONTROLLER from a broker. A peer's is answered NOT_CONTROLLER, because it chose the node, and so is one of this process, which
- * tells a person rather than let him wait.
+ * Requests that the active controller handles. Other nodes forward a client's request to the controller (KIP-590, but
+ * without an envelope, because peers trust each other). As in Kafka, the request waits while there is no controller,
+ * since clients do not expect NOT_CONTROLLER from a broker. A peer's request gets NOT_CONTROLLER, because the peer
+ * chose this node. So does an in-process request, whose caller reports the error rather than making the user wait.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { ApiKey } from "@vitrine/protocol/types";
@@ -46,8 +46,7 @@ export const controllerRequest: Handler = (parts, request, from, reply) => {
     const answer = isClientKey ? refusalOf(apiKey, body, error, message) : notControllerReply(apiKey);
     reply(answer === null ? "close" : (answer as object));
   };
-  const notController = () =>
-    refuse("NOT_CONTROLLER", "there is no active controller that can be reached; nothing was changed");
+  const notController = () => refuse("NOT_CONTROLLER", "no active controller is reachable; nothing was changed");
   const timeoutMs = (body as { timeoutMs?: number }).timeoutMs ?? DEFAULT_TIMEOUT_MS;
   const deadlineMs = parts.runtime.nowMs + timeoutMs;
   const noController = () => {
@@ -63,7 +62,7 @@ export const controllerRequest: Handler = (parts, request, from, reply) => {
       if (result.ok && from.listener === "client" && saysNotController(result.body)) noController();
       else if (result.ok) reply(result.body as object);
       else if (result.reason === "timeout" || result.reason === "disconnected")
-        refuse("REQUEST_TIMED_OUT", "the controller did not answer in time; the change may still take place");
+        refuse("REQUEST_TIMED_OUT", "the controller did not respond in time; the change may still be applied");
       else noController();
     };
     const origin = { clientId: request.clientId, apiVersion: request.apiVersion };

@@ -1,4 +1,7 @@
-/** The private question of ListOffsets: where do the records with a key lie? Whoever asks reads them as everybody does, so nothing is shown here. */
+/**
+ * A private ListOffsets query that returns the offset ranges that may contain a key. The caller then fetches those
+ * ranges as usual, so this query exposes no records.
+ */
 import { errorCode, Offset } from "@vitrine/core";
 import {
   keyAnswerTag,

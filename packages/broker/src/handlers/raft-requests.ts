@@ -1,4 +1,7 @@
-/** Vote (52), BeginQuorumEpoch (53), EndQuorumEpoch (54) and FetchSnapshot (59): between our own nodes only, answered by raft. */
+/**
+ * Vote (52), BeginQuorumEpoch (53), EndQuorumEpoch (54) and FetchSnapshot (59): handled by raft, and only between
+ * Vitrine nodes.
+ */
 import type { Handler } from "../request.ts";
 
 export const raftRequest: Handler = (parts, request, from, reply) => {

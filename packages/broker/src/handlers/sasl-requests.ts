@@ -1,6 +1,6 @@
 /**
- * SaslHandshake, versions 0 and 1, and SaslAuthenticate, 0 to 2, where nobody has to say who they are (any more): ILLEGAL_SASL_STATE, as Kafka answers
- * on a listener without SASL and after a finished authentication. The conversation on the peer listener is the listener's own.
+ * SaslHandshake, versions 0 and 1, and SaslAuthenticate, versions 0 to 2, on a connection that needs no authentication
+ * or has completed it. Both return ILLEGAL_SASL_STATE, as in Kafka. The peer listener handles its own SASL exchange.
  */
 import { errorCode } from "@vitrine/core";
 import { newSaslAuthenticateResponse, newSaslHandshakeResponse } from "@vitrine/protocol/types";
@@ -10,7 +10,7 @@ const ILLEGAL = errorCode("ILLEGAL_SASL_STATE");
 
 export const saslHandshake: Handler = (_parts, _request, from, reply) => {
   from.noteRefusal?.(
-    "wants to authenticate with SASL, which this listener does not ask for: set security.protocol=PLAINTEXT",
+    "tried to authenticate with SASL, which this listener does not use: set security.protocol=PLAINTEXT",
   );
   reply(newSaslHandshakeResponse({ errorCode: ILLEGAL }));
 };
@@ -20,6 +20,6 @@ export const saslAuthenticate: Handler = (_parts, _request, _from, reply) =>
     newSaslAuthenticateResponse({
       errorCode: ILLEGAL,
       errorMessage:
-        "SaslAuthenticate is not expected here: this listener does not ask for SASL, or the authentication is over",
+        "unexpected SaslAuthenticate request: this listener does not use SASL, or authentication is already complete",
     }),
   );

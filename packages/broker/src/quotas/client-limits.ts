@@ -1,4 +1,4 @@
-/** Which quota holds for a client, and with whom it is shared. Pure. */
+/** Resolves which quota applies to a client and which clients share it. Pure. */
 import type { MetadataImage } from "@vitrine/metadata";
 import { type QuotaEntity, quotaKey, type QuotaEntityType } from "@vitrine/metadata";
 
@@ -40,7 +40,7 @@ const LEVELS: readonly (readonly [user: Part, clientId: Part])[] = [
   ["none", "default"],
 ];
 
-/** The limits of an image. */
+/** The client quotas defined in a metadata image. */
 export class ClientLimits {
   readonly #quotas: MetadataImage["clientQuotas"];
   /** Those on which there is a quota: every request asks, and most clusters have none. */

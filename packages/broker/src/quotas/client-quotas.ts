@@ -1,6 +1,6 @@
 /**
- * What each client has used of its quotas, and how long it must wait. Pure: time comes in. Nothing is counted for clients without a quota,
- * and nothing at all while there is none.
+ * Tracks each client's quota usage and computes its throttle time. Pure: time is passed in. Clients without a quota are
+ * not tracked, and nothing is tracked while no quota is defined.
  */
 import type { MetadataDelta, MetadataImage } from "@vitrine/metadata";
 import { ClientLimits, QUOTA_NAMES, type QuotaClient, type QuotaName } from "./client-limits.ts";

@@ -54,7 +54,7 @@ test("Q14 an address has max.connections.per.ip, or its own bound, in whatever s
   expect(outcomes).toEqual(["admitted", "refused", "admitted", "admitted", "refused", "refused"]);
   expect(quotas.admit("10.0.0.9", 0)).toEqual({
     outcome: "refused",
-    reason: "has its 1 connections already (max.connections.per.ip)",
+    reason: "reached its limit of 1 connections (max.connections.per.ip)",
     closeAfterMs: 0,
   });
   quotas.gone("10.0.0.9");

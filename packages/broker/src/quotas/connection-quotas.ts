@@ -1,11 +1,15 @@
 /**
- * Who may connect, and how fast (`max.connections` and its kin, and KIP-612's `connection_creation_rate` of addresses). Pure: time comes in. It
- * counts what a client listener has let in, so each arrival is told here once, and each end of one that was let in.
+ * Connection limits and rates: `max.connections`, its related settings, and the per-IP `connection_creation_rate` of
+ * KIP-612. Pure: time is passed in. A client listener reports each new connection once, and the close of each accepted
+ * connection once.
  *
- * Q13: a connection waits, and those after it, while new ones come faster than `max.connection.creation.rate`, and while there are
- * `max.connections`. Q14: one address has at most `max.connections.per.ip`; one more is closed. Q15: an address that comes faster than its
- * `connection_creation_rate` has its connection closed, when it has waited for the throttle time; it is not counted. Q16: no wait is longer than a
- * window. Q17: bounds change at once; connections above a lower `max.connections` end, the one that was quiet longest first.
+ * - Q13: a connection, and those behind it, wait while `max.connection.creation.rate` is exceeded or `max.connections`
+ *   is reached.
+ * - Q14: a connection beyond `max.connections.per.ip` is closed.
+ * - Q15: a connection from an address that exceeds its `connection_creation_rate` is closed after the throttle time and
+ *   is not counted.
+ * - Q16: no wait is longer than one quota window.
+ * - Q17: new limits apply immediately. Connections above a lowered `max.connections` are closed, longest idle first.
  */
 import type { MetadataImage } from "@vitrine/metadata";
 import { canonicalAddress, quotaKey } from "@vitrine/metadata";
@@ -97,7 +101,7 @@ export class ConnectionQuotas {
       if (waitMs > 0) {
         rate.record(-1, nowMs);
         if (this.#maxRate < UNBOUNDED) this.#rate.record(-1, nowMs);
-        const reason = `connects faster than its quota of ${bound} connections per second (connection_creation_rate)`;
+        const reason = `exceeded its quota of ${bound} connections per second (connection_creation_rate)`;
         return { outcome: "refused", reason, closeAfterMs: waitMs };
       }
     }
@@ -106,7 +110,7 @@ export class ConnectionQuotas {
     if (count >= max)
       return {
         outcome: "refused",
-        reason: `has its ${max} connections already (max.connections.per.ip)`,
+        reason: `reached its limit of ${max} connections (max.connections.per.ip)`,
         closeAfterMs: 0,
       };
     this.#counts.set(address, count + 1);

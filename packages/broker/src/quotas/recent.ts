@@ -1,4 +1,4 @@
-/** A bounded map that forgets what was asked for longest ago. */
+/** A bounded map that evicts the least recently used entry. */
 export class Recent<Value> {
   readonly #max: number;
   readonly #values = new Map<string, Value>();

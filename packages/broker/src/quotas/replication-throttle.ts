@@ -1,9 +1,11 @@
 /**
- * Holds back the catching up of replicas (KIP-73), so that a move leaves room for everybody else. Pure: time comes in.
+ * Throttles replicas that are catching up (KIP-73), so that a reassignment leaves bandwidth for other traffic. Pure:
+ * time is passed in.
  *
- * Q11: only replicas named by their topic (`leader.` and `follower.replication.throttled.replicas`), and only while they are outside the ISR.
- * Q12: a side that has moved more than its rate (`leader.` and `follower.replication.throttled.rate`) gives or asks nothing more until the
- * rate is within the bound again. One answer may go beyond it, as in Kafka.
+ * - Q11: applies only to replicas listed in the topic's `leader.` or `follower.replication.throttled.replicas`, and
+ *   only while they are outside the ISR.
+ * - Q12: a leader or follower that exceeds `leader.` or `follower.replication.throttled.rate` stops sending or fetching
+ *   until its rate is within the limit. As in Kafka, one response may exceed the limit.
  */
 import type { NodeId } from "@vitrine/core";
 import type { FollowerThrottle, Partition } from "@vitrine/replication";

@@ -1,6 +1,7 @@
 /**
- * Counts a client's request against its quotas and writes the waiting time into the answer, which goes out at once; the connection is silent
- * for as long (KIP-219). Fetches are counted where their answers are made, changes of metadata where they are decided.
+ * Charges a client's request to its quotas and sets the throttle time in the response. The response is sent
+ * immediately, and the connection is muted for the throttle time (KIP-219). Fetches are charged where their responses
+ * are built, and controller mutations where they are decided.
  */
 import { ApiKey, type ProduceRequest } from "@vitrine/protocol/types";
 import { HTTP_CLIENT_ID, type ApiRequest, type RequestContext } from "../ports.ts";

@@ -1,8 +1,10 @@
 /**
- * A rate over the last windows, as Kafka measures quotas: eleven windows of one second by default. Pure: time comes in.
+ * A rate over the most recent windows, measured as Kafka measures quotas: by default 11 windows of one second. Pure:
+ * time is passed in.
  *
- * Q1: a window begins with its first record, not with the clock. One window more than asked for is kept, so that the oldest counts for as
- * long as it overlaps the time looked at. A young rate is taken over all windows but one, so that a first burst is not taken for a rate.
+ * Q1: a window starts with its first sample, not on a clock boundary. One extra window is retained, so that the oldest
+ * counts while it overlaps the measured period. A new rate is averaged over all windows but one, so that an initial
+ * burst is not mistaken for a sustained rate.
  */
 
 export interface RateWindows {

@@ -1,8 +1,8 @@
 import { THROTTLE_MAX_MS } from "./sampled-rate.ts";
 
 /**
- * Tokens that come back at a steady rate, up to a burst (KIP-599). Q6: full at first; may go below zero, so that one large change passes and
- * is paid for afterwards. Pure: time comes in.
+ * A token bucket that refills at a constant rate up to a burst size (KIP-599). It starts full and may go negative, so
+ * that one large mutation is admitted and paid for afterwards (Q6). Pure: time is passed in.
  */
 export class TokenBucket {
   #tokens: number;

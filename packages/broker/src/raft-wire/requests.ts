@@ -1,6 +1,7 @@
 /**
- * Between raft's compact requests and Kafka's own: Vote (52), BeginQuorumEpoch (53), EndQuorumEpoch (54), Fetch (1) of the metadata
- * partition and FetchSnapshot (59). Versions are the codec's business; what a version lacks has its default here.
+ * Converts between raft's compact requests and Kafka's Vote (52), BeginQuorumEpoch (53), EndQuorumEpoch (54), Fetch (1)
+ * on the metadata partition, and FetchSnapshot (59). The codec handles versions; a field that a version lacks has its
+ * default value here.
  */
 import { Offset, ZERO_UUID } from "@vitrine/core";
 import {

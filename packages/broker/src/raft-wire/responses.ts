@@ -1,4 +1,4 @@
-/** Between raft's compact answers and Kafka's own, for the requests of `requests.ts`. */
+/** Converts between raft's compact responses and Kafka's, for the requests in `requests.ts`. */
 import { errorCode, errorFromCode, Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";
 import { verifyBatchCrc } from "@vitrine/protocol";

@@ -1,6 +1,6 @@
 /**
- * The broker's side of clients' metrics (KIP-714): tells each client what to push and when, and refuses in Kafka's order what comes too early, too
- * large or for another subscription. Pure: time comes in, on a clock that only grows.
+ * The broker side of client metrics (KIP-714). It specifies what each client pushes and when, and rejects pushes that
+ * are too early, too large or for another subscription, checking in Kafka's order. Pure: monotonic time is passed in.
  */
 import { type ErrorName, randomUuid, type Random, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { MetadataDelta, MetadataImage } from "@vitrine/metadata";

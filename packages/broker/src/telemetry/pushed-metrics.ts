@@ -1,4 +1,7 @@
-/** What clients have pushed lately, for the console and /metrics. Bounded per client and in all; text of clients is cut, and stays text. */
+/**
+ * The metrics that clients pushed recently, for the console and /metrics. Bounded per client and in total.
+ * Client-supplied strings are truncated and treated as plain text.
+ */
 import type { Uuid } from "@vitrine/core";
 import type { ClientMetric } from "@vitrine/protocol";
 

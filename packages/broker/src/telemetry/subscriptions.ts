@@ -1,4 +1,7 @@
-/** Who is asked for which metrics, how often: the cluster's `client-metrics` resources, put together for one client (KIP-714). Pure. */
+/**
+ * Merges the `client-metrics` resources that match a client into its requested metrics and push interval (KIP-714).
+ * Pure.
+ */
 import {
   type ClientMatch,
   type ClientPattern,

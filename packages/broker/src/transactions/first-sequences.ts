@@ -1,6 +1,7 @@
 /**
- * Where producers begin in a partition that does not know them yet. While the coordinator is asked, a batch may be refused that the client will send again, and a
- * later one be let in: as the first of its producer it would have any sequence, and the earlier one could never follow (KAFKA-14402).
+ * Tracks the first sequence number of producers that are new to a partition. While the coordinator is being queried,
+ * one batch may be rejected with a retriable error and a later batch accepted. As its producer's first batch it could
+ * have any sequence number, and the retried earlier batch could then never be appended (KAFKA-14402).
  */
 import type { BatchFacts } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";

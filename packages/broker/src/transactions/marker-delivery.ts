@@ -1,6 +1,7 @@
 /**
- * Carries decided transactions to the leaders of their partitions (WriteTxnMarkers), until each has its marker. What leaves for one broker in a turn is
- * one request. Leaders move and brokers die, so what fails is looked at anew: by metadata, and after a pause.
+ * Sends WriteTxnMarkers for decided transactions to the partition leaders until every partition has its marker. All
+ * markers for one broker in one turn share a request. Leaders can move and brokers can fail, so a failed write is
+ * retried after a backoff, with the leader from current metadata.
  */
 import { errorFromCode, type ErrorName, type NodeId } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
@@ -152,7 +153,8 @@ export class MarkerDelivery implements BrokerPart {
     const { transactionalId, producerId, producerEpoch } = delivery.markers;
     this.#runtime.logger(
       "warn",
-      `transaction ${transactionalId} (producer ${producerId}, epoch ${producerEpoch}): ${at.topic}-${at.partition} refused its marker as one of the past (${error})`,
+      `transaction ${transactionalId} (producer ${producerId}, epoch ${producerEpoch}): ` +
+        `${at.topic}-${at.partition} rejected its marker as stale (${error})`,
     );
   }
 }

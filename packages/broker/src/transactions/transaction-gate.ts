@@ -1,9 +1,10 @@
 /**
- * Before a producer's first transactional batch is appended to a partition led here, the transaction's coordinator is asked whether the partition takes
- * part (KIP-890 part 1), or told that it does (part 2, clients of transactions v2). So nothing is written that no marker would ever end.
+ * Before a producer's first transactional batch is appended to a partition, this gate has the transaction coordinator
+ * verify that the partition is in the transaction (KIP-890 part 1), or add it (part 2, for transactions v2 clients).
+ * This prevents writes that no marker would ever end.
  *
- * What a producer sends while the coordinator is asked waits behind it, others do not. An answer counts for the leader epoch in which it was asked for, and
- * until the next marker of that producer (KAFKA-14884).
+ * That producer's later batches queue behind the check; other producers do not wait. The result is valid for the leader
+ * epoch in which it was requested, and until the producer's next marker (KAFKA-14884).
  */
 import { errorFromCode, type ErrorName, type NodeId } from "@vitrine/core";
 import {

@@ -1,4 +1,4 @@
-/** `__transaction_state`: what has become of each transactional id, as it stands in the log. */
+/** Converts between the state of transactional ids and its record format in `__transaction_state`. */
 import { decodeTransactionRecord, encodeTransactionRecord } from "@vitrine/protocol";
 import type { TransactionRecord } from "@vitrine/protocol/types";
 import type { Written } from "../coordinators/coordinator-machine.ts";

@@ -1,4 +1,4 @@
-/** The transactions that this broker coordinates: those of the partitions of `__transaction_state` that it leads. */
+/** The transactions that this broker coordinates, which are those in the `__transaction_state` partitions it leads. */
 import type { ErrorName, NodeId, PartitionIndex } from "@vitrine/core";
 import { groupPartition as coordinatorPartition } from "@vitrine/group-coordinator";
 import type { MetadataImage } from "@vitrine/metadata";
@@ -141,7 +141,7 @@ export class Transactions {
     if (event.type === "transactionalIdExpired") {
       logger(
         "info",
-        `transactional id ${event.transactionalId} is forgotten: nothing was heard of it for transactional.id.expiration.ms`,
+        `transactional id ${event.transactionalId} expired: it was unused for transactional.id.expiration.ms`,
       );
       return;
     }

@@ -1,4 +1,4 @@
-/** What a coordinator's refusal is to whoever writes: clients know only some of its errors there (KIP-890). */
+/** Maps a transaction coordinator's error to a write error, because clients handle only some errors there (KIP-890). */
 import type { ErrorName } from "@vitrine/core";
 
 export interface WriterKnows {
@@ -13,12 +13,12 @@ export function writeErrorOf(
   error: ErrorName,
   knows: WriterKnows,
 ): { readonly error: ErrorName; readonly message: string } {
-  const asked = `the transaction coordinator answered ${error} when it was asked whether the partition takes part`;
+  const asked = `the transaction coordinator returned ${error} while verifying that the partition is in the transaction`;
   switch (error) {
     case "INVALID_TXN_STATE":
-      return { error, message: "the partition was not added to the transaction, or the transaction is over" };
+      return { error, message: "the partition was not added to the transaction, or the transaction has ended" };
     case "NOT_LEADER_OR_FOLLOWER":
-      return { error, message: "the partition is led anew since the batch came: send it again" };
+      return { error, message: "the partition's leader epoch changed after the batch arrived: send it again" };
     case "PRODUCER_FENCED":
       return { error: "INVALID_PRODUCER_EPOCH", message: "another producer with this transactional.id has taken over" };
     case "TRANSACTION_ABORTABLE":

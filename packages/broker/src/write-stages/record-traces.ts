@@ -1,6 +1,7 @@
 /**
- * What happens to one record, for whoever asked to see it (W4 to W6): from its request through this leader's disk and each follower to the answer, then to
- * whom it is delivered and which groups commit it. As long as nobody asks, it costs a look at an empty set.
+ * Traces one record on request (W4 to W6): from its produce request through the leader's disk and each follower to the
+ * response, then to the consumers that fetch it and the groups that commit it. With no trace active, the only cost is a
+ * check of an empty set.
  */
 import type { NodeId } from "@vitrine/core";
 import type { CommitSpan } from "@vitrine/log";

@@ -10,7 +10,7 @@ export interface StageReading {
   readonly sumSeconds: number;
 }
 
-/** How long one stage took, as a histogram that only grows. */
+/** A cumulative histogram of one stage's duration. */
 export class StageTimes {
   readonly #counts = new Float64Array(STAGE_BOUNDS_MS.length + 1);
   #sumMs = 0;

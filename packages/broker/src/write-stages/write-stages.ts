@@ -1,6 +1,6 @@
 /**
- * Where a write's time goes (W1 to W3). One write at a time is followed through the leader, and one on its way through this broker as a follower: enough to
- * tell a slow disk from a slow follower, at a cost that nobody notices.
+ * Breaks write latency down by stage (W1 to W3). It samples one write at a time on the leader path and one on the
+ * follower path, which is enough to distinguish a slow disk from a slow follower at negligible cost.
  */
 import { type NodeId, WRITE_PARTS } from "@vitrine/core";
 import type { CommitSpan } from "@vitrine/log";

@@ -1,4 +1,4 @@
-/** What the records of a decision change, in words for people: from what to what. */
+/** Describes the changes in a decision's records for the audit log, with the old and new values. */
 import type { ActionChange, NodeId, Uuid } from "@vitrine/core";
 import { brokerConfigDef } from "../broker-configs.ts";
 import { quotaEntity } from "../client-quotas.ts";

@@ -1,4 +1,6 @@
-/** Actions in the metadata log: each is a NoOpRecord with a tag of ours, so that versions that do not know it read over it. */
+/**
+ * Stores audit log entries in the metadata log. Each is a NoOpRecord with a private tag, which older versions ignore.
+ */
 import type { Action } from "@vitrine/core";
 import { ACTION_TAG, jsonTag, tagJson } from "@vitrine/protocol/types";
 import type { MetadataRecord, RecordOf } from "../records.ts";

@@ -1,4 +1,6 @@
-/** Writes what a command changed into the log of actions, in the same decision: what is not committed was not done. */
+/**
+ * Adds a command's changes to the audit log within the same decision, so that the change and its entry commit together.
+ */
 import type { ActionType } from "@vitrine/core";
 import type { Draft } from "../control/draft.ts";
 import type { Asked, Command, CommandType } from "../controller-types.ts";

@@ -1,4 +1,4 @@
-/** Short forms in which the tables of settings are written. */
+/** Shorthand constructors for the tables of settings. */
 import type { ConfigDef } from "@vitrine/core";
 
 export const INT_MAX = 2_147_483_647;

@@ -3,8 +3,8 @@ import type { ConfigDef } from "@vitrine/core";
 import { flag, int, short } from "./notation.ts";
 
 export const TRANSACTIONS: readonly ConfigDef[] = [
-  int("transaction.state.log.num.partitions", 50, "Partitions of __transaction_state.", { min: 1 }),
-  short("transaction.state.log.replication.factor", 3, "Replicas of __transaction_state.", { min: 1 }),
+  int("transaction.state.log.num.partitions", 50, "Number of partitions of __transaction_state.", { min: 1 }),
+  short("transaction.state.log.replication.factor", 3, "Replication factor of __transaction_state.", { min: 1 }),
   int("transaction.state.log.min.isr", 2, "min.insync.replicas of __transaction_state.", { min: 1 }),
   int("transaction.state.log.segment.bytes", 104_857_600, "segment.bytes of __transaction_state.", {
     min: 1,
@@ -12,55 +12,61 @@ export const TRANSACTIONS: readonly ConfigDef[] = [
   int(
     "transaction.state.log.load.buffer.size",
     5_242_880,
-    "Bytes that are read at once when a transaction coordinator loads.",
+    "Read buffer size for loading a transaction coordinator, in bytes.",
     { min: 1, idle: true },
   ),
-  int("transaction.max.timeout.ms", 900_000, "Longest transaction a producer may ask for, in milliseconds.", {
-    min: 1,
-  }),
+  int(
+    "transaction.max.timeout.ms",
+    900_000,
+    "Maximum transaction timeout that a producer may request, in milliseconds.",
+    {
+      min: 1,
+    },
+  ),
   int(
     "transaction.abort.timed.out.transaction.cleanup.interval.ms",
     10_000,
-    "Time between looks for transactions to abort, in milliseconds.",
+    "Interval between checks for timed-out transactions to abort, in milliseconds.",
     { min: 1 },
   ),
   int(
     "transaction.remove.expired.transaction.cleanup.interval.ms",
     3_600_000,
-    "Time between looks for transactional ids to forget, in milliseconds.",
+    "Interval between checks for expired transactional ids, in milliseconds.",
     { min: 1 },
   ),
   flag(
     "transaction.partition.verification.enable",
     true,
-    "Whether a leader asks the coordinator before it takes a transaction's records.",
+    "Whether a leader verifies with the coordinator that a partition is in the transaction before it " +
+      "accepts the transaction's records.",
     { dynamic: true },
   ),
   flag(
     "transaction.two.phase.commit.enable",
     false,
-    "Whether transactions may be prepared and left to an outside coordinator.",
+    "Whether transactions may take part in a two-phase commit with an external coordinator.",
     { idle: true },
   ),
   int(
     "transactional.id.expiration.ms",
     604_800_000,
-    "Idle time after which a transactional id is forgotten, in milliseconds.",
+    "Idle time after which a transactional id expires, in milliseconds.",
     { min: 1 },
   ),
   int(
     "add.partitions.to.txn.retry.backoff.ms",
     20,
-    "Pause before a partition is added to a transaction again, in milliseconds.",
+    "Backoff before retrying to add a partition to a transaction, in milliseconds.",
     { min: 1 },
   ),
   int(
     "add.partitions.to.txn.retry.backoff.max.ms",
     100,
-    "Longest pause before a partition is added to a transaction again, in milliseconds.",
+    "Maximum time to keep retrying to add a partition to a transaction, in milliseconds.",
     { min: 0 },
   ),
-  int("producer.id.expiration.ms", 86_400_000, "Idle time after which a producer id is forgotten, in milliseconds.", {
+  int("producer.id.expiration.ms", 86_400_000, "Idle time after which a producer id expires, in milliseconds.", {
     min: 1,
     dynamic: true,
   }),

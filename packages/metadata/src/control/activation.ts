@@ -1,4 +1,4 @@
-/** What a controller does first, and what it does as time passes. */
+/** The controller's activation and its periodic tasks. */
 import type { Command, ReplyOf } from "../controller-types.ts";
 import type { MetadataRecord } from "../records.ts";
 import { METADATA_VERSION, SUPPORTED_FEATURES, UNWRITTEN_METADATA_VERSION } from "../features.ts";

@@ -1,4 +1,4 @@
-/** Checks hand-made replica assignments, and turns assignments into the records of new partitions. */
+/** Validates manual replica assignments and turns assignments into records for new partitions. */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";
 import type { MetadataImage } from "../image.ts";

@@ -1,6 +1,6 @@
 /**
- * What the active controller knows of brokers by hearing from them. Soft: a new controller starts without it and gives every broker a full
- * session. One entry per registered broker.
+ * The active controller's heartbeat state, with one entry per registered broker. It is not persisted: a new controller
+ * starts without it and gives every broker a full session.
  */
 import type { NodeId } from "@vitrine/core";
 

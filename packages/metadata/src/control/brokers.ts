@@ -1,6 +1,7 @@
 /**
- * Brokers come and go: registration, fencing, unfencing, leaving for good.
- * A registration starts fenced, unless it goes on where nobody missed it; its epoch is the offset of its record. A fenced broker is in no ISR and leads nothing.
+ * Broker registration, fencing, unfencing and unregistration. A registration starts fenced, unless it resumes an
+ * incarnation that was never fenced (M97). The broker epoch is the offset of the registration record. A fenced broker
+ * is in no ISR and leads no partition.
  */
 import type { NodeId } from "@vitrine/core";
 import { errorCode } from "@vitrine/core";
@@ -77,10 +78,7 @@ function refuseRegistration(
     return refuse("INCONSISTENT_CLUSTER_ID", `Expected cluster id ${image.clusterId}, got ${request.clusterId}.`);
   if (request.listeners.length === 0) return refuse("INVALID_REGISTRATION", "No listeners specified.");
   if (known && known.incarnationId !== request.incarnationId && hasValidSession(control, draft, known))
-    return refuse(
-      "DUPLICATE_BROKER_REGISTRATION",
-      `Another broker is registered with id ${request.brokerId} and is alive.`,
-    );
+    return refuse("DUPLICATE_BROKER_REGISTRATION", `Another live broker is registered with id ${request.brokerId}.`);
   return refuseFeatures(image, request);
 }
 
@@ -101,7 +99,7 @@ function refuseFeatures(image: MetadataImage, request: BrokerRegistrationRequest
     if (level < min || level > max)
       return refuse(
         "UNSUPPORTED_VERSION",
-        `The cluster runs ${name} ${level}, broker ${request.brokerId} does not know it.`,
+        `The cluster runs ${name} ${level}, which broker ${request.brokerId} does not support.`,
       );
   }
   return null;
@@ -138,7 +136,7 @@ export function expireSessions(control: Control, draft: Draft): void {
   for (const broker of draft.image.brokers.values()) {
     if (broker.fenced) continue;
     const endMs = control.sessions.endMs(broker.id, timeoutMs);
-    if (endMs !== null && draft.at.nowMs >= endMs) silent.set(broker.id, `not heard of for ${timeoutMs} ms`);
+    if (endMs !== null && draft.at.nowMs >= endMs) silent.set(broker.id, `no heartbeat for ${timeoutMs} ms`);
   }
   fenceBrokers(control, draft, silent);
 }

@@ -1,4 +1,4 @@
-/** AlterClientQuotas (KIP-546, KIP-612): each entity changes as a whole or not at all; only what changes is written. */
+/** AlterClientQuotas (KIP-546, KIP-612). Each entity changes atomically, and only changed values are written. */
 import type { AlterClientQuotasRequestEntryData } from "@vitrine/protocol/types";
 import { CLIENT_QUOTAS, IP_QUOTAS, isQuotaEntityType, type QuotaKind, wireEntity } from "../client-quotas.ts";
 import type { Command, ReplyOf } from "../controller-types.ts";
@@ -40,7 +40,10 @@ function alterOne(draft: Draft, { entity: parts, ops }: AlterClientQuotasRequest
   seen.add(at);
   const present = draft.image.clientQuotas.get(at)?.values;
   if (!present && draft.image.clientQuotas.size >= ENTITIES_MAX)
-    return refuse("POLICY_VIOLATION", `There are quotas for ${ENTITIES_MAX} entities already: remove some first.`);
+    return refuse(
+      "POLICY_VIOLATION",
+      `The limit of ${ENTITIES_MAX} quota entities is reached: remove some quotas first.`,
+    );
   const quotas = entity.has("ip") ? IP_QUOTAS : CLIENT_QUOTAS;
   const records: MetadataRecord[] = [];
   const keys = new Set<string>();
@@ -73,11 +76,14 @@ function readEntity(
       return refuse("INVALID_REQUEST", `Invalid client quota entity, duplicate entity entry ${entityType}`);
     if (entityName === "") return refuse("INVALID_REQUEST", `Empty ${entityType} not supported`);
     if (entityType === "ip" && entityName !== null && canonicalAddress(entityName) === null)
-      return refuse("INVALID_REQUEST", `${entityName} is not a valid IP; names of hosts are not looked up here.`);
+      return refuse("INVALID_REQUEST", `${entityName} is not a valid IP address; host names are not resolved.`);
     entity.set(entityType, entityName);
   }
   if (entity.has("ip") && entity.size > 1)
-    return refuse("INVALID_REQUEST", "Invalid client quota entity: an IP goes with neither a user nor a client id.");
+    return refuse(
+      "INVALID_REQUEST",
+      "Invalid client quota entity: an IP cannot be combined with a user or a client id.",
+    );
   return null;
 }
 

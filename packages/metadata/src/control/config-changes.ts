@@ -1,6 +1,7 @@
 /**
- * IncrementalAlterConfigs (KIP-339) and AlterConfigs for topics, brokers and groups, and the settings a topic is created with. A resource changes as a whole or not
- * at all. A smaller min.insync.replicas clears eligible leaders that are no longer needed for what is committed from now on (KIP-966).
+ * IncrementalAlterConfigs (KIP-339) and AlterConfigs for topics, brokers and groups, and the initial settings of new
+ * topics. Each resource changes atomically. Lowering min.insync.replicas clears the eligible leader replicas that
+ * future commits no longer need (KIP-966).
  */
 import type { ConfigDef } from "@vitrine/core";
 import { checkTopicName, parseConfigValue } from "@vitrine/core";
@@ -138,7 +139,7 @@ function alterOne(
   if (operation !== SET && operation !== APPEND && operation !== SUBTRACT)
     return refuse(
       "INVALID_REQUEST",
-      `Unknown operation ${operation} on ${name}: 0 sets, 1 deletes, 2 appends, 3 subtracts.`,
+      `Unknown operation ${operation} on ${name}: use 0 (set), 1 (delete), 2 (append) or 3 (subtract).`,
     );
   if (value === null) return refuse("INVALID_REQUEST", `Null value not supported for : ${name}`);
   const def = definitionOf(type, name);
@@ -160,10 +161,10 @@ function alterOne(
   if (type === "broker" && def.dynamic !== true)
     return refuse(
       "INVALID_REQUEST",
-      `Cannot update these configs dynamically: ${name}. Change it where the broker is started.`,
+      `Cannot update these configs dynamically: ${name}. Change it in the broker's start-up configuration.`,
     );
   if (type === "broker" && resourceName !== "" && isOfCluster(name))
-    return refuse("INVALID_REQUEST", `${name} is the cluster's, not a broker's: set it for all brokers.`);
+    return refuse("INVALID_REQUEST", `${name} is a cluster-wide setting: set it for all brokers, not for one.`);
   const typed =
     operation === SET
       ? value
@@ -184,10 +185,7 @@ function alterOne(
 function refuseLength(name: string, value: string): Refusal | null {
   const length = utf8Length(value);
   return length > VALUE_BYTES_MAX
-    ? refuse(
-        "INVALID_CONFIG",
-        `The value of ${name} is ${length} bytes long, the longest allowed is ${VALUE_BYTES_MAX}.`,
-      )
+    ? refuse("INVALID_CONFIG", `The value of ${name} is ${length} bytes long; the maximum is ${VALUE_BYTES_MAX}.`)
     : null;
 }
 
@@ -254,8 +252,9 @@ function definitionOf(type: ResourceType, name: string): ConfigDef | undefined {
 }
 
 function whyNot(code: number): string {
-  if (code === BROKER_LOGGER_RESOURCE) return "Log levels are set at the start, by vitrine.log.level.";
-  return `Resources of type ${code} have no settings here.`;
+  if (code === BROKER_LOGGER_RESOURCE)
+    return "Log levels cannot be changed at run time: set vitrine.log.level at start-up.";
+  return `Resource type ${code} is not supported.`;
 }
 
 function refuseResourceName(type: ResourceType, name: string): Refusal | null {
@@ -268,11 +267,11 @@ function refuseResourceName(type: ResourceType, name: string): Refusal | null {
     case "broker":
       return name === "" || /^\d+$/.test(name)
         ? null
-        : refuse("INVALID_REQUEST", `'${name}' is not the number of a broker; the empty name stands for all brokers.`);
+        : refuse("INVALID_REQUEST", `'${name}' is not a valid broker id; use the empty name for all brokers.`);
     case "group":
       return name === "" ? refuse("INVALID_REQUEST", "Default group resources are not allowed.") : null;
     case "client-metrics":
-      return name === "" ? refuse("INVALID_REQUEST", "A subscription to clients' metrics has a name.") : null;
+      return name === "" ? refuse("INVALID_REQUEST", "A client metrics subscription name must not be empty.") : null;
   }
 }
 

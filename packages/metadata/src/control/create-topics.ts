@@ -1,4 +1,7 @@
-/** CreateTopics: names, numbers, assignments and settings are checked, replicas placed, records written, all or nothing per topic. */
+/**
+ * CreateTopics: validates names, counts, assignments and settings, places the replicas and writes the records,
+ * atomically per topic.
+ */
 import type { NodeId, PartitionIndex } from "@vitrine/core";
 import { ZERO_UUID, checkTopicName, errorCode, metricTopicName, randomUuid } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";

@@ -1,4 +1,4 @@
-/** A decision in the making: records are applied to the working image as they are added, so that what follows sees them. */
+/** A decision in progress. Records are applied to the working image as they are added, so that later steps see them. */
 import type { ErrorName, NodeId, Offset, Random } from "@vitrine/core";
 import { Offset as toOffset, errorCode } from "@vitrine/core";
 import { applyRecord } from "../apply.ts";
@@ -94,6 +94,6 @@ export function checkBrokerEpoch(image: MetadataImage, id: NodeId, epoch: number
   const broker = image.brokers.get(id);
   if (!broker) return refuse("STALE_BROKER_EPOCH", `Broker ${id} is not registered.`);
   if (broker.epoch !== epoch)
-    return refuse("STALE_BROKER_EPOCH", `Broker ${id} has epoch ${broker.epoch}, the request says ${epoch}.`);
+    return refuse("STALE_BROKER_EPOCH", `Broker ${id} has epoch ${broker.epoch}, but the request specifies ${epoch}.`);
   return null;
 }

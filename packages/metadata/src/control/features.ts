@@ -1,4 +1,7 @@
-/** UpdateFeatures (KIP-584, KIP-778): finalized levels go up, and down only where that is asked for by name; all of a request or nothing. */
+/**
+ * UpdateFeatures (KIP-584, KIP-778). Finalized levels decrease only if the request explicitly asks for a downgrade. A
+ * request is applied atomically.
+ */
 import type { UpdateFeaturesRequestFeatureUpdateKey } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { losesMetadata, METADATA_VERSION, SUPPORTED_FEATURES, supportedBy } from "../features.ts";
@@ -53,7 +56,9 @@ function updateOne(control: Control, draft: Draft, update: UpdateFeaturesRequest
   if (level > present && update.upgradeType !== UPGRADE) return wrong("Can't downgrade to a newer version.");
   if (level === present) return null;
   if (feature === METADATA_VERSION && losesMetadata(present, level))
-    return wrong(`Going back from ${present} could lose metadata, whatever the type of downgrade.`);
+    return wrong(
+      `Downgrading from ${present} could lose metadata, so neither a safe nor an unsafe downgrade is allowed.`,
+    );
   if (feature === ELR) {
     const refusal = level === 0 ? forgetEligible(draft) : agreeOnMinIsr(control, draft);
     if (refusal) return wrong(refusal);
@@ -66,7 +71,10 @@ function updateOne(control: Control, draft: Draft, update: UpdateFeaturesRequest
 function notSupported(image: MetadataImage, feature: string, level: number): string | null {
   const own = SUPPORTED_FEATURES.get(feature);
   if (!own)
-    return `The controller does not support this feature. Those it does: ${[...SUPPORTED_FEATURES.keys()].join(", ")}.`;
+    return (
+      "The controller does not support this feature. Supported features: " +
+      `${[...SUPPORTED_FEATURES.keys()].join(", ")}.`
+    );
   if (level < own.min || level > own.max) return `The controller only supports versions ${own.min}-${own.max}.`;
   for (const broker of image.brokers.values()) {
     const range = supportedBy(broker, feature);
@@ -84,7 +92,10 @@ function forgetEligible(draft: Draft): string | null {
   for (const topic of draft.image.topicsById.values())
     for (const [partitionId, partition] of topic.partitions) {
       if (partition.isr.length === 0)
-        return `Partition ${topic.name}-${partitionId} has no in-sync replica, only eligible ones are known to be complete: bring their brokers back first.`;
+        return (
+          `Partition ${topic.name}-${partitionId} has no in-sync replica, and only its eligible leader replicas ` +
+          "are known to be complete: bring their brokers back first."
+        );
       if (partition.elr.length > 0 || partition.lastKnownElr.length > 0)
         records.push(
           partitionChangeRecord({ topicId: topic.id, partitionId }, { eligibleLeaderReplicas: [], lastKnownElr: [] }),

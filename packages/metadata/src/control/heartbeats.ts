@@ -1,7 +1,10 @@
 /**
  * Heartbeats and the four states of a broker (Kafka's `BrokerHeartbeatManager`):
- *   FENCED -> UNFENCED once it has applied its own registration and wants to; UNFENCED -> CONTROLLED_SHUTDOWN when it wants to stop: it hands
- *   its leaderships over and leaves every ISR; -> SHUTDOWN_NOW once it leads nothing and every active broker has applied the hand-over; it is fenced.
+ *
+ * - FENCED -> UNFENCED once the broker has applied its own registration and requests unfencing.
+ * - UNFENCED -> CONTROLLED_SHUTDOWN when it requests shutdown. It transfers its leaderships and leaves every ISR.
+ * - CONTROLLED_SHUTDOWN -> SHUTDOWN_NOW once it leads no partition and every active broker has applied the transfer. It
+ *   is then fenced.
  */
 import { errorCode, unreachable } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
@@ -79,10 +82,10 @@ function everyActiveBrokerHas(control: Control, draft: Draft, offset: number): b
 function enter(control: Control, draft: Draft, broker: BrokerRegistration, next: BrokerControlState): void {
   switch (next) {
     case "FENCED":
-      fenceBrokers(control, draft, new Map([[broker.id, "it asked for it"]]));
+      fenceBrokers(control, draft, new Map([[broker.id, "it requested fencing"]]));
       return;
     case "SHUTDOWN_NOW":
-      fenceBrokers(control, draft, new Map([[broker.id, "it shuts down"]]));
+      fenceBrokers(control, draft, new Map([[broker.id, "it is shutting down"]]));
       return;
     case "UNFENCED":
       if (broker.fenced) unfenceBroker(control, draft, broker);

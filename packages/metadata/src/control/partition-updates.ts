@@ -1,4 +1,4 @@
-/** Changes many partitions at once because brokers came or went. */
+/** Updates many partitions at once when brokers join or leave. */
 import type { NodeId } from "@vitrine/core";
 import { elrEnabled, isActive } from "../image.ts";
 import type { PartitionImage } from "../image.ts";

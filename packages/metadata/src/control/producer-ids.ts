@@ -1,4 +1,4 @@
-/** Blocks of producer ids, never given out twice (KIP-730). */
+/** Allocates blocks of producer ids that never overlap (KIP-730). */
 import { errorCode } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { producerIdsRecord } from "../records.ts";

@@ -1,6 +1,7 @@
 /**
- * AlterPartitionReassignments and ListPartitionReassignments (KIP-455, KIP-860). A move begins with one record that adds the new replicas to
- * the old ones; the record that ends it is written when the leader reports an ISR that suffices (`leader-election.ts`).
+ * AlterPartitionReassignments and ListPartitionReassignments (KIP-455, KIP-860). A reassignment starts with one record
+ * that adds the new replicas to the existing ones. The record that completes it is written when the leader reports a
+ * sufficient ISR (`leader-election.ts`).
  */
 import type { NodeId } from "@vitrine/core";
 import { errorCode } from "@vitrine/core";
@@ -30,7 +31,10 @@ export function alterPartitionReassignments(
   let total = 0;
   for (const { partitions } of topics) total += partitions.length;
   if (total > PARTITIONS_MAX) {
-    const tooMany = refuse("POLICY_VIOLATION", `At most ${PARTITIONS_MAX} partitions can be moved by one request.`);
+    const tooMany = refuse(
+      "POLICY_VIOLATION",
+      `At most ${PARTITIONS_MAX} partitions can be reassigned in one request.`,
+    );
     return { throttleTimeMs: 0, allowReplicationFactorChange, ...errorFields(tooMany), responses: [] };
   }
   const responses = topics.map(({ name, partitions }) => ({

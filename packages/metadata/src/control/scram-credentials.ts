@@ -1,4 +1,7 @@
-/** AlterUserScramCredentials (KIP-554). The client sends the salted password; what is kept are the two keys derived from it (RFC 5802). */
+/**
+ * AlterUserScramCredentials (KIP-554). The client sends the salted password, and only the two keys derived from it are
+ * stored (RFC 5802).
+ */
 import type { ErrorName } from "@vitrine/core";
 import type {
   AlterUserScramCredentialsRequestScramCredentialUpsertion,
@@ -75,9 +78,10 @@ function refuseUpsertion(
   const unacceptable = (message: string) => refuse("UNACCEPTABLE_CREDENTIAL" satisfies ErrorName, message);
   if (iterations < ITERATIONS_MIN) return unacceptable("Too few iterations");
   if (iterations > ITERATIONS_MAX) return unacceptable("Too many iterations");
-  if (salt.length === 0 || salt.length > BYTES_MAX) return unacceptable(`A salt has 1 to ${BYTES_MAX} bytes`);
+  if (salt.length === 0 || salt.length > BYTES_MAX)
+    return unacceptable(`The salt must be 1 to ${BYTES_MAX} bytes long`);
   if (saltedPassword.length === 0 || saltedPassword.length > BYTES_MAX)
-    return unacceptable(`A salted password has 1 to ${BYTES_MAX} bytes`);
+    return unacceptable(`The salted password must be 1 to ${BYTES_MAX} bytes long`);
   return scramKeys ? null : refuse("UNSUPPORTED_VERSION", "This controller cannot derive keys from passwords");
 }
 

@@ -30,7 +30,7 @@ export function deleteTopics(
   const responses = states.map((state, at): DeleteTopicsResponseDeletableTopicResult => {
     const target = targets[at] ?? refuse("INVALID_REQUEST", "You may not specify both topic name and topic id.");
     const refusal = !control.settings.deleteTopicEnable
-      ? refuse("TOPIC_DELETION_DISABLED", "Topic deletion is switched off by delete.topic.enable.")
+      ? refuse("TOPIC_DELETION_DISABLED", "Topic deletion is disabled by delete.topic.enable.")
       : "error" in target
         ? target
         : twice.has(target)

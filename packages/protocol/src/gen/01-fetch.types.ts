@@ -192,7 +192,7 @@ export interface FetchResponsePartitionData {
   /** v11+ */
   preferredReadReplica: number;
   records: Uint8Array | null;
-  /** Written instead of `records`, one behind the other, from where they lie. */
+  /** Written instead of `records`, in order, without concatenating the pieces first. */
   recordsInPieces?: readonly Uint8Array[];
   unknownTags?: readonly UnknownTag[];
 }

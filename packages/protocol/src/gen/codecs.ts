@@ -241,7 +241,7 @@ export const METADATA_CODECS = {
   AbortTransactionRecord: { name: "AbortTransactionRecord", type: 25, min: 0, max: 0, read: readAbortTransactionRecord, write: writeAbortTransactionRecord } satisfies SchemaCodec<AbortTransactionRecord>,
 } as const;
 
-/** Keys of the coordinators' topics; the version they begin with is the record type. */
+/** Record keys of the coordinators' topics. The leading version field is the record type. */
 export const KEY_CODECS = {
   LegacyOffsetCommitKey: { name: "LegacyOffsetCommitKey", type: 0, min: 0, max: 0, read: readLegacyOffsetCommitKey, write: writeLegacyOffsetCommitKey } satisfies SchemaCodec<LegacyOffsetCommitKey>,
   OffsetCommitKey: { name: "OffsetCommitKey", type: 1, min: 0, max: 0, read: readOffsetCommitKey, write: writeOffsetCommitKey } satisfies SchemaCodec<OffsetCommitKey>,
@@ -270,7 +270,7 @@ export const KEY_CODECS = {
   TransactionLogKey: { name: "TransactionLogKey", type: 0, min: 0, max: 0, read: readTransactionLogKey, write: writeTransactionLogKey } satisfies SchemaCodec<TransactionLogKey>,
 } as const;
 
-/** Values of the coordinators' topics. */
+/** Record values of the coordinators' topics. */
 export const VALUE_CODECS = {
   LegacyOffsetCommitValue: { name: "LegacyOffsetCommitValue", type: 0, min: 0, max: 0, read: readLegacyOffsetCommitValue, write: writeLegacyOffsetCommitValue } satisfies SchemaCodec<LegacyOffsetCommitValue>,
   OffsetCommitValue: { name: "OffsetCommitValue", type: 1, min: 0, max: 4, read: readOffsetCommitValue, write: writeOffsetCommitValue } satisfies SchemaCodec<OffsetCommitValue>,

@@ -21,7 +21,7 @@ export interface BatchOptions {
 /** One batch of format v2 with its CRC. There must be at least one record; offsets follow each other without gaps. */
 export function buildBatch(records: readonly RecordToWrite[], options: BatchOptions = {}): Uint8Array {
   const first = records[0];
-  if (first === undefined) throw new RangeError("a batch holds at least one record");
+  if (first === undefined) throw new RangeError("a batch must contain at least one record");
   const compression = options.compression ?? "none";
   const baseTimestampMs = first.timestampMs;
   let maxTimestampMs = baseTimestampMs;

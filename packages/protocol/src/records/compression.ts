@@ -89,11 +89,8 @@ function unsnappy(bytes: Uint8Array, maxBytes: number): Uint8Array {
 }
 
 function tooLarge(size: number | null, maxBytes: number): ProtocolError {
-  const what = size === null ? "more" : `${size} bytes`;
-  return new ProtocolError(
-    `the batch decompresses to ${what}; the most allowed is ${maxBytes} bytes`,
-    "MESSAGE_TOO_LARGE",
-  );
+  const what = size === null ? "more than the limit" : `${size} bytes`;
+  return new ProtocolError(`the batch decompresses to ${what}; the maximum is ${maxBytes} bytes`, "MESSAGE_TOO_LARGE");
 }
 
 function asBuffer(bytes: Uint8Array): Buffer {

@@ -63,7 +63,7 @@ function open(batch: Uint8Array): OpenedBatch {
   const { attributes, sizeBytes, recordCount, baseOffset, baseTimestampMs } = facts(batch);
   const compression = compressionOf(attributes);
   if (compression === null)
-    throw new ProtocolError(`compression ${attributes & 7} is not known`, "UNSUPPORTED_COMPRESSION_TYPE");
+    throw new ProtocolError(`unknown compression type ${attributes & 7}`, "UNSUPPORTED_COMPRESSION_TYPE");
   const payload = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, sizeBytes));
   const records = placeRecords(payload, recordCount, baseOffset, baseTimestampMs);
   return {
@@ -120,7 +120,7 @@ function placeRecords(
     for (let count = 0; count < recordCount; count++) {
       const from = reader.at;
       const length = reader.varint();
-      if (length < 0 || length > reader.remaining) throw new ProtocolError(`a record of ${length} bytes`);
+      if (length < 0 || length > reader.remaining) throw new ProtocolError(`invalid record length ${length}`);
       const attributesAt = reader.at;
       const end = attributesAt + length;
       reader.int8();
@@ -130,13 +130,14 @@ function placeRecords(
       const keyLength = reader.varint();
       const key = keyLength < 0 ? null : reader.slice(keyLength);
       const hasValue = reader.varint() >= 0;
-      if (reader.at > end) throw new ProtocolError("a record is longer than it states");
+      if (reader.at > end) throw new ProtocolError("a record is longer than its length field specifies");
       reader.at = end;
       records.push({ offset, key, hasValue, timestampMs, from, attributesAt, restAt, end });
     }
     if (reader.remaining > 0) throw new ProtocolError(`${reader.remaining} bytes follow the last record`);
   } catch (error) {
-    if (error instanceof ProtocolError) throw new ProtocolError(`broken record: ${error.message}`, "CORRUPT_MESSAGE");
+    if (error instanceof ProtocolError)
+      throw new ProtocolError(`malformed record: ${error.message}`, "CORRUPT_MESSAGE");
     throw error;
   }
   return records;

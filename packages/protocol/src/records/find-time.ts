@@ -23,12 +23,12 @@ export function findRecordByTime(batch: Uint8Array, timestampMs: number, fromOff
   const isStamped = (attributes & ATTRIBUTE.logAppendTime) !== 0;
   try {
     const compression = compressionOf(attributes);
-    if (compression === null) throw new ProtocolError(`compression ${attributes & 7} is not known`);
+    if (compression === null) throw new ProtocolError(`unknown compression type ${attributes & 7}`);
     const reader = new Reader(decompress(compression, batch.subarray(BATCH_HEADER_BYTES, sizeBytes)));
     for (let left = recordCount; left > 0; left--) {
       const size = reader.varint();
       const end = reader.at + size;
-      if (size < 0 || size > reader.remaining) throw new ProtocolError(`a record states a size of ${size} bytes`);
+      if (size < 0 || size > reader.remaining) throw new ProtocolError(`invalid record length ${size}`);
       reader.take(1);
       const timeMs = baseTimestampMs + reader.varlong();
       const offset = baseOffset + reader.varint();
@@ -39,7 +39,10 @@ export function findRecordByTime(batch: Uint8Array, timestampMs: number, fromOff
     return null;
   } catch (error) {
     if (!(error instanceof ProtocolError) || error.errorName === "MESSAGE_TOO_LARGE") throw error;
-    throw new ProtocolError(`the batch at offset ${baseOffset} holds no records: ${error.message}`, "INVALID_RECORD");
+    throw new ProtocolError(
+      `the batch at offset ${baseOffset} contains no valid records: ${error.message}`,
+      "INVALID_RECORD",
+    );
   }
 }
 

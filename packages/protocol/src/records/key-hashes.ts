@@ -1,6 +1,7 @@
 /**
- * Keys as numbers, by which they are looked for. A key that is a text in JSON counts as that text, without quotes and escapes: that is how filters compare
- * it (FL3 of packages/api). Two keys may share a number, so whoever finds records compares their keys.
+ * Hashes keys for key searches. A key that is a JSON string is hashed as its contents, without quotes and escapes,
+ * because filters compare it that way (FL3 of packages/api). Hashes can collide, so the caller must compare the keys of
+ * the records it finds.
  */
 import { ATTRIBUTE, BATCH_HEADER_BYTES, isBatchError, readBatchFacts } from "../batch.ts";
 import { murmur2 } from "../murmur2.ts";
@@ -25,13 +26,14 @@ export function eachKeyHash(batch: Uint8Array, listener: (hash: number) => boole
   const { attributes, sizeBytes, recordCount } = facts;
   if ((attributes & ATTRIBUTE.control) !== 0) return;
   const compression = compressionOf(attributes);
-  if (compression === null) throw new ProtocolError(`compression ${attributes & 7} is not known`, "CORRUPT_MESSAGE");
+  if (compression === null) throw new ProtocolError(`unknown compression type ${attributes & 7}`, "CORRUPT_MESSAGE");
   const payload = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, sizeBytes));
   const reader = new Reader(payload);
   for (let left = recordCount; left > 0; left--) {
     const length = reader.varint();
     const end = reader.at + length;
-    if (length < 0 || end > payload.length) throw new ProtocolError(`a record of ${length} bytes`, "CORRUPT_MESSAGE");
+    if (length < 0 || end > payload.length)
+      throw new ProtocolError(`invalid record length ${length}`, "CORRUPT_MESSAGE");
     reader.take(1);
     // The time and the offset: each ends with the first byte that has no high bit.
     while (payload[reader.take(1)]! > 0x7f);

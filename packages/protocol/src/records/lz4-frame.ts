@@ -30,7 +30,7 @@ function lz4FrameSize(bytes: Uint8Array, sizeOf: (start: number, end: number, de
   let total = 0;
   let at = 0;
   const need = (count: number) => {
-    if (count > bytes.length - at) throw new ProtocolError("the lz4 frame is cut off", "CORRUPT_MESSAGE");
+    if (count > bytes.length - at) throw new ProtocolError("the lz4 frame is truncated", "CORRUPT_MESSAGE");
   };
   do {
     need(7);
@@ -64,7 +64,7 @@ function lz4BlockSize(bytes: Uint8Array, start: number, end: number): number {
     if (first !== 15) return length;
     let more = 255;
     while (more === 255) {
-      if (at >= end) throw new ProtocolError("an lz4 block is cut off", "CORRUPT_MESSAGE");
+      if (at >= end) throw new ProtocolError("an lz4 block is truncated", "CORRUPT_MESSAGE");
       more = bytes[at++]!;
       length += more;
     }

@@ -32,12 +32,12 @@ export function decodeMetadataRecord(value: Uint8Array): MetadataRecord {
   const reader = new Reader(value);
   const frame = reader.uvarint();
   if (frame !== FRAME_VERSION)
-    throw new ProtocolError(`metadata record with frame version ${frame}`, "CORRUPT_MESSAGE");
+    throw new ProtocolError(`unsupported metadata record frame version ${frame}`, "CORRUPT_MESSAGE");
   const type = reader.uvarint();
   const version = reader.uvarint();
   const codec = byType.get(type);
   if (!codec || version < codec.min || version > codec.max)
-    throw new ProtocolError(`metadata record of type ${type}, version ${version}`, "UNSUPPORTED_VERSION");
+    throw new ProtocolError(`unsupported metadata record type ${type}, version ${version}`, "UNSUPPORTED_VERSION");
   const fields = codec.read(reader, version) as object;
   reader.finish();
   return { type: codec.name, version, ...fields } as MetadataRecord;

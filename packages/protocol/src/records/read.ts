@@ -39,7 +39,7 @@ function openBatch(batch: Uint8Array, maxBytes: number) {
   if (isBatchError(facts)) throw new ProtocolError(facts.message, "CORRUPT_MESSAGE");
   const compression = compressionOf(facts.attributes);
   if (compression === null)
-    throw new ProtocolError(`compression ${facts.attributes & 7} is not known`, "UNSUPPORTED_COMPRESSION_TYPE");
+    throw new ProtocolError(`unknown compression type ${facts.attributes & 7}`, "UNSUPPORTED_COMPRESSION_TYPE");
   const payload = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, facts.sizeBytes), maxBytes);
   const stampMs = facts.attributes & ATTRIBUTE.logAppendTime ? facts.maxTimestampMs : null;
   return { reader: new Reader(payload), facts, stampMs };
@@ -54,7 +54,7 @@ function readRecord(reader: Reader, baseOffset: number, baseTimestampMs: number,
   try {
     const length = reader.varint();
     const end = reader.at + length;
-    if (length < 0 || length > reader.remaining) throw new ProtocolError(`a record of ${length} bytes`);
+    if (length < 0 || length > reader.remaining) throw new ProtocolError(`invalid record length ${length}`);
     reader.int8();
     const timestampMs = baseTimestampMs + reader.varlong();
     const offset = baseOffset + reader.varint();
@@ -64,7 +64,8 @@ function readRecord(reader: Reader, baseOffset: number, baseTimestampMs: number,
     reader.tagDone(end);
     return { offset, timestampMs: stampMs ?? timestampMs, key, value, headers };
   } catch (error) {
-    if (error instanceof ProtocolError) throw new ProtocolError(`broken record: ${error.message}`, "CORRUPT_MESSAGE");
+    if (error instanceof ProtocolError)
+      throw new ProtocolError(`malformed record: ${error.message}`, "CORRUPT_MESSAGE");
     throw error;
   }
 }
@@ -73,11 +74,11 @@ function readHeaders(reader: Reader): readonly RecordHeader[] {
   const count = reader.varint();
   if (count === 0) return NO_HEADERS;
   // Each header takes two bytes at least.
-  if (count < 0 || count * 2 > reader.remaining) throw new ProtocolError(`a record with ${count} headers`);
+  if (count < 0 || count * 2 > reader.remaining) throw new ProtocolError(`invalid record header count ${count}`);
   const headers: RecordHeader[] = [];
   for (let i = 0; i < count; i++) {
     const key = nullableBytes(reader);
-    if (key === null) throw new ProtocolError("a record header without a key");
+    if (key === null) throw new ProtocolError("a record header has no key");
     headers.push({
       key: Buffer.from(key.buffer, key.byteOffset, key.length).toString("utf8"),
       value: nullableBytes(reader),

@@ -1,4 +1,4 @@
-/** One record of a batch as bytes (format v2): how many it takes, and the writing of them where room is known to be. */
+/** Computes the encoded size of one v2 record, and writes it into a buffer that is known to have room. */
 import { ProtocolError } from "../protocol-error.ts";
 import { varlongSize } from "./varlong-size.ts";
 
@@ -19,7 +19,7 @@ const NO_HEADERS: readonly RecordHeader[] = [];
 
 /** Bytes of the record behind its length. Throws ProtocolError for a time that no batch can state. */
 export function recordSize(record: RecordToWrite, timestampDelta: number, offsetDelta: number): number {
-  if (!Number.isSafeInteger(timestampDelta * 2)) throw new ProtocolError(`${timestampDelta} does not fit varlong`);
+  if (!Number.isSafeInteger(timestampDelta * 2)) throw new ProtocolError(`${timestampDelta} does not fit in a varlong`);
   const headers = record.headers ?? NO_HEADERS;
   let size = 1 + varlongSize(timestampDelta) + varlongSize(offsetDelta);
   size += nullableSize(record.key) + nullableSize(record.value) + varlongSize(headers.length);

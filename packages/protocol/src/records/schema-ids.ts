@@ -1,4 +1,7 @@
-/** Which schemas the records of a batch name, as serializers write it: an id or a GUID, in a prefix or in a header. */
+/**
+ * Extracts the schema references from a batch's records, as serializers write them: an id or a GUID, in a prefix or in
+ * a header.
+ */
 import { SCHEMA_ID_HEADERS } from "@vitrine/core";
 import { Reader } from "../reader.ts";
 import { nullableBytes } from "./nullable-bytes.ts";
@@ -38,7 +41,7 @@ export function schemaIdsIn(records: Uint8Array, from: number, recordCount: numb
     if (id !== null) {
       if (!ids.has(id)) ids.set(id, batchIndex);
     } else if (problems.length < PROBLEMS_MAX)
-      problems.push({ batchIndex, message: `its ${what} names no schema, as serializers for a schema registry do` });
+      problems.push({ batchIndex, message: `its ${what} has no schema id; use a schema registry serializer` });
   };
   for (let batchIndex = 0; batchIndex < recordCount; batchIndex++) {
     const sizeBytes = reader.varint();

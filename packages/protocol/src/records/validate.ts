@@ -65,7 +65,7 @@ export type ProduceCheck =
  * every record is walked over, and what clients are known to state wrongly (the greatest timestamp, the offsets inside) is put right.
  */
 export function validateProduceBatch(records: Uint8Array | null, rules: ProduceRules): ProduceCheck {
-  if (records === null || records.length === 0) return bad("INVALID_RECORD", "the request holds no record batch");
+  if (records === null || records.length === 0) return bad("INVALID_RECORD", "the request contains no record batch");
   const facts = readBatchFacts(records);
   if (isBatchError(facts)) {
     if (facts.reason === "time") return bad("INVALID_TIMESTAMP", facts.message);
@@ -79,16 +79,16 @@ export function validateProduceBatch(records: Uint8Array | null, rules: ProduceR
     );
   const compression = compressionOf(facts.attributes);
   if (compression === null)
-    return bad("UNSUPPORTED_COMPRESSION_TYPE", `compression ${facts.attributes & 7} is not known`);
+    return bad("UNSUPPORTED_COMPRESSION_TYPE", `unknown compression type ${facts.attributes & 7}`);
   if (compression === "zstd" && rules.apiVersion !== undefined && rules.apiVersion < 7)
-    return bad("UNSUPPORTED_COMPRESSION_TYPE", "zstd needs version 7 of the Produce request or newer");
+    return bad("UNSUPPORTED_COMPRESSION_TYPE", "zstd requires Produce request version 7 or newer");
   if (facts.sizeBytes > rules.maxMessageBytes)
     return bad(
       "MESSAGE_TOO_LARGE",
-      `the batch takes ${facts.sizeBytes} bytes; max.message.bytes allows ${rules.maxMessageBytes}`,
+      `the batch is ${facts.sizeBytes} bytes; max.message.bytes allows ${rules.maxMessageBytes}`,
     );
   if (facts.crc !== computeBatchCrc(records))
-    return bad("CORRUPT_MESSAGE", "the batch does not match its CRC-32C: it was damaged on the way");
+    return bad("CORRUPT_MESSAGE", "the batch does not match its CRC-32C: it was corrupted in transit");
   const wrong = checkHeader(facts, rules);
   if (wrong !== null) return wrong;
   try {
@@ -108,17 +108,24 @@ function isOldFormat(records: Uint8Array): boolean {
 
 function checkHeader(batch: BatchFacts, rules: ProduceRules): ProduceCheck | null {
   if (batch.baseOffset !== 0)
-    return bad("INVALID_RECORD", `the batch begins at offset ${batch.baseOffset}; a producer's begins at 0`);
-  if (batch.recordCount < 1) return bad("INVALID_RECORD", "the batch holds no record");
+    return bad(
+      "INVALID_RECORD",
+      `the batch has base offset ${batch.baseOffset}; a produced batch must have base offset 0`,
+    );
+  if (batch.recordCount < 1) return bad("INVALID_RECORD", "the batch contains no records");
   const fromOffsets = batch.lastOffset - batch.baseOffset + 1;
   if (fromOffsets !== batch.recordCount)
-    return bad("INVALID_RECORD", `the batch states ${batch.recordCount} records but spans ${fromOffsets} offsets`);
+    return bad(
+      "INVALID_RECORD",
+      `the batch header specifies ${batch.recordCount} records but spans ${fromOffsets} offsets`,
+    );
   if (batch.isControl && rules.allowControl !== true)
     return bad("INVALID_RECORD", "clients may not write control records");
   if (batch.producerId >= 0 && (batch.baseSequence < 0 || batch.producerEpoch < 0))
     return bad(
       "INVALID_RECORD",
-      `producer ${batch.producerId} sent sequence ${batch.baseSequence}, epoch ${batch.producerEpoch}`,
+      `producer ${batch.producerId} sent an invalid sequence or epoch (sequence ${batch.baseSequence}, epoch ` +
+        `${batch.producerEpoch})`,
     );
   if (batch.isTransactional && batch.producerId < 0)
     return bad("INVALID_RECORD", "a transactional batch needs a producer id");
@@ -141,7 +148,8 @@ function checkContent(
   if (compression === "lz4" && hasLinkedBlocks(records.subarray(BATCH_HEADER_BYTES)))
     return bad(
       "INVALID_RECORD",
-      "the blocks of the batch's lz4 frame are linked, which Kafka's own clients cannot read: have the producer write independent blocks (block_linked=False, LZ4F_blockIndependent)",
+      "the batch's lz4 frame has linked blocks, which Kafka's own clients cannot read: configure the " +
+        "producer to write independent blocks (block_linked=False, LZ4F_blockIndependent)",
     );
   const from = isCompressed ? 0 : BATCH_HEADER_BYTES;
   const walked = walkRecords(plain, from, facts, recordRules(rules));
@@ -164,14 +172,15 @@ function checkContent(
     if (bytes.length > rules.maxMessageBytes)
       return bad(
         "MESSAGE_TOO_LARGE",
-        `the batch takes ${bytes.length} bytes as ${target === "none" ? "uncompressed" : target}, which is how its topic keeps it; max.message.bytes allows ${rules.maxMessageBytes}`,
+        `the batch is ${bytes.length} bytes in the topic's compression type ` +
+          `(${target === "none" ? "uncompressed" : target}); max.message.bytes allows ${rules.maxMessageBytes}`,
       );
   }
   // What belongs to the request is not written into: it may be sent again.
   else bytes = new Uint8Array(records);
   setMaxTimestamp(bytes, maxTimestampMs, isStamped);
   const changed = readBatchFacts(bytes);
-  invariant(!isBatchError(changed), "a changed batch is no batch");
+  invariant(!isBatchError(changed), "the rewritten batch is invalid");
   return { ok: true, bytes, facts: changed, decodedRecords: isRewritten ? facts.recordCount : 0, ...named };
 }
 
@@ -188,7 +197,7 @@ const KEEP: TopicCompression = { type: "producer" };
 
 function refused({ wrong, isTimeWrong, problems }: WalkedRecords): ProduceCheck {
   const first = problems[0]!;
-  const message = `${wrong} of the batch's records are refused; the first is record ${first.batchIndex}: ${first.message}`;
+  const message = `${wrong} of the batch's records are invalid; the first is record ${first.batchIndex}: ${first.message}`;
   return { ok: false, error: isTimeWrong ? "INVALID_TIMESTAMP" : "INVALID_RECORD", message, recordErrors: problems };
 }
 

@@ -1,4 +1,4 @@
-/** Bytes of a zig-zag varint. */
+/** The encoded size of a zig-zag varint, in bytes. */
 export function varlongSize(value: number): number {
   let rest = value < 0 ? -2 * value - 1 : 2 * value;
   if (rest < 0x80) return 1;

@@ -148,27 +148,28 @@ class Walk implements WalkedRecords {
     try {
       const size = reader.varint();
       const end = reader.at + size;
-      if (size < 0 || size > reader.remaining) throw new ProtocolError(`it states a size of ${size} bytes`);
+      if (size < 0 || size > reader.remaining) throw new ProtocolError(`its length ${size} is invalid`);
       reader.take(1);
       const timestampMs = this.#baseTimestampMs + reader.varlong();
-      if (!Number.isSafeInteger(timestampMs)) throw new ProtocolError("its timestamp is beyond 2^53");
+      if (!Number.isSafeInteger(timestampMs)) throw new ProtocolError("its timestamp exceeds 2^53");
       if (reader.varint() !== this.index) this.isNumbered = false;
       const keySize = reader.varint();
       skip(reader, keySize);
       skip(reader, reader.varint());
       let headers = reader.varint();
-      if (headers < 0 || headers > reader.remaining) throw new ProtocolError(`it states ${headers} headers`);
+      if (headers < 0 || headers > reader.remaining) throw new ProtocolError(`its header count ${headers} is invalid`);
       for (; headers > 0; headers--) {
         const nameSize = reader.varint();
         if (nameSize < 0) throw new ProtocolError("a header has no name");
         skip(reader, nameSize);
         skip(reader, reader.varint());
       }
-      if (reader.at !== end) throw new ProtocolError(`it states ${size} bytes and takes ${size + reader.at - end}`);
+      if (reader.at !== end)
+        throw new ProtocolError(`its length field specifies ${size} bytes, but it has ${size + reader.at - end}`);
       this.#judge(keySize >= 0, timestampMs);
     } catch (error) {
       if (error instanceof ProtocolError)
-        throw new ProtocolError(`record ${this.index} of the batch is broken: ${error.message}`, "INVALID_RECORD");
+        throw new ProtocolError(`record ${this.index} of the batch is malformed: ${error.message}`, "INVALID_RECORD");
       throw error;
     }
     this.index += 1;
@@ -178,7 +179,7 @@ class Walk implements WalkedRecords {
     const { remaining } = this.#reader;
     if (remaining > 0)
       throw new ProtocolError(
-        `the batch states ${recordCount} records, and ${remaining} bytes follow them`,
+        `the batch header specifies ${recordCount} records, but ${remaining} more bytes follow them`,
         "INVALID_RECORD",
       );
   }
@@ -186,7 +187,7 @@ class Walk implements WalkedRecords {
   #judge(hasKey: boolean, timestampMs: number): void {
     const { needsKeys, earliestMs, latestMs } = this.#rules;
     if (timestampMs > this.newestMs) this.newestMs = timestampMs;
-    if (needsKeys && !hasKey) this.#note("a compacted topic takes no record without a key");
+    if (needsKeys && !hasKey) this.#note("a compacted topic does not accept records without a key");
     else if (timestampMs !== NO_TIMESTAMP && (timestampMs < earliestMs || timestampMs > latestMs)) {
       this.isTimeWrong = true;
       this.#note(

@@ -22,7 +22,7 @@ export function splitXerial(bytes: Uint8Array): Uint8Array[] {
     at += 4;
     // Even a block of nothing has a byte, and the Java library reads none without.
     if (length < 1 || length > bytes.length - at)
-      throw new ProtocolError("a snappy block is cut off or empty", "CORRUPT_MESSAGE");
+      throw new ProtocolError("a snappy block is truncated or empty", "CORRUPT_MESSAGE");
     blocks.push(bytes.subarray(at, at + length));
     at += length;
   }
