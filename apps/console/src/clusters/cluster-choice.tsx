@@ -7,7 +7,7 @@ import { colourShades } from "../prefs/cluster-colours.ts";
 import { classNames } from "../ui/class-names.ts";
 import { isHere, samePlace } from "./use-clusters.ts";
 
-/** Every cluster by name, colour and state; each is a link that loads its console anew, so that nothing of this one is left. */
+/** Lists the clusters with their colour and state. Each link reloads the page, so no state carries over. */
 export default function ClusterChoice({ clusters }: { clusters: readonly ServedCluster[] }) {
   return (
     <ul className="flex flex-col gap-px" data-testid="cluster-choice">

@@ -5,7 +5,7 @@ import { hasChoice, useClusters } from "./use-clusters.ts";
 
 const ClusterChoice = lazy(() => import("./cluster-choice.tsx"));
 
-/** The name of the cluster; where the gateway serves several, it opens the way to the others. */
+/** The cluster name. If the gateway serves several clusters, it opens the cluster switcher. */
 export function ClusterSwitch({ children }: { children: ReactNode }) {
   const clusters = useClusters();
   const [isOpen, setOpen] = useState(false);

@@ -5,7 +5,7 @@ import { root } from "../url/root.ts";
 
 const none: readonly ServedCluster[] = [];
 
-/** The clusters that this gateway serves; empty until it has said which. */
+/** The clusters that this gateway serves; empty until they are loaded. */
 export function useClusters(): readonly ServedCluster[] {
   const { data } = useQuery({
     queryKey: ["clusters"],

@@ -103,7 +103,7 @@ export function leadingSetting(name: string): LeadingSetting | undefined {
   return byName.get(name);
 }
 
-/** What was typed for a setting, as Kafka has it: `7d` for `retention.ms` is 604800000. Numbers alone are taken as they are. */
+/** Converts typed input to Kafka's form: `7d` for `retention.ms` is 604800000. Plain numbers are unchanged. */
 export function settingValue(name: string, typed: string): string {
   const text = typed.trim();
   if (/^-?\d+$/.test(text)) return text;

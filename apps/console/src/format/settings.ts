@@ -1,7 +1,7 @@
 import { formatBytes } from "./numbers.ts";
 import { formatRetention } from "./time.ts";
 
-/** What a raw value of a setting means to a person: `604800000` of `retention.ms` is `7 d`. Empty where the value says it itself. */
+/** A setting's value with a unit: `604800000` for `retention.ms` is `7 d`. Empty if no conversion is needed. */
 export function readableSetting(name: string, value: string): string {
   if (!/^-?\d{4,19}$/.test(value) && value !== "-1") return "";
   const number = Number(value);

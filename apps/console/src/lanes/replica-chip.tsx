@@ -32,7 +32,7 @@ function stillOf({ isLeader, inIsr }: ReplicaLook): string {
   return isLeader ? ", no new leader elected yet" : inIsr ? ", still in the ISR" : "";
 }
 
-/** A replica: solid with a crown leads, outlined with a tick is in the ISR, dashed with its lag catches up, hatched with a cross is offline. */
+/** A replica badge. Crown: leader. Check mark: in the ISR. Dashed, with its lag: catching up. Hatched: offline. */
 export function ReplicaChip({ replica, testId }: { replica: ReplicaLook; testId?: string }) {
   const state = replicaState(replica);
   const lag =

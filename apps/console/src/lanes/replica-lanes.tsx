@@ -15,8 +15,8 @@ const fills = {
 } as const;
 
 /**
- * A partition's replicas as bars, one under the other: how far each log reaches, how far it is on disk (the solid part), and the
- * high watermark as an upright line. The numbers stand in the cells beside it, so the picture is hidden from assistive technology.
+ * A partition's replicas as stacked bars: log end, the part on disk (solid) and the high watermark. It is hidden from
+ * screen readers, because the adjacent cells have the numbers.
  */
 export function ReplicaLanes({ replicas, highWatermark }: { replicas: readonly LaneReplica[]; highWatermark: number }) {
   const ends = replicas.flatMap(({ logEnd }) => (logEnd === null ? [] : [logEnd]));

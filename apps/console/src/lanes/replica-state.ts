@@ -1,8 +1,8 @@
 export type ReplicaState = "leader" | "in-sync" | "catching-up" | "offline";
 
 /**
- * What a replica is, in one word: one whose process is gone, the leader, a member of the ISR, or one that catches up. A leader that is gone stays the leader in
- * the metadata as long as no quorum can elect another.
+ * A replica's display state. Offline takes precedence, because a failed leader remains the leader in the metadata while
+ * there is no quorum to elect another.
  */
 export function replicaState({
   isLeader,

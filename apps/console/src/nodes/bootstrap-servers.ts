@@ -4,7 +4,7 @@ import { liveStore } from "../live/store.ts";
 
 const named = 3; // enough for any client to find the others
 
-/** What a Kafka client of this cluster is given as `bootstrap.servers`: the brokers that serve now, at most three. */
+/** A `bootstrap.servers` value for this cluster: up to three online brokers. */
 export function useBootstrapServers(): string {
   return useStore(liveStore, ({ views }) => {
     const rows = [...(views.get("cluster")?.rows.values() ?? [])].map(({ row }) => nodeColumns.fields(row));

@@ -3,7 +3,7 @@ import { useMemo } from "react";
 import { useStore } from "zustand";
 import { liveStore } from "../live/store.ts";
 
-/** Ids of the nodes that serve nobody now. The set is the same object while its members are the same. */
+/** The ids of the offline nodes. The set keeps its identity until its members change. */
 export function useOfflineNodes(): ReadonlySet<number> {
   const text = useStore(liveStore, ({ views }) => {
     let ids = "";

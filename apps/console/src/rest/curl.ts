@@ -16,7 +16,7 @@ export interface CurlRequest {
   readonly token?: boolean;
 }
 
-/** The line that does the same from a shell, at this page's address. */
+/** The curl command for a request to this page's gateway. */
 export function curl(request: CurlRequest, base: string = address || "http://127.0.0.1:8080"): string {
   const json = request.jsonText ?? (request.json === undefined ? undefined : JSON.stringify(request.json));
   const body = json ?? request.data;

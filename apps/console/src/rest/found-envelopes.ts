@@ -5,8 +5,8 @@ const ndjson = { "Content-Type": "application/x-ndjson" };
 const fewCharacters = 262_144; // what a person edits, or pastes into a shell
 
 /**
- * All that a search finds as envelopes, one a line, the oldest first, to be written as new records: with key, headers and value, and without the time, so that
- * an old one is not deleted at once for its age.
+ * All matches of a search as envelope lines, oldest first, for producing again. Timestamps are removed, so that
+ * retention does not delete old records immediately.
  */
 export async function* foundEnvelopes(search: Search, signal: AbortSignal): AsyncGenerator<readonly string[]> {
   for await (const lines of searchLines(search, { terms: "order=oldest&download=ndjson", cursor: null }, signal))

@@ -8,7 +8,7 @@ interface Place {
   readonly signal: AbortSignal;
 }
 
-/** The record after a place in its partition; null where it is the newest. */
+/** The next record in the partition; null if there is none. */
 export async function recordAfter({ offset, ...place }: Place): Promise<TailRecord | null> {
   return (await readRecords({ ...place, offset: offset + 1, limit: 1, clamp: true }))[0] ?? null;
 }

@@ -2,7 +2,7 @@ import type { Problem } from "@vitrine/api";
 import { ProblemError } from "@vitrine/live-client";
 import { plural } from "../format/numbers.ts";
 
-/** The sentence under a toast's title: detail, faults, hint, and whether it was carried out all the same. */
+/** A problem as one message: its detail, field errors, hint and side effects. */
 export function problemText(problem: Problem): string {
   const parts = [problem.detail];
   const faults = problem.errors ?? [];

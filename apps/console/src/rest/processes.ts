@@ -1,6 +1,6 @@
 import type { NodeFields, ProcessAction } from "@vitrine/api";
 
-/** Which collection a node's process is in: controllers of their own have one of their own. */
+/** The API collection of a node's process. Dedicated controllers have their own. */
 export function processKind(node: Pick<NodeFields, "roles">): "broker" | "controller" {
   return node.roles.includes("broker") ? "broker" : "controller";
 }

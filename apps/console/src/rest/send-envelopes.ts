@@ -17,7 +17,10 @@ interface Receipt {
   readonly error?: Problem;
 }
 
-/** Writes envelopes into a topic, in their order. `progress` hears the sums. Rejects when they break off; what was written until then stays. */
+/**
+ * Produces envelopes to a topic in order, and reports the totals to `progress`. If it rejects, the records written so
+ * far remain.
+ */
 export async function sendEnvelopes(
   envelopes: AsyncIterable<readonly string[]> | Iterable<readonly string[]>,
   target: string,

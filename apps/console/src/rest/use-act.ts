@@ -2,7 +2,7 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { toast } from "sonner";
 import { explain } from "./problem-error.ts";
 
-/** A change made from a dialog: says how it went in a toast, reads again what begins with the key `refresh`, closes the dialog. */
+/** A dialog's mutation: shows the result in a toast, refetches the queries under `refresh` and calls `onDone`. */
 export function useAct<T>({
   refresh,
   act,

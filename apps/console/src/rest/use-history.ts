@@ -5,7 +5,7 @@ import { liveHttp } from "./http.ts";
 const steps = 1_000;
 const everyMs = 5_000;
 
-/** The moments at which something changed, oldest first; it grows while it is looked at. */
+/** The cluster's metadata changes, oldest first, refreshed while mounted. */
 export function useHistory(): HistoryReply | null {
   const { data } = useQuery({
     queryKey: ["history"],

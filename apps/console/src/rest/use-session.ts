@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { http } from "./http.ts";
 
-/** Whether this browser may act on processes; true until the gateway has said otherwise. */
+/** Whether this browser may control processes; true until the gateway reports otherwise. */
 export function useMayControl(): boolean {
   const session = useQuery({
     queryKey: ["session"],

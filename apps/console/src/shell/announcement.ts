@@ -2,7 +2,7 @@ import { describeEvent } from "@vitrine/api";
 import type { LiveEvent } from "@vitrine/api";
 import { plural } from "../format/numbers.ts";
 
-/** What a screen reader says about a burst of events; null where nothing in it concerns a listener. */
+/** The screen reader announcement for a burst of events; null if none is relevant. */
 export function summariseEvents(events: readonly LiveEvent[]): string | null {
   const parts: string[] = [];
   for (const e of events) {

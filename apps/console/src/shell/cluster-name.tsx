@@ -1,7 +1,7 @@
 import { colourShades } from "../prefs/cluster-colours.ts";
 import { useClusterMark } from "./cluster-mark.ts";
 
-/** In which cluster something is about to happen, where clusters have names or colours; nothing where they have none. */
+/** Names the cluster in a dialog. Renders nothing for an unnamed cluster. */
 export function InCluster() {
   const { name, colour } = useClusterMark();
   if (name === null) return null;

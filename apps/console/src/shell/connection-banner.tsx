@@ -7,7 +7,7 @@ import { Button } from "../ui/button.tsx";
 
 const showAfterMs = 800; // a reconnect that is faster than this would only flash
 
-/** Says that the line to the gateway is cut, how old the shown values are, and what happens next. */
+/** Reports a lost connection to the gateway, and the age of the data shown. */
 export function ConnectionBanner() {
   const link = useLinkState();
   const [lostAt, setLostAt] = useState<number | null>(null);

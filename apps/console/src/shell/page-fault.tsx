@@ -11,8 +11,8 @@ import { EmptyState } from "../ui/empty-state.tsx";
 const reloadAfterMs = 10_000;
 
 /**
- * A page whose script comes when it is opened. Where it does not come, a page says so: the router would load the console anew, which loses all that was last
- * known when the gateway is away.
+ * A lazily loaded page that shows an error if its script cannot be fetched. The router would reload the console
+ * instead, and lose the last known data while the gateway is down.
  */
 export function laterPage<Name extends string>(load: () => Promise<Readonly<Record<Name, ComponentType>>>, name: Name) {
   return lazyRouteComponent(

@@ -6,7 +6,7 @@ import { trafficMaker, trafficStore, trafficTopic } from "../live/traffic-maker.
 import { Button } from "../ui/button.tsx";
 import { useClusterId } from "./cluster-id.ts";
 
-/** Says on every page that this one makes traffic, and ends it. */
+/** Shows on every page that demo traffic is running, with a button that stops it. */
 export function TrafficChip() {
   const id = useClusterId();
   const { running, written } = useStore(trafficStore);

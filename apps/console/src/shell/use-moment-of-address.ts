@@ -16,7 +16,7 @@ export const keepMoment: SearchMiddleware<Search> = ({ search, next }) => {
   return wanted === undefined || wanted === now ? rest : { ...rest, at: wanted };
 };
 
-/** Shows in every view what the address says: a moment, or now. */
+/** Switches all views to the time in the URL, or back to live. */
 export function useMomentOfAddress(): string | null {
   const [search] = useViewState();
   const queries = useQueryClient();

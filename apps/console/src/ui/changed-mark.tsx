@@ -1,6 +1,6 @@
 import { useIsChanged } from "../live/moment.ts";
 
-/** Beside a row of the past: the moment that is shown changed it. `small`: a dot, for narrow cells. */
+/** Marks a row that changed at the time of a historical view. `small` shows a dot, for narrow cells. */
 export function ChangedMark({ view, row, small = false }: { view: string; row: string; small?: boolean }) {
   if (!useIsChanged(view, row)) return null;
   if (small)

@@ -13,8 +13,9 @@ export interface ColumnShare {
 const leastPx = 48;
 
 /**
- * How wide the columns of a table of `widthPx` are, in pixels. Beyond their least width the room goes to columns whose text would be cut (`textPx`: the
- * width of their longest text), up to their wish first, then the smallest lack, so that short texts stay whole beside long ones; what is left by `grow`.
+ * Column widths in pixels for a table of `widthPx`. Spare room first goes to columns whose longest text (`textPx`)
+ * would be cut: up to their preferred width, then smallest shortfall first, so that short texts stay whole. The rest is
+ * shared by `grow`.
  */
 export function columnWidths(
   columns: readonly ColumnShare[],

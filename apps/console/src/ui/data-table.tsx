@@ -53,8 +53,9 @@ const boxWidth = 24 + 12; // with the gap behind it
 const virtualFrom = 50; // below that many rows the DOM is cheaper than the bookkeeping
 
 /**
- * The table of the console: rows of one height, columns that leave by priority instead of a second scroll axis, two lines a row where a narrow table would cut
- * texts, virtual rows from 50 on, arrow keys between rows, counts for assistive technology.
+ * The console's table. Rows have a fixed height and are virtualized beyond 50. Columns are hidden by priority instead
+ * of scrolling sideways, and narrow tables use two lines per row. It supports arrow keys and reports row counts to
+ * screen readers.
  */
 export function DataTable<T>(props: DataTableProps<T>) {
   const { columns, keys, label, picking, height = "calc(100dvh - 15rem)" } = props;

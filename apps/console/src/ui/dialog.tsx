@@ -18,7 +18,7 @@ interface DialogProps {
   testId?: string;
 }
 
-/** A modal dialog in the middle, for what changes something: it says in which cluster. Escape and the scrim close it, focus returns to where it came from. */
+/** A modal dialog for changes, which names the cluster. Escape or a click outside closes it and restores the focus. */
 export function Dialog({ open, onClose, title, description, children, footer, width = "normal", testId }: DialogProps) {
   return (
     <Radix.Root open={open} onOpenChange={(next) => !next && onClose()}>

@@ -2,7 +2,7 @@ import { Download } from "lucide-react";
 import type { ReactNode } from "react";
 import { root } from "../url/root.ts";
 
-/** Saves what the server answers; it goes past the page, so its size is no matter. */
+/** A link that downloads a response directly to disk, so its size does not affect the page. */
 export function DownloadLink({ path, testId, children }: { path: string; testId: string; children: ReactNode }) {
   return (
     <a

@@ -2,7 +2,7 @@ import type { LucideIcon } from "lucide-react";
 import type { ReactNode } from "react";
 import { CommandLine } from "./command-line.tsx";
 
-/** What is not there yet, and the exact command that fills it. */
+/** An empty state, with an optional action and command. */
 export function EmptyState({
   icon: Icon,
   title,

@@ -2,7 +2,7 @@ import { Search } from "lucide-react";
 import type { ReactNode } from "react";
 import { Button } from "./button.tsx";
 
-/** What narrows the list below it. `onClear`: offered while something does. */
+/** The filters of a list. Pass `onClear` while a filter is active. */
 export function FilterBar({ children, onClear }: { children: ReactNode; onClear?: (() => void) | null }) {
   return (
     <div className="flex flex-wrap items-center gap-3" role="search">

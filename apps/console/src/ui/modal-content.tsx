@@ -3,8 +3,8 @@ import type { ComponentProps } from "react";
 import { useState } from "react";
 
 /**
- * The content of whatever lies over the page. When it closes, the focus goes back to where it came from: Radix knows only triggers of its own, and ours are
- * rows, keys and addresses.
+ * The content of a modal, which restores the focus when it closes. Radix does so only for its own triggers, but our
+ * modals open from rows, shortcuts and URLs.
  */
 export function ModalContent(props: ComponentProps<typeof Radix.Content>) {
   // Read before a field in the content takes the focus.

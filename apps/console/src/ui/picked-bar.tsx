@@ -3,7 +3,7 @@ import type { ReactNode } from "react";
 import { Button } from "./button.tsx";
 import { classNames } from "./class-names.ts";
 
-/** What can be done with the rows that are picked; it lies over the end of the list, so that nothing moves when the first is picked. */
+/** The toolbar for selected rows. It overlays the end of the list, so selecting the first row moves nothing. */
 export function PickedBar({
   label,
   count,

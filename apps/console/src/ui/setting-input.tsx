@@ -3,7 +3,7 @@ import type { TopicFacts } from "../format/setting-labels.ts";
 import { readableSetting } from "../format/settings.ts";
 import { Field } from "./field.tsx";
 
-/** The value of a setting: a choice where there are few, else typed, durations and sizes also with their unit. */
+/** The input for a setting's value: a select for enumerations, otherwise a text field that accepts units. */
 export function SettingInput({
   name,
   type,

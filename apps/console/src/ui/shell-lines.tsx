@@ -1,6 +1,6 @@
 import { CommandLine } from "./command-line.tsx";
 
-/** What a dialog does, as a line of curl and, where Kafka's own tools can do it, as theirs. */
+/** A dialog's equivalent curl command and, if there is one, its Kafka CLI command. */
 export function ShellLines({
   curl,
   kafka,

@@ -60,7 +60,7 @@ interface TimeChartProps<Name extends string> {
   endMs?: number;
 }
 
-/** Lines over the last minutes, without animation; the same as a table and in a sentence for whoever cannot see them. */
+/** A line chart without animation, with a table view and a summary for screen readers. */
 export const TimeChart = memo(function TimeChart<Name extends string>({
   chart,
   samples,

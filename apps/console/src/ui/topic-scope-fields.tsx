@@ -1,6 +1,6 @@
 import { Field } from "./field.tsx";
 
-/** Two fields of a form: of which topic, and of which of its partitions. */
+/** Form fields that select a topic and some of its partitions. */
 export function TopicScopeFields({
   topics,
   all,

@@ -28,7 +28,7 @@ interface TypedConfirmDialogProps {
   onClose: () => void;
 }
 
-/** For what cannot be undone: the name of the thing is typed before the button works. */
+/** Confirms an irreversible action: the user must type the resource's name. */
 export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
   const { name, noun, title, description, confirm, blocked = null, act, command, testId, children, onClose } = props;
   const [typed, setTyped] = useState("");

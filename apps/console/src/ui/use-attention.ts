@@ -17,7 +17,7 @@ export interface Attention {
   readonly setScrolled: (isScrolled: boolean) => void;
 }
 
-/** Somebody points at the rows, has the focus among them, or has scrolled away from the newest. */
+/** Tracks whether the user hovers over a table, has focused a row, or has scrolled away from the newest rows. */
 export function useAttention(): Attention {
   const [isPointed, setPointed] = useState(false);
   const [isFocused, setFocused] = useState(false);

@@ -10,8 +10,8 @@ interface Place {
 const slideMs = 700;
 
 /**
- * Elements inside of `box` that say `data-slides="KEY"` and `data-lane` glide from the lane where they were to the one where they are now; who wants less
- * motion sees them there at once. Nothing between the box and them may be positioned.
+ * Animates elements in `box` that have `data-slides="KEY"` from their previous `data-lane` to the current one, unless
+ * the user prefers reduced motion. No element between the box and them may be positioned.
  */
 export function useSliding(box: RefObject<HTMLElement | null>, content: unknown): void {
   const places = useRef<ReadonlyMap<string, Place>>(new Map());

@@ -6,8 +6,8 @@ const lookEveryMs = 1_000;
 const stepPx = 8;
 
 /**
- * Columns whose text was cut, with the pixels that their longest text takes. It only ever grows, so that columns do not move to and fro while values
- * change.
+ * The pixel width of the longest text in each column that was cut. Widths only grow, so that columns do not jitter as
+ * values change.
  */
 export function useTextWidths(
   table: React.RefObject<HTMLElement | null>,

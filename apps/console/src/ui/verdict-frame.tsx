@@ -9,7 +9,7 @@ const looks: Record<VerdictLevel, { icon: typeof CircleCheck; text: string; edge
   critical: { icon: CircleX, text: "text-bad", edge: "border-l-g-red", word: "Critical" },
 };
 
-/** A judgement in one sentence: level as icon, colour and (read aloud) word; below it what it rests on. */
+/** A health status with its severity as icon, colour and screen reader text, and its details below. */
 export function VerdictFrame({
   label,
   level,

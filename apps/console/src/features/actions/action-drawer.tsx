@@ -13,7 +13,7 @@ import { actionTitle, asItWas, canPutBack } from "./action-labels.ts";
 
 const recreatable = 3; // lines for more would fill the drawer
 
-/** One action in full: who, from where, each value before and after, and the way back where there is one. */
+/** Details of an audit log entry: principal, source, old and new values, and how to revert it. */
 export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: () => void }) {
   const zone = usePreference("zone");
   const id = useClusterId();

@@ -24,7 +24,7 @@ export function actionTitle({ action }: Pick<ActionRow, "action">): string {
   return actionLabels.get(action) ?? action;
 }
 
-/** One line for an action: what it was done to, and of a single change from what to what. */
+/** One-line summary of an audit log entry: its resources, and the old and new value of a single change. */
 export function actionSentence({ action, changes, more }: Pick<ActionRow, "action" | "changes" | "more">): string {
   const [first] = changes;
   if (!first) return "";

@@ -20,7 +20,7 @@ import { actionSentence, actionTitle, actionLabels, softwareInShort } from "./ac
 
 const readAgainMs = 3_000;
 
-/** Who did what to the cluster, the latest first. */
+/** The audit log page, newest entry first. */
 export function ActionsPage() {
   const [search, change] = useViewState();
   const log = useQuery({

@@ -15,7 +15,7 @@ import { NodeCard } from "./node-card.tsx";
 import { ProcessDialog } from "./process-dialog.tsx";
 import type { ProcessAct } from "./process-dialog.tsx";
 
-/** The processes of the cluster: how they are, what they carry, and what can be done to them. */
+/** The Brokers page: state, load and process controls of every node. */
 export function BrokersPage() {
   const keys = useRowKeys("cluster");
   const info = useClusterInfo();

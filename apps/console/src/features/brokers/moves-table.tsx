@@ -10,7 +10,7 @@ interface Change {
   readonly loss: PartitionLoss | null;
 }
 
-/** Every partition that an act would touch: who leads it next, and whether it would still take acks=all. */
+/** The partitions that a process action affects, with their next leader and whether they would accept acks=all. */
 export function MovesTable({ moves, below }: { moves: readonly LeaderMove[]; below: readonly PartitionLoss[] }) {
   const changes = useMemo(() => {
     const byName = new Map<string, Change>();

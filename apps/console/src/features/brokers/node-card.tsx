@@ -20,7 +20,7 @@ import { NodeControls } from "./node-controls.tsx";
 import type { ProcessAct } from "./process-dialog.tsx";
 import { WritePath } from "./write-path.tsx";
 
-/** One node: state, roles, what it carries, how fast, and its controls. */
+/** One node's state, roles, partitions, rates and process controls. */
 export const NodeCard = memo(function NodeCard({
   nodeKey,
   focused,

@@ -7,7 +7,7 @@ import { classNames } from "../../ui/class-names.ts";
 import type { ProcessAct } from "./process-dialog.tsx";
 import { actionButtons, primaryActions, actionsShown, whyNot } from "./process-actions.ts";
 
-/** The buttons that act on a node's process; each opens the dialog with its preflight. Test ids are `NAME-VERB`. */
+/** Process control buttons. Each opens the preflight dialog. Test ids are `NAME-ACTION`. */
 export function NodeControls({
   node,
   name,

@@ -67,7 +67,7 @@ export const actionButtons: Record<ProcessAction, ActionButton> = {
   },
 };
 
-/** The buttons of a node: freeze and unfreeze, isolate and rejoin share a place. */
+/** A node's buttons. Freeze and unfreeze share a position, as do isolate and rejoin. */
 export function actionsShown(state: NodeState): readonly ProcessAction[] {
   return [
     "kill",

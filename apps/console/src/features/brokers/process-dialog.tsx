@@ -22,7 +22,7 @@ export interface ProcessAct {
   readonly verb: ProcessAction;
 }
 
-/** Before a process is touched: what will move, what would stop accepting writes, what is left of the quorum. */
+/** Confirms a process action and shows its impact on leaders, writes and the quorum. */
 export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () => void }) {
   const { node, verb } = act;
   const { label, does, done, danger } = actionButtons[verb];

@@ -20,7 +20,7 @@ export interface WriteLanes {
 const LEADER = ["leader_commit_wait", "leader_commit", "leader_commit_told"] as const;
 const FOLLOWER = ["fetch_wait", "replication"] as const;
 
-/** Two lanes from the column `write_ms`: the leader's disk and the followers work at the same time. null: nothing was written lately. */
+/** Splits `write_ms` into leader and follower stages, which run concurrently. Null if there were no recent writes. */
 export function writeLanes(means: readonly number[] | null): WriteLanes | null {
   if (means === null) return null;
   const meanOf = (part: WritePart) => means[WRITE_PARTS.indexOf(part)] ?? -1;

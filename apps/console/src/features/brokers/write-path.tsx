@@ -13,7 +13,7 @@ const looks: Record<WriteSpan["part"], { readonly words: string; readonly colour
   answer: { words: "sending the response", colour: "bg-g-muted" },
 };
 
-/** Where the writes that a broker leads spend their time: the mean of the last ten seconds, drawn as two lanes. It keeps its room while nobody writes. */
+/** A leader's write latency by stage, averaged over ten seconds. It keeps its height when there are no writes. */
 export function WritePath({ node, name }: { node: NodeFields; name: string }) {
   // An Apache Kafka does not say how it stores, nor where a write's time goes.
   if (node.durability === null) return null;

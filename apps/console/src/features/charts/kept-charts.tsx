@@ -13,7 +13,7 @@ import { spanMinutes } from "./span-picker.tsx";
 
 const everyMs = 20_000; // a new step comes every minute
 
-/** Charts of an hour or a day from what the gateway keeps, with what happened marked in them. */
+/** One-hour or one-day charts from the gateway's stored metrics, with event markers. */
 export function KeptCharts<Name extends string>({
   path,
   span,

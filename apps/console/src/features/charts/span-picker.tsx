@@ -8,7 +8,7 @@ type Span = "minutes" | "1h" | "24h";
 
 export const spanMinutes = { "1h": 60, "24h": 1_440 } as const;
 
-/** The span that the address names. A moment that has passed is shown in the shortest one that reaches back to it. */
+/** The chart time range in the URL. A historical view uses the shortest range that includes its time. */
 export function useSpan(least: "minutes" | "1h" = "minutes"): Span {
   const [search] = useViewState();
   const moment = useMoment();

@@ -20,7 +20,7 @@ const charts: readonly ChartSpec<"in_msgs" | "in_bytes">[] = [
   },
 ];
 
-/** What came into a topic over the last hour or day. */
+/** A topic's incoming traffic over the last hour or day. */
 export default function TopicCharts({ topic }: { topic: string }) {
   const span = useSpan("1h");
   return (

@@ -8,7 +8,7 @@ import { Status } from "../../ui/status.tsx";
 /** `1/17` as a part of a test id. */
 export const clientTestId = (id: string): string => `client-${id.replace("/", "-")}`;
 
-/** The name of a program and its version; what an older client does not say is said so. */
+/** The client's software name and version, which older clients do not report. */
 export function softwareText({ software, software_version: version }: ClientFields): string {
   return software === null ? "not reported" : version === null ? software : `${software} ${version}`;
 }

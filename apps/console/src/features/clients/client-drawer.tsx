@@ -12,7 +12,7 @@ import { Drawer } from "../../ui/dialog.tsx";
 import { softwareText } from "./client-columns.tsx";
 import { ClientMetrics } from "./client-metrics.tsx";
 
-/** Everything that is known of one connection. */
+/** Details of one client connection. */
 export function ClientDrawer({ wanted, onClose }: { wanted: string | null; onClose: () => void }) {
   const row = useRow("clients", wanted ?? "");
   if (wanted === null) return null;

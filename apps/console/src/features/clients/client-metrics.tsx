@@ -15,7 +15,7 @@ interface Told {
   readonly words: MetricLabel;
 }
 
-/** What the client tells of itself, a line and a picture for each number; and how to ask for it where it tells nothing. */
+/** The metrics that a client pushes (KIP-714), or the command that subscribes to them. */
 export function ClientMetrics({ client }: { client: ClientFields }) {
   const view = client.client_id === "" ? null : `client-metrics:${client.client_id}`;
   const ready = useLiveView(view);

@@ -19,7 +19,7 @@ import { sortableClientColumns, useClientOrder } from "./use-client-order.ts";
 
 const byClient: Sorting = { id: "client", desc: false };
 
-/** Every program that is connected to a broker's Kafka port: what it is, what it does, and why it was refused where it was. */
+/** The Clients page: every Kafka connection with its software, rates and last rejection. */
 export function ClientsPage() {
   const ready = useLiveView("clients");
   const omitted = useClientsInfo()?.omitted ?? 0;

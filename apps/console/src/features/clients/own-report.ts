@@ -1,8 +1,8 @@
 import type { ClientFields, ClientMetricFields } from "@vitrine/api";
 
 /**
- * What this client told of itself last. Several may have its client id, and one tells now this broker and now that: its own report is the one that
- * came by this connection, else the newest from its address. Empty: it told nothing.
+ * The client's latest metrics. A client id can be shared and a client can push to any broker, so this prefers the
+ * report from this connection, then the newest one from the same host. Empty if there is none.
  */
 export function ownReport(
   { remote }: Pick<ClientFields, "remote">,

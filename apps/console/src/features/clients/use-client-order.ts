@@ -31,7 +31,7 @@ export interface ClientFilter {
 
 const idOf = get("id") as (row: Row) => string;
 
-/** Connections that pass the filter, in the order asked for. */
+/** The connections that match the filter, sorted. */
 export function useClientOrder(
   { text, broker, refused }: ClientFilter,
   sorting: Sorting,

@@ -27,7 +27,7 @@ const words: Readonly<Record<Act, { readonly verb: string; readonly done: string
   },
 };
 
-/** Says of the connector and each task what is and what will be, before anything is done. */
+/** Confirms a connector action and shows each task's state before and after it. */
 export function ActDialog({ act, row, onClose }: { act: Act; row: ConnectorRow; onClose: () => void }) {
   const { verb, done, what } = words[act];
   const { connector, tasks } = row.connector.status;

@@ -59,7 +59,7 @@ export interface ValidatedSetting {
 
 const path = "/services/connect";
 
-/** The line that asks the same from a shell. */
+/** The curl command for a Kafka Connect request. */
 export function connectLine(method: string, at: string, json?: unknown): string {
   return curl({ method, path: `${path}${at}`, json });
 }

@@ -15,7 +15,7 @@ import { ConnectorState } from "./connector-state.tsx";
 import { DeadLetters } from "./dead-letters.tsx";
 import { connectorsKey } from "./use-connectors.ts";
 
-/** One connector: what may be done with it, its tasks, what it could not write, its settings. */
+/** Details of a connector: actions, tasks, dead letter queue and configuration. */
 export function ConnectorDrawer({
   row,
   onEdit,

@@ -17,7 +17,7 @@ interface Validation {
   readonly configs: readonly ValidatedSetting[];
 }
 
-/** A form made from what the connector itself says of its settings: errors stand beside them before anything is created. */
+/** A form generated from the connector's config definition and validated while the user types. */
 export function ConnectorForm({
   before,
   onClose,

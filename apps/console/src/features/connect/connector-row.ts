@@ -60,7 +60,7 @@ function lastError({ progress }: ExpandedConnector): string | null {
   return progress.find(({ last_error: error }) => typeof error === "string")?.last_error ?? null;
 }
 
-/** What follows is where in the code. */
+/** The message of a stack trace, without its frames. */
 export function firstLine(trace: string | undefined): string | null {
   return trace?.split("\n", 1)[0] ?? null;
 }

@@ -16,7 +16,7 @@ import type { ConnectorRow } from "./connector-row.ts";
 import { ConnectorState } from "./connector-state.tsx";
 import { useConnectors } from "./use-connectors.ts";
 
-/** Connectors with what they do now; one opens with its tasks, its settings and what it could not write. */
+/** The Connectors page. */
 export function ConnectorsPage() {
   const [search, change] = useViewState();
   const connectors = useConnectors();

@@ -9,7 +9,7 @@ import { useAct } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { type DeadLetter, envelopesOf, readDeadLetters } from "./read-dead-letters.ts";
 
-/** Records that the connector skipped, each with why; sent again they are read by it once more. */
+/** A connector's dead letter queue: each record with its error, and a button that resends it. */
 export function DeadLetters({ topic }: { topic: string }) {
   const letters = useQuery({
     queryKey: ["connect", "dead-letters", topic],

@@ -7,7 +7,7 @@ export const connectorsKey = ["connect", "connectors"] as const;
 
 const everyMs = 2_000;
 
-/** All connectors by name, with what they did since the last look. */
+/** All connectors by name, with their rates since the previous poll. */
 export function useConnectors() {
   const before = useRef<Sample | null>(null);
   return useQuery({

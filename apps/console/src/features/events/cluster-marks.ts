@@ -14,7 +14,7 @@ export interface LaneMark {
   readonly count: number;
 }
 
-/** Places events in the lanes of their nodes; neighbours become one mark with a count. */
+/** Places events in the rows of their nodes, merging nearby events into one marker with a count. */
 export function clusterMarks(
   events: readonly ViewEvent[],
   { x, clusterPx }: { x: (ts: number) => number; clusterPx: number },

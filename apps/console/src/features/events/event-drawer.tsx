@@ -9,7 +9,7 @@ import { CommandLine, CopyButton } from "../../ui/command-line.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { typeLabels } from "./event-facts.ts";
 
-/** All fields of one event, its cursor, and the URL that leads back to it. */
+/** Details of one event, with its cursor and link. */
 export function EventDrawer({
   event,
   wanted,

@@ -4,7 +4,7 @@ import { isBookkeeping } from "../topics/bookkeeping.ts";
 
 export type EventTone = "good" | "warn" | "bad" | "note" | "quiet" | "accent";
 
-/** Which nodes an event is about: it is drawn in their lanes and found by their number. */
+/** The nodes that an event concerns, for the timeline's rows and the node filter. */
 export function nodesOf(e: LiveEvent): readonly number[] {
   switch (e.type) {
     case "leader":

@@ -26,7 +26,7 @@ const toneColour: Record<EventTone, string> = {
   accent: "var(--g-blue)",
 };
 
-/** Events as marks in one lane per node, over time. A picture of the list below it: the list is what is read aloud. */
+/** A timeline chart with one row per node. Screen readers use the list below it. */
 export function EventLanes({
   events,
   selected,

@@ -28,7 +28,7 @@ const toneText: Record<EventTone, string> = {
   accent: "text-accent",
 };
 
-/** The mark of an event: its type as a shape, its weight as a colour. */
+/** An event's icon: the shape shows its type, the colour its severity. */
 export function EventIcon({ e, size = 14 }: { e: LiveEvent; size?: number }) {
   const Icon = icons[e.type];
   return <Icon aria-hidden size={size} strokeWidth={2} className={classNames("shrink-0", toneText[toneOf(e)])} />;

@@ -27,7 +27,7 @@ import { foldEvents, type FoldedEvents } from "./folded-events.ts";
 
 const MomentSlider = lazy(() => import("../past/moment-slider.tsx"));
 
-/** The timeline: what happened, when, to whom; newest first. */
+/** The Events page, newest event first. */
 export function EventsPage() {
   const [search, change] = useViewState();
   const { isAttended, handlers, watch, setScrolled } = useAttention();

@@ -13,7 +13,7 @@ const foldedMin = 5;
 /** What one death moves comes within moments. */
 const togetherMs = 2_000;
 
-/** Puts what a broker's going or coming did to many partitions on one line each, where its last event stood. */
+/** Collapses the partition events caused by one broker change into one row, at the position of the last of them. */
 export function foldEvents(events: readonly ViewEvent[]): readonly (ViewEvent | FoldedEvents)[] {
   const groups = new Map<ViewEvent, ViewEvent[]>();
   const open = new Map<string, ViewEvent[]>();

@@ -12,7 +12,7 @@ import { groupEventsOf } from "./rebalances.ts";
 
 const newsMs = 300_000; // a move is worth a word for five minutes
 
-/** Which broker coordinates the group, with a link to it; that it is gone, or that another one took over, is said here. */
+/** The group's coordinator, with a note if it is offline or moved recently. */
 export function CoordinatorFact({ summary, partition }: { summary: GroupFields; partition: number | null }) {
   const id = useClusterId();
   const { coordinator } = summary;

@@ -9,7 +9,7 @@ import { useAct } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
-/** What the group has committed is gone with it. Kafka refuses it while members are there. */
+/** Deletes a group and its committed offsets. Kafka rejects this while the group has members. */
 export function DeleteGroupDialog({
   group,
   summary,

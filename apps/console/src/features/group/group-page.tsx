@@ -33,7 +33,7 @@ const absentAfterMs = 2_500;
 
 const noMembers: readonly GroupMemberInfo[] = [];
 
-/** One consumer group: who is in it, what each member reads, how far it is behind, and how it came to be so. */
+/** One consumer group's members, assignment, lag and rebalance history. */
 export function GroupPage() {
   const { group } = useParams({ from: "/c/$id/groups/$group" });
   const view = `group:${group}`;

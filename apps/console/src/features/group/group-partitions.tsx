@@ -48,7 +48,7 @@ const sortable: readonly SortableColumn<Row>[] = [
 const sortableIds = sortable.map(({ id }) => id);
 const byTopic: Sorting = { id: "topic", desc: false };
 
-/** Every partition that the group has committed or is assigned: where it is, how far behind, who reads it. */
+/** Offsets, lag and consumer of every partition that the group has committed or been assigned. */
 export function GroupPartitions({
   group,
   next,

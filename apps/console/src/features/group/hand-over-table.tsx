@@ -3,7 +3,7 @@ import type { HandOver } from "./hand-overs.ts";
 
 const rowsMax = 600;
 
-/** What a rebalance has moved, and from whom to whom. */
+/** The partitions that a rebalance moved, with their old and new owners. */
 export function HandOverTable({ moves }: { moves: readonly HandOver[] }) {
   if (moves.length === 0)
     return (

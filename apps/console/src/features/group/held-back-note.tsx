@@ -7,7 +7,7 @@ import { useLiveView, useTransactionsInfo } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { heldBack } from "./held-back.ts";
 
-/** Says of a group that is behind where an open transaction is the reason, with the way to it. */
+/** Links to the open transaction that is causing a group's lag, if there is one. */
 export function HeldBackNote({ rows }: { rows: readonly Row[] }) {
   const id = useClusterId();
   useLiveView("transactions");

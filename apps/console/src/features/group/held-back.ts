@@ -1,6 +1,6 @@
 import type { GroupPartitionFields, HeldPartition } from "@vitrine/api";
 
-/** Partitions on which a group has read all that readers of committed records get: what it waits for there is the end of a transaction. */
+/** The partitions where a group has reached the last stable offset and is blocked by an open transaction. */
 export function heldBack(
   partitions: readonly Pick<GroupPartitionFields, "topic" | "p" | "committed">[],
   held: readonly HeldPartition[],

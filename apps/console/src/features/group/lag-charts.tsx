@@ -34,7 +34,7 @@ const keptCharts: readonly ChartSpec<"lag" | "lag_s">[] = charts.map(({ series, 
   series: series.map(({ name, ...look }) => ({ ...look, name: name === "seconds" ? ("lag_s" as const) : name })),
 }));
 
-/** The group's lag, as the gateway has watched it. */
+/** Charts of a group's lag, as sampled by the gateway. */
 export default function LagCharts({ group }: { group: string }) {
   const span = useSpan();
   return (

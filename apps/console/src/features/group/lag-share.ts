@@ -2,7 +2,7 @@ import type { GroupPartitionFields } from "@vitrine/api";
 
 type Judged = Pick<GroupPartitionFields, "lag" | "verdict">;
 
-/** Records that a partition is behind. What came a moment ago is on its way, and would come and go as a full bar. */
+/** The lag to draw. A caught-up partition counts as 0; otherwise its bar would flash with every new record. */
 export function behindOf({ lag, verdict }: Judged): number {
   return verdict === "caught_up" ? 0 : (lag ?? 0);
 }

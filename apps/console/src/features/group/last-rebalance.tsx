@@ -5,7 +5,7 @@ import { useEvents } from "../../live/selectors.ts";
 import { stateLooks } from "../groups/group-state.tsx";
 import { describeRebalance, groupEventsOf, rebalancesOf } from "./rebalances.ts";
 
-/** The rebalance that goes on, or the last one, with its reason. */
+/** The current or last rebalance, with its reason. */
 export function LastRebalance({ group }: { group: string }) {
   const events = useEvents();
   const last = useMemo(() => rebalancesOf(groupEventsOf(events, group)).at(-1), [events, group]);

@@ -12,7 +12,7 @@ export interface MemberLane {
 /** Lanes drawn at most; the list of members has them all. */
 const drawnLanes = 60;
 
-/** One lane for each member, also for one that reads nothing, and a last one for what nobody reads. */
+/** One row per member, including idle members, and a last row for unassigned partitions. */
 export function lanesOf(
   topics: readonly TopicOwnership[],
   members: readonly Pick<GroupMemberInfo, "member_id" | "client_id">[],

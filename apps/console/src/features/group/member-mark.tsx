@@ -1,6 +1,6 @@
 import { memberColour } from "./member-numbers.ts";
 
-/** A member's number on its colour's edge; the same mark in the list of members, the picture and the table. */
+/** A member's number and colour, shared by the member list, the chart and the table. */
 export function MemberMark({ number }: { number: number }) {
   return (
     <span

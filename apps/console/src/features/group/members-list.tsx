@@ -6,7 +6,7 @@ import { Tag } from "../../ui/status.tsx";
 import { MemberMark } from "./member-mark.tsx";
 import { awaitedBy, partitionsText } from "./ownership.ts";
 
-/** The members with what each has, is to get and still has to give up, in words. */
+/** The members with their assigned, pending and revoking partitions. */
 export function MembersList({
   members,
   omitted,

@@ -18,8 +18,8 @@ interface Numbers {
 }
 
 /**
- * A lane for each member with the partitions that it reads; one that changes hands slides to its new owner. The list of members and the table of partitions
- * say the same, so the picture is hidden from assistive technology.
+ * One row of partitions per member; a reassigned partition slides to its new owner. It is hidden from screen readers,
+ * because the member list and the partition table have the same data.
  */
 export function OwnershipLanes({
   rows,

@@ -20,7 +20,7 @@ type Shares = Pick<GroupMemberInfo, "member_id" | "assigned" | "target">;
 /** Partitions drawn at most, all topics together; a picture of more is a wall. The table has them all. */
 export const drawnPartitions = 600;
 
-/** Topics with the partitions that a member is to have and does not have yet: it waits until others have given them up. */
+/** The partitions in a member's target assignment that their previous owners have not revoked yet, by topic. */
 export function awaitedBy({ assigned, target }: Pick<Shares, "assigned" | "target">): [string, number[]][] {
   const owned = new Set(Object.entries(assigned).flatMap(([topic, of]) => of.map((p) => partitionKey(topic, p))));
   return Object.entries(target)

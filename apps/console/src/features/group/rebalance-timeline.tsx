@@ -24,7 +24,7 @@ const stateColours: Record<GroupState, string> = {
   Dead: "var(--g-red)",
 };
 
-/** How the group changed hands: its states as a band over time, each rebalance with its reason and length, and every event. */
+/** A group's state timeline, its rebalances with reason and duration, and its events. */
 export function RebalanceTimeline({ group }: { group: string }) {
   const events = useEvents();
   const own = useMemo(() => groupEventsOf(events, group), [events, group]);

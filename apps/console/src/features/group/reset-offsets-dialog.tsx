@@ -40,7 +40,7 @@ interface Preview {
   readonly partitions: readonly ResetOffset[];
 }
 
-/** Moves what a group has committed. First it shows what would move where; Kafka allows it only while nobody reads. */
+/** Previews and resets a group's offsets. Kafka allows a reset only while the group is empty. */
 export function ResetOffsetsDialog({
   group,
   summary,

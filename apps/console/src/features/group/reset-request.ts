@@ -31,7 +31,7 @@ export const blankReset: ResetForm = {
 
 export type ResetErrors = Partial<Record<"value" | "partitions", string>>;
 
-/** What is wrong with the form, by field; empty: it can be sent. */
+/** Validation errors by field; empty if the form is valid. */
 export function checkReset(form: ResetForm): ResetErrors {
   const errors: ResetErrors = {};
   const fault = valueFault(form);

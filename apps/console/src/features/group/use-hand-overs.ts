@@ -4,7 +4,7 @@ import { useMemo, useRef } from "react";
 import { HandOvers } from "./hand-overs.ts";
 import type { HandOver } from "./hand-overs.ts";
 
-/** What the rebalance that goes on, or the last one since the page shows this group, has moved. */
+/** The partitions moved by the current rebalance, or by the last one since the page was opened. */
 export function useHandOvers(
   group: string,
   summary: GroupFields | null,

@@ -8,7 +8,7 @@ import { LastRebalance } from "./last-rebalance.tsx";
 import { OwnershipLanes } from "./ownership-lanes.tsx";
 import { useHandOvers } from "./use-hand-overs.ts";
 
-/** Members as lanes with the partitions that they read; in a rebalance these slide to their new owners, and its reason stands above. */
+/** The partition assignment panel, with the reason for the last rebalance. */
 export function WhoReadsWhat({
   group,
   summary,

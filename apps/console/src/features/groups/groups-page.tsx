@@ -19,7 +19,7 @@ import { sortableGroupColumns, useGroupOrder } from "./use-group-order.ts";
 
 const troubleFirst: Sorting = { id: "verdict", desc: true };
 
-/** All consumer groups with what they read and how far they are behind; filter and order are in the URL. */
+/** The Consumer groups page. The filter and sort order are in the URL. */
 export function GroupsPage() {
   const ready = useLiveView("groups");
   const id = useClusterId();

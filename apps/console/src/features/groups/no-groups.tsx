@@ -4,7 +4,7 @@ import { curl } from "../../rest/curl.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 
-/** How a group comes to be: by anything that reads with a group id. */
+/** Empty state with commands that create a consumer group. */
 export function NoGroups({
   group = "billing",
   topic = "orders",

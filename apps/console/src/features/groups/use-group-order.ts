@@ -10,7 +10,7 @@ const get = (name: Exclude<keyof GroupFields, "topics">) => (row: Row) => groupC
 
 const levelRanks: Record<VerdictLevel, number> = { ok: 0, warning: 1, critical: 2 };
 
-/** Trouble first, then who has waited longest, then who is furthest behind: the order in which groups deserve a look. */
+/** Sort key for a group's health: severity, then time lag, then lag in records. */
 export function troubleOf(group: Pick<GroupFields, "level" | "lag_s" | "lag">): number {
   const waited = Math.min(group.lag_s ?? 0, 1e8);
   return levelRanks[group.level] * 1e9 + waited + Math.min(group.lag ?? 0, 1e15) / 1e16;

@@ -24,7 +24,7 @@ export interface ClientBeatsRow {
   readonly beats: readonly Beat[];
 }
 
-/** The clients of a scenario in the order in which they came, each with its beats. All are drawn to one scale, so that they can be compared. */
+/** Each client's progress and failures per interval, in order of appearance and on a common scale. */
 export function beatsOf(moments: readonly LabMoment[]): readonly ClientBeatsRow[] {
   const names = [...new Set(moments.flatMap(({ clients }) => clients.map(({ name }) => name)))];
   const rows = names.map((name) => {

@@ -10,8 +10,8 @@ const middle = 22;
 const width = 1_000;
 
 /**
- * What each client did, from left to right: upwards what went well, downwards what did not, nothing where it waited. Upright lines are the steps of
- * the story, by number. The table says the same in the end, so the picture is hidden from assistive technology.
+ * Each client's progress (upward) and failures (downward) over time. Vertical lines mark the scenario's steps. It is
+ * hidden from screen readers, because the results table has the totals.
  */
 export function ClientBeats({
   moments,

@@ -10,7 +10,7 @@ import { isPlaying, labStore } from "./lab-player.ts";
 import { ScenarioPanel } from "./scenario-panel.tsx";
 import { Story } from "./story.tsx";
 
-/** Eight ways to break this cluster on purpose: what to expect, what happens, and what was counted. */
+/** The Lab page: failure scenarios with their expected and measured results. */
 export function LabPage() {
   const [search, change] = useViewState();
   const play = useStore(labStore, (state) => state.play);

@@ -10,7 +10,7 @@ import { useMemberNumbers } from "../group/use-member-numbers.ts";
 const noMembers: readonly GroupMemberInfo[] = [];
 const nothingMoved: ReadonlySet<string> = new Set();
 
-/** Who of a scenario's group reads what. */
+/** The live partition assignment of a scenario's group. */
 export function LiveGroup({ group }: { group: string }) {
   const view = `group:${group}`;
   useLiveView(view);

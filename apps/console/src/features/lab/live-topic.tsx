@@ -7,7 +7,7 @@ import { useLiveView, useRows } from "../../live/selectors.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 
-/** The partitions of a scenario's topic as they move: who leads, who is in sync, how far each log reaches. */
+/** The live leaders, ISRs and log positions of a scenario's topic. */
 export function LiveTopic({ topic }: { topic: string }) {
   const view = `topic:${topic}`;
   useLiveView(view);

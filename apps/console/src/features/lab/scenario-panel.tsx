@@ -18,7 +18,7 @@ import { whyNotNow } from "./why-not-now.ts";
 /** What the cluster is asked again while one looks: a broker may come back, a topic may fall silent. */
 const lookAgainMs = 4_000;
 
-/** A scenario before it is played: the question, what to expect, and what it would do to whom. */
+/** A scenario's description, expected results, impact and Run button. */
 export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
   const { name, title, question, expect, seconds } = scenario;
   const play = useStore(labStore, (state) => state.play);

@@ -8,7 +8,7 @@ import type { LabPlay } from "./lab-player.ts";
 import { LiveGroup } from "./live-group.tsx";
 import { LiveTopic } from "./live-topic.tsx";
 
-/** A scenario while it is played, and afterwards: the picture, the steps, the counts, and what they mean. */
+/** A scenario's progress and results. */
 export function Story({ play }: { play: LabPlay }) {
   const { steps, moments, topics, groups, end, fault } = play;
   const playing = isPlaying(play);

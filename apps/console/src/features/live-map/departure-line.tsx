@@ -14,7 +14,7 @@ const topicsMax = 40;
 const tries = 8;
 const againMs = 500;
 
-/** What became of the leaders, and of their records, when a process went the last time. */
+/** Summarizes the leader changes and lost records after the latest broker failure or shutdown. */
 export function DepartureLine({
   topic,
   readableBefore,

@@ -44,7 +44,7 @@ const endPx = 62; // room for the log end, where there is any
 const partitionPx = 32; // room for its number behind the topic
 const numbersFromPx = 150; // a narrower column has bars alone
 
-/** Draws the lanes in sight. The table beside the map holds the same as text. */
+/** Draws the visible partition rows. The table view has the same data as text. */
 export function drawLanes(context: CanvasRenderingContext2D, map: DrawnMap): void {
   const { columns, laneHeight, colours } = map;
   const textPx = laneHeight >= 18 ? 12 : 10;

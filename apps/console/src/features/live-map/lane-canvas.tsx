@@ -2,7 +2,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { MapAnimation } from "./map-animation.ts";
 import type { MapScene } from "./map-animation.ts";
 
-/** The lanes as one picture, which scrolls through any number of them. A click opens a partition. */
+/** A scrollable canvas of partition rows. A click opens the partition. */
 export function LaneCanvas({
   scene,
   label,

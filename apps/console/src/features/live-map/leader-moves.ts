@@ -18,7 +18,7 @@ const away: ReadonlySet<NodeState> = new Set(["stopping", "stopped", "down", "fr
 /** The connections of a process may break before its owner hears of its end. */
 const toldBeforeMs = 1_000;
 
-/** The newest departure that the events tell of; null: none. */
+/** The latest broker failure or shutdown in the events; null if there is none. */
 export function lastDeparture(events: readonly ViewEvent[]): Departure | null {
   const at = events.findLastIndex(({ e }) => e.type === "process" && away.has(e.state));
   const last = events[at]?.e;

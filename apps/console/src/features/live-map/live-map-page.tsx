@@ -5,7 +5,7 @@ import { FilterBar, FilterSearch, FilterSwitch } from "../../ui/filter-bar.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { LiveMap } from "./live-map.tsx";
 
-/** The whole cluster in one picture: who leads, who follows how closely, who writes and who reads. */
+/** The Live map page: leaders, replicas, producers and consumers of the whole cluster. */
 export function LiveMapPage() {
   const [search, change] = useViewState();
   const filter = { text: search["q"] ?? "", internal: search["internal"] === "1" };

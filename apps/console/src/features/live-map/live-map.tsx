@@ -29,7 +29,7 @@ import type { MapFilter } from "./use-map.ts";
 
 const everything: MapFilter = { text: "", internal: true };
 
-/** Brokers as columns, partitions as lanes, as they move. `topic`: only this one's. */
+/** Brokers as columns and partitions as rows, updated live. `topic` limits it to one topic. */
 export function LiveMap({
   topic,
   filter = everything,

@@ -1,7 +1,7 @@
 import type { LeaderEvent, LeaderEpochs } from "@vitrine/api";
 import type { LostRecords } from "./leader-moves.ts";
 
-/** Where the log stood when a leader epoch began, by the epochs that its leader knows; null: they do not reach back so far. */
+/** The start offset of a leader epoch; null if the leader's epochs do not go back that far. */
 export function startOfEpoch({ epochs }: LeaderEpochs, epoch: number): number | null {
   if (epochs === null) return null;
   const known = epochs.toSorted((a, b) => a.epoch - b.epoch);

@@ -13,7 +13,7 @@ export interface MapColours {
   readonly font: string;
 }
 
-/** Reads them off the page; again when the theme changed, for it costs a look at all styles. */
+/** Reads the theme's colours. It forces a style recalculation, so call it only when the theme changes. */
 export function readMapColours(): MapColours {
   const style = getComputedStyle(document.documentElement);
   const colour = (name: string) => style.getPropertyValue(name).trim();

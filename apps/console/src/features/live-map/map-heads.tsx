@@ -8,7 +8,7 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { NodeControls } from "../brokers/node-controls.tsx";
 import type { ProcessAct } from "../brokers/process-dialog.tsx";
 
-/** Head of a broker's column: its state, how many partitions of the map it leads, and what can be done to it. */
+/** A broker column's header: state, leader count and process controls. */
 export function BrokerHead({
   broker,
   leads,

@@ -5,7 +5,7 @@ import { explain } from "../../rest/problem-error.ts";
 
 const shown = 10;
 
-/** In which leader epochs the records were written. Asked again when the epoch changes. */
+/** A partition's leader epochs, reloaded when the epoch changes. */
 export function LeaderEpochsTable({
   topic,
   partition,

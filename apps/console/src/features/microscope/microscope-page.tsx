@@ -15,7 +15,7 @@ import { TracePanel } from "./trace-panel.tsx";
 
 const absentAfterMs = 2_500;
 
-/** One partition as close as it gets: offset by offset in each replica, and one record on its way. */
+/** The partition detail page: the latest offsets of each replica, and the record trace. */
 export function MicroscopePage() {
   const params = useParams({ from: "/c/$id/topics/$topic/p/$partition" });
   const { topic } = params;

@@ -20,7 +20,7 @@ function fillOf(cell: OffsetCell, colour: string): React.CSSProperties {
   return cell === "deleted" ? { opacity: 0.35 } : {};
 }
 
-/** One lane per replica, one cell per offset; the numbers beside them say the same. */
+/** One row per replica and one cell per offset, with the same data as numbers. */
 export function ReplicaCellLanes({ row }: { row: Row }) {
   const offline = useOfflineNodes();
   const { from, highWatermark, replicas } = offsetPicture(row);

@@ -52,7 +52,7 @@ function useTrace(topic: string, partition: number) {
   return { trace, start, stop };
 }
 
-/** The way of the next record, from the producer to the groups. */
+/** Traces the next record from its producer to the consumer groups. */
 export function TracePanel({ topic, partition, leader }: { topic: string; partition: number; leader: number | null }) {
   const { trace, start, stop } = useTrace(topic, partition);
   const { state, isRunning } = trace;

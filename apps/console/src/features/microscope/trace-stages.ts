@@ -3,7 +3,7 @@ import type { TraceStage } from "../../rest/trace-record.ts";
 /** Stages that take the same time stand in the order in which one leads to the next. */
 const order = ["received", "appended", "sent", "stored", "readable", "answered", "delivered", "committed"];
 
-/** By time. */
+/** The stages sorted by time. */
 export function inOrder(stages: readonly TraceStage[]): readonly TraceStage[] {
   return stages.toSorted((a, b) => a.ms - b.ms || order.indexOf(a.stage) - order.indexOf(b.stage));
 }

@@ -8,7 +8,7 @@ import { curl } from "../../rest/curl.ts";
 import { Button } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
 
-/** The first thing to do on an empty cluster, from here or from a shell. */
+/** Empty state of a cluster without topics. */
 export function FirstTopic() {
   const id = useClusterId();
   const { fault } = useStore(trafficStore);

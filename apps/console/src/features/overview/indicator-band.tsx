@@ -11,7 +11,7 @@ import { samplesOf, seriesOf } from "./metrics.ts";
 
 const lastTwoMinutes = 120;
 
-/** The figures an operator looks at first, each with the last two minutes beside it where it has a past. */
+/** The overview's key figures, with two-minute sparklines. */
 export function IndicatorBand() {
   const info = useClusterInfo();
   const id = useClusterId();

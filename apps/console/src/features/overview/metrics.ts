@@ -1,7 +1,7 @@
 import { metricsColumns } from "@vitrine/api";
 import type { MetricsFields, Row } from "@vitrine/api";
 
-/** The samples of the metrics view, oldest first: the map's order is that of arrival, which after a reconnect is not that of time. */
+/** The metric samples sorted by time. After a reconnect they may have arrived out of order. */
 export function samplesOf(rows: readonly Row[]): MetricsFields[] {
   return rows.map((row) => metricsColumns.fields(row)).toSorted((a, b) => a.ts - b.ts);
 }

@@ -14,7 +14,7 @@ import { VerdictPanel } from "./verdict-panel.tsx";
 
 const Charts = lazy(() => import("./charts.tsx"));
 
-/** The state of the cluster in a sentence, what it rests on, how it moves, and what happened last. */
+/** The Overview page: health, key figures, charts and recent events. */
 export function OverviewPage() {
   useLiveView("metrics");
   const id = useClusterId();

@@ -7,7 +7,7 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { VerdictFrame, VerdictPending } from "../../ui/verdict-frame.tsx";
 import { useWorstGroup, WorstGroup } from "./worst-group.tsx";
 
-/** The verdict: one sentence, each cause as a link to the page that shows it, and the group that deserves a look first. */
+/** The cluster's health status, with links to its causes and to the least healthy group. */
 export function VerdictPanel() {
   const info = useClusterInfo();
   const id = useClusterId();

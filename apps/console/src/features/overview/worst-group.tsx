@@ -13,7 +13,7 @@ import { troubleOf } from "../groups/use-group-order.ts";
 
 const colours = { ok: "text-good", warning: "text-warn", critical: "text-bad" } as const;
 
-/** The group that deserves a look first; null where there are none. A demo group never hides a real one in trouble. */
+/** The least healthy group; null if there are no groups. A demo group never hides an unhealthy real one. */
 export function useWorstGroup(): GroupFields | null {
   const rows = useRows("groups");
   return useMemo(() => {

@@ -6,7 +6,7 @@ import { useViewState } from "../../url/use-search.ts";
 import { addressOf, placeOf } from "./moments.ts";
 import { useStops } from "./use-stops.ts";
 
-/** From change to change through all that the metadata log remembers; the right end is now. */
+/** A slider over the changes in the metadata log. Its right end is the live view. */
 export default function MomentSlider() {
   const moment = useMoment();
   const zone = usePreference("zone");

@@ -4,7 +4,7 @@ import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 
-/** In place of what no log remembers: today's figures beside yesterday's leaders would be a lie. */
+/** Replaces data that has no history. Current figures would be misleading in a historical view. */
 export function NotKept({ what }: { what: string }) {
   const [, change] = useViewState();
   return (

@@ -10,7 +10,7 @@ import { useViewState } from "../../url/use-search.ts";
 import { addressOf, placeOf } from "./moments.ts";
 import { useStops } from "./use-stops.ts";
 
-/** Says that the page shows the past, and what happened then; leads to the change before and after, and back to now. */
+/** The banner of a historical view: its time and change, and buttons to step or return to the live view. */
 export default function PastBand() {
   const moment = useMoment();
   const steps = useStops();

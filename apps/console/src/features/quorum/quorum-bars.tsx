@@ -4,7 +4,7 @@ import { useRowKeys } from "../../live/selectors.ts";
 import { memberName } from "./member-name.ts";
 import { laneWindow, laneX } from "../../lanes/lane-window.ts";
 
-/** Log end of each member against the leader's; the line is the high watermark. The table below says the same in numbers. */
+/** Each member's log end offset as a bar, with the high watermark. The table below has the numbers. */
 export function QuorumBars({ members }: { members: readonly QuorumFields[] }) {
   const nodes = useRowKeys("cluster");
   const ends = members.map((member) => member.leo).filter((leo) => leo >= 0);

@@ -18,7 +18,7 @@ import { QuorumBars } from "./quorum-bars.tsx";
 import { QuorumProcesses } from "./quorum-processes.tsx";
 import { QuorumRing } from "./quorum-ring.tsx";
 
-/** The controllers: who leads the metadata log, who votes, who follows how closely. */
+/** The Quorum page: leader, voters and replication of the metadata log. */
 export function QuorumPage() {
   const ready = useLiveView("quorum");
   const rows = useRows("quorum");

@@ -11,7 +11,7 @@ import { NodeControls } from "../brokers/node-controls.tsx";
 import { ProcessDialog } from "../brokers/process-dialog.tsx";
 import type { ProcessAct } from "../brokers/process-dialog.tsx";
 
-/** The processes of the voters, the active controller first, with the same acts and the same preflight as on Brokers. */
+/** Process controls for the voters, the active controller first. */
 export function QuorumProcesses({ voters, leader }: { voters: readonly QuorumFields[]; leader: number }) {
   const [act, setAct] = useState<ProcessAct | null>(null);
   const ordered = voters.toSorted((a, b) => Number(b.node === leader) - Number(a.node === leader) || a.node - b.node);

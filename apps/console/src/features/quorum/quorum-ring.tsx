@@ -3,7 +3,7 @@ import type { QuorumFields } from "@vitrine/api";
 const size = 240;
 const radius = 84;
 
-/** Voters on a circle, the leader filled; a line to each follower that fetches, dashed where nothing was heard for a while. */
+/** The voters on a circle, with a line from the leader to each follower; dashed if it has not fetched recently. */
 export function QuorumRing({ members, leader }: { members: readonly QuorumFields[]; leader: number }) {
   const voters = members.filter((member) => member.voter);
   const places = voters.map((member, at) => {

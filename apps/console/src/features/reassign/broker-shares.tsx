@@ -3,7 +3,7 @@ import { ArrowRight } from "lucide-react";
 import { formatBytes, formatInteger } from "../../format/numbers.ts";
 import { Status } from "../../ui/status.tsx";
 
-/** What each broker carries, as two bars: before above, after below. */
+/** Each broker's replica count before and after a reassignment. */
 export function BrokerShares({ brokers }: { brokers: readonly BrokerShare[] }) {
   const most = Math.max(1, ...brokers.flatMap((broker) => [broker.replicas_before, broker.replicas_after]));
   return (

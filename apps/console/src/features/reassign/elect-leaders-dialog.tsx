@@ -11,7 +11,7 @@ import { Dialog } from "../../ui/dialog.tsx";
 import { LeaderChanges } from "./leader-changes.tsx";
 import { electionCommand } from "./goal.ts";
 
-/** Partitions that another than their first replica leads; without a topic those of every topic. */
+/** The partitions that are not led by their preferred replica, in one topic or in all. */
 export function useAwayFromHome(topic?: string) {
   return useQuery({
     queryKey: ["leaders-away", topic ?? null],

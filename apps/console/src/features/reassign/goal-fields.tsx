@@ -11,7 +11,7 @@ const goalLabels: readonly (readonly [Goal, string])[] = [
   ["replication", "Change the replication factor"],
 ];
 
-/** What is wanted, of which partitions, and how fast. */
+/** The reassignment form: goal, partitions and throttle. */
 export function GoalFields({
   form,
   errors,

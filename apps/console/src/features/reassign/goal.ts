@@ -37,7 +37,7 @@ export function goalOf(search: Search): GoalForm {
 
 export type GoalErrors = Partial<Record<"partitions" | "broker" | "factor" | "throttle", string>>;
 
-/** What is wrong with the form, by field; empty: it can be planned. */
+/** Validation errors by field; empty if the form is valid. */
 export function checkGoal(form: GoalForm): GoalErrors {
   const errors: GoalErrors = {};
   if (form.topic !== "" && form.partitions.trim() !== "" && parsePartitions(form.partitions) === null)

@@ -6,7 +6,7 @@ import type { Column } from "../../ui/data-table.tsx";
 
 type Change = ElectionReply["elected"][number];
 
-/** Who leads now, and who will. */
+/** Current and new leaders of an election. */
 export function LeaderChanges({ changes }: { changes: readonly Change[] }) {
   const byKey = useMemo(() => new Map(changes.map((row) => [`${row.topic}/${row.partition}`, row])), [changes]);
   const keys = useMemo(() => [...byKey.keys()], [byKey]);

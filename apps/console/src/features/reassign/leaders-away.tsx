@@ -7,7 +7,7 @@ import { liveStore } from "../../live/store.ts";
 import { Button } from "../../ui/button.tsx";
 import { ElectLeadersDialog, useAwayFromHome } from "./elect-leaders-dialog.tsx";
 
-/** Partitions of the whole cluster whose preferred leader could lead and does not. */
+/** Offers an election if preferred leaders are available but not leading. */
 export function ClusterLeadersAway() {
   return <LeadersAway count={useAwayFromHome().data?.elected.length ?? 0} />;
 }

@@ -7,7 +7,7 @@ import { Status } from "../../ui/status.tsx";
 import { BrokerShares } from "./broker-shares.tsx";
 import { ReplicaChange } from "./replica-change.tsx";
 
-/** A plan as a picture: what each broker carries before and after, then partition by partition. */
+/** A reassignment plan, per broker and per partition. */
 export function PlanView({ plan }: { plan: ReassignmentPlan }) {
   const { text, bytes, brokers, risks } = plan.effect;
   const byKey = useMemo(

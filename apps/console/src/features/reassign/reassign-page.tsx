@@ -20,7 +20,7 @@ import { ClusterLeadersAway } from "./leaders-away.tsx";
 import { PlanView } from "./plan-view.tsx";
 import { UnderWay, useUnderWay } from "./under-way.tsx";
 
-/** Where partitions are, where they should be, and how they get there: first as a plan, then as it happens. */
+/** The Reassign page: plans a reassignment, starts it and shows its progress. */
 export function ReassignPage() {
   const [search, change] = useViewState();
   const servers = useBootstrapServers() || "127.0.0.1:9092";

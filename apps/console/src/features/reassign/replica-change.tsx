@@ -3,7 +3,10 @@ import { classNames } from "../../ui/class-names.ts";
 
 const chip = "inline-flex h-5 items-center gap-0.5 rounded-full border px-1.5 text-2xs font-semibold num";
 
-/** Brokers of a partition before and after: who goes has a minus, who comes a plus, the preferred leader a crown. In little room only the latter, and who goes. */
+/**
+ * A partition's replicas before and after: minus for removed, plus for added, a crown for the preferred leader. Narrow
+ * tables show only the new list and the removed replicas.
+ */
 export function ReplicaChange({ before, after }: { before: readonly number[]; after: readonly number[] }) {
   return (
     <span className="inline-flex items-center gap-1.5">

@@ -14,7 +14,7 @@ import type { Column } from "../../ui/data-table.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { ReplicaChange } from "./replica-change.tsx";
 
-/** While something moves it is asked for every second; brokers know the sizes, and no live view carries them. */
+/** Polls the reassignments, every second while any is in progress. No live view has their sizes. */
 export function useUnderWay(): UseQueryResult<ReassignmentsUnderWay> {
   return useQuery({
     queryKey: ["reassignments"],

@@ -2,7 +2,7 @@ import { useMemo } from "react";
 import { classNames } from "../../ui/class-names.ts";
 import { lineDiff } from "./line-diff.ts";
 
-/** Two versions side by side; where there is no room for that, what changed stands below each other. */
+/** Two schema versions side by side, or stacked on narrow screens. */
 export function SchemaDiff({ before, after }: { before: string; after: string }) {
   const rows = useMemo(() => lineDiff(before, after), [before, after]);
   return (

@@ -7,7 +7,7 @@ export const typeLabels: Readonly<Record<SchemaType, string>> = {
   PROTOBUF: "Protobuf",
 };
 
-/** For people: one line for each thing. */
+/** A schema formatted for display. */
 export function schemaText({ schema, schemaType = "AVRO" }: SchemaBody): string {
   return (schemaType === "PROTOBUF" ? schema : prettyJson(schema)).trimEnd();
 }

@@ -17,7 +17,7 @@ import { NextVersion } from "./next-version.tsx";
 import { SchemaDiff } from "./schema-diff.tsx";
 import { schemaText, topicOf, typeLabels } from "./schema-labels.ts";
 
-/** One subject: what its versions say, what changed between two of them, and what may come next. */
+/** One subject's versions, their differences, and a form for the next version. */
 export function SubjectPage() {
   const { subject } = useParams({ from: "/c/$id/schemas/$subject" });
   const versions = useQuery({

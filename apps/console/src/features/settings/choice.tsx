@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 
-/** One of a few values, all in view. */
+/** A group of radio buttons. */
 export function Choice<T extends string>({
   label,
   name,

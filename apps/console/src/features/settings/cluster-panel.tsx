@@ -15,7 +15,7 @@ import { Panel } from "../../ui/panel.tsx";
 import { ShellLines } from "../../ui/shell-lines.tsx";
 import { Choice } from "./choice.tsx";
 
-/** Name and colour of the cluster, for everybody who opens its console. */
+/** Edits the cluster's shared name and colour. */
 export function ClusterPanel() {
   const info = useClusterInfo();
   return (

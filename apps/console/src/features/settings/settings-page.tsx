@@ -13,7 +13,7 @@ import { root } from "../../url/root.ts";
 import { Choice } from "./choice.tsx";
 import { ClusterPanel, Colour } from "./cluster-panel.tsx";
 
-/** What one person prefers in this browser, the shortcuts, and what this is. */
+/** The Settings page: cluster name, browser preferences, shortcuts and version. */
 export function SettingsPage() {
   const theme = usePreference("theme");
   const density = usePreference("density");

@@ -9,7 +9,7 @@ import { hasChoice, isHere, useClusters } from "../../clusters/use-clusters.ts";
 
 const ClusterChoice = lazy(() => import("../../clusters/cluster-choice.tsx"));
 
-/** The root of a cluster: the way goes straight to its overview as soon as its id is known. */
+/** Redirects to the cluster's overview once its id is known. */
 export function ToTheCluster() {
   useLiveView("cluster");
   const info = useClusterInfo();

@@ -14,7 +14,7 @@ import { useAct } from "../../rest/use-act.ts";
 
 const most = 10_000;
 
-/** Partitions only ever grow in number, and keys move: the dialog says so. */
+/** Increases a topic's partition count, and warns that keys may map to other partitions. */
 export function AddPartitionsDialog({
   topic,
   present,

@@ -10,7 +10,7 @@ const readings: readonly (readonly [BytesReading, string])[] = [
   ["messagepack", "MessagePack"],
 ];
 
-/** Bytes that are no text, read in the way one chooses. */
+/** Shows a binary value in a selectable format. */
 export default function BytesView({ base64, isCut }: { base64: string; isCut: boolean }) {
   const [chosen, choose] = useState<BytesReading | null>(null);
   const [read, setRead] = useState<BytesText | null>(null);

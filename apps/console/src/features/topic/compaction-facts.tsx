@@ -5,7 +5,7 @@ import { useServerSecond, useTopicInfo } from "../../live/selectors.ts";
 import { Fact } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
 
-/** Of a compacted topic: how much waits for the next compaction, as a bar, and what the last ones did. Nothing for other topics. */
+/** A compacted topic's dirty ratio and compaction statistics. Renders nothing for other topics. */
 export function CompactionFacts({ topic }: { topic: string }) {
   const compaction = useTopicInfo(topic)?.compaction ?? null;
   return compaction === null ? null : <Facts compaction={compaction} />;

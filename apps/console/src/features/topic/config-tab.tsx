@@ -22,7 +22,7 @@ import { useViewState } from "../../url/use-search.ts";
 import { EditConfigDialog } from "./edit-config-dialog.tsx";
 import { LeadingSettings } from "./leading-settings.tsx";
 
-/** Every setting of the topic with its value, where it comes from and what it does. */
+/** Every topic setting with its value, source and description. */
 export function ConfigTab({ topic }: { topic: string }) {
   const id = useClusterId();
   const [search, change] = useViewState();

@@ -13,7 +13,7 @@ import { wholeNumber } from "../../url/search.ts";
 
 const ALL = "all";
 
-/** Moves the start of a partition's log forward, or that of all: everything below it is gone. */
+/** Advances the log start offset of one partition or of all. */
 export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose: () => void }) {
   const view = `topic:${topic}`;
   useLiveView(view);

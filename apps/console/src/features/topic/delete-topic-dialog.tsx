@@ -7,7 +7,7 @@ import { useAct } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
-/** Gone is gone. `what`: what goes with the topic, in words. */
+/** Confirms the deletion of a topic. `what` describes the data that is deleted with it. */
 export function DeleteTopicDialog({ topic, what, onClose }: { topic: string; what: string; onClose: () => void }) {
   const id = useClusterId();
   const navigate = useNavigate();

@@ -15,7 +15,7 @@ import { SettingInput } from "../../ui/setting-input.tsx";
 import { ShellLines } from "../../ui/shell-lines.tsx";
 import { RetentionLossNote, useRetentionLoss } from "./retention-loss.tsx";
 
-/** Changes one setting, or takes it back to its default. What a shorter retention would delete stands there before it is saved. */
+/** Changes or resets one setting, and previews the records that a shorter retention would delete. */
 export function EditConfigDialog({
   topic,
   facts,

@@ -25,7 +25,7 @@ export interface DraftErrors {
   readonly headers: string | null;
 }
 
-/** Mistakes in what was typed. What was read from a record is valid as it is. */
+/** Validates edited parts. Parts read from a record are always valid. */
 export function checkDraft({ key, headers, value }: Draft): DraftErrors {
   const deletesNothing = value.format === "null" && key.format === "null" && !(isUntouched(key) && isUntouched(value));
   const headerFaults = headers.map(({ name, value: part }, at) => {

@@ -25,7 +25,7 @@ interface TopicGroup {
   readonly lag: TopicLag | null;
 }
 
-/** Which groups read this topic, and how far each is behind on it. */
+/** The topic's consumer groups and their lag on it. */
 export function GroupsTab({ topic }: { topic: string }) {
   const ready = useLiveView("groups");
   const id = useClusterId();

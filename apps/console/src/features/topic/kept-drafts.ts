@@ -3,7 +3,7 @@ import { blankDraft, type Draft } from "./envelope.ts";
 const draftsMax = 20;
 const drafts = new Map<string, Draft>();
 
-/** What was typed for a topic and is not sent: it outlives a look at another tab or page, not the page's own reload. */
+/** A topic's unsent produce form. It survives navigation, but not a page reload. */
 export function keptDraft(topic: string): Draft {
   return drafts.get(topic) ?? blankDraft;
 }

@@ -8,7 +8,7 @@ import { useViewState } from "../../url/use-search.ts";
 
 const namedMax = 12;
 
-/** Partitions that nobody leads, by number: in a long table they may stand far below. */
+/** Lists the offline partitions, which could otherwise be far down the table. */
 export function Leaderless({ topic }: { topic: string }) {
   const offline = useOfflineNodes();
   const [, change] = useViewState();

@@ -6,7 +6,7 @@ import { Button } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Tag } from "../../ui/status.tsx";
 
-/** The settings that people change first, each with what its value means. */
+/** The most common settings, each with an explanation of its value. */
 export function LeadingSettings({
   entries,
   topic,

@@ -26,7 +26,10 @@ import { useHeldTail } from "./use-held-tail.ts";
 
 const none: TailState = { version: 0, status: "opening", records: [], dropped: 0, gaps: [], problem: null };
 
-/** The records of a topic: history page by page, then live. Where to begin, which partition, the filter and the open record are in the URL. */
+/**
+ * A topic's records: history page by page, then live. The start position, partition, filter, columns and open record
+ * are in the URL.
+ */
 export function MessagesTab({ topic, partitions }: { topic: string; partitions: number }) {
   const [search, change] = useViewState();
   const { from: fromText, until } = search;

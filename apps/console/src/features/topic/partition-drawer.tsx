@@ -15,7 +15,7 @@ import type { Column } from "../../ui/data-table.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { wholeNumber } from "../../url/search.ts";
 
-/** One partition: its positions, and the producers whose sequence numbers its leader remembers. */
+/** A partition's offsets and the idempotent producers that its leader tracks. */
 export function PartitionDrawer({
   topic,
   wanted,

@@ -9,7 +9,7 @@ import type { PartitionRow } from "./partition-columns.tsx";
 
 const smoothMax = 12; // lanes that glide at once, see theme.css
 
-/** Every partition with its replicas, as they move: four frames a second, only the rows that changed. Enter or a click opens one. */
+/** The live partition table. Enter or a click opens a partition. */
 export function PartitionsTab({ topic }: { topic: string }) {
   const view = `topic:${topic}`;
   const ready = useLiveView(view);

@@ -13,7 +13,7 @@ import { SendRecordsDialog } from "./send-records-dialog.tsx";
 
 const readMs = 30_000;
 
-/** What can be done with the records that are picked. They are read again, whole, where the page has only their beginnings. */
+/** Actions on the selected records. They are read again in full, because the list holds only previews. */
 export function PickedRecords({
   topic,
   records,

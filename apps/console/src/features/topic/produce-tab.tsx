@@ -31,7 +31,7 @@ const kinds: readonly { id: string; format: PartFormat; label: string }[] = [
   { id: "tombstone", format: "null", label: "Tombstone" },
 ];
 
-/** Writes one record at a time and shows the receipt; the curl line beside it does the same. */
+/** Produces one record at a time, and shows the result and the equivalent curl command. */
 export function ProduceTab({ topic, partitions }: { topic: string; partitions: number }) {
   const [draft, setTyped] = useState<Draft>(() => keptDraft(topic));
   const setDraft = (typed: Draft) => {

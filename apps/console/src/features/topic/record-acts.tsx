@@ -12,7 +12,7 @@ import { readDraft } from "./record-draft.ts";
 import { TargetTopic } from "./target-topic.tsx";
 import { usePartitionCount } from "./use-partition-count.ts";
 
-/** What can be done with a record: the one before and after it, and to send it again, as it is or changed, here or to another topic. */
+/** Buttons that go to the previous or next record, or open this one in the produce form. */
 export function RecordActs({ topic, record }: { topic: string; record: TailRecord }) {
   const [, change] = useViewState();
   const navigate = useNavigate();

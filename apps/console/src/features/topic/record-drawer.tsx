@@ -24,7 +24,7 @@ const BytesView = lazy(() => import("./bytes-view.tsx"));
 
 const wholeMax = 262_144; // characters put into the page; the rest is a download
 
-/** One record with everything it has. Opened by an URL it is read by its offset, also when the tail does not hold it. */
+/** Details of one record. If the list does not hold it, it is read by its offset. */
 export function RecordDrawer({
   topic,
   wanted,

@@ -14,7 +14,7 @@ export type RetentionLoss =
   | { readonly state: "refused"; readonly why: string }
   | { readonly state: "known"; readonly loss: WouldDelete };
 
-/** What a setting would delete, asked of the cluster while it is typed; "none" where it deletes nothing by its kind. */
+/** Previews the records that a setting would delete. The state is "none" for settings that cannot delete records. */
 export function useRetentionLoss(topic: string, name: string, value: string | null): RetentionLoss {
   const asked = useDeferredValue(value);
   const isRetention = retention.includes(name);

@@ -17,7 +17,7 @@ const DIRECTIONS = {
 } as const;
 type Direction = keyof typeof DIRECTIONS;
 
-/** How a key came to what it is: the records before and after with the same one, and all that the topic has for it. */
+/** Buttons that go to the previous or next record with the same key, or search for all of them. */
 export function SameKey({ topic, record, text }: { topic: string; record: TailRecord; text: string }) {
   const [, change] = useViewState();
   const [ends, setEnds] = useState<readonly Direction[]>([]);

@@ -20,7 +20,7 @@ import { type TopicSearchState, useTopicSearch } from "./use-topic-search.ts";
 
 const ignore = () => undefined;
 
-/** What a search has found, the newest first, and how far it is. */
+/** Search results, newest first, with the search's progress. */
 export function SearchResults({
   topic,
   filter,

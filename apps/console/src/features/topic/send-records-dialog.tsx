@@ -23,7 +23,7 @@ type Run =
 const none: Sent = { written: 0, refused: 0, reason: null };
 const ready: Run = { state: "ready" };
 
-/** Writes all that a search finds into a topic, as it is or edited: the way out of a dead-letter topic. */
+/** Produces all matching records to a topic, optionally after editing. Used to replay a dead letter queue. */
 export function SendRecordsDialog({
   search: matched,
   count,

@@ -14,7 +14,7 @@ export type Start =
 /** How many records per partition `last` begins before the end. */
 export const lastCount = 50;
 
-/** Reads the parameter; anything foreign is the default, the last records. */
+/** Parses the `from` parameter. An invalid value selects the default, the last records. */
 export function parseStart(text: string | undefined): Start {
   if (text === "latest") return { kind: "latest" };
   if (text === "earliest") return { kind: "earliest" };

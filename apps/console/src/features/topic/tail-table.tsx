@@ -14,8 +14,8 @@ import { fieldCell, parseFieldColumns } from "./field-columns.ts";
 import { PickedRecords } from "./picked-records.tsx";
 
 /**
- * Records in order of arrival, the newest at the bottom; the table stays at the bottom while it follows. It tells when somebody attends to its rows: points
- * at them, has the focus among them, has scrolled up, or has picked some. Then they must not run away.
+ * The record table, newest at the bottom. It scrolls with new records while `follow` is set, and reports when the user
+ * hovers, focuses, scrolls up or selects rows, so that the list can pause.
  */
 export function TailTable({
   topic,

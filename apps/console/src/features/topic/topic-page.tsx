@@ -58,7 +58,7 @@ const absentAfterMs = 2_500;
 
 type Act = "add-partitions" | "delete-records" | "delete-topic";
 
-/** One topic: its partitions and replicas as they move, its records, a form to write, its settings. */
+/** A topic's page, with its summary, actions and tabs. */
 export function TopicPage() {
   const { topic } = useParams({ from: "/c/$id/topics/$topic" });
   const id = useClusterId();

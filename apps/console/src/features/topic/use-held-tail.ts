@@ -8,7 +8,7 @@ export interface HeldTail {
   readonly fresh: number;
 }
 
-/** Keeps a tail as it was when it began to be held; it goes on beneath, and is shown again when it is let go. */
+/** Freezes the displayed records while `isHeld` is set. The tail keeps running in the background. */
 export function useHeldTail(state: TailState, isHeld: boolean): HeldTail {
   const shown = useHeld(state, isHeld);
   const fresh = state.records.length + state.dropped - shown.records.length - shown.dropped;

@@ -38,7 +38,9 @@ const nothing: TopicSearchState = {
 
 const previewBytes = 16_384;
 
-/** One search over a topic: begins with the question, ends with it, and can be stopped and resumed. `question` must be memoized. */
+/**
+ * Runs a search that can be stopped and resumed, and restarts it when `question` changes. `question` must be memoized.
+ */
 export function useTopicSearch(question: Search) {
   const [search, setSearch] = useState<TopicSearchState>(nothing);
   const running = useRef<AbortController | null>(null);

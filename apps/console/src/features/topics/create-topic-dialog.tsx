@@ -19,7 +19,7 @@ import { blankTopic, checkNewTopic, describeNewSetting, newTopicBody } from "./n
 import type { NewTopic } from "./new-topic.ts";
 import { useTopicDefaults } from "./topic-defaults.ts";
 
-/** The form for a topic, and the curl line that does the same. Empty fields take the cluster's defaults. */
+/** The form that creates a topic, with the equivalent commands. Empty fields use the cluster defaults. */
 export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
   const id = useClusterId();
   const navigate = useNavigate();

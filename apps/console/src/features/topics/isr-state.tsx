@@ -1,7 +1,7 @@
 import type { TopicFields } from "@vitrine/api";
 import { Status } from "../../ui/status.tsx";
 
-/** How a topic's replicas are, worst first, in words. */
+/** A topic's worst replication state. */
 export function IsrState({
   topic,
   testId,

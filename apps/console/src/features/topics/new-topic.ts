@@ -27,7 +27,7 @@ export const blankTopic: NewTopic = {
 
 export type NewTopicErrors = Partial<Record<keyof NewTopic, string>>;
 
-/** Every fault of the form at once, each with what to do. The server checks again; this is for the eyes. */
+/** All validation errors of the form. The server validates the topic again. */
 export function checkNewTopic(form: NewTopic, known: { brokers: number; topics: ReadonlySet<string> }): NewTopicErrors {
   const errors: NewTopicErrors = {};
   const name = nameFault(form.name, known.topics);

@@ -21,7 +21,7 @@ const acts: readonly (readonly [kind: TopicActKind, label: string, icon: LucideI
   ["delete", "Delete", Trash2],
 ];
 
-/** What can be done to the topics that are picked. */
+/** Bulk actions on the selected topics. */
 export function PickedTopics({
   names,
   noQuorum,

@@ -17,7 +17,7 @@ const fromBroker: ReadonlyMap<string, string> = new Map([
 ]);
 const noDefaults: ReadonlyMap<string, string> = new Map();
 
-/** What a new topic has where nothing is said, by the settings of a broker that answers; empty until one has. */
+/** The defaults for a new topic, from the config of an online broker; empty until it is loaded. */
 export function useTopicDefaults(): ReadonlyMap<string, string> {
   const broker = useRows("cluster")
     .map((row) => nodeColumns.fields(row))

@@ -31,7 +31,7 @@ const CreateTopicDialog = lazy(async () => {
 
 const byName: Sorting = { id: "name", desc: false };
 
-/** All topics with what they carry; search, order and the open dialog are in the URL. */
+/** The Topics page. The filter, sort order and create dialog are in the URL. */
 export function TopicsPage() {
   const ready = useLiveView("topics");
   const id = useClusterId();

@@ -11,7 +11,7 @@ export type Abortable =
   | { readonly kind: "transaction"; readonly id: string }
   | { readonly kind: "hanging"; readonly topic: string; readonly partition: number; readonly producer: number };
 
-/** Before a transaction is ended for somebody else: what that does, by the server's word. */
+/** Confirms aborting a transaction, and shows the impact that the server reports. */
 export function AbortDialog({ what, onClose }: { what: Abortable; onClose: () => void }) {
   const { name, noun, path, title } = errorMessageOf(what);
   const preview = useQuery({

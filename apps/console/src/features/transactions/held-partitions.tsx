@@ -14,7 +14,7 @@ interface HeldCell extends HeldPartition {
   readonly most: number;
 }
 
-/** Partitions whose readers wait, with how many records wait there and for whom. */
+/** The partitions that open transactions block, with the number of blocked records. */
 export function HeldPartitions({
   held,
   transactions,

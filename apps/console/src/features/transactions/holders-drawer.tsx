@@ -11,7 +11,10 @@ import type { Abortable } from "./abort-dialog.tsx";
 
 const readAgainMs = 2_000;
 
-/** Who holds the readers of one partition back, by the word of its leader: also what no coordinator knows. `wanted`: `orders/3`. */
+/**
+ * The open transactions in one partition, including hanging ones, as its leader reports them. `wanted` has the form
+ * `orders/3`.
+ */
 export function HoldersDrawer({
   wanted,
   onAbort,

@@ -6,7 +6,7 @@ export interface Holder {
   readonly firstOffset: number;
 }
 
-/** Open transactions that hold a partition's readers back, the one that began first at the front: its end lets them go on. */
+/** The open transactions that block a partition, oldest first. */
 export function holdersOf(
   { topic, p, hw }: HeldPartition,
   transactions: readonly Pick<TransactionFields, "id" | "partitions" | "first_offsets">[],

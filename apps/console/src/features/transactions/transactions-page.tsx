@@ -26,7 +26,7 @@ import { sortableTransactionColumns, useTransactionOrder } from "./use-transacti
 
 const oldestFirst: Sorting = { id: "open", desc: true };
 
-/** Open transactions, how long they are open, and which readers wait for their end. */
+/** The Transactions page: open transactions and the partitions that they block. */
 export function TransactionsPage() {
   useLiveView("transactions");
   const info = useTransactionsInfo();

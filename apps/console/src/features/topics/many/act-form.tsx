@@ -22,7 +22,7 @@ export function blankDraft(kind: TopicActKind, topics: readonly TopicFields[]): 
   return { kind, setting: "retention.ms", value: "", isReset: false, partitions: String(most + 1) };
 }
 
-/** What it says; null while it cannot be done so. */
+/** The action that the form describes; null if the form is invalid. */
 export function draftOf(draft: ActDraft): TopicAct | null {
   if (draft.kind === "delete" || draft.kind === "empty") return { kind: draft.kind };
   if (draftFault(draft) !== null) return null;

@@ -20,7 +20,7 @@ import { useConfigLoss } from "./use-config-loss.ts";
 
 const atOnce = 4; // the controller does them one after another in any case
 
-/** Does one thing to many topics: names them, says what it will do, then what happened to each. */
+/** Confirms a bulk action on topics, runs it and shows each topic's result. */
 export function ManyTopicsDialog({
   kind,
   topics: opened,

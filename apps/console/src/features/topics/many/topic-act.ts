@@ -19,7 +19,7 @@ export const actTitles: Readonly<Record<TopicActKind, string>> = {
   partitions: "Add partitions to",
 };
 
-/** Why it cannot be done to this topic, as far as the page knows; null: nothing speaks against it. */
+/** Why the action does not apply to this topic; null if no reason is known. */
 export function whyNot(act: TopicAct, topic: TopicFields): string | null {
   if (act.kind === "partitions" && topic.partitions > act.count)
     return `already has ${topic.partitions}; the partition count can only increase`;

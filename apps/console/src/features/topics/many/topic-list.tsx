@@ -7,7 +7,7 @@ import { whyNot } from "./topic-act.ts";
 import type { TopicAct } from "./topic-act.ts";
 import type { ConfigLoss } from "./use-config-loss.ts";
 
-/** The topics by name: what each holds and who uses it, then what happened to it. */
+/** The topics of a bulk action, with their size and usage, and later their results. */
 export function TopicList({
   topics,
   act,

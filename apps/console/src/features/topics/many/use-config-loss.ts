@@ -23,7 +23,7 @@ interface ConfigLosses {
 
 const nothing: ConfigLosses = { isPending: false, isIncomplete: false, records: 0, bytes: 0, byTopic: new Map() };
 
-/** Asks for every topic what a setting would do to it; null: there is none yet. */
+/** Previews the records that a config change would delete from each topic. `act` is null until the form is valid. */
 export function useConfigLoss(
   act: (TopicAct & { readonly kind: "config" }) | null,
   topics: readonly TopicFields[],
