@@ -107,7 +107,8 @@ describe("IM4 CSV", () => {
 
 test.each([
   ["a.json", '{"a":1}\n{"a":2}\n', "ndjson"],
-  ["a.txt", '[\n {"a":1}\n]', "json"],
+  ["a.ndjson", '[\n {"a":1}\n]', "json"],
+  ["a.jsonl", '{"broken\n{"a":2}\n', "ndjson"],
   ["a.log", "[INFO] started\n", "lines"],
   ["A.TSV", "a\tb\n", "csv"],
 ])("%s with %j is detected as %s", async (name, text, format) => {

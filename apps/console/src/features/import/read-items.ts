@@ -63,11 +63,11 @@ function columnNames({ line, cells }: CsvRow): string[] {
 /** From the file's extension and its first chunk. */
 export async function detectFormat(file: File, encoding: string): Promise<FileFormat> {
   if (/\.[ct]sv$/i.test(file.name)) return "csv";
-  if (/\.(?:ndjson|jsonl)$/i.test(file.name)) return "ndjson";
   const first = await readText(file, encoding).next();
   const start = first.done === true ? "" : first.value.text.trim();
   const [line = "", second] = start.split(LINE_BREAK, 2);
   if (/^[[{]/.test(line) && second !== undefined && isJson(line)) return "ndjson";
+  if (/\.(?:ndjson|jsonl)$/i.test(file.name) && !start.startsWith("[")) return "ndjson";
   // A log line such as `[INFO] started` is not JSON.
   return /\.json$/i.test(file.name) || /^(?:\{\s*"|\[\s*[{"])/.test(start) ? "json" : "lines";
 }
