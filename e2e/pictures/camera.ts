@@ -2,10 +2,10 @@ import type { Browser, Page } from "@playwright/test";
 import { type RunningCluster, waitFor } from "../fixtures/cluster.ts";
 
 const SIZE = { width: 1360, height: 850 } as const;
-/** Until what a page asks for is there, and rates are right. */
+/** Time for a page's requests to finish and its rates to settle. */
 const SETTLE_MS = 2_500;
 
-/** A browser that is logged in, as a person is who followed the printed address. */
+/** A browser page that is signed in through the link printed at startup. */
 export class Camera {
   readonly page: Page;
   /** Address of the console's pages of this cluster. */

@@ -2,8 +2,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * The Chromium of an npm package brings one font and hides those of the system, so that code is not set in a fixed-width face. Writes a configuration with both
- * and gives the environment that names it; nothing to do for other browsers.
+ * The Chromium from npm ships one font and hides the system's, so it has no monospace font. This writes a fontconfig
+ * file with both and returns the environment that selects it. Other browsers need nothing.
  */
 export function withSystemFonts(dir: string): Record<string, string> {
   const own = process.env["FONTCONFIG_PATH"];

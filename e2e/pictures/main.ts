@@ -1,6 +1,6 @@
 /**
- * `pnpm pictures`: takes the manual's pictures of the console anew, on a cluster with traffic. `pnpm pictures --all DIR`: every page in both themes at three
- * widths, with all brokers and with a dead one, to be looked at; `--only groups,config` takes these pages alone.
+ * `pnpm pictures` retakes the manual's screenshots of the console, on a cluster with traffic. `--all DIR` instead takes
+ * every page for review: in both themes, at three widths, and with and without a failed broker.
  */
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -24,6 +24,8 @@ const PAGES: readonly (readonly [name: string, path: string])[] = [
   ["topic", "/topics/orders"],
   ["topic-map", "/topics/orders?tab=map"],
   ["messages", "/topics/orders?tab=messages"],
+  ["columns", "/topics/orders?tab=messages&cols=value.item,value.amount,value.city"],
+  ["import", "/topics/orders?import=1"],
   ["produce", "/topics/orders?tab=produce"],
   ["topic-groups", "/topics/payments?tab=groups"],
   ["traffic", "/topics/orders?tab=traffic"],
@@ -45,15 +47,17 @@ const PAGES: readonly (readonly [name: string, path: string])[] = [
   ["lab", "/lab"],
   ["settings", "/settings"],
 ];
-/** Charts have something to show after that. */
+/** Time for the charts to fill. */
 const RUN_IN_MS = 90_000;
+/** Time for the killed broker's replicas to fall visibly behind. */
+const FALL_BEHIND_MS = 15_000;
 
 const USAGE = `Usage: pnpm pictures [--all DIR [--only PAGE,PAGE]]
 
-Takes the manual's pictures of the console anew, on a cluster of its own with traffic.
+Retakes the manual's screenshots of the console, on a temporary cluster with traffic.
 
-  --all DIR           every page into DIR instead, in both themes at ${WIDTHS.join(", ")} px, with all brokers and with a dead one
-  --only PAGE,PAGE    these pages alone: ${PAGES.map(([name]) => name).join(", ")}
+  --all DIR           save every page to DIR instead: both themes, ${WIDTHS.join(", ")} px wide, healthy and with a failed broker
+  --only PAGE,PAGE    only these pages: ${PAGES.map(([name]) => name).join(", ")}
 `;
 
 const { values } = parseArgs({
@@ -106,7 +110,13 @@ async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Came
   await page.getByTestId("broker-2-kill").click();
   await page.getByTestId("preflight").waitFor();
   await camera.take(join(DOCS, "preflight-light.png"), "light");
+
+  // The map measures lost records only if it is open during the kill.
+  await camera.open("/live");
   await killBroker(cluster);
+  await page.locator("[data-testid=live-map-departure][data-lost='0']").waitFor();
+  await page.waitForTimeout(FALL_BEHIND_MS);
+  for (const theme of THEMES) await camera.take(join(DOCS, `live-map-kill-${theme}.png`), theme);
   await camera.open("/topics/payments");
   await camera.take(join(DOCS, "broken-light.png"), "light");
 }

@@ -1,4 +1,4 @@
-/** A cluster as people have one: topics that are written to all the time, and groups that read them, one of them too slowly. */
+/** A realistic workload: topics with constant traffic, and consumer groups of which one falls behind. */
 import { type Consumer, Kafka, logLevel } from "kafkajs";
 import type { RunningCluster } from "../fixtures/cluster.ts";
 import { createTopic, json } from "../fixtures/topics.ts";
