@@ -108,9 +108,9 @@ export function registerLiveRoutes(
           operationId: "clusterEvents",
           summary: "Cluster events, as SSE, NDJSON or a list",
           description:
-            "As text/event-stream, this is the `events` view: first a snap, whose id is the cursor to resume from, then " +
-            "each event as it happens. With Last-Event-ID or from, missed events precede the snap. NDJSON with follow=1 " +
-            'omits the snap: each line is an event, or {"gap": ...} if events were lost.',
+            "As text/event-stream, this is the `events` view: first a snap, whose id is the cursor to resume " +
+            "from, then each event as it happens. With Last-Event-ID or from, missed events precede the snap. " +
+            'NDJSON with follow=1 omits the snap: each line is an event, or {"gap": ...} if events were lost.',
           querystring: EventsQuery,
           response: replies({ 200: EventsReply }, [406, 422, 503]),
         },

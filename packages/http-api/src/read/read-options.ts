@@ -28,7 +28,7 @@ export const ReadQuery = Type.Object(
       Type.String({
         maxLength: 400_000,
         description:
-          "`next` from an earlier read: comma-separated partition:offset@leaderEpoch, then ~ and a prefix of the topic id",
+          "`next` from an earlier read: comma-separated partition:offset@leaderEpoch, then ~ and a topic id prefix",
       }),
     ),
     until: Type.Optional(

@@ -123,7 +123,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
         operationId: "alterTopicConfig",
         summary: "Change settings; null restores a setting's default",
         description:
-          "Send the ETag from GET .../config as If-Match to apply the change only if the topic's overrides are unchanged.",
+          "Send the ETag from GET .../config as If-Match to apply only if the topic's overrides are unchanged.",
         params: TopicParams,
         headers: IfMatchHeaders,
         querystring: PatchQuery,

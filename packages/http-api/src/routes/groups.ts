@@ -213,9 +213,7 @@ export function groupRoutes(
         tags: ["groups"],
         operationId: "resetOffsets",
         summary: "Reset an empty group's offsets to earliest, latest, an offset or a time, or shift them",
-        description:
-          "With dry_run=1, returns the planned offsets and the ETag of the current ones. Send that ETag as If-Match " +
-          "to reset only if the offsets are unchanged.",
+        description: "dry_run=1 returns the plan and an ETag; with If-Match, the reset fails if the offsets changed.",
         params: GroupParams,
         headers: IfMatchHeaders,
         querystring: DryRunQuery,

@@ -64,7 +64,7 @@ export function oneRecordRoutes(app: FastifyInstance, context: HttpContext, gate
         tags: ["records"],
         operationId: "readRawValue",
         summary:
-          "Read one value as written, with its original content type; a CloudEvent includes its attributes (binary mode)",
+          "Read one value with its original bytes and content type, plus any CloudEvents attributes (binary mode)",
         params: OffsetParams,
         response: replies(
           { 200: new InTypes({ "*/*": Type.Unknown() }), 304: Type.Null() },
