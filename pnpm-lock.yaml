@@ -368,6 +368,9 @@ importers:
       '@vitrine/log':
         specifier: workspace:*
         version: link:../../packages/log
+      '@vitrine/log-sqlite':
+        specifier: workspace:*
+        version: link:../../packages/log-sqlite
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../../packages/protocol
@@ -507,6 +510,12 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../packages/core
+      '@vitrine/engine-kafka':
+        specifier: workspace:*
+        version: link:../packages/engine-kafka
+      '@vitrine/kafka-client':
+        specifier: workspace:*
+        version: link:../packages/kafka-client
       '@vitrine/kafka-connections':
         specifier: workspace:*
         version: link:../packages/kafka-connections

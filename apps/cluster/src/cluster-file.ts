@@ -4,6 +4,9 @@ import { type Outcome, refused } from "./outcome.ts";
 /** Grows when the layout of the directory changes; older ones are migrated, newer ones refused. */
 export const FORMAT_VERSION = 1;
 
+/** The content of `cluster.json` while a backup is being written. Earlier versions reject it too, as incomplete. */
+export const INCOMPLETE_BACKUP = { formatVersion: FORMAT_VERSION, incompleteBackup: true };
+
 export interface ClusterFile {
   readonly formatVersion: number;
   readonly clusterId: string;
@@ -63,6 +66,8 @@ export function parseClusterFile(text: string, path: string): Outcome<ClusterFil
   }
   if (typeof parsed !== "object" || parsed === null)
     return refused(`${path} does not describe a cluster; choose another --data-dir.`);
+  if ("incompleteBackup" in parsed)
+    return refused(`${path} belongs to a backup that is still running or was interrupted; use a completed backup.`);
   const formatVersion = "formatVersion" in parsed ? parsed.formatVersion : undefined;
   if (typeof formatVersion !== "number") return refused(`${path} has no format version; choose another --data-dir.`);
   if (formatVersion > FORMAT_VERSION) {

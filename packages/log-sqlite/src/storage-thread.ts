@@ -4,6 +4,7 @@
 import { closeSync, fsyncSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
+import { BackupPause } from "./backup-pause.ts";
 import { whyNotOpened } from "./disk-errors.ts";
 import { CLEAN_SHUTDOWN_FILE } from "./file-names.ts";
 import { FileTurns } from "./file-turns.ts";
@@ -43,9 +44,11 @@ async function start(): Promise<OpenStorage | null> {
 const open = await start();
 if (open) {
   const { storage } = open;
+  const backupPause = new BackupPause(options.dir, () => storage.prepareForReaders());
   let maintenancePasses = 0;
   const maintenanceTimer = setInterval(() => {
     storage.maintain();
+    backupPause.poll();
     if (++maintenancePasses % MARKER_SYNC_INTERVAL_PASSES === 0) storage.syncMarker();
   }, options.maintenanceIntervalMs);
   const drain = () => {
@@ -79,6 +82,7 @@ if (open) {
   };
   const stop = (brokerEpoch: number) => {
     clearInterval(maintenanceTimer);
+    backupPause.stop();
     if (idleTimer) clearTimeout(idleTimer);
     void storage.closeCheckpointer().then(() => {
       if (!storage.failed) {

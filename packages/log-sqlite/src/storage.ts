@@ -170,6 +170,15 @@ export class Storage {
     }
   }
 
+  /** Switches the open files to a write-ahead log, so that a backup's read transaction blocks no commit. */
+  prepareForReaders(): void {
+    try {
+      if (!this.#failed) for (const file of this.shards.active) file.beginWal();
+    } catch (error) {
+      this.#failUnlessPassing(error);
+    }
+  }
+
   /** Ends the checkpoint thread; nothing is committed after this. */
   closeCheckpointer(): Promise<void> {
     return this.#checkpointer.close();

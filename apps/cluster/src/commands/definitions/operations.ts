@@ -43,6 +43,22 @@ export function defineOperationCommands(program: Command): void {
     });
 
   program
+    .command("backup")
+    .summary("copy a running cluster's data to a new data directory")
+    .description(
+      "Copy a local cluster's data, consistently and while it runs. The copy holds everything acknowledged before the " +
+        "command began. To restore it, run `vitrine up --data-dir <dir>`.",
+    )
+    .argument("<dir>", "new or empty directory for the backup")
+    .option("--data-dir <dir>", "data directory of the cluster to back up, running or stopped", "data")
+    .option("--json", JSON_PROGRESS)
+    .addHelpText("after", "\nExit codes: 0 the backup is complete, 1 it failed and its files were removed.")
+    .action(async (dir, options) => {
+      const { backup } = await import("../../backup/backup.ts");
+      await backup(dir, options);
+    });
+
+  program
     .command("move")
     .summary("copy topics and group offsets to another cluster")
     .description("Copy topics, their configs and consumer group offsets to another Vitrine or Apache Kafka cluster.")

@@ -1,0 +1,87 @@
+/**
+ * The directory that receives a backup. Until the backup is complete, its `cluster.json` is a placeholder that
+ * `vitrine up` rejects, so even a killed backup or a power failure leaves nothing that can be started.
+ */
+import { chmodSync, mkdirSync, readdirSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { FREE_BYTES_MIN } from "@vitrine/log";
+import { syncDirectory } from "@vitrine/log-sqlite/backup";
+import { type ClusterFile, INCOMPLETE_BACKUP } from "../cluster-file.ts";
+import { makeDirectory, removeEmpty } from "../data-directory.ts";
+import { errorCodeOf } from "../outcome.ts";
+import { createWhole, writeWhole } from "../whole-file.ts";
+
+/** For people who list the directory. */
+const NOTICE_FILE = "BACKUP-INCOMPLETE";
+const NOTICE = "This backup is still running or was interrupted. It cannot be restored.\n";
+
+export class BackupTarget {
+  readonly #path: string;
+  readonly #source: string;
+  readonly #clusterFile: string;
+  /** The outermost directory that this backup created; null if the target existed. */
+  readonly #created: string | null;
+  readonly #nodes = new Set<string>();
+
+  /** Creates and claims the directory. Throws if it is not empty. */
+  constructor(path: string, source: string) {
+    this.#path = path;
+    this.#source = source;
+    this.#clusterFile = join(path, "cluster.json");
+    let isClaimed: boolean;
+    try {
+      this.#created = makeDirectory(path);
+      // The root of an empty ext4 volume contains lost+found.
+      const isEmpty = readdirSync(path).every((name) => name === "lost+found");
+      isClaimed = isEmpty && createWhole(this.#clusterFile, INCOMPLETE_BACKUP);
+      if (isClaimed) writeFileSync(join(path, NOTICE_FILE), NOTICE);
+    } catch (error) {
+      const code = errorCodeOf(error);
+      const reason = code === "EEXIST" || code === "ENOTDIR" ? "not a directory" : code;
+      throw new Error(`cannot write to ${path} (${reason}); choose another directory`, { cause: error });
+    }
+    if (!isClaimed) throw new Error(`${path} is not empty; choose a new or empty directory`);
+    syncDirectory(path);
+  }
+
+  /** Throws if the backup does not fit, or would leave the source cluster too little space to accept writes. */
+  checkSpace(sizeBytes: number): void {
+    const { bavail, bsize, blocks } = statfsSync(this.#path);
+    const isShared = statSync(this.#path).dev === statSync(this.#source).dev;
+    const neededBytes = sizeBytes + (isShared ? FREE_BYTES_MIN : 0);
+    // Some network file systems report no size.
+    if (blocks === 0 || bavail * bsize >= neededBytes) return;
+    const [needed, free] = [Math.ceil(neededBytes / 1e6), Math.floor((bavail * bsize) / 1e6)];
+    const reserve = isShared ? ", including the space that the cluster needs to accept writes," : "";
+    throw new Error(`${this.#path} needs ${needed} MB${reserve} but has ${free} MB free; choose another disk`);
+  }
+
+  /** Returns the path of a node's directory, creating it on first use. */
+  nodeDirectory(name: string): string {
+    const path = join(this.#path, name);
+    if (!this.#nodes.has(path)) mkdirSync(path, { mode: 0o700 });
+    this.#nodes.add(path);
+    return path;
+  }
+
+  /** Makes the backup startable. `mode` is the file mode of the original `cluster.json`. */
+  complete(cluster: ClusterFile, mode: number): void {
+    for (const path of [...this.#nodes, this.#path]) syncDirectory(path);
+    writeWhole(this.#clusterFile, cluster);
+    chmodSync(this.#clusterFile, mode & 0o777);
+    rmSync(join(this.#path, NOTICE_FILE));
+    syncDirectory(this.#path);
+    if (this.#created !== null) syncDirectory(dirname(this.#path));
+  }
+
+  /** Removes what this backup wrote, the placeholder last. */
+  discard(): void {
+    const files = ["charts.ndjson", NOTICE_FILE, "cluster.json"].map((name) => join(this.#path, name));
+    try {
+      for (const path of [...this.#nodes, ...files]) rmSync(path, { recursive: true, force: true });
+      removeEmpty(this.#path, this.#created);
+    } catch {
+      // The placeholder remains, and the caller reports the original error.
+    }
+  }
+}

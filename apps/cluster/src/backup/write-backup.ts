@@ -1,0 +1,118 @@
+/** Copies a consistent cut of a cluster's data directory, running or stopped, into a new data directory. */
+import { randomBytes } from "node:crypto";
+import { copyFileSync, existsSync, readFileSync, statSync } from "node:fs";
+import { basename, join } from "node:path";
+import { type ConsistentCut, takeConsistentCut } from "@vitrine/log-sqlite/backup";
+import { type ClusterFile, parseClusterFile } from "../cluster-file.ts";
+import { isAbandoned, readLock } from "../cluster-lock.ts";
+import { errorCodeOf } from "../outcome.ts";
+import { BackupTarget } from "./backup-target.ts";
+
+const LISTED_PARTITIONS_MAX = 5;
+
+export interface BackupProgress {
+  readonly copiedBytes: number;
+  readonly totalBytes: number;
+}
+
+export interface BackupRequest {
+  /** Absolute paths. */
+  readonly from: string;
+  readonly to: string;
+  readonly signal: AbortSignal;
+  readonly onProgress: (progress: BackupProgress) => void;
+  readonly onWarning: (message: string) => void;
+}
+
+export interface BackupResult {
+  readonly clusterId: string;
+  /** The instant that the backup represents, in milliseconds since 1970. */
+  readonly timeMs: number;
+  readonly sizeBytes: number;
+  readonly pausedMs: number;
+}
+
+/** On failure, removes everything it wrote and rejects with a message for the user. */
+export async function writeBackup(request: BackupRequest): Promise<BackupResult> {
+  const { from, to, signal, onWarning } = request;
+  const cluster = readCluster(from);
+  const nodes = [
+    ...cluster.controllers.map((id) => join(from, `controller-${id}`)),
+    ...cluster.brokers.map((id) => join(from, `broker-${id}`)),
+  ];
+  const dirs = nodes.filter((dir) => existsSync(dir));
+  if (dirs.length === 0) throw new Error(`${from} contains no broker directories`);
+  const target = new BackupTarget(to, from);
+  let cut: ConsistentCut | null = null;
+  try {
+    const isRunning = readLock(from) !== null && !isAbandoned(from);
+    cut = await takeConsistentCut(dirs, { isRunning, signal });
+    if (readCluster(from).brokers.length !== cluster.brokers.length)
+      throw new Error("brokers were added to the cluster during the backup; run it again");
+    for (const dir of nodes) if (!dirs.includes(dir)) onWarning(`${dir} is missing, so the backup lacks its replicas.`);
+    for (const dir of isRunning ? cut.unresponsive : [])
+      onWarning(`${basename(dir)} is down or not responding. Its files are copied as they are.`);
+    if (cut.lagging.length > 0) onWarning(laggingWarning(cut.lagging));
+    const sizeBytes = await copyFiles(cut, target, request);
+    if (existsSync(join(from, "charts.ndjson"))) copyFileSync(join(from, "charts.ndjson"), join(to, "charts.ndjson"));
+    signal.throwIfAborted();
+    // The copy's metadata lists the original brokers' addresses until its own brokers have registered. With the same
+    // secret, they would replicate from the original cluster and send transaction markers to it.
+    const secret = randomBytes(32).toString("base64url");
+    target.complete({ ...cluster, secret }, statSync(join(from, "cluster.json")).mode);
+    return { clusterId: cluster.clusterId, timeMs: cut.timeMs, sizeBytes, pausedMs: cut.pausedMs };
+  } catch (error) {
+    target.discard();
+    throw error;
+  } finally {
+    for (const files of cut?.files.values() ?? []) for (const file of files) file.release();
+  }
+}
+
+/** Returns the number of bytes copied. */
+async function copyFiles(cut: ConsistentCut, target: BackupTarget, request: BackupRequest): Promise<number> {
+  const files = [...cut.files].flatMap(([dir, held]) => held.map((file) => ({ node: basename(dir), file })));
+  const totalBytes = files.reduce((sum, { file }) => sum + file.sizeBytes, 0);
+  target.checkSpace(totalBytes);
+  let doneBytes = 0;
+  const report = (fileBytes: number) => {
+    request.signal.throwIfAborted();
+    request.onProgress({ copiedBytes: doneBytes + fileBytes, totalBytes });
+  };
+  for (const { node, file } of files.toSorted((a, b) => Number(b.file.isLive) - Number(a.file.isLive))) {
+    report(0);
+    await file.copyTo(join(target.nodeDirectory(node), file.name), report);
+    file.release();
+    doneBytes += file.sizeBytes;
+  }
+  return totalBytes;
+}
+
+function readCluster(dataDir: string): ClusterFile {
+  const path = join(dataDir, "cluster.json");
+  let text: string;
+  try {
+    text = readFileSync(path, "utf8");
+  } catch (error) {
+    const code = errorCodeOf(error);
+    const isMissing = code === "ENOENT" || code === "ENOTDIR";
+    throw new Error(
+      isMissing
+        ? `${dataDir} contains no cluster; select the data directory with --data-dir`
+        : `cannot read ${path} (${code}); run the backup as the user who started the cluster`,
+      { cause: error },
+    );
+  }
+  const parsed = parseClusterFile(text, path);
+  if (!parsed.ok) throw new Error(parsed.sentence);
+  return parsed.value;
+}
+
+function laggingWarning(partitions: readonly string[]): string {
+  const more = partitions.length - LISTED_PARTITIONS_MAX;
+  const names = partitions.slice(0, LISTED_PARTITIONS_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  return (
+    `A replica is lagging in ${names}. The restored cluster may drop the newest records that were produced there ` +
+    "with acks=1. Records produced with acks=all are not affected."
+  );
+}
