@@ -35,6 +35,7 @@ export {
   stableOffsets,
   summarize,
 } from "./groups/group-reads.ts";
+export { LAG_SURVEY_LIMITS, type LagSurvey, surveyLag } from "./groups/lag-survey.ts";
 export { type CommitResult, MemberDriver } from "./groups/member-driver.ts";
 export { type MemberIdentity, notCommitted } from "./groups/member-identity.ts";
 export { MemberBeginning, type MemberPosition, offsetsToCommit } from "./groups/member-positions.ts";

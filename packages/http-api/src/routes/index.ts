@@ -3,6 +3,7 @@ import type { FastifyInstance } from "fastify";
 import { seededRandom } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { brokerSettings, Producer, CommittedTimes, TransactionalProducers } from "@vitrine/kafka-client";
+import { lagGauges } from "../lag-metrics.ts";
 import { clusterGauges } from "../metrics.ts";
 import type { HttpApiOptions, HttpContext } from "../options.ts";
 import { TopicMaker } from "../produce/auto-create.ts";
@@ -54,12 +55,14 @@ export function createServices(context: HttpContext): Services {
   const gate = new TailGate(context.limits.tailsMax, context.closing);
   clusterGauges(context, { produceQueueBytes: () => producer.queuedBytes, openTails: () => gate.open });
   const sessions = new MemberSessions(context, context.members);
+  const times = new CommittedTimes(context.engine);
+  lagGauges(context, times);
   return {
     producer,
     topics: new TopicMaker(context.engine),
     transactionalProducers: new TransactionalProducers(context.engine),
     gate,
-    times: new CommittedTimes(context.engine),
+    times,
     sessions,
     reassignments: new Reassignments(context.engine, context.closing),
   };
