@@ -35,6 +35,8 @@ export function parseAttachOptions(clusters: readonly string[], raw: RawAttachOp
     );
   const httpAccess = parseHttpAccessOptions(raw);
   if (!httpAccess.ok) return httpAccess;
+  if (raw.readOnly === true && raw.connectConfig !== undefined)
+    return refused("--connect-config cannot be combined with --read-only: Kafka Connect writes to the cluster.");
   const connectConfig = parseConnectConfig(raw);
   if (!connectConfig.ok) return connectConfig;
   const { host, readyFile = null } = raw;

@@ -45,13 +45,14 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
   removeReadyFile(readyFile);
   const errors = new ContainedErrors({ nowMs: () => performance.now() });
   const engines = await openEngines(clusters, errors, progress);
-  const [{ bootstrap, commandConfig }] = clusters as readonly [AttachedSpec];
+  const [{ bootstrap, commandConfig, readOnly }] = clusters as readonly [AttachedSpec];
   const services = await openServices({
     port,
     host,
     httpAccess,
     bootstrap,
     commandConfig,
+    readOnly,
     connectConfig: options.connectConfig,
     logDir: null,
     tell: (sentence) => progress.line(sentence),
@@ -97,6 +98,7 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
     pid: process.pid,
     gateway,
     cluster_id: engine.clusterId,
+    ...(readOnly ? { read_only: true } : {}),
     ...services.addresses,
     brokers,
     ...(named.length === 0 ? {} : { clusters: named }),

@@ -35,7 +35,7 @@ export interface AttachedCluster {
 
 /** Throws a sentence where the file of client settings cannot be read any more. */
 export function engineOptions(
-  { name, colour, bootstrap, commandConfig }: AttachedSpec,
+  { name, colour, bootstrap, commandConfig, readOnly }: AttachedSpec,
   { errors, tell }: { readonly errors: ContainedErrors; readonly tell: (sentence: string) => void },
 ): KafkaEngineOptions {
   const properties = readProperties(commandConfig);
@@ -43,6 +43,7 @@ export function engineOptions(
   return {
     bootstrap,
     ...properties.value,
+    readOnly,
     label: { name, colour },
     software: { name: "vitrine-http", version: VERSION },
     logger: (level, message) => {

@@ -24,6 +24,7 @@ test("one cluster needs no name; several have names, colours that differ, and fi
           { host: "b", port: 9092 },
         ],
         commandConfig: null,
+        readOnly: false,
       },
     ],
   });

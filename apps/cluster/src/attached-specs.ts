@@ -14,6 +14,7 @@ export interface AttachedSpec {
   readonly bootstrap: readonly KafkaAddress[];
   /** Kafka's own file of client settings; absolute. */
   readonly commandConfig: string | null;
+  readonly readOnly: boolean;
 }
 
 /** As commander gives them. */
@@ -22,6 +23,8 @@ export interface RawAttachedOptions {
   readonly commandConfig?: readonly string[];
   /** `NAME=COLOUR` */
   readonly colour?: readonly string[];
+  /** Applies to all attached clusters. */
+  readonly readOnly?: boolean;
 }
 
 /** Of the cluster that `vitrine up` starts, where others are served beside it. */
@@ -38,6 +41,8 @@ export function parseAttachedBeside(
   clusters: readonly string[],
   raw: RawAttachedOptions,
 ): Outcome<readonly AttachedSpec[]> {
+  if (raw.readOnly === true && clusters.length === 0)
+    return refused("--read-only applies only to clusters given by --attach; the local cluster is always writable.");
   return parseAttached(clusters, raw, new Map([[OWN_NAME, OWN_COLOUR]]));
 }
 
@@ -72,7 +77,7 @@ export function parseAttached(
     if (!colour.ok) return colour;
     if (given !== null && colour.value !== null) colours.set(given, colour.value);
     const commandConfig = file === undefined ? null : resolve(file);
-    specs.set(given, { name: given, colour: colour.value, bootstrap, commandConfig });
+    specs.set(given, { name: given, colour: colour.value, bootstrap, commandConfig, readOnly: raw.readOnly === true });
   }
   for (const [option, names] of [["--command-config", files.keys()] as const, ["--colour", chosen.keys()] as const])
     for (const name of names)

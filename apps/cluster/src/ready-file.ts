@@ -31,6 +31,8 @@ export interface AttachedReport extends ServiceAddresses {
   readonly pid: number;
   readonly gateway: string;
   readonly cluster_id: string;
+  /** Present with `--read-only`. */
+  readonly read_only?: boolean;
   readonly brokers: readonly { readonly id: number; readonly kafka: string }[];
   /** Where they have names. */
   readonly clusters?: readonly AttachedAddress[];

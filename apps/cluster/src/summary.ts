@@ -68,12 +68,12 @@ export function summaryText(summary: Summary, paint: Paint): string {
 }
 
 export function attachedText({ ready, startedInMs, consoleState }: AttachedSummary, paint: Paint): string {
-  const { gateway, cluster_id, brokers, clusters = [] } = ready;
+  const { gateway, cluster_id, brokers, clusters = [], read_only: isReadOnly = false } = ready;
   const one = `the cluster ${cluster_id} with ${brokers.length} ${brokers.length === 1 ? "broker" : "brokers"}`;
   const isOne = clusters.length < 2;
   const width = Math.max(9, ...clusters.map(({ name }) => name.length));
   return [
-    `${paint.green("Attached")} to ${isOne ? one : `${clusters.length} clusters`} after ` +
+    `${paint.green(isReadOnly ? "Attached read-only" : "Attached")} to ${isOne ? one : `${clusters.length} clusters`} after ` +
       `${(startedInMs / 1000).toFixed(2)} s. Press Ctrl-C to detach; ` +
       `${isOne ? "the cluster keeps" : "the clusters keep"} running.`,
     "",
@@ -88,7 +88,7 @@ export function attachedText({ ready, startedInMs, consoleState }: AttachedSumma
     "",
     "  Try:",
     `    curl ${gateway}/topics`,
-    `    curl -d 'hello' ${gateway}/topics/orders/values`,
+    isReadOnly ? `    curl ${gateway}/groups` : `    curl -d 'hello' ${gateway}/topics/orders/values`,
     `    curl '${gateway}/topics/orders/records?offset=earliest'`,
     "",
   ].join("\n");

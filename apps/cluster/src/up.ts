@@ -104,7 +104,8 @@ async function startWithRetries(
 /** What reads them is loaded only where there are any. */
 async function attachedBeside(raw: RawUpOptions): Promise<Outcome<readonly AttachedSpec[]>> {
   const { attach = [], commandConfig = [], colour = [] } = raw;
-  if (attach.length + commandConfig.length + colour.length === 0) return { ok: true, value: [] };
+  if (attach.length + commandConfig.length + colour.length === 0 && raw.readOnly !== true)
+    return { ok: true, value: [] };
   const { parseAttachedBeside } = await import("./attached-specs.ts");
   return parseAttachedBeside(attach, raw);
 }

@@ -11,6 +11,8 @@ export interface KafkaEngineOptions {
   readonly bootstrap: readonly KafkaAddress[];
   readonly auth: ChannelAuth;
   readonly tls: TlsChoice;
+  /** Sends only requests that change nothing in the cluster. Default false. */
+  readonly readOnly?: boolean;
   readonly software: Software;
   readonly logger: Logger;
   /** The process's boundary for errors of those who follow. */

@@ -20,14 +20,13 @@ import {
   GATEWAY_SPEAKS,
   newDescribeClusterRequest,
   newMetadataRequest,
-  newestVersion,
   type RequestOf,
   type ResponseOf,
 } from "@vitrine/protocol/types";
 import { inAskingOrder } from "./asking-order.ts";
+import { BrokerRequests, CLIENT_ID } from "./broker-requests.ts";
 import { ClusterPicture, isBlankMetadata } from "./cluster-picture.ts";
 import { ControllerWatch } from "./controller-watch.ts";
-import { earlierForm } from "./earlier-versions.ts";
 import type { KafkaEngineOptions } from "./engine-options.ts";
 import { HiddenTopics } from "./hidden-topics.ts";
 import { CHANGES_METADATA } from "./metadata-changes.ts";
@@ -43,8 +42,6 @@ export interface KafkaEngine extends Engine {
   close(): void;
 }
 
-/** Client id of all requests, as with brokers of ours. */
-const CLIENT_ID = "vitrine-http";
 const ASK_MS = 5_000;
 /** With TLS and the exchange of credentials, maybe from far away; as Kafka's own clients have it (`socket.connection.setup.timeout.ms`). */
 const CONNECT_MS = 10_000;
@@ -75,10 +72,12 @@ export function awaitKafkaEngine(options: KafkaEngineOptions): KafkaEngine {
 class PolledEngine implements KafkaEngine {
   readonly selfId = null;
   readonly isAttached = true;
+  readonly isReadOnly: boolean;
   #clusterId = "";
   readonly #options: KafkaEngineOptions;
   readonly #network: TcpPeerNetwork;
   readonly #versions: ServedVersions;
+  readonly #requests: BrokerRequests;
   readonly #picture = new ClusterPicture((topicId) => this.#hidden.has(topicId));
   readonly #hidden = new HiddenTopics();
   readonly #listeners = new Set<() => void>();
@@ -104,6 +103,7 @@ class PolledEngine implements KafkaEngine {
 
   constructor(options: KafkaEngineOptions) {
     this.#options = options;
+    this.isReadOnly = options.readOnly === true;
     this.#network = new TcpPeerNetwork({
       clientId: CLIENT_ID,
       auth: options.auth,
@@ -115,6 +115,12 @@ class PolledEngine implements KafkaEngine {
       onTrouble: (trouble) => (this.#lastTrouble = whyNoConnection(trouble, options)),
     });
     this.#versions = new ServedVersions(this.#network);
+    this.#requests = new BrokerRequests({
+      engine: this,
+      network: this.#network,
+      versions: this.#versions,
+      onResponse: (node, apiKey) => this.#onResponse(node, apiKey),
+    });
     this.#network.onPeerEvent(({ type, nodeId }) => {
       if (type !== "connected") this.#versions.forget(nodeId);
       const isNews = type !== "lost" && this.#picture.setReachable(nodeId, type === "connected");
@@ -218,13 +224,13 @@ class PolledEngine implements KafkaEngine {
     const { to, signal } = options;
     const node = to === "controller" ? this.#anyBroker() : to === "self" ? null : to.node;
     if (node === null) return { ok: false, reason: to === "controller" ? "no-controller" : "not-sent" };
-    if (signal === undefined) return this.#send(node, apiKey, body, options);
+    if (signal === undefined) return this.#requests.send(node, apiKey, body, options);
     if (signal.aborted) return { ok: false, reason: "timeout" };
     const aborted = Promise.withResolvers<CallResult<Body>>();
     const onAbort = () => aborted.resolve({ ok: false, reason: "timeout" });
     signal.addEventListener("abort", onAbort);
     try {
-      return await Promise.race([this.#send<Body>(node, apiKey, body, options), aborted.promise]);
+      return await Promise.race([this.#requests.send<Body>(node, apiKey, body, options), aborted.promise]);
     } finally {
       signal.removeEventListener("abort", onAbort);
     }
@@ -236,48 +242,11 @@ class PolledEngine implements KafkaEngine {
     this.#network.close();
   }
 
-  async #send<Body>(
-    node: NodeId,
-    apiKey: number,
-    body: unknown,
-    { timeoutMs, longPoll = false }: CallOptions,
-  ): Promise<CallResult<Body>> {
-    const startedMs = performance.now();
-    const serves = await this.#versions.of(node, timeoutMs);
-    // The request itself has not left, whatever became of the question before it.
-    if (!serves.ok) return { ok: false, reason: serves.reason === "refused" ? "refused" : "not-sent" };
-    const apiVersion = newestVersion(serves.versions, apiKey);
-    if (apiVersion === null) return { ok: false, reason: "unserved" };
-    const leftMs = Math.max(1, timeoutMs - (performance.now() - startedMs));
-    const isRecords = apiKey === ApiKey.Produce || apiKey === ApiKey.Fetch;
-    const lane = longPoll ? "poll" : isRecords ? "data" : "control";
-    const request = (one: unknown) => this.#request<Body>(node, lane, { apiKey, apiVersion, body: one }, leftMs);
-    const earlier = earlierForm(apiKey, apiVersion, body);
-    if (earlier === null) return request(body);
-    const answers: unknown[] = [];
-    for (const result of await Promise.all(earlier.bodies.map(request))) {
-      if (!result.ok) return result;
-      answers.push(result.body);
-    }
-    return { ok: true, body: earlier.merge(answers) as Body, servedBy: node };
-  }
-
-  #request<Body>(
-    node: NodeId,
-    lane: "poll" | "data" | "control",
-    asked: { readonly apiKey: number; readonly apiVersion: number; readonly body: unknown },
-    timeoutMs: number,
-  ): Promise<CallResult<Body>> {
-    const { promise, resolve } = Promise.withResolvers<CallResult<Body>>();
-    this.#network.request(node, lane, { ...asked, clientId: CLIENT_ID }, timeoutMs, (result) => {
-      if (result.ok) this.#heardMs.set(node, performance.now());
-      if (result.ok && CHANGES_METADATA.has(asked.apiKey)) {
-        this.#configsReadMs = Number.NEGATIVE_INFINITY;
-        this.#lookSoon();
-      }
-      resolve(result.ok ? { ok: true, body: result.body as Body, servedBy: node } : result);
-    });
-    return promise;
+  #onResponse(node: NodeId, apiKey: number): void {
+    this.#heardMs.set(node, performance.now());
+    if (!CHANGES_METADATA.has(apiKey)) return;
+    this.#configsReadMs = Number.NEGATIVE_INFINITY;
+    this.#lookSoon();
   }
 
   /** Brokers pass on what is for the controller (KIP-590); where they do not, the controller is a broker. */
@@ -299,7 +268,7 @@ class PolledEngine implements KafkaEngine {
     );
     for (const node of [...known, ...this.#options.bootstrap.map((_, index) => bootstrapId(index))]) {
       const startedMs = performance.now();
-      const result = await this.#send<ResponseOf<K>>(node, apiKey, body, { to: { node }, timeoutMs: ASK_MS });
+      const result = await this.#requests.send<ResponseOf<K>>(node, apiKey, body, { to: { node }, timeoutMs: ASK_MS });
       if (result.ok && isBlankMetadata(apiKey, result.body)) continue;
       if (result.ok) {
         this.#workMs += performance.now() - startedMs;

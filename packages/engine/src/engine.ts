@@ -113,6 +113,8 @@ export interface Engine {
   readonly clusterId: string;
   /** The brokers are those of an Apache Kafka: what only ours do is refused with the reason. */
   readonly isAttached?: true;
+  /** `call` sends only requests that change nothing; any other request fails as "unserved". */
+  readonly isReadOnly?: boolean;
   topic(name: string): TopicInfo | undefined;
   topicById(id: Uuid): TopicInfo | undefined;
   topics(): Iterable<TopicInfo>;

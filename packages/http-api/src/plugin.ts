@@ -22,6 +22,7 @@ import { passOnToClusters } from "./clusters/pass-on.ts";
 import { addPrefix } from "./path-prefix.ts";
 import { parameterParser } from "./query.ts";
 import type { ParameterPlace } from "./query.ts";
+import { isReadRequest, readOnlyProblem } from "./read-only.ts";
 import { clientFileRoute } from "./routes/client-file.ts";
 import { consoleRoutes } from "./routes/console.ts";
 import { documentRoutes } from "./routes/documents.ts";
@@ -87,6 +88,11 @@ export async function httpApi(app: FastifyInstance, options: HttpApiOptions): Pr
     else if (preflight !== null) void reply.code(204).headers(preflight).send();
     else done();
   });
+  if (context.engine.isReadOnly === true)
+    app.addHook("onRequest", (request, reply, done) => {
+      if (isReadRequest(request)) done();
+      else void sendProblem(reply, readOnlyProblem(`${request.method} ${request.url.split("?")[0]!.slice(0, 200)}`));
+    });
   app.addHook("preClose", (done) => {
     closing.abort();
     done();

@@ -22,6 +22,8 @@ interface Service {
   /** Where this topic is, the service has had work: it goes on with the cluster, and not when somebody calls. */
   readonly workTopic?: (connect: ReadonlyMap<string, string>) => string;
   readonly halfOfYoungMib?: number;
+  /** It can serve a read-only cluster. */
+  readonly supportsReadOnly?: true;
 }
 
 const SERVICES: readonly Service[] = [
@@ -30,6 +32,7 @@ const SERVICES: readonly Service[] = [
     title: "Schema Registry",
     portAt: 1,
     entry: new URL("./schema-registry-main.ts", import.meta.url),
+    supportsReadOnly: true,
   },
   {
     name: "connect",
@@ -54,6 +57,8 @@ export interface ServicesRequest {
   readonly bootstrap: readonly KafkaAddress[];
   /** Kafka's own file of client settings, where the cluster asks for them. */
   readonly commandConfig: string | null;
+  /** The cluster must not be changed, so services that need to write are not opened. */
+  readonly readOnly?: boolean;
   /** Settings of Kafka Connect's worker; null: its defaults. */
   readonly connectConfig: string | null;
   /** For what their processes say; null: to the standard error of this one. */
@@ -70,10 +75,11 @@ export interface OpenServices {
 }
 
 export async function openServices(request: ServicesRequest): Promise<OpenServices> {
-  const { host, httpAccess, bootstrap, commandConfig, connectConfig, logDir } = request;
+  const { host, httpAccess, bootstrap, commandConfig, connectConfig, logDir, readOnly = false } = request;
   const start: Omit<ServicePlan["start"], "schemaRegistry"> = {
     bootstrap,
     commandConfig,
+    readOnly,
     connectConfig,
     allowedHosts: acceptedHosts({ host, httpAccess }),
     allowedOrigins: httpAccess.allowedOrigins,
@@ -102,7 +108,8 @@ export async function openServices(request: ServicesRequest): Promise<OpenServic
     ports.set(service, port);
     return `http://${hostPort(reachable(host), opened.port)}`;
   };
-  for (const service of SERVICES) addresses[service.name] = await open(service);
+  for (const service of SERVICES)
+    if (!readOnly || service.supportsReadOnly) addresses[service.name] = await open(service);
   return {
     addresses,
     async goOn(hasTopic) {

@@ -12,12 +12,13 @@ const BODY_BYTES_MAX = 8 * 1024 * 1024;
 /** Older clients refuse an answer that is application/json alone. */
 const CONTENT_TYPE = "application/vnd.schemaregistry.v1+json";
 
-runService(async ({ bootstrap, commandConfig }) => {
+runService(async ({ bootstrap, commandConfig, readOnly = false }) => {
   const properties = readProperties(commandConfig ?? undefined);
   if (!properties.ok) throw new Error(properties.sentence);
   const engine = await openKafkaEngine({
     bootstrap,
     ...properties.value,
+    readOnly,
     software: { name: "vitrine-schema-registry", version: VERSION },
     logger: (level, message) => {
       if (level === "warn" || level === "error") process.stderr.write(`${message}\n`);
@@ -42,6 +43,7 @@ runService(async ({ bootstrap, commandConfig }) => {
           path: pathname,
           query: searchParams,
           body,
+          isReadOnly: readOnly,
           acceptsUnknownProperties: request.headers["confluent-accept-unknown-properties"] === "true",
         }));
     const text = isText ? String(said) : JSON.stringify(said);

@@ -7,6 +7,8 @@ export interface ServiceStart {
   readonly bootstrap: readonly KafkaAddress[];
   /** Kafka's own file of client settings, where the cluster asks for them. */
   readonly commandConfig: string | null;
+  /** The service must not change the cluster. */
+  readonly readOnly?: boolean;
   /** Settings of Kafka Connect's worker; null: its defaults. */
   readonly connectConfig: string | null;
   /** The address of the cluster's own Schema Registry; null: it has none. */

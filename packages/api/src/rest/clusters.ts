@@ -11,6 +11,7 @@ export const ServedCluster = Type.Object({
   path: Type.String({ description: "path prefix of the cluster's API, views and console on this server" }),
   cluster_id: Type.Union([Type.String(), Type.Null()], { description: "null until the cluster first responds" }),
   attached: Type.Boolean({ description: "whether this is an external Apache Kafka cluster" }),
+  read_only: Type.Boolean({ description: "Attached with --read-only: requests that would change it return 403" }),
   state: Type.Union([Type.Literal("up"), Type.Literal("down")]),
   down_since_ms: Type.Union([Type.Integer(), Type.Null()], { description: "milliseconds since 1970" }),
   reason: Type.Union([Type.String(), Type.Null()], { description: "why the cluster is down" }),

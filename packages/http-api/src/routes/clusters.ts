@@ -64,6 +64,7 @@ export function servedCluster(
     path: at.path,
     cluster_id: engine.clusterId === "" ? null : engine.clusterId,
     attached: engine.isAttached === true,
+    read_only: engine.isReadOnly === true,
     state: isDown ? "down" : "up",
     down_since_ms: outage?.sinceMs ?? null,
     reason: outage?.reason ?? (isDown ? "no broker is active" : null),

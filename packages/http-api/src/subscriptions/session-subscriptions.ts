@@ -15,7 +15,9 @@ import {
   type SubViewFrame,
   WS_LIMITS,
 } from "@vitrine/api";
+import type { Engine } from "@vitrine/engine";
 import { toProblem } from "../problem-error.ts";
+import { readOnlyProblem } from "../read-only.ts";
 import type { LiveSource, ViewHub, ViewMessage, ViewSubscription } from "@vitrine/live";
 import type { GroupMemberships } from "./group-memberships.ts";
 import { GroupSubscription } from "./group-subscription.ts";
@@ -25,6 +27,7 @@ import { badEventCursor, tooManySubs, unknownView, wrongKind } from "./subscript
 
 /** What all connections of the process share. */
 export interface SubscriptionHost {
+  readonly engine: Engine;
   readonly source: LiveSource;
   readonly hub: ViewHub;
   readonly records: RecordSource;
@@ -137,6 +140,10 @@ export class SessionSubscriptions {
   }
 
   #subscribeGroup(frame: SubGroupFrame): void {
+    if (this.#host.engine.isReadOnly === true) {
+      this.#line.error(frame.id, readOnlyProblem("joining a consumer group", "subscribe without a group"));
+      return;
+    }
     const membership = this.#host.groups.take(frame, this.#line.id, this.#line.resumed);
     const records = new GroupSubscription(frame, {
       source: this.#host.records,

@@ -5,7 +5,6 @@
 import { randomBytes } from "node:crypto";
 import { type ClientFrame, CLOSE, type Problem, type SubId, WS_LIMITS } from "@vitrine/api";
 import { unreachable } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
 import type { WebSocket } from "ws";
 import { toProblem } from "../problem-error.ts";
 import { parseMessage, readFrame } from "./client-frames.ts";
@@ -19,7 +18,6 @@ import {
 } from "./session-subscriptions.ts";
 
 export interface SessionHost extends SubscriptionHost {
-  readonly engine: Engine;
   readonly timing: SessionTiming;
   closed(session: Session): void;
 }

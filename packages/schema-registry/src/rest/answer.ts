@@ -19,6 +19,8 @@ type MethodHandlers = Readonly<Partial<Record<"GET" | "POST" | "PUT" | "DELETE",
 
 const nothing: Route = () => ({});
 
+const READING_POSTS: ReadonlySet<Route> = new Set([subjects.findSchema, settings.checkCompatibility]);
+
 const ROUTES: readonly (readonly [path: string, handlers: MethodHandlers])[] = [
   ["/", { GET: nothing, POST: nothing }],
   ["/subjects", { GET: subjects.listSubjects }],
@@ -72,6 +74,10 @@ export async function answerRegistry(
   const route = new Map(Object.entries(found.handlers)).get(request.method === "HEAD" ? "GET" : request.method);
   if (route === undefined)
     return refused(new Refusal(405, `${request.path} takes ${Object.keys(found.handlers).join(", ")}`));
+  if (request.isReadOnly === true && route !== found.handlers.GET && !READING_POSTS.has(route))
+    return refused(
+      new Refusal(40301, `${request.method} ${request.path} is not allowed: the cluster is attached with --read-only`),
+    );
   const { query, acceptsUnknownProperties, body } = request;
   const call: Call = {
     registry: budgeted(registry, `subject ${found.names?.get("subject") ?? ""}`),

@@ -13,6 +13,8 @@ export interface RegistryRequest {
   readonly body: string;
   /** Newer clients say that they take members which older ones would stumble over. */
   readonly acceptsUnknownProperties: boolean;
+  /** Requests that would write to `_schemas` are rejected with 403. */
+  readonly isReadOnly?: boolean;
 }
 
 export interface RegistryReply {

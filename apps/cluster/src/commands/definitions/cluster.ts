@@ -51,6 +51,7 @@ export function defineClusterCommands(program: Command): void {
       "also serve an Apache Kafka cluster, such as prod=host:9092; repeatable",
       collect,
     )
+    .option("--read-only", "reject every change to the clusters given by --attach; the local cluster stays writable")
     .option("--command-config <file>", COMMAND_CONFIG, collect)
     .option("--colour <name=colour>", COLOUR, collect)
     .addHelpText("after", "\nCtrl-C shuts down cleanly. Data is kept for the next start, unless --ephemeral is set.")

@@ -25,6 +25,7 @@ export function defineOperationCommands(program: Command): void {
       "<clusters...>",
       "bootstrap servers, such as host:9092,host:9093; name several clusters as prod=host:9092 staging=host:9092",
     )
+    .option("--read-only", "reject every change and create nothing in the attached clusters; disables Kafka Connect")
     .option("--command-config <file>", COMMAND_CONFIG, collect)
     .option("--colour <name=colour>", COLOUR, collect)
     .option("--connect-config <file>", CONNECT_CONFIG)

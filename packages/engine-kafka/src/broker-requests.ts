@@ -1,0 +1,73 @@
+/**
+ * Sends a request to one broker, at the newest version that both sides support. Every request of the engine passes
+ * through here, so this is where read-only mode is enforced.
+ */
+import type { NodeId } from "@vitrine/core";
+import type { CallOptions, CallResult, Engine } from "@vitrine/engine";
+import type { TcpPeerNetwork } from "@vitrine/kafka-connections";
+import { ApiKey, type FindCoordinatorRequest, newestVersion } from "@vitrine/protocol/types";
+import { earlierForm } from "./earlier-versions.ts";
+import { isRead, missingCoordinators } from "./read-only.ts";
+import type { ServedVersions } from "./served-versions.ts";
+
+/** The client ID of all requests; the same as with Vitrine's brokers. */
+export const CLIENT_ID = "vitrine-http";
+
+interface Parts {
+  readonly engine: Engine;
+  readonly network: TcpPeerNetwork;
+  readonly versions: ServedVersions;
+  /** Called for each response, before its caller receives it. */
+  readonly onResponse: (node: NodeId, apiKey: number) => void;
+}
+
+export class BrokerRequests {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  async send<Body>(node: NodeId, apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>> {
+    const { engine, versions } = this.#parts;
+    const { timeoutMs, longPoll = false } = options;
+    const startedMs = performance.now();
+    const serves = await versions.of(node, timeoutMs);
+    // The request itself was not sent, whatever happened to the ApiVersions request before it.
+    if (!serves.ok) return { ok: false, reason: serves.reason === "refused" ? "refused" : "not-sent" };
+    const apiVersion = newestVersion(serves.versions, apiKey);
+    if (apiVersion === null) return { ok: false, reason: "unserved" };
+    if (engine.isReadOnly === true) {
+      if (!isRead(apiKey, apiVersion, body)) return { ok: false, reason: "unserved" };
+      const isLookup = apiKey === ApiKey.FindCoordinator;
+      const missing = isLookup ? await missingCoordinators(engine, body as FindCoordinatorRequest) : null;
+      if (missing !== null) return { ok: true, body: missing as Body, servedBy: node };
+    }
+    const leftMs = Math.max(1, timeoutMs - (performance.now() - startedMs));
+    const isRecords = apiKey === ApiKey.Produce || apiKey === ApiKey.Fetch;
+    const lane = longPoll ? "poll" : isRecords ? "data" : "control";
+    const request = (one: unknown) => this.#request<Body>(node, lane, { apiKey, apiVersion, body: one }, leftMs);
+    const earlier = earlierForm(apiKey, apiVersion, body);
+    if (earlier === null) return request(body);
+    const responses: unknown[] = [];
+    for (const result of await Promise.all(earlier.bodies.map(request))) {
+      if (!result.ok) return result;
+      responses.push(result.body);
+    }
+    return { ok: true, body: earlier.merge(responses) as Body, servedBy: node };
+  }
+
+  #request<Body>(
+    node: NodeId,
+    lane: "poll" | "data" | "control",
+    request: { readonly apiKey: number; readonly apiVersion: number; readonly body: unknown },
+    timeoutMs: number,
+  ): Promise<CallResult<Body>> {
+    const { promise, resolve } = Promise.withResolvers<CallResult<Body>>();
+    this.#parts.network.request(node, lane, { ...request, clientId: CLIENT_ID }, timeoutMs, (result) => {
+      if (result.ok) this.#parts.onResponse(node, request.apiKey);
+      resolve(result.ok ? { ok: true, body: result.body as Body, servedBy: node } : result);
+    });
+    return promise;
+  }
+}
