@@ -58,7 +58,7 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
   });
 
   test("who does not say who it is, is told why nothing is attached", async () => {
-    await expect(attachTo(kafka.secure!.servers)).rejects.toThrow(/no broker answers at 127\.0\.0\.1:\d+/);
+    await expect(attachTo(kafka.secure!.servers)).rejects.toThrow(/no broker is reachable at 127\.0\.0\.1:\d+/);
   });
 
   test("a leader is killed under load: its death is shown at once, nothing acknowledged is lost, and writes go on", async () => {

@@ -47,7 +47,7 @@ describe("a cluster of ours, and one beside it", () => {
     await untilProdIs("down");
     const { down_since_ms, reason } = await rowOf("prod");
     expect(down_since_ms).toBeGreaterThanOrEqual(before);
-    expect(reason).toContain(`no broker answers at ${prod.bootstrapServers}`);
+    expect(reason).toContain(`no broker is reachable at ${prod.bootstrapServers}`);
     await produce(own, "mine", "still here");
     expect((await prod.control("/brokers/1/restart")).status).toBe(200);
     await untilProdIs("up");

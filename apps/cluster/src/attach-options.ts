@@ -1,4 +1,4 @@
-/** What `vitrine attach` was asked to do: checked, with its defaults. */
+/** Validates the options of `vitrine attach` and applies their defaults. */
 import { type AttachedSpec, parseAttached, type RawAttachedOptions } from "./attached-specs.ts";
 import { parseConnectConfig, type RawConnectOptions } from "./connect/worker-properties.ts";
 import { type Outcome, refused } from "./outcome.ts";
@@ -14,13 +14,13 @@ export interface RawAttachOptions extends RawHttpAccessOptions, RawAttachedOptio
 }
 
 export interface AttachOptions {
-  /** The first is at the root; at least one. */
+  /** At least one. The first is served at the root path. */
   readonly clusters: readonly AttachedSpec[];
   readonly port: number;
   readonly host: string;
   readonly readyFile: string | null;
   readonly httpAccess: HttpAccessOptions;
-  /** Settings of Kafka Connect's worker; null: its defaults. */
+  /** The Kafka Connect worker properties file; null for the defaults. */
   readonly connectConfig: string | null;
 }
 
@@ -31,7 +31,8 @@ export function parseAttachOptions(clusters: readonly string[], raw: RawAttachOp
   if (!port.ok) return port;
   if (!isLoopback(raw.host) && raw.insecure !== true)
     return refused(
-      `--host ${raw.host} would let other machines in without encryption or accounts; say --insecure if that is what you want.`,
+      `--host ${raw.host} would expose the gateway to other machines without TLS or authentication; ` +
+        "add --insecure to allow it.",
     );
   const httpAccess = parseHttpAccessOptions(raw);
   if (!httpAccess.ok) return httpAccess;

@@ -1,4 +1,4 @@
-/** `vitrine attach`: HTTP, WebSocket and the console over Apache Kafkas that run elsewhere, with nothing installed there. */
+/** `vitrine attach`: serves the HTTP API, WebSocket API and console for existing Apache Kafka clusters. */
 import { ContainedErrors } from "@vitrine/core";
 import { awaitKafkaEngine, type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
 import { untilMetadata } from "@vitrine/kafka-client";
@@ -16,7 +16,7 @@ import { noteReady, removeReadyFile } from "./ready-file.ts";
 import { ClusterList } from "./served-clusters.ts";
 import { openServices } from "./services/open-services.ts";
 
-/** Several are served at once although some may be down; this long those that are up may take to be there at the start. */
+/** With several clusters, the start waits this long for them to respond and then serves without the rest. */
 const FIRST_ANSWERS_MS = 3_000;
 const TOPICS_KNOWN_MS = 10_000;
 
@@ -86,9 +86,11 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
     console.stop();
     await services.close();
     await Promise.all(served.map((one) => one.close()));
-    progress.line(served.length === 1 ? "Detached. The cluster goes on." : "Detached. The clusters go on.");
+    progress.line(
+      served.length === 1 ? "Detached. The cluster keeps running." : "Detached. The clusters keep running.",
+    );
   });
-  // Where several are served this one may be down now, and a broker that has just started learns of its topics only then.
+  // With several clusters this one may be down now, and a broker that has just started lists its topics late.
   const hasTopic = (topic: string) =>
     untilMetadata(engine, () => engine.topic(topic) !== undefined, performance.now() + TOPICS_KNOWN_MS);
   void engine.attached.then(() => services.goOn(hasTopic));
@@ -110,15 +112,14 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
   if (failed !== null && !stop.begun) progress.line(failed);
 }
 
-/** One alone has to answer, or there is nothing to serve. */
+/** A single cluster must respond, or there is nothing to serve. */
 async function openEngines(
   clusters: readonly AttachedSpec[],
   errors: ContainedErrors,
   progress: Progress,
 ): Promise<readonly KafkaEngine[]> {
   const servers = clusters.flatMap(({ bootstrap }) => bootstrap.map((at) => hostPort(at.host, at.port)));
-  const whose = clusters.length === 1 ? "its cluster" : "their clusters";
-  progress.line(`Vitrine: asking ${servers.join(", ")} for ${whose}`);
+  progress.line(`Vitrine: connecting to ${servers.join(", ")}`);
   const options = clusters.map((spec) => engineOptions(spec, { errors, tell: (text) => progress.line(`  ${text}`) }));
   if (options.length === 1) return [await openKafkaEngine(options[0]!)];
   const engines = options.map(awaitKafkaEngine);

@@ -20,7 +20,7 @@ export interface AttachedParts {
   readonly engine: KafkaEngine;
   readonly host: string;
   readonly httpAccess: HttpAccessOptions;
-  /** Behind the path prefix of the door; empty for the first. */
+  /** Appended to the path prefix; empty for the first cluster. */
   readonly path: string;
   readonly clusters: ServedClusters | null;
   readonly services: () => ServiceAddresses;
@@ -33,7 +33,7 @@ export interface AttachedCluster {
   close(): Promise<void>;
 }
 
-/** Throws a sentence where the file of client settings cannot be read any more. */
+/** Throws if the client properties file can no longer be read. */
 export function engineOptions(
   { name, colour, bootstrap, commandConfig, readOnly }: AttachedSpec,
   { errors, tell }: { readonly errors: ContainedErrors; readonly tell: (sentence: string) => void },
@@ -60,7 +60,7 @@ export async function serveAttached(parts: AttachedParts): Promise<AttachedClust
     engine,
     version: VERSION,
     run: randomBytes(4).toString("hex"),
-    // It has no directory of its own: they begin anew with the process.
+    // There is no data directory, so chart data restarts with the process.
     minutes: new KeptMinutes({ file: null }),
     errors,
   });
@@ -88,11 +88,11 @@ export async function serveAttached(parts: AttachedParts): Promise<AttachedClust
     health: () => {
       const brokers = engine.brokers();
       const active = brokers.filter(({ fenced }) => !fenced).length;
-      return [{ name: "brokers", ok: active > 0, detail: `${active} of ${brokers.length} answer` }];
+      return [{ name: "brokers", ok: active > 0, detail: `${active} of ${brokers.length} are reachable` }];
     },
   });
   await instance.ready();
-  // Before it has told of itself there is nothing to show.
+  // There is nothing to show until the first metadata arrives.
   let isClosed = false;
   void engine.attached.then(() => {
     if (isClosed) return;

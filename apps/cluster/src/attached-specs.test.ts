@@ -44,12 +44,12 @@ test("one cluster needs no name; several have names, colours that differ, and fi
 });
 
 test.each([
-  [["a:9092", "b:9092"], {}, "Beside others a cluster needs a name: prod=a:9092."],
-  [["a=x", "a=y"], {}, "Two clusters cannot both be called a"],
-  [["a/b=x"], {}, "A cluster's name has letters"],
+  [["a:9092", "b:9092"], {}, "Each cluster needs a name when several are served, such as prod=a:9092."],
+  [["a=x", "a=y"], {}, "The cluster name a is already in use"],
+  [["a/b=x"], {}, "Invalid cluster name in a/b=x: use up to 60 letters"],
   [["a=x:99999"], {}, "host:9092"],
-  [["a=x"], { colour: ["b=red"] }, "--colour names b, and no cluster is called so."],
-  [["a=x"], { colour: ["a=mauve"] }, "--colour takes blue, green"],
+  [["a=x"], { colour: ["b=red"] }, "--colour refers to b, but no attached cluster has that name."],
+  [["a=x"], { colour: ["a=mauve"] }, "--colour must be one of blue, green"],
   [["a=x"], { commandConfig: ["/nowhere/x.properties"] }, "--command-config /nowhere/x.properties cannot be read"],
 ])("%j with %j is refused", (clusters, raw, sentence) => {
   expect(parseAttached(clusters, raw)).toEqual({ ok: false, sentence: expect.stringContaining(sentence) as string });
@@ -58,6 +58,13 @@ test.each([
 test("beside a cluster that is started here others need names, and not its", () => {
   expect(parseAttachedBeside(["x:9092"], {})).toMatchObject({ ok: false });
   expect(parseAttachedBeside(["local=x:9092"], {})).toMatchObject({ ok: false });
+});
+
+test("--read-only applies to every attached cluster, and is rejected without one", () => {
+  expect(parseAttachedBeside(["a=x", "b=y"], { readOnly: true })).toMatchObject({
+    value: [{ readOnly: true }, { readOnly: true }],
+  });
+  expect(parseAttachedBeside([], { readOnly: true })).toMatchObject({ ok: false });
 });
 
 test.each([

@@ -1,4 +1,4 @@
-/** Which clusters to attach to, as the command line says it: `host:9092`, or several as `prod=host:9092`. */
+/** Parses the clusters to attach from the command line: `host:9092`, or several as `prod=host:9092`. */
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { CLUSTER_COLOURS, type ClusterColour } from "@vitrine/core";
@@ -6,20 +6,20 @@ import type { KafkaAddress } from "@vitrine/engine-kafka";
 import { type ClientProperties, readClientProperties } from "@vitrine/engine-kafka/client-properties";
 import { type Outcome, refused } from "./outcome.ts";
 
-/** One of them; it goes from process to process as it is. */
+/** One attached cluster. Must be serializable, because it is sent to the gateway process. */
 export interface AttachedSpec {
-  /** In paths and on every page; null: one alone needs none. */
+  /** Used in paths and in the console; null for a single unnamed cluster. */
   readonly name: string | null;
   readonly colour: ClusterColour | null;
   readonly bootstrap: readonly KafkaAddress[];
-  /** Kafka's own file of client settings; absolute. */
+  /** Absolute path of the Kafka client properties file. */
   readonly commandConfig: string | null;
   readonly readOnly: boolean;
 }
 
-/** As commander gives them. */
+/** The options as parsed by commander. */
 export interface RawAttachedOptions {
-  /** `FILE` for all that have none of their own, `NAME=FILE` for one. */
+  /** `NAME=FILE` for one cluster, or `FILE` for all others. */
   readonly commandConfig?: readonly string[];
   /** `NAME=COLOUR` */
   readonly colour?: readonly string[];
@@ -27,7 +27,7 @@ export interface RawAttachedOptions {
   readonly readOnly?: boolean;
 }
 
-/** Of the cluster that `vitrine up` starts, where others are served beside it. */
+/** The name of the cluster that `vitrine up` starts, when it also serves attached clusters. */
 export const OWN_NAME = "local";
 export const OWN_COLOUR: ClusterColour = "green";
 
@@ -36,7 +36,7 @@ const PORT_DEFAULT = 9092;
 const CLUSTERS_MAX = 32;
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,59}$/;
 
-/** Beside a cluster that is started here. */
+/** Parses the clusters of `vitrine up --attach`. */
 export function parseAttachedBeside(
   clusters: readonly string[],
   raw: RawAttachedOptions,
@@ -46,7 +46,7 @@ export function parseAttachedBeside(
   return parseAttached(clusters, raw, new Map([[OWN_NAME, OWN_COLOUR]]));
 }
 
-/** `taken`: names that are in use already, with their colours. */
+/** `taken` holds the names that are already in use, with their colours. */
 export function parseAttached(
   clusters: readonly string[],
   raw: RawAttachedOptions,
@@ -56,20 +56,21 @@ export function parseAttached(
   const colours = new Map(taken);
   const chosen = byName(raw.colour ?? []);
   const files = byName(raw.commandConfig ?? []);
-  if (clusters.length > CLUSTERS_MAX) return refused(`${CLUSTERS_MAX} clusters can be attached at once, not more.`);
+  if (clusters.length > CLUSTERS_MAX)
+    return refused(`At most ${CLUSTERS_MAX} clusters can be attached at once, not ${clusters.length}.`);
   for (const text of clusters) {
     const [, given = null, servers = text] = /^([^=]*)=(.*)$/.exec(text) ?? [];
     if (given === null && clusters.length + taken.size > 1)
-      return refused(`Beside others a cluster needs a name: prod=${servers}.`);
+      return refused(`Each cluster needs a name when several are served, such as prod=${servers}.`);
     if (given !== null && !NAME.test(given))
-      return refused(`A cluster's name has letters, digits, dots, - and _, as in prod=host:9092; not ${text}.`);
+      return refused(
+        `Invalid cluster name in ${text}: use up to 60 letters, digits, dots, - and _, as in prod=host:9092.`,
+      );
     if (specs.has(given) || taken.has(given ?? ""))
-      return refused(`Two clusters cannot both be called ${given}: choose another name for ${servers}.`);
+      return refused(`The cluster name ${given} is already in use; choose another name for ${servers}.`);
     const bootstrap = parseServers(servers);
     if (bootstrap === null)
-      return refused(
-        `The brokers to attach to look like host:9092,host:9093, as bootstrap.servers does, not ${servers}.`,
-      );
+      return refused(`Invalid bootstrap servers ${servers}: expected a list such as host:9092,host:9093.`);
     const file = files.get(given) ?? files.get(null);
     const properties = readProperties(file);
     if (!properties.ok) return properties;
@@ -81,11 +82,12 @@ export function parseAttached(
   }
   for (const [option, names] of [["--command-config", files.keys()] as const, ["--colour", chosen.keys()] as const])
     for (const name of names)
-      if (name !== null && !specs.has(name)) return refused(`${option} names ${name}, and no cluster is called so.`);
+      if (name !== null && !specs.has(name))
+        return refused(`${option} refers to ${name}, but no attached cluster has that name.`);
   return { ok: true, value: [...specs.values()] };
 }
 
-/** `NAME=VALUE`; the name is null where there is none. */
+/** Parses `NAME=VALUE` items; an item without a name has the key null. */
 function byName(items: readonly string[]): ReadonlyMap<string | null, string> {
   return new Map(
     items.map((item) => {
@@ -95,7 +97,7 @@ function byName(items: readonly string[]): ReadonlyMap<string | null, string> {
   );
 }
 
-/** Red is for production; the others are given in turn, so that no two look alike as long as there are colours. */
+/** Red is reserved for production. Other colours are assigned in order, without repeats while they last. */
 function colourOf(
   name: string | null,
   chosen: string | undefined,
@@ -104,7 +106,9 @@ function colourOf(
   if (chosen !== undefined) {
     const colour = CLUSTER_COLOURS.find((one) => one === chosen);
     return colour === undefined
-      ? refused(`--colour takes ${CLUSTER_COLOURS.join(", ")}, as in --colour ${name ?? "prod"}=red; not ${chosen}.`)
+      ? refused(
+          `--colour must be one of ${CLUSTER_COLOURS.join(", ")}, as in --colour ${name ?? "prod"}=red, not ${chosen}.`,
+        )
       : { ok: true, value: colour };
   }
   if (name === null) return { ok: true, value: null };
@@ -113,7 +117,7 @@ function colourOf(
   return { ok: true, value: free ?? "grey" };
 }
 
-/** Kafka's file of client settings; without one neither TLS nor a user. */
+/** Reads a Kafka client properties file. Without a file, neither TLS nor SASL is used. */
 export function readProperties(file: string | null | undefined): Outcome<ClientProperties> {
   if (file === undefined || file === null) return { ok: true, value: { auth: null, tls: null } };
   let text: string;
@@ -128,7 +132,7 @@ export function readProperties(file: string | null | undefined): Outcome<ClientP
   return read.ok ? read : refused(`--command-config ${file}: ${read.sentence}`);
 }
 
-/** `a:9092,[::1]:9093,b`; null where it is none. */
+/** Parses `a:9092,[::1]:9093,b`; returns null if the text is invalid. */
 export function parseServers(text: string): KafkaAddress[] | null {
   const servers = text.split(",").map((item) => {
     const match = /^(?:[A-Z_]+:\/\/)?(?:\[([0-9a-fA-F:.]+)\]|([^:@/\s]+))(?::(\d{1,5}))?$/.exec(item.trim());

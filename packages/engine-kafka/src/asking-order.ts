@@ -1,8 +1,8 @@
 import type { NodeId } from "@vitrine/core";
 
 /**
- * Whom to ask about the cluster: who told of it last, as long as that answers, and then whoever was heard last. Brokers learn of changes one after the other, so with
- * another one each time a topic that was just made would be gone again for a moment, and one that was deleted be back.
+ * Orders brokers for metadata requests: the one that responded last time, then the most recently heard. Brokers apply
+ * changes at different times, so alternating would make a new topic disappear briefly and a deleted one reappear.
  */
 export function inAskingOrder(
   living: readonly NodeId[],

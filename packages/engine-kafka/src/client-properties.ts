@@ -1,4 +1,4 @@
-/** Kafka's own file of client settings (`--command-config`), read as its tools read it, as far as it says how to connect. */
+/** Reads the connection settings from a Kafka client properties file (`--command-config`), as Kafka's tools do. */
 import { readFileSync } from "node:fs";
 import { parseProperties } from "@vitrine/core";
 import { type ChannelAuth, SASL_MECHANISMS, type TlsChoice } from "@vitrine/kafka-connections";
@@ -14,17 +14,17 @@ export type ReadProperties =
 
 const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
-/** The same for settings that are a text still. */
+/** The same for the text of a properties file. */
 export function readClientProperties(text: string): ReadProperties {
   return clientPropertiesOf(parseProperties(text));
 }
 
-/** How to connect by these settings; a sentence where that cannot be done. Secrets are in no sentence. */
+/** Returns the connection settings, or an error message. Messages never contain secrets. */
 export function clientPropertiesOf(properties: ReadonlyMap<string, string>): ReadProperties {
   const get: Get = (name, missing = "") => properties.get(name)?.trim() ?? missing;
   const protocol = (get("security.protocol") || "PLAINTEXT").toUpperCase();
   if (!PROTOCOLS.includes(protocol))
-    return refused(`security.protocol is one of ${PROTOCOLS.join(", ")}, not ${protocol}.`);
+    return refused(`security.protocol must be one of ${PROTOCOLS.join(", ")}, not ${protocol}.`);
   const auth = protocol.startsWith("SASL_") ? readAuth(get) : { ok: true as const, value: null };
   if (!auth.ok) return auth;
   const tls = protocol.endsWith("SSL") ? readTls(get) : { ok: true as const, value: null };
@@ -43,12 +43,12 @@ function readAuth(get: Get): Part<ChannelAuth> {
   const told = get("sasl.mechanism") || "GSSAPI";
   const mechanism = SASL_MECHANISMS.find((known) => known === told);
   if (mechanism === undefined)
-    return refused(`sasl.mechanism ${told} is not supported; there are ${SASL_MECHANISMS.join(", ")}.`);
+    return refused(`sasl.mechanism ${told} is not supported; use one of ${SASL_MECHANISMS.join(", ")}.`);
   const jaas = get("sasl.jaas.config");
   const user = jaasOption(jaas, "username");
   const secret = jaasOption(jaas, "password");
   if (user === null || secret === null)
-    return refused('sasl.jaas.config needs username="..." and password="...", as Kafka has it.');
+    return refused('sasl.jaas.config must contain username="..." and password="...".');
   return { ok: true, value: { mechanism, user, secret } };
 }
 
@@ -65,7 +65,7 @@ function readTls(get: Get): Part<TlsChoice> {
   } catch (error) {
     if (error instanceof StoreError) return refused(error.message);
     const reason = error instanceof Error ? error.message : String(error);
-    return refused(`A file that the settings name cannot be read: ${reason}.`);
+    return refused(`A file named in the client properties cannot be read: ${reason}.`);
   }
 }
 
@@ -78,7 +78,8 @@ function trusted(get: Get): { readonly ca?: string } {
   if (file === "") return {};
   if (get("ssl.truststore.type") !== "PEM")
     throw new StoreError(
-      `The truststore ${file} has to be a PEM file with ssl.truststore.type=PEM. From a keystore of Java it comes with: keytool -exportcert -rfc -alias ALIAS -keystore ${file}`,
+      `The truststore ${file} must be a PEM file, with ssl.truststore.type=PEM. To export a certificate from a Java ` +
+        `keystore, run: keytool -exportcert -rfc -alias ALIAS -keystore ${file}`,
     );
   return { ca: readFileSync(file, "utf8") };
 }
@@ -99,13 +100,14 @@ function identity(get: Get): {
   if (type === "PKCS12") return { pfx: readFileSync(file), ...secret };
   if (type !== "PEM")
     throw new StoreError(
-      `The keystore ${file} has to be PEM or PKCS12, with ssl.keystore.type saying which. From a keystore of Java it comes with: keytool -importkeystore -srckeystore ${file} -destkeystore client.p12 -deststoretype PKCS12`,
+      `The keystore ${file} must be PEM or PKCS12, with ssl.keystore.type set to match. To convert a Java keystore, ` +
+        `run: keytool -importkeystore -srckeystore ${file} -destkeystore client.p12 -deststoretype PKCS12`,
     );
   const pem = readFileSync(file, "utf8");
   return { cert: pem, key: pem, ...secret };
 }
 
-/** Empty turns off the check that the certificate is for that host; the chain is checked all the same. */
+/** An empty value disables host name verification; the certificate chain is still verified. */
 function nameCheck(get: Get): { readonly checkServerIdentity?: () => undefined } {
   return get("ssl.endpoint.identification.algorithm", "https") === "" ? { checkServerIdentity: () => undefined } : {};
 }

@@ -1,6 +1,6 @@
 /**
- * A cluster as its brokers tell it, in the engine's words. Brokers tell everything each time; objects are replaced only where something is different, because
- * whoever follows the engine compares by reference. Pure.
+ * The cluster metadata that the brokers report, in the engine's types. Each response is complete, but objects are
+ * replaced only when they change, because the engine's listeners compare by reference. Pure.
  */
 import { type NodeId, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { BrokerInfo, PartitionInfo, TopicInfo } from "@vitrine/engine";
@@ -10,14 +10,14 @@ import { TopicIdentities } from "./topic-identities.ts";
 type ToldTopic = MetadataResponse["topics"][number];
 type ToldPartition = ToldTopic["partitions"][number];
 
-/** Settings of a topic: those set on it, and `min.insync.replicas` in effect. */
+/** A topic's config overrides and its effective `min.insync.replicas`. */
 export interface ToldConfig {
   readonly own: ReadonlyMap<string, string>;
   readonly minInsyncReplicas: number;
 }
 
 const NOTHING_TOLD: ToldConfig = { own: new Map(), minInsyncReplicas: 1 };
-/** Brokers tell clients no epoch of theirs. */
+/** Brokers do not report their epoch to clients. */
 const UNKNOWN_EPOCH = -1;
 
 export class ClusterPicture {
@@ -25,9 +25,9 @@ export class ClusterPicture {
   #byId = new Map<Uuid, TopicInfo>();
   #brokers = new Map<NodeId, BrokerInfo>();
   #configs = new Map<string, ToldConfig>();
-  /** Nobody listens at their address, whatever the others still say. */
+  /** Brokers that refuse connections, even if other brokers still list them. */
   readonly #refused = new Set<NodeId>();
-  /** How often something has changed. */
+  /** The number of changes seen. */
   #changes = 0;
   readonly #identities = new TopicIdentities();
   readonly #isHidden: (topicId: Uuid) => boolean;
@@ -53,7 +53,7 @@ export class ClusterPicture {
     return this.#brokers;
   }
 
-  /** Topics that are told and whose settings are not known yet: also those that were made again under their name. */
+  /** Listed topics whose configs are not known yet, including topics recreated under the same name. */
   unknownConfigs(told: MetadataResponse): readonly string[] {
     const isKnown = ({ name, topicId }: ToldTopic) => {
       if (name === null) return true;
@@ -64,7 +64,7 @@ export class ClusterPicture {
     return told.topics.flatMap((topic) => (isKnown(topic) ? [] : [topic.name!]));
   }
 
-  /** Takes a whole answer to Metadata, with whatever DescribeCluster adds to it. True where something is different from before. */
+  /** Applies a full Metadata response and the DescribeCluster response. Returns true if anything changed. */
   takeMetadata(told: MetadataResponse, cluster: DescribeClusterResponse | null): boolean {
     const before = this.#changes;
     this.#takeBrokers(told, cluster);
@@ -84,7 +84,7 @@ export class ClusterPicture {
     return this.#changes !== before;
   }
 
-  /** Takes the settings of a topic. True where something is different from before. */
+  /** Applies a topic's configs. Returns true if anything changed. */
   takeConfig(name: string, config: ToldConfig): boolean {
     const known = this.#configs.get(name);
     if (known !== undefined && isSameConfig(known, config)) return false;
@@ -99,7 +99,7 @@ export class ClusterPicture {
     return true;
   }
 
-  /** Whether somebody listens at a broker's address, as a connection has found out. True where that is news. */
+  /** Records whether a broker accepts connections. Returns true if that changed. */
   setReachable(node: NodeId, isReachable: boolean): boolean {
     if (this.#refused.has(node) !== isReachable) return false;
     if (isReachable) this.#refused.delete(node);
@@ -118,7 +118,7 @@ export class ClusterPicture {
     for (const { brokerId, host, port, rack, isFenced } of cluster?.brokers ?? [])
       if (isFenced && !now.has(brokerId))
         now.set(brokerId, this.#broker({ id: brokerId, host, port, rack, fenced: true }));
-    // Who has replicas and is not told of is down; its address is the last one known.
+    // A broker that has replicas but is not listed is down; it keeps its last known address.
     for (const topic of told.topics)
       for (const { replicaNodes } of topic.partitions)
         for (const id of replicaNodes) {
@@ -159,7 +159,7 @@ export class ClusterPicture {
     const held = this.#topics.get(name);
     const topicId = this.#identities.idOf(clusterId, name, told.topicId, held?.topicId);
     const known = held?.topicId === topicId ? held : undefined;
-    // Without an id nobody can tell it from one that was made anew, whose epochs begin anew.
+    // Without an ID, it cannot be distinguished from a recreated topic, whose epochs restart.
     const hasId = told.topicId !== ZERO_UUID;
     const { own: config, minInsyncReplicas } = this.#configs.get(name) ?? NOTHING_TOLD;
     const partitions = told.partitions
@@ -187,12 +187,12 @@ export function isBlankMetadata(apiKey: number, body: unknown): boolean {
   return brokers.length === 0 && topics.every(({ partitions }) => partitions.length === 0);
 }
 
-/** A broker that is behind tells of the leader of before. */
+/** A broker with stale metadata reports the previous leader. */
 function isOutdated(told: ToldPartition, known: PartitionInfo): boolean {
   return told.leaderEpoch >= 0 && told.leaderEpoch < known.leaderEpoch;
 }
 
-/** A partition has no epoch of its own here: each difference counts as one. */
+/** Clients see no partition epoch, so each change counts as one. */
 function partitionOf(told: ToldPartition, known: PartitionInfo | undefined): PartitionInfo {
   const isSame =
     known !== undefined &&
@@ -216,7 +216,7 @@ function isSameList(known: readonly NodeId[], told: readonly NodeId[]): boolean 
   return known.length === told.length && known.every((node, index) => node === told[index]);
 }
 
-/** Brokers tell the same in-sync replicas in different orders. */
+/** Brokers list the same in-sync replicas in different orders. */
 function isSameSet(known: readonly NodeId[], told: readonly NodeId[]): boolean {
   return known.length === told.length && known.every((node) => told.includes(node));
 }

@@ -6,14 +6,19 @@ import {
 } from "@vitrine/protocol/types";
 
 const METADATA_LOG = "__cluster_metadata";
-/** Without an answer for so long nobody says that there is a quorum. */
+/** The quorum counts as lost after this long without a response. */
 const QUORUM_SILENCE_MS = 5_000;
 
-/** Who the active controller is. In KRaft mode Metadata names any broker as it, so the quorum is asked (KIP-595). */
+/**
+ * Tracks the active controller. In KRaft mode, Metadata names an arbitrary broker as the controller, so DescribeQuorum
+ * is used instead (KIP-595).
+ */
 export class ControllerWatch {
   id: NodeId = -1;
   epoch = 0;
-  /** Whether the quorum has ever answered. Clusters with ZooKeeper have none, and some tell it to nobody. */
+  /**
+   * Whether DescribeQuorum has ever succeeded. ZooKeeper clusters have no quorum, and some clusters deny the request.
+   */
   #asksQuorum = false;
   #heardMs = Number.NEGATIVE_INFINITY;
 
@@ -21,7 +26,7 @@ export class ControllerWatch {
     return performance.now() - this.#heardMs < QUORUM_SILENCE_MS;
   }
 
-  /** `told`: whom Metadata names. True where it is another one than before. */
+  /** `told` is the controller ID in the Metadata response. Returns true if the controller changed. */
   async look(
     told: NodeId,
     ask: (body: DescribeQuorumRequest) => Promise<DescribeQuorumResponse | null>,

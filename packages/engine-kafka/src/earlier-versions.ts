@@ -1,6 +1,6 @@
 /**
- * Requests that ask for several things at once only in newer versions: towards an earlier broker each is sent by itself, and the answers are put together, so that
- * whoever asks knows one form. Pure.
+ * Splits batched requests for older brokers that accept only one item per request, and merges the responses, so that
+ * callers handle a single format. Pure.
  */
 import { ZERO_UUID } from "@vitrine/core";
 import {
@@ -18,11 +18,11 @@ import {
 
 interface EarlierForm {
   readonly bodies: readonly object[];
-  /** Of as many answers as there are bodies, in their order. */
+  /** Takes one response per body, in the same order. */
   merge(answers: readonly unknown[]): object;
 }
 
-/** null: this version takes the request as it is. */
+/** Returns null if this version accepts the request unchanged. */
 export function earlierForm(apiKey: number, apiVersion: number, body: unknown): EarlierForm | null {
   // Before Kafka 2.8 the request has only `topicNames`.
   if (apiKey === ApiKey.DeleteTopics && apiVersion < 6)

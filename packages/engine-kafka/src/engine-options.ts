@@ -15,9 +15,9 @@ export interface KafkaEngineOptions {
   readonly readOnly?: boolean;
   readonly software: Software;
   readonly logger: Logger;
-  /** The process's boundary for errors of those who follow. */
+  /** Contains errors thrown by metadata listeners. */
   readonly errors: ContainedErrors;
-  /** What people here call it; the cluster itself keeps no such thing. */
+  /** The name and colour from the command line; Apache Kafka stores neither. */
   readonly label?: ClusterLabel;
 }
 

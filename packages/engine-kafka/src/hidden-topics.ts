@@ -8,21 +8,24 @@ import {
 } from "@vitrine/protocol/types";
 
 const FORBIDDEN = errorCode("TOPIC_AUTHORIZATION_FAILED");
-/** Asked for in one look; of more that go at once the others count as deleted. */
+/** The most topics checked per poll; any others that disappear at the same time count as deleted. */
 const ASKED_MAX = 1_000;
-/** Remembered; beyond it the one that was hidden first is forgotten. */
+/** The most topics remembered; the oldest is dropped first. */
 const HIDDEN_MAX = 10_000;
 
-/** Topics that our user lost the right to see. Kafka leaves them out as if they were deleted, and tells only those who ask for them by name. */
+/**
+ * Tracks topics that the configured user is no longer authorized to describe. Kafka omits them as if they were deleted,
+ * and returns an authorization error only when they are requested by name.
+ */
 export class HiddenTopics {
   readonly #ids = new Set<Uuid>();
 
-  /** Also once it may be seen again. */
+  /** Stays true after the topic becomes visible again. */
   has(topicId: Uuid): boolean {
     return this.#ids.has(topicId);
   }
 
-  /** Finds out about those that were there before and are told of no more. */
+  /** Checks the topics that were listed before and are missing now. */
   async look(
     before: Iterable<TopicInfo>,
     told: MetadataResponse,

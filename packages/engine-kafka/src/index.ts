@@ -1,4 +1,4 @@
-/** The engine over an Apache Kafka that runs elsewhere, or over anything that speaks its protocol. */
+/** The engine for an external Apache Kafka cluster, or any other server that speaks the Kafka protocol. */
 export { awaitKafkaEngine, openKafkaEngine, type KafkaEngine } from "./kafka-engine.ts";
 export type { ClusterLabel, KafkaAddress, KafkaEngineOptions } from "./engine-options.ts";
 export { type ClientProperties, clientPropertiesOf } from "./client-properties.ts";

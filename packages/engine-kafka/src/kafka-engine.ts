@@ -1,6 +1,6 @@
 /**
- * The engine over brokers that are not ours: metadata is asked for again and again, requests go to the brokers' listeners of clients, at the newest
- * version that both sides know. Nothing is installed there, and nothing is assumed that only one implementation of the protocol has.
+ * The engine for external brokers. It polls metadata and sends requests to the brokers' client listeners. It installs
+ * nothing on the brokers and relies only on the standard protocol.
  */
 import { type Action, CLUSTER_COLOUR, CLUSTER_NAME, type NodeId, Offset, type Uuid } from "@vitrine/core";
 import type {
@@ -36,25 +36,25 @@ import { whyNoConnection } from "./why-no-connection.ts";
 
 export interface KafkaEngine extends Engine {
   outage(): Outage | null;
-  /** Resolves once the cluster has told of itself. */
+  /** Resolves when the first metadata has arrived. */
   readonly attached: Promise<void>;
-  /** Ends every connection. */
+  /** Closes all connections. */
   close(): void;
 }
 
 const ASK_MS = 5_000;
-/** With TLS and the exchange of credentials, maybe from far away; as Kafka's own clients have it (`socket.connection.setup.timeout.ms`). */
+/** Includes TLS and SASL. Same as the default of `socket.connection.setup.timeout.ms` in Kafka's clients. */
 const CONNECT_MS = 10_000;
-/** Between two looks at the metadata. */
+/** The metadata poll interval. */
 const LOOK_EVERY_MS = 1_000;
-/** The same while somebody waits for a change. */
+/** The poll interval while a caller waits for a change. */
 const LOOK_SOON_MS = 50;
-/** A look may take so much of the brokers' and our time: a tenth. */
+/** Polling may take at most a tenth of the time. */
 const REST_PER_WORK = 9;
 const CONFIGS_EVERY_MS = 10_000;
-const NO_BROKER = "who listens there serves no clients, as the port of a controller does";
+const NO_BROKER = "this listener does not accept client requests and may belong to a controller; use a broker address";
 
-/** Resolves once the cluster has told of itself; rejects with a sentence where nobody answers, or nobody believes us. */
+/** Resolves when the first metadata has arrived. Rejects if no broker is reachable or authentication fails. */
 export async function openKafkaEngine(options: KafkaEngineOptions): Promise<KafkaEngine> {
   const engine = new PolledEngine(options);
   if (await engine.begin()) return engine;
@@ -62,7 +62,7 @@ export async function openKafkaEngine(options: KafkaEngineOptions): Promise<Kafk
   throw new Error(engine.outage()?.reason);
 }
 
-/** The same for a cluster that may be down now: it is there as soon as it answers. */
+/** Returns at once, for a cluster that may be down. The engine attaches as soon as a broker responds. */
 export function awaitKafkaEngine(options: KafkaEngineOptions): KafkaEngine {
   const engine = new PolledEngine(options);
   void engine.begin();
@@ -82,17 +82,17 @@ class PolledEngine implements KafkaEngine {
   readonly #hidden = new HiddenTopics();
   readonly #listeners = new Set<() => void>();
   readonly #heardMs = new Map<NodeId, number>();
-  /** Who told of the cluster last. */
+  /** The broker that last returned metadata. */
   #tellerId: NodeId | null = null;
   #addresses = "";
   readonly #controller = new ControllerWatch();
   readonly #attached = Promise.withResolvers<void>();
-  /** Since when nobody answers; null: somebody does. */
+  /** When the current outage began; null if a broker responds. */
   #silentSinceMs: number | null = Date.now();
   #configsReadMs = Number.NEGATIVE_INFINITY;
-  /** Why no connection came about; for the sentence when none does. */
+  /** The last connection error, for the outage message. */
   #lastTrouble = "";
-  /** Of this look, spent on answers that came: nobody works while a broker is silent. */
+  /** Time that this poll spent on successful requests. Waiting for a silent broker is not load. */
   #workMs = 0;
   #workBeforeMs = 0;
   #timer: NodeJS.Timeout | null = null;
@@ -138,7 +138,7 @@ class PolledEngine implements KafkaEngine {
     return this.#attached.promise;
   }
 
-  /** The first look; others follow by themselves. False where nobody answered. */
+  /** Runs the first poll and schedules the next. Returns false if no broker responded. */
   async begin(): Promise<boolean> {
     this.#connectTo([]);
     await this.#lookNow();
@@ -149,7 +149,7 @@ class PolledEngine implements KafkaEngine {
     if (this.#silentSinceMs === null) return null;
     const asked = this.#options.bootstrap.map(({ host, port }) => `${host}:${port}`).join(", ");
     const why = this.#lastTrouble === "" ? "" : `: ${this.#lastTrouble}`;
-    return { sinceMs: this.#silentSinceMs, reason: `no broker answers at ${asked}${why}` };
+    return { sinceMs: this.#silentSinceMs, reason: `no broker is reachable at ${asked}${why}` };
   }
 
   topic(name: string): TopicInfo | undefined {
@@ -184,33 +184,33 @@ class PolledEngine implements KafkaEngine {
     return this.#controller.hasQuorum();
   }
 
-  /** Not a place in the cluster's own log, which clients are not told, but how much has changed since we look. */
+  /** Clients cannot see the metadata log offset, so this counts the changes seen since attaching. */
   metadataPosition(): MetadataPosition {
     return { offset: Offset(this.#picture.changes), epoch: this.#controller.epoch };
   }
 
-  /** Whoever begins to listen may be waiting for a change: the next look comes soon. */
+  /** A new listener may be waiting for a change, so the next poll comes early. */
   onMetadata(listener: () => void): () => void {
     this.#listeners.add(listener);
     this.#lookSoon();
     return () => this.#listeners.delete(listener);
   }
 
-  /** Apache Kafka keeps no log of who did what. */
+  /** Apache Kafka has no audit log that clients can read. */
   actions(): readonly Action[] {
     return [];
   }
 
   noteAction(): void {}
 
-  /** What was set for all brokers is told to clients only where Kafka knows the setting: the name and colour of a cluster are not among them. */
+  /** Apache Kafka has no configs for a cluster's name and colour, so they come from the command line. */
   clusterSetting(name: string): string | null {
     const { label } = this.#options;
     if (name === CLUSTER_NAME) return label?.name ?? null;
     return name === CLUSTER_COLOUR ? (label?.colour ?? null) : null;
   }
 
-  /** Brokers hold back by themselves whoever is over a quota; how much is left is not told. */
+  /** The brokers throttle clients themselves and do not report the remaining quota. */
   quota(): QuotaState | null {
     return null;
   }
@@ -249,7 +249,7 @@ class PolledEngine implements KafkaEngine {
     this.#lookSoon();
   }
 
-  /** Brokers pass on what is for the controller (KIP-590); where they do not, the controller is a broker. */
+  /** KRaft brokers forward controller requests (KIP-590). With ZooKeeper, the controller is itself a broker. */
   #anyBroker(): NodeId | null {
     const controller = this.#picture.brokers.get(this.#controller.id);
     if (controller !== undefined && !controller.fenced) return controller.id;
@@ -257,9 +257,7 @@ class PolledEngine implements KafkaEngine {
     return living?.id ?? null;
   }
 
-  // ---- looking -----------------------------------------------------------------------------------------------------------------------
-
-  /** The first broker that answers; after those that are known the addresses of the start, because all may have moved. */
+  /** Tries the known brokers, then the bootstrap servers, because all brokers may have moved. */
   async #ask<K extends ApiKeyNumber>(apiKey: K, body: RequestOf<K>): Promise<ResponseOf<K> | null> {
     const living = this.brokers().filter(({ fenced }) => !fenced);
     const known = inAskingOrder(
@@ -281,7 +279,7 @@ class PolledEngine implements KafkaEngine {
     return null;
   }
 
-  /** One look at everything. False where nobody answered. */
+  /** Polls all metadata once. Returns false if no broker responded. */
   async #look(): Promise<boolean> {
     const told = await this.#ask(ApiKey.Metadata, newMetadataRequest({ topics: null, allowAutoTopicCreation: false }));
     if (told === null) return false;
@@ -291,7 +289,7 @@ class PolledEngine implements KafkaEngine {
     const isNewController = await this.#controller.look(told.controllerId, (body) =>
       this.#ask(ApiKey.DescribeQuorum, body),
     );
-    // Before a topic is shown: else each would seem to have been changed a moment after it was made.
+    // Before a topic is published, or every new topic would appear to be reconfigured right after its creation.
     await this.#readConfigs(this.#picture.unknownConfigs(told));
     await this.#hidden.look(this.topics(), told, (body) => this.#ask(ApiKey.Metadata, body));
     const hasChanged = this.#picture.takeMetadata(told, cluster);
@@ -317,7 +315,7 @@ class PolledEngine implements KafkaEngine {
     const addresses = JSON.stringify(brokers.toSorted((a, b) => a.nodeId - b.nodeId));
     if (addresses !== this.#addresses || brokers.length === 0) this.#network.setEndpoints([...brokers, ...bootstrap]);
     this.#addresses = addresses;
-    // A connection to each, so that an end is noticed at once.
+    // Keep a connection to each broker, so that a failure is noticed at once.
     for (const { nodeId } of brokers) this.#network.probe(nodeId);
   }
 
@@ -350,15 +348,15 @@ class PolledEngine implements KafkaEngine {
       this.#attached.resolve();
     } else this.#silentSinceMs ??= Date.now();
     this.#isLooking = false;
-    // While nobody answers, nobody waits for a change either.
+    // During an outage there is no change to wait for.
     const isSoon = this.#lookAgain && this.#silentSinceMs === null;
-    // One slow look is a broker that was busy, two are a large cluster.
+    // One slow poll means a busy broker; two mean a large cluster.
     const restMs = Math.min(this.#workMs, this.#workBeforeMs) * REST_PER_WORK;
     this.#schedule(Math.max(isSoon ? LOOK_SOON_MS : LOOK_EVERY_MS, restMs));
   }
 
   #announce(): void {
-    for (const listener of this.#listeners) this.#options.errors.run("news", "a follower of the metadata", listener);
+    for (const listener of this.#listeners) this.#options.errors.run("news", "a metadata listener", listener);
   }
 }
 

@@ -1,6 +1,6 @@
 import { ApiKey } from "@vitrine/protocol/types";
 
-/** After these requests something is different, and whoever asked wants to see it. */
+/** Requests that change metadata. The engine polls early after each, so that the caller sees the change. */
 export const CHANGES_METADATA: ReadonlySet<number> = new Set([
   ApiKey.CreateTopics,
   ApiKey.DeleteTopics,

@@ -9,10 +9,10 @@ const TOPIC = 2;
 /** Set on the topic itself. */
 const DYNAMIC_TOPIC_CONFIG = 1;
 const MIN_ISR = "min.insync.replicas";
-/** Topics of one request: each has some forty settings. */
+/** Topics per request; each has about forty configs. */
 const TOPICS_AT_ONCE = 100;
 
-/** Settings of these topics, some at a time; those that are refused or gone are left out. */
+/** Reads topic configs in batches. Omits topics that are deleted or not authorized. */
 export async function* readConfigs(
   topics: readonly string[],
   describe: (request: DescribeConfigsRequest) => Promise<DescribeConfigsResponse | null>,

@@ -16,10 +16,13 @@ export type Served =
 /** Version 3 is as old as Kafka 2.4, and every later broker answers it. */
 const API_VERSIONS_VERSION = 3;
 
-/** Time for a new connection, and then the answer. Who has less does not wait for it. */
+/** Allows for a new connection and the response. A caller with a shorter timeout stops waiting earlier. */
 const ANSWER_WITHIN_MS = 15_000;
 
-/** What each broker serves of what we speak (KIP-35): asked once, and again after its connection broke, because it may come back as another version. */
+/**
+ * The API versions that each broker supports (KIP-35). They are requested once, and again after a lost connection,
+ * because the broker may have been upgraded.
+ */
 export class ServedVersions {
   readonly #network: Pick<TcpPeerNetwork, "request">;
   readonly #known = new Map<NodeId, Served>();
@@ -50,7 +53,7 @@ export class ServedVersions {
     const asked = this.#ask(node);
     this.#asked.set(node, asked);
     void asked.then((served) => {
-      // Forgotten meanwhile: the answer is that of a connection before.
+      // The entry was dropped meanwhile, so the response belongs to an earlier connection.
       if (this.#asked.get(node) !== asked) return;
       this.#asked.delete(node);
       if (served.ok) this.#known.set(node, served);

@@ -1,13 +1,13 @@
-/** Why no connection to a broker comes about, and which of Kafka's client settings may be the reason. Pure. */
+/** Explains why a connection to a broker failed, and names the client property that may be the cause. Pure. */
 import type { ChannelAuth, ConnectionTrouble, TlsChoice } from "@vitrine/kafka-connections";
 
-/** Of certificates, as Node names them. */
+/** Node's certificate error codes. */
 const UNKNOWN_AUTHORITY = /SELF_SIGNED|UNABLE_TO_(?:VERIFY|GET_ISSUER)/;
 const OTHER_NAME = /ALTNAME/;
 const UNKNOWN_HOST = /ENOTFOUND|EAI_AGAIN/;
-/** What one sees of another protocol, or of a broker that wants to be told more before it answers. */
+/** Symptoms of another protocol, or of a broker that requires TLS or SASL first. */
 const BROKEN_OFF = /closed by the other side|ECONNRESET|EPIPE|EPROTO|WRONG_VERSION|^a frame of/;
-/** The length that an answer of HTTP seems to have: the letters HTTP. */
+/** The letters HTTP, read as a frame length. */
 const HTTP_ANSWER = /^a frame of 1213486160 bytes/;
 
 export function whyNoConnection(
@@ -15,17 +15,22 @@ export function whyNoConnection(
   { auth, tls }: { readonly auth: ChannelAuth; readonly tls: TlsChoice },
 ): string {
   const address = `${host}:${port}`;
-  if (end === "refused") return `nobody listens at ${address}`;
-  if (end === "auth") return `${address} does not believe who we are: ${detail}`;
-  if (UNKNOWN_HOST.test(detail)) return `the name ${host} is not known here (${detail})`;
+  if (end === "refused") return `connection to ${address} refused`;
+  if (end === "auth") return `authentication failed at ${address}: ${detail}`;
+  if (UNKNOWN_HOST.test(detail)) return `cannot resolve host name ${host} (${detail})`;
   if (tls !== null && UNKNOWN_AUTHORITY.test(detail))
-    return `the certificate of ${address} is signed by nobody who is known here (${detail}): ssl.truststore.location names the authority`;
+    return (
+      `the certificate of ${address} is not signed by a trusted CA (${detail}); ` +
+      "set ssl.truststore.location to the CA certificate"
+    );
   if (tls !== null && OTHER_NAME.test(detail))
-    return `the certificate of ${address} is for another name (${detail}): use that name, or leave ssl.endpoint.identification.algorithm empty`;
-  if (HTTP_ANSWER.test(detail))
-    return `${address} speaks HTTP, not Kafka's protocol: name the port where a broker's clients connect`;
-  if (!BROKEN_OFF.test(detail)) return `no connection to ${address}: ${detail}`;
-  const maybe = tls === null ? "it may want TLS" : "it may not speak TLS, or want a certificate";
-  const user = auth === null ? ", or a user and a password" : "";
-  return `${address} breaks the connection off (${detail}): ${maybe}${user} (security.protocol in the client settings)`;
+    return (
+      `the certificate of ${address} is for another host name (${detail}); ` +
+      "connect with that name, or set ssl.endpoint.identification.algorithm to an empty value"
+    );
+  if (HTTP_ANSWER.test(detail)) return `${address} is an HTTP server, not a Kafka listener; use a broker's client port`;
+  if (!BROKEN_OFF.test(detail)) return `cannot connect to ${address}: ${detail}`;
+  const maybe = tls === null ? "it may require TLS" : "it may not support TLS, or may require a client certificate";
+  const user = auth === null ? " or SASL authentication" : "";
+  return `${address} closed the connection (${detail}); ${maybe}${user} (check security.protocol in the client properties)`;
 }

@@ -72,7 +72,7 @@ describe("client.properties", () => {
 
   test.each([
     ["an unknown protocol", "security.protocol=TLS", /PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL/],
-    ["Kerberos", "security.protocol=SASL_SSL", /GSSAPI is not supported; there are PLAIN/],
+    ["Kerberos", "security.protocol=SASL_SSL", /GSSAPI is not supported; use one of PLAIN/],
     ["no password", `security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=${JAAS};`, /password="..."/],
     ["a keystore of Java", "security.protocol=SSL\nssl.keystore.location=/k.jks", /keytool -importkeystore/],
     ["a truststore of Java", "security.protocol=SSL\nssl.truststore.location=/t.jks", /keytool -exportcert/],

@@ -9,18 +9,23 @@ const BOTH = { ...USER, tls: {} };
 const closed = "closed by the other side";
 
 test.each<[ConnectionTrouble["end"], string, typeof PLAIN | typeof TLS | typeof USER | typeof BOTH, RegExp]>([
-  ["refused", "ECONNREFUSED", PLAIN, /^nobody listens at kafka:9092$/],
-  ["auth", "Invalid username or password", USER, /^kafka:9092 does not believe who we are: Invalid username/],
-  ["unreachable", "ENOTFOUND", PLAIN, /^the name kafka is not known here/],
-  ["unreachable", "no connection within 10000 ms", PLAIN, /^no connection to kafka:9092: no connection within/],
-  ["lost", closed, PLAIN, /it may want TLS, or a user and a password \(security\.protocol/],
-  ["unopened", closed, USER, /it may want TLS \(security\.protocol/],
-  ["unopened", "a frame of 1213486160 bytes: the most allowed here is 1073741824", PLAIN, /speaks HTTP, not Kafka's/],
-  ["unopened", "a frame of 1442840576 bytes: the most allowed here is 1073741824", PLAIN, /it may want TLS/],
-  ["unopened", "ECONNRESET", TLS, /it may not speak TLS, or want a certificate, or a user and a password \(/],
-  ["unopened", closed, BOTH, /it may not speak TLS, or want a certificate \(security\.protocol/],
-  ["unreachable", "DEPTH_ZERO_SELF_SIGNED_CERT", TLS, /ssl\.truststore\.location names the authority/],
-  ["unreachable", "ERR_TLS_CERT_ALTNAME_INVALID", TLS, /is for another name/],
+  ["refused", "ECONNREFUSED", PLAIN, /^connection to kafka:9092 refused$/],
+  ["auth", "Invalid username or password", USER, /^authentication failed at kafka:9092: Invalid username/],
+  ["unreachable", "ENOTFOUND", PLAIN, /^cannot resolve host name kafka/],
+  ["unreachable", "no connection within 10000 ms", PLAIN, /^cannot connect to kafka:9092: no connection within/],
+  ["lost", closed, PLAIN, /it may require TLS or SASL authentication \(check security\.protocol/],
+  ["unopened", closed, USER, /it may require TLS \(check security\.protocol/],
+  [
+    "unopened",
+    "a frame of 1213486160 bytes: the most allowed here is 1073741824",
+    PLAIN,
+    /is an HTTP server, not a Kafka/,
+  ],
+  ["unopened", "a frame of 1442840576 bytes: the most allowed here is 1073741824", PLAIN, /it may require TLS/],
+  ["unopened", "ECONNRESET", TLS, /may not support TLS, or may require a client certificate or SASL authentication \(/],
+  ["unopened", closed, BOTH, /may not support TLS, or may require a client certificate \(check security\.protocol/],
+  ["unreachable", "DEPTH_ZERO_SELF_SIGNED_CERT", TLS, /ssl\.truststore\.location to the CA certificate/],
+  ["unreachable", "ERR_TLS_CERT_ALTNAME_INVALID", TLS, /is for another host name/],
 ])("%s, %s", (end, detail, settings, expected) => {
   expect(whyNoConnection({ host: "kafka", port: 9092, end, detail }, settings)).toMatch(expected);
 });

@@ -1,4 +1,4 @@
-/** The history of the metadata log that a node of our own keeps, in the port's words. */
+/** Adapts a Vitrine node's metadata log history to the engine's types. */
 import type { Broker, MetadataStep, PastState } from "@vitrine/broker";
 import { configOf, describeConfigs } from "@vitrine/metadata";
 import type { DescribeConfigsRequest } from "@vitrine/protocol/types";
@@ -14,7 +14,7 @@ export function embeddedHistory(broker: Broker): ClusterHistory {
   const past = (found: PastState | null): PastCluster | null => {
     if (found === null) return null;
     const { offset, timestampMs, image, hasQuorum } = found;
-    // The controller of an epoch is one and the same: the present one is known also where its election is not kept.
+    // An epoch has one controller, so the current one is known even if its election record is no longer stored.
     const isPresent = hasQuorum !== false && found.controllerId < 0 && image.epoch === broker.image.epoch;
     const controllerId = isPresent ? broker.controllerId : found.controllerId;
     return { offset, timestampMs, hasQuorum, engine: pastEngine({ ...found, controllerId }, config.properties) };

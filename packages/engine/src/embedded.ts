@@ -1,6 +1,7 @@
 /**
- * The engine over a node of our own in this process: metadata from its image, requests for itself by `submit`, requests for others
- * through its peer network. In the gateway, whose node has no roles, requests for brokers go to their client listeners instead.
+ * The engine for a Vitrine node in this process. Metadata comes from the node's image. Requests for the node itself go
+ * through `submit`, and requests for other nodes through its peer network. In the gateway, whose node has no roles,
+ * requests for brokers go to their client listeners instead.
  */
 import {
   HTTP_CLIENT_ID,
@@ -42,7 +43,7 @@ export interface EmbeddedEngineOptions {
 
 const PRODUCE = 0;
 const FETCH = 1;
-/** What quotas of bytes are about. */
+/** The requests that byte-rate quotas apply to. */
 const QUOTA_KINDS: ReadonlyMap<number, QuotaKind> = new Map([
   [PRODUCE, "produce"],
   [FETCH, "fetch"],
@@ -190,7 +191,7 @@ class EmbeddedEngine implements Engine {
   #waitMs(apiKey: number, { to }: CallOptions): number {
     const kind = QUOTA_KINDS.get(apiKey);
     const node = to === "controller" ? null : to === "self" ? this.selfId : to.node;
-    // A quota that was taken away makes nobody wait.
+    // A removed quota throttles nothing.
     if (kind === undefined || node === null || this.quota(kind) === null) return 0;
     return this.#waits.leftMs(kind, node, this.#options.nowMs());
   }
@@ -217,21 +218,21 @@ class EmbeddedEngine implements Engine {
       return;
     }
     const clients = this.#clientNetworkFor(node);
-    // A listener of clients believes nobody's word about who else asks: that goes between peers.
+    // A client listener does not trust a forwarded principal, so such requests go to the peer listener.
     const network = (principal === ANONYMOUS ? clients : undefined) ?? this.#options.peers;
-    // A broker does not read a client's connection while a quota is used up: what is not about records does not wait behind that.
+    // A broker stops reading a throttled connection, so requests without records use another one.
     const isRecords = QUOTA_KINDS.has(apiKey) || clients === undefined;
     const lane: Lane = options.longPoll ? "poll" : isRecords ? "data" : "control";
     network.request(node, lane, onBehalf(request, principal), timeoutMs, (result) => settle(answered(result, node)));
   }
 
-  /** Metadata changes of one turn are told once, after it. */
+  /** Listeners are notified once, after the turn that changed the metadata. */
   #announce(): void {
     if (this.#announced) return;
     this.#announced = true;
     queueMicrotask(() => {
       this.#announced = false;
-      for (const listener of this.#listeners) this.#broker.errors.run("news", "a follower of the metadata", listener);
+      for (const listener of this.#listeners) this.#broker.errors.run("news", "a metadata listener", listener);
     });
   }
 

@@ -1,6 +1,7 @@
 /**
- * What the HTTP, WebSocket and SSE faces need of a cluster: metadata at hand, and one call that carries a request of Kafka's protocol
- * to the node that can answer it. Implementations: our own broker or observer (`./embedded`); later an attached Apache Kafka (`./kafka`).
+ * The interface that the HTTP, WebSocket and SSE APIs use to reach a cluster: cached metadata, and one call that sends
+ * a Kafka request to a node. It is implemented by `./embedded` for a Vitrine broker or observer, and by
+ * `@vitrine/engine-kafka` for an attached Apache Kafka cluster.
  */
 import type {
   Action,
@@ -38,7 +39,7 @@ export interface TopicInfo {
   readonly internal: boolean;
   /** Ordered by partition number. */
   readonly partitions: readonly PartitionInfo[];
-  /** Only what was set on the topic; defaults come from DescribeConfigs. */
+  /** The topic's overrides only; defaults come from DescribeConfigs. */
   readonly config: ReadonlyMap<string, string>;
   /** `min.insync.replicas` in effect: the topic's own, else the cluster's. */
   readonly minInsyncReplicas: number;
@@ -50,7 +51,7 @@ export interface BrokerInfo {
   readonly host: string;
   readonly kafkaPort: number;
   readonly peerPort: number;
-  /** 0 when the broker has no HTTP face. */
+  /** 0 if the broker has no HTTP listener. */
   readonly httpPort: number;
   /** The host of `httpPort`, if it differs from `host`, which is advertised to Kafka clients and may be unreachable. */
   readonly httpHost?: string;
@@ -64,7 +65,10 @@ export interface BrokerInfo {
 /** Where a request goes. "controller": the active controller. "self": this process, where it is a broker. */
 export type Target = { readonly node: NodeId } | "controller" | "self";
 
-/** After "disconnected" and "timeout" the request may have been applied. "unserved": the node does not support the API. */
+/**
+ * After "disconnected" and "timeout" the request may have been applied. "unserved": the node does not support the API,
+ * or a read-only engine does not allow the request.
+ */
 export type CallFailure = "refused" | "disconnected" | "timeout" | "not-sent" | "no-controller" | "unserved";
 
 export type CallResult<Body> =
@@ -73,22 +77,22 @@ export type CallResult<Body> =
 
 export interface CallOptions {
   readonly to: Target;
-  /** How long to wait for the answer; long polls add their own wait to it. */
+  /** How long to wait for the response. For a long poll, this must include its wait time. */
   readonly timeoutMs: number;
-  /** For long polls: uses a connection that nothing else waits behind. */
+  /** For long polls: uses a separate connection, so that no other request waits behind it. */
   readonly longPoll?: boolean;
-  /** In whose name; `User:ANONYMOUS` without one. It goes with the request to whichever node answers. */
+  /** The principal that the receiving node sees. Default `User:ANONYMOUS`. */
   readonly principal?: Principal;
-  /** Whose act it is: what the controller changes by this request goes into the log of actions under this name. */
+  /** The actor that the audit log records for the changes this request makes at the controller. */
   readonly actor?: Actor;
-  /** Aborting closes nothing, it only stops waiting: the result is "timeout". */
+  /** Aborting only stops the wait, with the result "timeout"; it closes no connection. */
   readonly signal?: AbortSignal;
 }
 
-/** A quota of the callers over HTTP, who are one client to it. */
+/** The quota of HTTP callers, which together count as one client. */
 export interface QuotaState {
   readonly bytesPerSecond: number;
-  /** Until they may again, as the last answer said; 0: now. */
+  /** The remaining throttle time from the last response; 0 if not throttled. */
   readonly waitMs: number;
 }
 
@@ -98,61 +102,70 @@ export interface MetadataPosition {
   readonly epoch: number;
 }
 
-/** Nobody answers. */
+/** No broker is reachable. */
 export interface Outage {
-  /** Since when, in milliseconds since 1970. */
+  /** When the outage began, in milliseconds since 1970. */
   readonly sinceMs: number;
-  /** A sentence without its full stop. */
+  /** A message without a final full stop. */
   readonly reason: string;
 }
 
 export interface Engine {
   /** Id of the broker this process is, or null in the gateway. */
   readonly selfId: NodeId | null;
-  /** Empty while a cluster that is attached to has never answered. */
+  /** Empty until an attached cluster has responded for the first time. */
   readonly clusterId: string;
-  /** The brokers are those of an Apache Kafka: what only ours do is refused with the reason. */
+  /** The cluster is an attached Apache Kafka, so features that need Vitrine's brokers are rejected. */
   readonly isAttached?: true;
   /** `call` sends only requests that change nothing; any other request fails as "unserved". */
   readonly isReadOnly?: boolean;
   topic(name: string): TopicInfo | undefined;
   topicById(id: Uuid): TopicInfo | undefined;
   topics(): Iterable<TopicInfo>;
-  /** Whether a topic went only because its cluster does not let our user see it, now or for a while: nobody deleted it. Absent where there are no users. */
+  /**
+   * Whether a topic disappeared only because ACLs hide it, or once hid it, from the configured user. Absent if the
+   * cluster has no ACLs.
+   */
   wasHidden?(topicId: Uuid): boolean;
   broker(id: NodeId): BrokerInfo | undefined;
   brokers(): readonly BrokerInfo[];
-  /** null: somebody answers. Absent where nobody looks after that. */
+  /** Returns null if a broker responds. Absent if the engine does not track outages. */
   outage?(): Outage | null;
   /** -1 while none is known. */
   controllerId(): NodeId;
-  /** False while a majority of the controllers cannot be heard, as far as this node can know. */
+  /** False while a majority of the controllers is unreachable, as far as this node can tell. */
   hasQuorum(): boolean;
-  /** False from the start of this process until its metadata is complete: until then a missing topic or broker means nothing. Absent where it always is. */
+  /**
+   * False from process start until the metadata is complete; until then, a missing topic or broker may still exist.
+   * Absent if the metadata is always complete.
+   */
   hasCaughtUp?(): boolean;
   metadataPosition(): MetadataPosition;
-  /** The cluster as it was; absent where nobody keeps that. */
+  /** Earlier cluster states; absent if they are not stored. */
   readonly history?: ClusterHistory;
-  /** Called after each change of metadata; returns the way to stop. */
+  /** Calls the listener after each metadata change. Returns a function that unsubscribes. */
   onMetadata(listener: () => void): () => void;
-  /** What people did to the cluster, oldest first. */
+  /** The audit log, oldest entry first. */
   actions(): readonly Action[];
-  /** Tells the log of actions what was done elsewhere than at the controller: to records, groups or processes. Where no controller comes for ten seconds it is lost. */
+  /**
+   * Adds an audit log entry for an action on records, groups or processes, which the controller does not see. The entry
+   * is lost if no controller is reachable for ten seconds.
+   */
   noteAction(actor: Actor, action: ActionType, changes: readonly ActionChange[]): void;
-  /** What was set for all brokers at run time; null: nothing of this name. */
+  /** A dynamic cluster-wide config; null if it is not set. */
   clusterSetting(name: string): string | null;
-  /** What those who write or read over HTTP may do together, by the cluster's client quotas; null: there is no quota. */
+  /** The client quota that HTTP producers or consumers share; null if there is none. */
   quota(of: "produce" | "fetch"): QuotaState | null;
   /**
-   * Sends one request at the newest version both sides know; its key says what goes in and what comes out.
-   * Produce and Fetch wait here first while a quota is used up; one that would wait for longer than its time is "not-sent".
-   * Never retries: who knows whether a repeat is safe decides. Rejects never.
+   * Sends one request at the newest version that both sides support. The API key determines the request and response
+   * types. Produce and Fetch first wait out any throttle time, and fail as "not-sent" if that exceeds their timeout.
+   * Never rejects and never retries: only the caller knows whether a retry is safe.
    */
   call<K extends ApiKeyNumber>(apiKey: K, body: RequestOf<K>, options: CallOptions): Promise<CallResult<ResponseOf<K>>>;
-  /** The same where only the caller knows which answer belongs to the key. */
+  /** The same, for callers that specify the response type themselves. */
   call<Body>(apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>>;
-  /** Milliseconds since each broker was last heard of by this node: it answered a call, or `heardFrom` was told. */
+  /** Milliseconds since this node last heard from each broker, through a response or `heardFrom`. */
   ages(): ReadonlyMap<NodeId, number>;
-  /** A broker gave a sign of life on a line that somebody else keeps to it. */
+  /** Records activity from a broker on a connection that the engine does not own. */
   heardFrom?(node: NodeId): void;
 }

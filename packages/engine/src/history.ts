@@ -1,15 +1,15 @@
-/** The cluster as it was: what the metadata log tells of earlier moments. Offsets of records, groups and rates are not in it. */
+/** Cluster history: earlier states of the metadata log. Record offsets, groups and rates are not included. */
 import type { NodeId, Offset } from "@vitrine/core";
 import type { BrokerInfo, Engine, TopicInfo } from "./engine.ts";
 
-/** A moment of the cluster: all of the metadata log below `offset` is applied. */
+/** A point in the cluster's history: the metadata log is applied up to `offset`, exclusive. */
 export interface ClusterMoment {
   readonly offset: Offset;
   /** Wall clock of the controller that wrote the last record. */
   readonly timestampMs: number;
 }
 
-/** The metadata of one moment. Requests are not sent anywhere; DescribeConfigs is answered from it. */
+/** The metadata at one point in time. It sends no requests, and serves DescribeConfigs locally. */
 export interface PastCluster extends ClusterMoment {
   readonly engine: Engine;
   /** null: unknown. Unless it is true, `timestampMs` is the requested time and the metadata the last committed. */
@@ -18,14 +18,14 @@ export interface PastCluster extends ClusterMoment {
 
 /** A period in which this process could reach no controller quorum. */
 export interface QuorumLoss {
-  /** End of the committed metadata log meanwhile. */
+  /** The end of the committed metadata log during the period. */
   readonly offset: Offset;
   readonly fromMs: number;
-  /** null: it still lasts. */
+  /** null while the period lasts. */
   readonly toMs: number | null;
 }
 
-/** undefined before: it came; undefined after: it went. */
+/** `before` is undefined for a creation, and `after` for a deletion. */
 export interface Changed<Info> {
   readonly before: Info | undefined;
   readonly after: Info | undefined;
@@ -51,14 +51,14 @@ export interface ClusterStep extends ClusterMoment {
 }
 
 export interface ClusterHistory {
-  /** The first moment that is known; null: none yet. */
+  /** The earliest known point; null if there is none yet. */
   first(): ClusterMoment | null;
   last(): ClusterMoment | null;
-  /** The cluster when the metadata log ended there, or at the last record before; null: before the first moment. */
+  /** The cluster at that point, or at the last record before it; null before the earliest known point. */
   atOffset(offset: number): PastCluster | null;
   atTime(timestampMs: number): PastCluster | null;
   /** Oldest first. */
   quorumLosses(): readonly QuorumLoss[];
-  /** The last `limit` steps that end below `before`, oldest first; also those that changed nothing that is told here. */
+  /** The last `limit` steps that end below `before`, oldest first, including steps without a reported change. */
   steps(before: number, limit: number): readonly ClusterStep[];
 }

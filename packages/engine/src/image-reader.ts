@@ -1,4 +1,4 @@
-/** An image of the metadata in the port's words. What did not change since the last question is the same object again. */
+/** Converts a metadata image to the engine's types. An unchanged item is returned as the same object. */
 import { isInternalTopic, type NodeId, type Uuid } from "@vitrine/core";
 import {
   clientEndpointOf,
@@ -17,7 +17,7 @@ export class ImageReader {
   readonly #topics = new WeakMap<TopicImage, { image: MetadataImage; info: TopicInfo }>();
   readonly #brokers = new WeakMap<BrokerRegistration, BrokerInfo>();
 
-  /** `properties`: those of the start-up file, for settings that nobody made at run time. */
+  /** `properties` are the static configs, used where no dynamic config is set. */
   constructor(image: () => MetadataImage, properties: ReadonlyMap<string, string>) {
     this.#image = image;
     this.#properties = properties;

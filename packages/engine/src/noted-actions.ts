@@ -1,13 +1,13 @@
-/** Acts that the controller has no part in, on their way to its log of actions. */
+/** Sends audit log entries to the controller for actions that it did not perform itself. */
 import { actionNote, type ActionNote, type Broker, type ChannelResult } from "@vitrine/broker";
 import type { Actor } from "@vitrine/core";
 
 const INCREMENTAL_ALTER_CONFIGS = 44;
 const ANSWER_MS = 5_000;
 const PAUSE_MS = 500;
-/** Who stops the active controller is told of by the next one. */
+/** Long enough for a new controller to record that the previous one was stopped. */
 const ATTEMPTS = 20;
-/** Notes that wait for a controller; beyond it they are lost. */
+/** The most entries that wait for a controller; further entries are dropped. */
 const WAITING_MAX = 100;
 
 export class NotedActions {

@@ -2,12 +2,12 @@ import type { NodeId } from "@vitrine/core";
 
 export type QuotaKind = "produce" | "fetch";
 
-/** How long each broker asked to be left alone by what comes over HTTP (KIP-219: it answers at once, and waiting is the client's). */
+/** Tracks how long each broker has throttled HTTP traffic. A broker responds at once and the client waits (KIP-219). */
 export class QuotaWaits {
-  /** Kind and broker to the end of the wait; bounded by the brokers there are. */
+  /** The end of the throttle time, by quota kind and broker. Bounded by the number of brokers. */
   readonly #untilMs = new Map<string, number>();
 
-  /** A broker answered with the time to wait. */
+  /** Records the throttle time of a response. */
   note(kind: QuotaKind, node: NodeId, throttleTimeMs: number, nowMs: number): void {
     if (throttleTimeMs > 0) this.#untilMs.set(`${kind}/${node}`, nowMs + throttleTimeMs);
   }
@@ -16,7 +16,7 @@ export class QuotaWaits {
     return Math.max(0, (this.#untilMs.get(`${kind}/${node}`) ?? 0) - nowMs);
   }
 
-  /** Of the broker that wants the longest wait. */
+  /** The longest remaining throttle time of any broker. */
   longestMs(kind: QuotaKind, nowMs: number): number {
     let longest = 0;
     for (const [key, untilMs] of this.#untilMs) {
