@@ -136,7 +136,10 @@ export class ArrivingBatches {
   }
 }
 
-/** Checks of this very thread, for where all is one thread (tests, the simulator) or nobody writes. `later` runs what it is given, never at once. */
+/**
+ * Validates batches on the current thread, for single-threaded setups (tests, the simulator) and nodes without writes.
+ * `later` must defer its callback.
+ */
 export function checksInThisThread(later: (run: () => void) => void): BatchChecks {
   return {
     leastBytes: 0,

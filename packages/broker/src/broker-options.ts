@@ -6,7 +6,7 @@ import type { BrokerConfig } from "./config.ts";
 import type { BatchChecks, Clock, PeerNetwork, Scheduler } from "./ports.ts";
 import type { Logger } from "./runtime.ts";
 
-/** All that a node needs from outside: what it is, and its ports. */
+/** Everything that a node needs from outside: its configuration and its ports. */
 export interface BrokerOptions {
   readonly config: BrokerConfig;
   readonly clock: Clock;
@@ -15,14 +15,17 @@ export interface BrokerOptions {
   readonly store: LogStore;
   readonly random: Random;
   readonly logger?: Logger;
-  /** Without it batches are unpacked in this thread, between turns: right for nodes to which nobody writes. */
+  /** If absent, batches are decompressed on this thread between turns, which suits nodes that receive no writes. */
   readonly batchChecks?: BatchChecks;
-  /** Hash functions for SCRAM credentials; without them none can be set here. */
+  /** Hash functions for SCRAM credentials. Without them this node cannot set credentials. */
   readonly scramKeys?: ScramKeys;
-  /** Reads the regular expressions of subscriptions (RE2's); without it they are refused. */
+  /** Compiles the RE2 regular expressions of subscriptions. Without it they are rejected. */
   readonly compileTopicRegex?: CompileTopicRegex;
-  /** Partitions that take up a change of metadata in one turn; the simulator has it small, so that it sees what is in between. */
+  /**
+   * How many partitions apply a metadata change in one turn. The simulator uses a small value to expose intermediate
+   * states.
+   */
   readonly changesPerTurn?: number;
-  /** The broker cannot go on (fail-stop, broken invariant): the process must end. */
+  /** The broker cannot continue (fail-stop or a broken invariant), and the process must exit. */
   readonly onFatal?: (reason: string) => void;
 }

@@ -57,20 +57,23 @@ import { TurnLoop } from "./turn.ts";
 import { RecordTraces } from "./write-stages/record-traces.ts";
 import { WriteStages } from "./write-stages/write-stages.ts";
 
-/** Inputs queued at once. At the bound new client requests are answered by closing their connection; peers and the disk are never refused. */
+/**
+ * Maximum number of queued inputs. At the limit, new client requests close their connection; peer and disk inputs are
+ * always accepted.
+ */
 const INBOX_MAX = 200_000;
 
 export class Broker {
   readonly config: BrokerConfig;
   readonly settings: BrokerSettings;
   readonly traffic = new Traffic();
-  /** Where the time of writes goes. */
+  /** Write latency by stage. */
   readonly writeStages: WriteStages;
-  /** What showed or told something and failed; whoever shows this node adds its own (B54). */
+  /** Errors in code that only reports state. The views of this node record theirs here too (B54). */
   readonly errors: ContainedErrors;
-  /** Who may connect to the listener of clients. */
+  /** The connection limits of the client listeners. */
   readonly connections: ConnectionQuotas;
-  /** What the live views show of this node. */
+  /** The state of this node for the live views. */
   readonly observer: Observer;
   readonly #options: BrokerOptions;
   readonly #traces: RecordTraces;
@@ -89,7 +92,7 @@ export class Broker {
   readonly #cleaner: LogCleaner;
   readonly #parts: BrokerParts;
   readonly #startup: StartupGate;
-  /** In the order in which they hear of time and of metadata. */
+  /** In the order in which they receive ticks and metadata changes. */
   readonly #partList: readonly BrokerPart[];
   readonly #changes: News<MetadataDelta>;
   readonly #leaders: News<void>;
@@ -198,7 +201,7 @@ export class Broker {
     return this.#metadata.image;
   }
 
-  /** What the cluster was before. */
+  /** The cluster's earlier states. */
   get history(): MetadataHistory {
     return this.#metadata.history;
   }
@@ -208,17 +211,17 @@ export class Broker {
     return this.#parts.groups;
   }
 
-  /** How compaction goes. */
+  /** Compaction progress. */
   cleanerReport(): CleanerReport {
     return this.#cleaner.report(this.#options.clock.nowMs());
   }
 
-  /** What waits for compaction and what it did, of the partitions that this broker leads. */
+  /** The compaction backlog and results of the partitions that this broker leads. */
   compactions(): readonly TopicCompaction[] {
     return this.#cleaner.byTopic();
   }
 
-  /** Clients that push metrics of their own to this broker, with their last reports. */
+  /** The clients that push metrics to this broker, with their latest reports. */
   clientMetrics(): readonly PushingClient[] {
     return this.#parts.telemetry.pushed.clients(this.#options.clock.nowMs());
   }
@@ -227,7 +230,7 @@ export class Broker {
     return this.#active?.isActive ?? false;
   }
 
-  /** Epoch of this broker's registration; -1 before it, and on nodes that are no brokers. */
+  /** Epoch of this broker's registration; -1 before registration and on nodes without the broker role. */
   get brokerEpoch(): number {
     return this.#lifecycle?.brokerEpoch ?? -1;
   }
@@ -238,8 +241,8 @@ export class Broker {
   }
 
   /**
-   * Whether it has joined: a broker that is unfenced and whose heartbeats are answered (one that is cut off judges by stale metadata), else a node
-   * that follows a leader of the quorum.
+   * Whether the node has joined the cluster. A broker must be unfenced and receive heartbeat responses, because a
+   * disconnected broker has stale metadata. Any other node must follow a quorum leader.
    */
   get isReady(): boolean {
     if (!this.hasCaughtUp) return false;
@@ -248,7 +251,10 @@ export class Broker {
     return this.controllerId >= 0;
   }
 
-  /** Whether the listener should stop reading produce requests: the disk is behind (T12), checks are (B67), or the inbox is full. */
+  /**
+   * Whether the listener should stop reading produce requests, because the disk (T12) or batch validation (B67) is
+   * behind, or the inbox is full.
+   */
   get isOverloaded(): boolean {
     const { uncommittedBytes, uncommittedBytesMax } = this.#options.store.health;
     return uncommittedBytes >= uncommittedBytesMax || this.#parts.arriving.isFull || this.#loop.inboxSize >= INBOX_MAX;
@@ -276,7 +282,7 @@ export class Broker {
     return this.#parts.quotas.boundOf(name, { user: principal.name, clientId });
   }
 
-  /** A request of a client, a peer or this process. The reply comes once, never inside this call. */
+  /** Submits a request from a client, a peer or this process. The reply is called once, never within this call. */
   submit(request: ApiRequest, from: RequestContext, reply: Reply): void {
     if (this.#loop.hasEnded || (from.listener === "client" && this.#loop.inboxSize >= INBOX_MAX)) {
       this.#options.scheduler.soon(() => reply("close"));
@@ -288,12 +294,17 @@ export class Broker {
     this.#runtime.enqueue(() => this.writeStages.handle(receivedMs, serve));
   }
 
-  /** Called with every change of metadata, inside the turn that applied it. Returns the way to stop. */
+  /**
+   * Calls the listener with every metadata change, inside the turn that applied it. Returns an unsubscribe function.
+   */
   onDelta(listener: (delta: MetadataDelta) => void): () => void {
     return this.#changes.listen(listener);
   }
 
-  /** Called when the leader of the metadata quorum changes or is lost, and when this node has caught up. Returns the way to stop. */
+  /**
+   * Calls the listener when the quorum leader changes or is lost, and when this node has caught up. Returns an
+   * unsubscribe function.
+   */
   onQuorumChange(listener: () => void): () => void {
     return this.#leaders.listen(listener);
   }
@@ -303,12 +314,12 @@ export class Broker {
     return this.#quorum.raft.view().leaderId;
   }
 
-  /** Whether a majority of the controllers can be heard, as far as this node can know. */
+  /** Whether a majority of the controllers is reachable, as far as this node knows. */
   hasQuorum(): boolean {
     return this.#quorum.raft.hasQuorum(this.#options.clock.nowMs());
   }
 
-  /** Asks the active controller, wherever it is, on behalf of this process. */
+  /** Sends a request from this process to the active controller, wherever it runs. */
   callController(
     apiKey: number,
     body: unknown,
@@ -325,14 +336,17 @@ export class Broker {
   }
 
   /**
-   * The process ends within a moment, without an orderly stop: mostly the whole cluster does. Its controller fences nobody for that any more, which
-   * would move every partition, and move it back at the next start.
+   * Announces that the process is about to exit without a controlled shutdown, usually with the whole cluster. Its
+   * controller then fences no more brokers, which would move every leadership now and move it back at the next start.
    */
   retire(): void {
     this.#runtime.enqueue(() => this.#active?.retire());
   }
 
-  /** Orderly stop: leaders move away, leadership of the quorum is handed over; then `onStopped`. At most `timeoutMs`. */
+  /**
+   * Controlled shutdown: transfers partition and quorum leadership, then calls `onStopped`, at the latest after
+   * `timeoutMs`.
+   */
   stop(timeoutMs: number, onStopped: () => void): void {
     this.#runtime.enqueue(() => {
       this.#onStopped = onStopped;
@@ -367,7 +381,7 @@ export class Broker {
     }
   }
 
-  /** Whether there is a controller, and all that this disk knew to be committed is applied. */
+  /** Whether there is a controller, and all metadata that this disk recorded as committed is applied. */
   #isCurrent(): boolean {
     const { leaderId, highWatermark } = this.#quorum.raft.view();
     return leaderId >= 0 && this.#metadata.position >= highWatermark;

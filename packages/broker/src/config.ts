@@ -11,20 +11,20 @@ export interface NamedEndpoint extends HostPort {
   readonly name: string;
 }
 
-/** What this process is in the cluster (`process.roles`). With both false it is an observer: it follows the metadata log and nothing more. */
+/** The node's `process.roles`. If both are false, it is an observer that only follows the metadata log. */
 export interface Roles {
   readonly broker: boolean;
   readonly controller: boolean;
 }
 
 export interface BrokerConfig {
-  /** `node.id`. An observer takes an id that no node has. */
+  /** `node.id`. An observer uses an id that no other node has. */
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly roles: Roles;
   /** `controller.quorum.voters`: every controller with its peer listener. */
   readonly voters: readonly PeerEndpoint[];
-  /** Addresses told to others. Required of a broker. */
+  /** The advertised addresses. Required for a broker. */
   readonly advertised: {
     readonly clients: readonly NamedEndpoint[];
     readonly peer: HostPort;
@@ -34,8 +34,8 @@ export interface BrokerConfig {
   };
   /** `broker.rack`. */
   readonly rack: string | null;
-  /** New at every start: tells the controller one life of this process from the next. */
+  /** New at every start, so that the controller can distinguish incarnations of this node. */
   readonly incarnationId: Uuid;
-  /** Static settings by Kafka's names; what is absent has Kafka's default. */
+  /** Static settings by Kafka's names. Absent settings have Kafka's default. */
   readonly properties: ReadonlyMap<string, string>;
 }

@@ -23,13 +23,16 @@ export interface PastImage extends MetadataMoment {
   readonly controllerId: NodeId;
 }
 
-/** The cluster at a time. In a gap of the quorum, `timestampMs` is that time and the image is the last committed. */
+/**
+ * The cluster at a point in time. During a quorum gap, `timestampMs` is the requested time and the image is the last
+ * committed one.
+ */
 export interface PastState extends PastImage {
   /** null: unknown, because this node was not running and an election followed. */
   readonly hasQuorum: boolean | null;
 }
 
-/** One batch of the log, and what it changed; null: nothing that an image holds. */
+/** One batch of the log and its delta; null if it did not change the image. */
 export interface MetadataStep extends PastImage {
   readonly delta: MetadataDelta | null;
   readonly controllerBefore: NodeId;

@@ -11,12 +11,12 @@ import type { RecordListener } from "./write-stages/record-traces.ts";
 
 export interface ObservedReplica {
   readonly node: NodeId;
-  /** -1: not heard of in this leader epoch. */
+  /** -1: no fetch in this leader epoch. */
   readonly logEnd: number;
   readonly durableEnd: number;
 }
 
-/** A partition that this node leads, at this moment. */
+/** The current state of a partition that this node leads. */
 export interface ObservedPartition {
   readonly topic: string;
   readonly partition: PartitionIndex;
@@ -24,7 +24,9 @@ export interface ObservedPartition {
   readonly logStart: number;
   readonly highWatermark: number;
   readonly lastStableOffset: number;
-  /** As the leader has it: the controller's answer to its last change may be ahead of the metadata that this node has applied. */
+  /**
+   * The leader's view, which may be ahead of this node's applied metadata because of the last AlterPartition response.
+   */
   readonly isr: readonly NodeId[];
   readonly replicas: readonly ObservedReplica[];
   readonly sizeBytes: number;
@@ -32,11 +34,11 @@ export interface ObservedPartition {
   readonly bytesIn: number;
 }
 
-/** An idempotent producer as a partition's log remembers it. */
+/** An idempotent producer's state in a partition's log. */
 export interface ObservedProducer {
   readonly producerId: number;
   readonly epoch: number;
-  /** Of its newest batch; -1: only a marker of a transaction is known. */
+  /** From its newest batch; -1 if only a transaction marker is known. */
   readonly lastSequence: number;
   readonly lastOffset: number;
   readonly lastTimestampMs: number;
@@ -73,7 +75,7 @@ export class Observer {
     this.#now = now;
   }
 
-  /** Bounded by the number of partitions: a set of keys. */
+  /** A set of partition keys, so it is bounded by the number of partitions. */
   mark(key: string): void {
     this.#dirty.add(key as LogKey);
   }
@@ -82,7 +84,7 @@ export class Observer {
     for (const partition of this.#parts.partitions.all()) if (partition.isLeader) yield this.#observe(partition);
   }
 
-  /** Those that changed since the last call and are led here. */
+  /** The partitions that this node leads and that changed since the last call. */
   drainDirty(): ObservedPartition[] {
     const changed: ObservedPartition[] = [];
     if (this.#dirty.size === 0) return changed;
@@ -94,7 +96,7 @@ export class Observer {
     return changed;
   }
 
-  /** Producers of a partition that this node leads, who wrote last first, at most `limit`; null where it does not lead it. */
+  /** Up to `limit` producers of a partition, most recent first; null if this node is not its leader. */
   producers(topicName: string, index: PartitionIndex, limit: number): readonly ObservedProducer[] | null {
     const topic = this.#parts.image().topicsByName.get(topicName);
     const partition = topic && this.#parts.partitions.get(topic.id, index);
@@ -114,7 +116,10 @@ export class Observer {
       });
   }
 
-  /** Follows the next record of a partition that this node leads, until `stop`; null where it does not lead it, or follows as many as it may. */
+  /**
+   * Traces the next record of a partition until `stop`; null if this node is not its leader or the trace limit is
+   * reached.
+   */
   nextRecord(
     topicName: string,
     index: PartitionIndex,
@@ -125,7 +130,7 @@ export class Observer {
     return partition?.isLeader ? this.#parts.traces.follow(partition, this.#contained(tell)) : null;
   }
 
-  /** Tells of the groups coordinated here that commit behind an offset; null: as many are watched as may be. */
+  /** Reports this node's groups when they commit past an offset; null if the watch limit is reached. */
   commitsBehind(
     at: { readonly topic: string; readonly partition: PartitionIndex; readonly offset: number },
     tell: RecordListener,

@@ -11,7 +11,7 @@ const BEGINNING = /^for:(\d+):/;
 /** Behind that, where a request is somebody's act: `by:94:{"principal":...}`. */
 const ACTOR = /^by:(\d+):/;
 
-/** A request as it is sent to a peer for `principal`. Nobody's goes as it is. */
+/** Prepares a request to be sent to a peer on behalf of `principal`. An anonymous request is unchanged. */
 export function onBehalf(request: ApiRequest, principal: Principal): ApiRequest {
   const text = principalText(principal);
   if (text === principalText(ANONYMOUS)) return request;

@@ -16,21 +16,23 @@ export interface Clock {
 export interface Scheduler {
   /** Runs once all input that has arrived is queued (`setImmediate`), T1. */
   soon(run: () => void): void;
-  /** Runs at or after a monotonic time. The broker keeps at most one outstanding; a later call replaces the earlier. null cancels. */
+  /** Runs at or after a monotonic time. Only one timer is pending: a later call replaces it, and null cancels it. */
   wakeAt(deadlineMs: number | null, run: () => void): void;
 }
 
-/** A request of Kafka's protocol, decoded: the one shape in which HTTP, Kafka clients and peers meet. */
+/** A decoded Kafka request, the common form for HTTP, Kafka clients and peers. */
 export interface ApiRequest {
   readonly apiKey: number;
-  /** -1 between our own nodes and in this process: the newest that both sides know. */
+  /** -1 between Vitrine nodes and in this process: the newest version that both sides support. */
   readonly apiVersion: number;
   readonly clientId: string | null;
   /** The generated request type of (apiKey); record fields are views on the frame. */
   readonly body: unknown;
 }
 
-/** Why there is no response. `side_effects` of HTTP follows from it: only "refused" and "not-sent" are certainly without effect. */
+/**
+ * Why there is no response. It determines HTTP's `side_effects`: only "refused" and "not-sent" certainly had no effect.
+ */
 export type PeerFailure = "refused" | "disconnected" | "timeout" | "not-sent";
 
 export type PeerResult =
@@ -46,24 +48,24 @@ export interface PeerEndpoint {
 
 export type PeerEvent =
   | { readonly type: "connected"; readonly nodeId: NodeId }
-  /** A connection broke; whether the process is gone is not known yet. */
+  /** A connection broke; the process may or may not still be running. */
   | { readonly type: "lost"; readonly nodeId: NodeId }
-  /** A connection attempt was refused by the host: nobody listens there, so the process is gone. */
+  /** The host refused a connection attempt: nothing listens on the port, so the process is gone. */
   | { readonly type: "refused"; readonly nodeId: NodeId };
 
-/** Client id of whatever comes over HTTP, from whichever process: for quotas it is one client. */
+/** The client id of all HTTP traffic, from any process, so that quotas treat it as one client. */
 export const HTTP_CLIENT_ID = "vitrine-http";
 
 /** Broker to broker, in Kafka's protocol. Loss and refusal are events; the result callback is called exactly once. */
 export type Lane = "control" | "vote" | "raft" | "replication" | "data" | "transactions" | "poll" | "follow";
 
 export interface PeerNetwork {
-  /** Where peers are; replaces what was known. The network keeps connections lazily and reconnects on the next request or probe. */
+  /** Replaces the known peer addresses. The network connects lazily and reconnects on the next request or probe. */
   setEndpoints(endpoints: readonly PeerEndpoint[]): void;
   /**
-   * Replies on one connection come in order, so a parked fetch would hold up what follows it: requests of one lane share a connection,
-   * those of different lanes never do. The lanes "poll" and "follow" are pools: each request has a connection to itself while it
-   * waits, those of followers never behind those of readers.
+   * Responses on a connection arrive in order, so a parked fetch would block later requests. Requests in one lane share
+   * a connection, and different lanes never do. The lanes "poll" (readers) and "follow" (followers) are separate pools,
+   * in which each waiting request has its own connection.
    */
   request(to: NodeId, lane: Lane, request: ApiRequest, timeoutMs: number, onResult: (result: PeerResult) => void): void;
   /** Opens a connection if there is none; the outcome is a PeerEvent. */
@@ -71,34 +73,39 @@ export interface PeerNetwork {
   onPeerEvent(listener: (event: PeerEvent) => void): void;
 }
 
-/** Checks batches outside the turn, because unpacking takes longer than a turn may. */
+/** Validates batches outside the turn, because decompression takes too long for a turn. */
 export interface BatchChecks {
-  /** Packed batches up to this size are not worth the way: they are checked within the turn. */
+  /** Compressed batches up to this size are validated inside the turn, because the transfer would cost more. */
   readonly leastBytes: number;
   /**
-   * Does what `validateProduceBatch` does. The answer comes once, never inside this call, and answers may come in another order than the calls. Until
-   * then the bytes belong to the check.
+   * Runs `validateProduceBatch`. The result is delivered once, never within this call, and possibly out of call order.
+   * Until then the check owns the bytes.
    */
   check(records: Uint8Array, rules: ProduceRules, onChecked: (check: ProduceCheck) => void): void;
 }
 
-/** Where a request came from; handlers refuse peers' requests from clients by it. */
+/** The origin of a request. Handlers use it to reject inter-node requests from clients. */
 export interface RequestContext {
-  /** "client": 909x and HTTP. "peer": 919x after the cluster secret. "local": this process (HTTP face, its own loops). */
+  /**
+   * "client": 909x and HTTP. "peer": 919x, authenticated by the cluster secret. "local": this process (its HTTP API and
+   * background tasks).
+   */
   readonly listener: "client" | "peer" | "local";
   /** The client listener that the request arrived on (B110). If absent, each broker's first client listener is used. */
   readonly listenerName?: string | undefined;
   readonly connectionId: string;
   /** Remote address for logs and the console. */
   readonly remote: string;
-  /** Who asks; `ANONYMOUS` where nobody said. Of a request that a peer passes on, its author. */
+  /**
+   * The requester, or `ANONYMOUS` without authentication. For a request that a peer forwards, the original requester.
+   */
   readonly principal: Principal;
-  /** Who acts, where a peer or this process says so: for the log of actions. */
+  /** The actor for the audit log, if a peer or this process specifies one. */
   readonly actor?: Actor;
-  /** What the client said it is, in ApiVersions (KIP-511); absent where nobody asks. */
+  /** The client's software as reported in ApiVersions (KIP-511), if any. */
   readonly software?: () => { readonly name: string | null; readonly version: string | null };
-  /** Tells, in words for a person, that a request was refused for what the client is or sends; shown with its connection. */
+  /** Records why a request was rejected because of the client or its data. The message is shown with the connection. */
   readonly noteRefusal?: (reason: string) => void;
-  /** Answers are written to a connection: record batches may come in pieces (`recordsInPieces`). */
+  /** The response is written to a connection, so record batches may be returned in pieces (`recordsInPieces`). */
   readonly takesPieces?: boolean;
 }

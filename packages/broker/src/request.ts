@@ -24,8 +24,8 @@ import type { RecordTraces } from "./write-stages/record-traces.ts";
 import type { WriteStages } from "./write-stages/write-stages.ts";
 
 /**
- * null: no response goes out (acks=0). "close": the connection must end, because no honest answer exists. `muteMs`: how long the connection is
- * not listened to after the answer, because a quota is used up.
+ * null: no response is sent (acks=0). "close": the connection must be closed, because no correct response exists.
+ * `muteMs`: how long the connection is muted after the response because a quota is exceeded.
  */
 export type Reply = (body: object | null | "close", muteMs?: number) => void;
 
@@ -39,20 +39,20 @@ export interface BrokerParts {
   readonly purgatory: Purgatory;
   readonly sessions: FetchSessions;
   readonly lifecycle: Lifecycle | null;
-  /** null on nodes that are no brokers. */
+  /** null on nodes without the broker role. */
   readonly producerIds: ProducerIds | null;
   readonly groups: Groups;
   readonly transactions: Transactions;
-  /** What transactions write here goes through it. */
+  /** All transactional writes to this broker pass through it. */
   readonly gate: TransactionGate;
   readonly traffic: Traffic;
   readonly writeStages: WriteStages;
   readonly traces: RecordTraces;
   readonly quotas: ClientQuotas;
   readonly telemetry: ClientTelemetry;
-  /** null: this node has no hash functions, and takes no new SCRAM credentials. */
+  /** null: this node has no hash functions and accepts no new SCRAM credentials. */
   readonly scramKeys: ScramKeys | null;
-  /** null: this node reads no regular expressions (RE2's), and refuses them. */
+  /** null: this node has no RE2 engine and rejects regular expressions. */
   readonly compileRegex: CompileTopicRegex | null;
   image(): MetadataImage;
 }

@@ -21,7 +21,7 @@ import type { BrokerSettings } from "./settings.ts";
 
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
-/** Where sentences for people go; production gives pino, the simulator its trace. */
+/** Receives log messages: pino in production, and the trace in the simulator. */
 export type Logger = (level: LogLevel, message: string, fields?: Record<string, unknown>) => void;
 
 /** What a read below the tail found. */

@@ -54,7 +54,7 @@ export interface BrokerSettings {
   readonly retentionCheckIntervalMs: number;
   /** `log.cleaner.enable` */
   readonly cleanerEnabled: boolean;
-  /** `log.dirs`: where the data of this node is, for people. */
+  /** `log.dirs`: this node's data directory, for display. */
   readonly logDir: string;
   /** `max.request.partition.size.limit` */
   readonly requestPartitionsMax: number;
@@ -73,9 +73,12 @@ export interface BrokerSettings {
     readonly segmentBytes: number;
   };
   readonly transactions: TransactionCoordinatorSettings;
-  /** `add.partitions.to.txn.retry.backoff.ms`: the longest pause before a coordinator is asked again that still ends the last transaction. */
+  /**
+   * `add.partitions.to.txn.retry.backoff.ms`: the maximum backoff while the coordinator is still completing the
+   * previous transaction.
+   */
   readonly addPartitionsRetryMs: number;
-  /** `add.partitions.to.txn.retry.backoff.max.ms`: how long it is asked again. */
+  /** `add.partitions.to.txn.retry.backoff.max.ms`: how long to keep retrying. */
   readonly addPartitionsRetryMaxMs: number;
   /** `replica.selector.class`: consumers read from a replica in their rack. */
   readonly readsFromNearest: boolean;
@@ -87,7 +90,7 @@ export interface BrokerSettings {
   readonly peerRequestTimeoutMs: number;
 }
 
-/** Reads the settings out of the static properties; a value that is not a number is refused at the edge, before this. */
+/** Reads the settings from the static properties. Non-numeric values have already been rejected. */
 export function readSettings(config: BrokerConfig): BrokerSettings {
   const text = (name: string) => config.properties.get(name);
   const number = (name: string, fallback: number) => Number(text(name) ?? fallback);

@@ -16,8 +16,8 @@ export type StaticProperties =
   | { readonly ok: false; readonly message: string };
 
 /**
- * Names that Kafka does not know stay as they are: Vitrine has some of its own. What has started goes on starting: bounds are not looked at, and
- * a value that the first release could read stays as it is written, though Kafka would refuse it.
+ * Names that Kafka does not define are left unchanged, because Vitrine has some of its own. For compatibility, ranges
+ * are not checked, and a value that the first release could read is kept as written even if Kafka would reject it.
  */
 export function parseStaticProperties(given: ReadonlyMap<string, string>): StaticProperties {
   const properties = new Map<string, string>();

@@ -19,39 +19,39 @@ export const ACTION_TYPES = [
 ] as const;
 export type ActionType = (typeof ACTION_TYPES)[number];
 
-/** Who acted, as far as it is known. */
+/** The actor, as far as it is known. */
 export interface Actor {
   /** `User:alice`. */
   readonly principal: string;
   readonly via: "kafka" | "http" | "console";
-  /** Where the request came from; null: from within the cluster's own processes. */
+  /** The request's source address; null if it came from one of the cluster's own processes. */
   readonly address: string | null;
-  /** What the client says it is; null: it did not say. */
+  /** The client's self-reported software; null if it reported none. */
   readonly software: string | null;
 }
 
-/** One thing that became another. */
+/** One changed value. */
 export interface ActionChange {
-  /** What kind of thing: "topic", "broker", "group", "user" and so on. */
+  /** The resource type: "topic", "broker", "group", "user" and so on. */
   readonly of: string;
   readonly name: string;
-  /** The setting, or what else of the thing changed. */
+  /** The setting or other attribute that changed. */
   readonly field: string;
-  /** null: there was none; for a setting: the default held. */
+  /** null: there was no value, or the setting had its default. */
   readonly before: string | null;
   readonly after: string | null;
-  /** A value was too long to be kept whole, or is secret: it cannot be put back from here. */
+  /** A value was truncated or is secret, so it cannot be restored from this entry. */
   readonly isCut?: true;
 }
 
 export interface Action {
-  /** Grows with time, and is never used again. */
+  /** Increases over time and is never reused. */
   readonly id: number;
   /** Wall clock, milliseconds since 1970. */
   readonly timeMs: number;
   readonly type: ActionType;
   readonly by: Actor;
   readonly changes: readonly ActionChange[];
-  /** Changes beyond those that are kept of one action. */
+  /** The number of changes that this entry omits. */
   readonly more: number;
 }

@@ -1,6 +1,9 @@
 import type { Offset } from "./offset.ts";
 
-/** What the 61-byte header of a record batch (format v2) says; enough to store, index and replicate it without decoding a record. */
+/**
+ * The fields of a v2 record batch's 61-byte header. They suffice to store, index and replicate the batch without
+ * decoding it.
+ */
 export interface BatchFacts {
   readonly baseOffset: Offset;
   /** Inclusive. */

@@ -5,14 +5,17 @@
  * functions, which `packages/chosen-names.test.ts` enforces.
  */
 
-/** An object with exactly these members: it has no prototype, so that nobody finds in it what nobody put there. The last of equal names stays. */
+/**
+ * Creates an object with exactly these properties and no prototype, so that it inherits none. For a duplicate name, the
+ * last value wins.
+ */
 export function objectOf<Value>(members: Iterable<readonly [name: string, value: Value]>): Record<string, Value> {
   const object = Object.create(null) as Record<string, Value>;
   for (const [name, value] of members) object[name] = value;
   return object;
 }
 
-/** What an object has of its own under this name; undefined for what it inherits. */
+/** The object's own property with this name; undefined for inherited properties. */
 export function ownValue<Value>(object: Readonly<Record<string, Value>>, name: string): Value | undefined {
   return Object.hasOwn(object, name) ? object[name] : undefined;
 }

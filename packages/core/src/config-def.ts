@@ -6,37 +6,37 @@ export interface ConfigDef {
   /** Kafka's name, for example `min.insync.replicas`. */
   readonly name: string;
   readonly type: "boolean" | "int" | "short" | "long" | "double" | "string" | "list" | "password" | "class";
-  /** Default as text, in Kafka's own spelling; null where Kafka has none. */
+  /** The default as a string in Kafka's canonical form; null if Kafka has none. */
   readonly default: string | null;
-  /** One sentence for people. */
+  /** A short description for users. */
   readonly doc: string;
   /** Inclusive bounds of a number. */
   readonly min?: number;
   readonly max?: number;
-  /** The only legal words of a string or of each item of a list. */
+  /** The allowed values of a string, or of each item of a list. */
   readonly oneOf?: readonly string[];
   /** Broker setting that supplies the default of this topic setting (`log.retention.ms` for `retention.ms`). */
   readonly brokerDefault?: string;
   /** Whether it can change while the broker runs. */
   readonly dynamic?: boolean;
-  /** Taken, kept and told, but nothing here goes by it. */
+  /** The setting is accepted, stored and described, but has no effect in Vitrine. */
   readonly idle?: boolean;
-  /** What else a value must be: the rest of a sentence that says what is wrong, or null. */
+  /** An additional check. Returns the reason why a value is invalid, as the end of an error message, or null. */
   readonly check?: (value: string) => string | null;
 }
 
 export type ParsedConfigValue =
-  /** In Kafka's own spelling: `true`, `60000`, `compact,delete`. */
+  /** In Kafka's canonical form: `true`, `60000`, `compact,delete`. */
   | { readonly ok: true; readonly value: string }
-  /** The sentence that says what is wrong. */
+  /** The error message. */
   | { readonly ok: false; readonly message: string };
 
-/** How much of a refused value is repeated: an error's message is a string of at most 32,767 bytes. */
+/** How much of a rejected value is quoted, because an error message is limited to 32,767 bytes. */
 const VALUE_SHOWN_MAX = 200;
 
 /**
- * A setting as a person or script wrote it: spaces around it and around the items of a list do not count, nor do capitals in `true` and `false`
- * (`ConfigDef.parseType`). An item of a list counts once.
+ * Parses a user-supplied value as Kafka's `ConfigDef.parseType` does. It ignores spaces around the value and around
+ * list items, and the case of `true` and `false`. Duplicate list items are removed.
  */
 export function parseConfigValue(def: ConfigDef, text: string): ParsedConfigValue {
   const parsed = parseByType(def, trimmed(text));
@@ -46,7 +46,7 @@ export function parseConfigValue(def: ConfigDef, text: string): ParsedConfigValu
   return { ok: false, message: `Invalid value ${shown} for configuration ${def.name}: ${why}` };
 }
 
-/** Checks a text value against its definition. Returns the sentence that says what is wrong, or null. */
+/** Checks a value against its definition. Returns the error message, or null. */
 export function checkConfigValue(def: ConfigDef, value: string): string | null {
   const parsed = parseConfigValue(def, value);
   return parsed.ok ? null : parsed.message;
@@ -59,7 +59,7 @@ const SPELLINGS = (["boolean", "long", "double", "list"] as const).map((type): C
   doc: "",
 }));
 
-/** Whether `kept`, which is in Kafka's spelling, is what became of `typed`, where the definition is not at hand. */
+/** Whether `kept` is the canonical form of `typed`, for callers that do not have the definition. */
 export function isConfigValueKept(kept: string, typed: string): boolean {
   if (kept === typed) return true;
   return SPELLINGS.some((def) => {
@@ -68,7 +68,7 @@ export function isConfigValueKept(kept: string, typed: string): boolean {
   });
 }
 
-/** As Java's `trim` does it: a no-break space belongs to the value. */
+/** Like Java's `trim`, which does not remove a no-break space. */
 function trimmed(text: string): string {
   let from = 0;
   let to = text.length;
@@ -112,7 +112,7 @@ const BITS = { short: 16, int: 32, long: 64 } as const;
 function parseWhole(def: ConfigDef, text: string, bits: number): ParsedConfigValue {
   if (!/^[+-]?\d+$/.test(text))
     return wrong(text === "" || Number.isNaN(Number(text)) ? "not a number" : "not an integer");
-  // More digits than any long has are out of range, and not worth the arithmetic.
+  // A value with far more digits than a long is out of range, so it is not worth parsing.
   const number = text.length > 100 ? null : BigInt(text);
   const beyond = 2n ** BigInt(bits - 1);
   if (number === null || number >= beyond || number < -beyond) return wrong(`must be a ${bits}-bit integer`);
@@ -130,7 +130,7 @@ function outOfBounds({ min, max }: ConfigDef, number: number): ParsedConfigValue
   return max !== undefined && number > max ? wrong(`must be at most ${max}`) : null;
 }
 
-/** Java's way to write a double: `1.0`, and `1.0E-5` where the number is small or large. */
+/** Formats a double as Java does: `1.0`, or `1.0E-5` for very small or large numbers. */
 function doubleText(number: number): string {
   const size = Math.abs(number);
   const withPoint = (digits: string) => (digits.includes(".") ? digits : `${digits}.0`);

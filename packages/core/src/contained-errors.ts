@@ -4,17 +4,20 @@
  * fails, the state is unknown and the node must stop (fail-stop).
  */
 
-/** What was lost: an answer to a request, a view, a number of the metrics, news that a listener missed, or whatever a timer or a socket was about. */
+/**
+ * What the error lost: a response, a view, a metric, an event for one listener, or the work of a timer or socket
+ * callback.
+ */
 export type ContainedKind = "answer" | "view" | "metric" | "news" | "callback";
 
 export interface ContainedErrorsOptions {
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
-  /** Takes a sentence for people, and the error with its stack. */
+  /** Receives a log message and the error's stack. */
   readonly logger?: (level: "error", message: string, fields: Record<string, unknown>) => void;
 }
 
-/** Lines in the log per span; the same error is told once in it. */
+/** Maximum log lines per span. Each distinct error is logged once per span. */
 const LINES_MAX = 20;
 const SPAN_MS = 60_000;
 const TEXT_MAX = 500;
@@ -30,12 +33,15 @@ export class ContainedErrors {
     this.#options = options;
   }
 
-  /** How many there were since the process began. */
+  /** The number of errors by kind since the process started. */
   get counts(): ReadonlyMap<ContainedKind, number> {
     return this.#counts;
   }
 
-  /** Runs something that only shows or tells. undefined where it threw. `what` ends the sentence "an error was contained in ...". */
+  /**
+   * Runs code that only reports state. Returns undefined if it throws. `what` completes the message "an error was
+   * contained in ...".
+   */
   run<Result>(kind: ContainedKind, what: string, act: () => Result): Result | undefined {
     try {
       return act();
@@ -45,7 +51,10 @@ export class ContainedErrors {
     }
   }
 
-  /** Counts an error that was caught elsewhere, and tells it, with more fields, unless that was done within the last minute. */
+  /**
+   * Counts an error that was caught elsewhere, and logs it with the extra fields unless it was logged within the last
+   * minute.
+   */
   take(kind: ContainedKind, what: string, error: unknown, more: Readonly<Record<string, unknown>> = {}): void {
     this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1);
     const nowMs = this.#options.nowMs();
@@ -65,7 +74,7 @@ export class ContainedErrors {
   }
 }
 
-/** Whatever was thrown may have no text either. */
+/** Converting a thrown value to a string can itself throw. */
 function textOf(error: unknown): string {
   try {
     return String(error);

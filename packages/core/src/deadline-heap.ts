@@ -14,7 +14,7 @@ export function heapPush<Item extends Deadline>(heap: Item[], item: Item): void 
   heap[at] = item;
 }
 
-/** Takes the first one out; undefined where there is none. */
+/** Removes and returns the earliest entry; undefined if the heap is empty. */
 export function heapPop<Item extends Deadline>(heap: Item[]): Item | undefined {
   const first = heap[0];
   const last = heap.pop();

@@ -286,7 +286,7 @@ export interface ErrorInfo {
   readonly name: ErrorName;
   /** Kafka's own flag: the same request may succeed later. */
   readonly retriable: boolean;
-  /** Status of the problem document that carries it (special cases such as 410 are decided where they arise). */
+  /** The HTTP status of its problem document. Special cases such as 410 are decided where they arise. */
   readonly httpStatus: number;
   /** One sentence: what happened. */
   readonly message: string;
@@ -303,17 +303,17 @@ for (const [code, name, retriable, httpStatus, message] of ERROR_ROWS) {
 /** Every error, ordered by code. */
 export const ERRORS: readonly ErrorInfo[] = [...byCode.values()];
 
-/** The row of an error name. */
+/** Looks up an error by name. */
 export function errorInfo(name: ErrorName): ErrorInfo {
   return byName.get(name)!;
 }
 
-/** The number that goes over the wire. */
+/** The error's code on the wire. */
 export function errorCode(name: ErrorName): number {
   return byName.get(name)!.code;
 }
 
-/** The row of a number from the wire; unknown numbers are UNKNOWN_SERVER_ERROR, as in Kafka. */
+/** Looks up an error by code. As in Kafka, an unknown code is UNKNOWN_SERVER_ERROR. */
 export function errorFromCode(code: number): ErrorInfo {
   return byCode.get(code) ?? byCode.get(-1)!;
 }

@@ -2,7 +2,7 @@
 
 import { ownValue } from "./chosen-names.ts";
 
-/** What TypeScript's library does not have yet (ECMAScript 2026). */
+/** ECMAScript 2026 APIs that TypeScript's library does not declare yet. */
 interface JsonWithSource {
   parse(
     text: string,
@@ -16,7 +16,8 @@ const json = JSON as unknown as JsonWithSource;
 /** Throws SyntaxError as `JSON.parse` does. */
 export function parseExact(text: string): unknown {
   const value: unknown = JSON.parse(text);
-  // Without a reviver parsing is several times as fast, and to look at the value costs less than to look for long numbers in the text.
+  // Parsing is several times faster without a reviver, and checking the result costs less than searching the text for
+  // long numbers.
   if (hasOnlySafeNumbers(value)) return value;
   return json.parse(text, (_name, member, { source }) =>
     typeof member === "number" && source !== undefined && !Number.isSafeInteger(member) && /^-?\d+$/.test(source)
@@ -25,7 +26,7 @@ export function parseExact(text: string): unknown {
   );
 }
 
-/** Beyond the safe integers a double may stand for another number than the text had. */
+/** Beyond the safe integers, a double may differ from the number in the text. */
 export function hasOnlySafeNumbers(value: unknown): boolean {
   if (typeof value === "number") return value <= Number.MAX_SAFE_INTEGER && value >= Number.MIN_SAFE_INTEGER;
   if (typeof value !== "object" || value === null) return true;
@@ -34,7 +35,7 @@ export function hasOnlySafeNumbers(value: unknown): boolean {
   return true;
 }
 
-/** What `JSON.stringify` writes as the number with all its digits. */
+/** A value that `JSON.stringify` writes as the exact integer. */
 export function exactNumber(value: bigint | "-0.0"): unknown {
   return json.rawJSON(String(value));
 }

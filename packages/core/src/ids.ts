@@ -53,7 +53,7 @@ export function uuidToBytes(uuid: Uuid): Uint8Array {
   return out;
 }
 
-/** A new UUID drawn from a random source. Never zero, and never begins with "-" (command lines read that as an option). */
+/** Creates a random UUID. It is never zero and never starts with "-", which command lines would read as an option. */
 export function randomUuid(random: { nextUint32(): number }): Uuid {
   for (;;) {
     const bytes = new Uint8Array(16);

@@ -6,12 +6,12 @@ export class InvariantViolation extends Error {
   override readonly name = "InvariantViolation";
 }
 
-/** Throws InvariantViolation unless the condition holds. Operating errors are values; this is for bugs only. */
+/** Throws InvariantViolation unless the condition holds. Use it only for bugs; operational errors are values. */
 export function invariant(condition: unknown, message: string): asserts condition {
   if (!condition) throw new InvariantViolation(message);
 }
 
-/** The end of a switch over a union: a new case breaks the build here. */
+/** The default case of a switch over a union. Adding a member to the union breaks the build here. */
 export function unreachable(value: never): never {
   throw new InvariantViolation(`unreachable case: ${JSON.stringify(value)}`);
 }

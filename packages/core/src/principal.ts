@@ -5,15 +5,15 @@ export interface Principal {
   readonly name: string;
 }
 
-/** Whoever did not say who it is. */
+/** The principal of an unauthenticated requester. */
 export const ANONYMOUS: Principal = { type: "User", name: "ANONYMOUS" };
 
-/** `User:alice`, as ACLs, logs and the console have it. */
+/** Formats a principal as in ACLs, logs and the console: `User:alice`. */
 export function principalText({ type, name }: Principal): string {
   return `${type}:${name}`;
 }
 
-/** Reads `User:alice`; null where there is no type in front. A name may hold further colons. */
+/** Parses `User:alice`; null if the type prefix is missing. The name may contain further colons. */
 export function readPrincipal(text: string): Principal | null {
   const colon = text.indexOf(":");
   return colon < 1 ? null : { type: text.slice(0, colon), name: text.slice(colon + 1) };

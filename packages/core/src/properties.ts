@@ -12,7 +12,7 @@ export function parseProperties(text: string): Map<string, string> {
   return found;
 }
 
-/** Comments end with their line, whatever stands there; of two backslashes at the end the first makes the second one a letter. */
+/** A comment always ends with its line. Two trailing backslashes are an escaped backslash, not a continuation. */
 function* logicalLines(text: string): Iterable<string> {
   let begun = "";
   for (const line of text.split(/\r\n|\r|\n/)) {

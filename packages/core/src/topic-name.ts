@@ -6,12 +6,12 @@ export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
   "__cluster_metadata",
 ]);
 
-/** Whether the topic belongs to the cluster itself. */
+/** Whether the topic is one of the cluster's internal topics. */
 export function isInternalTopic(name: string): boolean {
   return INTERNAL_TOPICS.has(name);
 }
 
-/** Kafka's rule for topic names (`Topic.validate`): the sentence that says what is wrong, or null. */
+/** Kafka's rule for topic names (`Topic.validate`). Returns the error message, or null. */
 export function checkTopicName(name: string): string | null {
   if (name === "") return "Topic name is invalid: the empty string is not allowed";
   if (name === "." || name === "..") return `Topic name is invalid: '${name}' is not allowed`;
@@ -21,7 +21,10 @@ export function checkTopicName(name: string): string | null {
   return null;
 }
 
-/** The name metrics use: '.' and '_' collide there, so two topics that differ only in them are refused (`Topic.hasCollision`). */
+/**
+ * The name as used in metrics, where '.' and '_' collide. Topics that differ only in these characters are rejected
+ * (`Topic.hasCollision`).
+ */
 export function metricTopicName(name: string): string {
   return name.replaceAll(".", "_");
 }

@@ -3,18 +3,18 @@
  * the components do not add up to the total.
  */
 export const WRITE_PARTS = [
-  /** From the whole request to the leader's log. */
+  /** From the arrival of the complete request until the append to the leader's log. */
   "queue",
-  /** From there until the leader's disk begins the transaction that holds it. */
+  /** From the append until the leader's disk starts the transaction that contains it. */
   "leader_commit_wait",
   "leader_commit",
-  /** Until the broker has heard of the commit. */
+  /** Until the broker receives the commit event. */
   "leader_commit_told",
-  /** From the leader's log until it is on its way to a follower; for each. */
+  /** From the append until the batch is sent to a follower; one value per follower. */
   "fetch_wait",
-  /** From there until that follower has said that it is on its disk. */
+  /** From then until that follower reports that the batch is on its disk. */
   "replication",
-  /** From the last thing that it waited for to the answer. */
+  /** From the last event that the write waited for until the response. */
   "answer",
   "total",
 ] as const;

@@ -1,47 +1,59 @@
 import { FREE_BYTES_MIN } from "@vitrine/log";
 
-/** Weight of a line in the broker's journal. */
+/** The level of a log message. */
 export type LogLevel = "info" | "warn" | "error";
 
-/** Where the disk tells people what it found or did; one sentence each. */
+/** Receives the store's log messages. */
 export type Logger = (level: LogLevel, message: string, fields?: Readonly<Record<string, unknown>>) => void;
 
 export interface SqliteDiskOptions {
-  /** The node's log directory; made (mode 0700) when it does not exist. */
+  /** The node's log directory. It is created with mode 0700 if it does not exist. */
   readonly dir: string;
-  /** `fsync`: every commit is synced before it is reported. `os`: left to the page cache, Kafka's default; a power cut may lose confirmed records. */
+  /**
+   * `fsync` syncs every commit before reporting it. `os` leaves it to the page cache, as Kafka does by default, so a
+   * power failure may lose acknowledged records.
+   */
   readonly durability: "fsync" | "os";
-  /** Nothing is wanted of it after this process: nothing waits for the disk, no room is kept. Default false. */
+  /** The data need not outlive this process, so nothing waits for the disk and no space is reserved. Default false. */
   readonly ephemeral?: boolean;
-  /** A data file is rotated when it has grown to this. Default 256 MB. */
+  /** The size at which a data file is rotated. Default 256 MB. */
   readonly segmentBytes?: number;
-  /** A data file is rotated when it is this old and holds anything. Default 6 hours. */
+  /** The age at which a non-empty data file is rotated. Default 6 hours. */
   readonly segmentMs?: number;
-  /** Below this the disk counts as nearly full and produce is refused. Default 512 MB. */
+  /** Below this much free space, the disk is nearly full and produce requests are rejected. Default 512 MB. */
   readonly freeBytesMin?: number;
-  /** Size of the file that is given up when the disk is full, so that clean-up has room. 0 = none. Default 64 MB. */
+  /** Size of the file that is deleted when the disk is full, so that cleanup has space. 0 = none. Default 64 MB. */
   readonly ballastBytes?: number;
-  /** Whether the keys of files that are not written any more are indexed, beside the commits. Default true. */
+  /** Whether the keys of sealed files are indexed in the background. Default true. */
   readonly indexesKeys?: boolean;
   /** Threads for cold reads. Default 1. */
   readonly readers?: number;
-  /** A transaction takes more hand-overs until it carries this. Default 4 MB. */
+  /** A transaction includes further hand-overs until it reaches this size. Default 4 MB. */
   readonly transactionBytesMax?: number;
-  /** Pages of WAL, of 4 KB, after which the checkpoint thread is asked; at ten times as many a commit checkpoints itself. Default 400 (1.6 MB). */
+  /**
+   * The number of 4 KB WAL pages that triggers the checkpoint thread. At ten times as many, the commit itself
+   * checkpoints. Default 400 (1.6 MB).
+   */
   readonly checkpointPages?: number;
-  /** How long a hand-over that met a full disk is tried again before the store gives up. Default 10 s. */
+  /** How long a hand-over is retried on a full disk before the store fails. Default 10 s. */
   readonly fullRetryMs?: number;
   /** A sealed file with a smaller share of live bytes is emptied by copying forward. Default 0.25. */
   readonly copyForwardBelow?: number;
-  /** A file of which a quarter is not needed is emptied when nothing has left it for so long; at once where room is short. Default 10 min: two looks at retention. */
+  /**
+   * A file that is one quarter dead is emptied once nothing in it has been freed for this long, or immediately if space
+   * is low. Default 10 min, which is two retention checks.
+   */
   readonly leftoverMs?: number;
-  /** How often files are looked over: rotation by age, unlinking, copying forward. Default 500 ms. */
+  /** Interval of file maintenance: rotation by age, unlinking and copying forward. Default 500 ms. */
   readonly maintenanceIntervalMs?: number;
-  /** How often free space is looked up. Default 1 s. */
+  /** Interval between free space checks. Default 1 s. */
   readonly freeSpacePollMs?: number;
-  /** Bound on the pages of each file, for tests of the full disk; lifted when the ballast goes, or never where negative. */
+  /** A page limit per file, to test a full disk. It is lifted when the ballast is deleted, unless it is negative. */
   readonly pagesMax?: number;
-  /** Share of the machine's processors that nobody used lately, which indexes of keys are made with. Default: what the system says. */
+  /**
+   * The host's recently idle share of CPU, which is available for building key indexes. Default: as reported by the
+   * operating system.
+   */
   readonly idleShare?: () => number;
   readonly logger?: Logger;
 }

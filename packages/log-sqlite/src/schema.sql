@@ -1,7 +1,9 @@
--- One data file of a node's log directory. Made for people too: open it with `sqlite3 -readonly <file>` and begin with v_partitions.
--- The newest file of a retention class tells the truth about its partitions; older ones hold only batches and a stale copy of the rest.
+-- One data file of a node's log directory. To inspect it, run `sqlite3 -readonly <file>` and start with v_partitions.
+-- The newest file of a retention class holds the authoritative state of its partitions. Older files hold only batches
+-- and a stale copy of the rest.
 
--- One row: what this file is. `commits` grows by one with every transaction and is compared with the durable marker at start.
+-- One row that describes this file. `commits` increases with every transaction and is compared with the durable marker
+-- at start-up.
 CREATE TABLE meta (
   id INTEGER PRIMARY KEY CHECK (id = 1),
   format_version INTEGER NOT NULL,
@@ -12,7 +14,8 @@ CREATE TABLE meta (
   next_partition_id INTEGER NOT NULL
 ) STRICT;
 
--- One row per log. Batches from tail_from on lie in this file; older ones where `segments` says. Generation: the highest one wins if two files know a log.
+-- One row per log. Batches from tail_from on are in this file, and `segments` locates the older ones. If two files have
+-- a row for a log, the higher generation wins.
 CREATE TABLE partitions (
   id INTEGER PRIMARY KEY,
   log_key TEXT NOT NULL UNIQUE,
@@ -33,7 +36,8 @@ CREATE TABLE partitions (
   cleanings INTEGER NOT NULL DEFAULT 0
 ) STRICT;
 
--- Where the older batches of a log lie: those with last_offset in [from_offset, until_offset) of that file are live, others are dead.
+-- The locations of a log's older batches. In that file, batches with last_offset in [from_offset, until_offset) are
+-- live and the others are dead.
 CREATE TABLE segments (
   partition_id INTEGER NOT NULL,
   from_offset INTEGER NOT NULL,
@@ -46,7 +50,8 @@ CREATE TABLE segments (
   PRIMARY KEY (partition_id, from_offset)
 ) STRICT, WITHOUT ROWID;
 
--- Record batches byte for byte (Kafka's format v2), in the order in which they arrived. The blob stands last, so that nothing else needs its pages.
+-- Record batches in Kafka's v2 format, byte for byte and in arrival order. The blob is the last column, so that reading
+-- the others does not touch its pages.
 CREATE TABLE batches (
   id INTEGER PRIMARY KEY,
   partition_id INTEGER NOT NULL,
@@ -64,7 +69,8 @@ CREATE TABLE batches (
 -- Serves reads from an offset; being covering, it also serves the search by timestamp and sums of sizes without touching a blob.
 CREATE INDEX batches_by_offset ON batches (partition_id, base_offset, last_offset, max_timestamp_ms, size_bytes);
 
--- Transactions that were aborted, in the file that holds their marker (at last_offset). Every one that ended later began at last_stable_offset or above.
+-- Aborted transactions, stored in the file that holds their marker (at last_offset). Every transaction that ended later
+-- started at or above last_stable_offset.
 CREATE TABLE aborted_transactions (
   partition_id INTEGER NOT NULL,
   last_offset INTEGER NOT NULL,
@@ -74,7 +80,7 @@ CREATE TABLE aborted_transactions (
   PRIMARY KEY (partition_id, last_offset)
 ) STRICT, WITHOUT ROWID;
 
--- Which leader epoch began where (KIP-101).
+-- The start offset of each leader epoch (KIP-101).
 CREATE TABLE leader_epochs (
   partition_id INTEGER NOT NULL,
   epoch INTEGER NOT NULL,
@@ -82,8 +88,10 @@ CREATE TABLE leader_epochs (
   PRIMARY KEY (partition_id, epoch)
 ) STRICT, WITHOUT ROWID;
 
--- What idempotent producers wrote last: `batches` is JSON, oldest first, [epoch, first sequence, last sequence, first offset, last offset, timestamp].
--- Of their transactions: where the open one began, and the newest markers, [offset, epoch, coordinator epoch, timestamp, first offset of what it ended or -1].
+-- The latest writes of idempotent producers. `batches` is JSON, oldest first: [epoch, first sequence, last sequence,
+-- first offset, last offset, timestamp].
+-- Also the first offset of the open transaction, and the newest markers: [offset, epoch, coordinator epoch, timestamp,
+-- first offset of the ended transaction or -1].
 CREATE TABLE producers (
   partition_id INTEGER NOT NULL,
   producer_id INTEGER NOT NULL,

@@ -29,10 +29,13 @@ import { ReadPool } from "./read-pool.ts";
 import { Slabs } from "./slabs.ts";
 import { fromSharedMs } from "./thread-clock.ts";
 
-/** So much is not held back: the storage thread has enough to do with it. */
+/** This much data is sent without delay, because it is enough work for the storage thread. */
 const HELD_BYTES_MAX = 256 * 1024;
 
-/** Opens the log directory, making it where there is none. Rejects with a sentence when it must not be opened: in use, newer, damaged. */
+/**
+ * Opens the log directory, creating it if necessary. Rejects with a message if it is in use, from a newer version, or
+ * corrupt.
+ */
 export async function openSqliteDisk(options: SqliteDiskOptions): Promise<SqliteDisk> {
   const settled = settleOptions(options);
   const logger = options.logger ?? (() => {});
@@ -95,7 +98,7 @@ export class SqliteDisk implements LogDisk {
   readonly #logger: Logger;
   readonly #worker: Worker;
   readonly #reads: ReadPool;
-  /** A thread of its own: consumers never wait behind a compaction. */
+  /** A separate thread, so that consumers never wait behind a compaction. */
   readonly #cleaner: ReadPool;
   readonly #free: FreeSpace;
   readonly #keyIndexer: KeyIndexer;
@@ -222,12 +225,12 @@ export class SqliteDisk implements LogDisk {
     return { state: this.#state, freeBytes, totalBytes, nearlyFull, durability: this.#options.durability };
   }
 
-  /** Refuses what a full disk refuses, for so long. */
+  /** Simulates a full disk for this long. */
   playFull(forMs: number): void {
     this.#free.playFull(forMs);
   }
 
-  /** What the disk did since it was opened. */
+  /** Statistics since the disk was opened. */
   stats(): DiskStats {
     return this.#times.stats();
   }
@@ -237,7 +240,7 @@ export class SqliteDisk implements LogDisk {
     return this.#closed;
   }
 
-  /** Ends without warning, as a crash of the process would: what waits is not written, nothing is noted. */
+  /** Stops abruptly, like a process crash: pending writes are lost and no clean shutdown is recorded. */
   async abandon(): Promise<void> {
     this.#closed ??= Promise.resolve();
     this.#free.stop();
@@ -281,7 +284,7 @@ export class SqliteDisk implements LogDisk {
         this.#times.note(message.stats, message.ticket - this.#lastCommitted);
         this.#lastCommitted = message.ticket;
         if (message.stats.bytes > 0) this.#keyIndexer.noteCommit(message.stats.bytes);
-        // All that waits goes at once; what has been posted meanwhile is under way already.
+        // All waiting hand-overs are sent together; those posted in the meantime are already in flight.
         this.#postHeld();
         for (const pool of this.#pools) {
           pool.learn(message.layouts, []);

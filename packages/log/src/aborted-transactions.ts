@@ -6,9 +6,12 @@ import type { Batch } from "./partition-log.ts";
 export interface AbortedTransaction {
   readonly producerId: number;
   readonly firstOffset: Offset;
-  /** That of its marker. */
+  /** The offset of its marker. */
   readonly lastOffset: Offset;
-  /** When the marker was written, without regard to the high watermark: every transaction that ended later began here or above. */
+  /**
+   * The last stable offset when the marker was written, ignoring the high watermark. Every transaction that ended later
+   * started at or above it.
+   */
   readonly lastStableOffset: Offset;
 }
 
@@ -16,7 +19,7 @@ const NONE: readonly AbortedTransaction[] = [];
 /** So many are kept before it is looked which of them memory still needs. */
 const LOOKED_AT = 64;
 
-/** Those with records in [from, upTo). */
+/** The aborted transactions with records in [from, upTo). */
 export function abortedIn(all: readonly AbortedTransaction[], from: number, upTo: number): AbortedTransaction[] {
   const found: AbortedTransaction[] = [];
   for (let at = firstEndingAt(all, from); at < all.length; at++) {
@@ -27,7 +30,7 @@ export function abortedIn(all: readonly AbortedTransaction[], from: number, upTo
   return found;
 }
 
-/** Those that concern what a read from an offset gave. */
+/** The aborted transactions that overlap the result of a read. */
 export function abortedAmong(
   all: readonly AbortedTransaction[],
   from: Offset,
@@ -43,7 +46,10 @@ export function byFirstOffset(all: readonly AbortedTransaction[]): readonly Abor
   return all.length < 2 ? all : all.toSorted((a, b) => a.firstOffset - b.firstOffset);
 }
 
-/** What a disk has of them after an operation. One whose marker compaction took away or emptied has no records left. */
+/**
+ * A disk's aborted transactions after an operation. A transaction whose marker compaction removed or emptied has no
+ * records left.
+ */
 export function abortedAfter(all: readonly AbortedTransaction[], op: LogOp): readonly AbortedTransaction[] {
   switch (op.type) {
     case "aborted":

@@ -8,32 +8,32 @@ import type { VirtualSegment } from "./virtual-segments.ts";
 export interface CleanableRules {
   /** `min.compaction.lag.ms` */
   readonly minLagMs: number;
-  /** `max.compaction.lag.ms`; Infinity or beyond all time: none. */
+  /** `max.compaction.lag.ms`; Infinity or a huge value means no limit. */
   readonly maxLagMs: number;
   /** `min.cleanable.dirty.ratio` */
   readonly minDirtyRatio: number;
 }
 
 export interface CleanableState {
-  /** From the first dirty offset on, the last of which is the active one. */
+  /** The segments from the first dirty offset on. The last is the active segment. */
   readonly segments: readonly VirtualSegment[];
-  /** Of the whole log. */
+  /** The size of the whole log. */
   readonly sizeBytes: number;
   /** Wall clock: record timestamps are compared with it. */
   readonly nowMs: number;
 }
 
 export interface Cleanable {
-  /** Exclusive: the first offset that must stay as it is. */
+  /** Exclusive: the first offset that must not change. */
   readonly upTo: Offset;
   readonly bytes: number;
-  /** Bytes that would be compacted, of those and the clean ones: `max-dirty-percent` shows the largest. */
+  /** Cleanable bytes divided by cleanable plus clean bytes. `max-dirty-percent` reports the largest ratio. */
   readonly ratio: number;
-  /** Whether it is time: by ratio, or because something has waited for `max.compaction.lag.ms`. */
+  /** Whether compaction is due, by ratio or because data has waited for `max.compaction.lag.ms`. */
   readonly isDue: boolean;
 }
 
-/** null: nothing may be compacted, because all that is dirty is in the active segment or too young. */
+/** Returns null if nothing can be compacted, because all dirty data is in the active segment or too recent. */
 export function cleanableOf(state: CleanableState, rules: CleanableRules): Cleanable | null {
   const { segments, nowMs } = state;
   const closed = segments.slice(0, -1);

@@ -12,45 +12,50 @@ const STEP_BYTES = 1 << 20;
 /** Small batches cost by their number: so many are put in place in some 5 ms. */
 const STEP_BATCHES = 500;
 
-/** Asks for the next step of a compaction. Steps of one `run` come in order; its plan is that of the first. */
+/**
+ * A request for the next step of a compaction. The steps of one `run` arrive in order and use the first step's plan.
+ */
 export interface CleanRequest {
-  /** Unique on this node in the life of its process. */
+  /** Unique within this node's process. */
   readonly run: number;
   readonly plan: CompactionPlan;
-  /** Where filtering goes on: the log start at first, then where the step before ended. */
+  /** Where filtering continues: the log start at first, then the end of the previous step. */
   readonly from: Offset;
 }
 
-/** What a compaction reads. */
+/** The data that a compaction reads. */
 export interface CleaningSource {
-  /** Batches with last offset in [from, upTo), oldest first: at least one where there is one. Throws where they are damaged. */
+  /**
+   * Batches whose last offset is in [from, upTo), oldest first, and at least one if any exists. Throws if they are
+   * corrupt.
+   */
   batches(from: Offset, upTo: Offset, maxBytes: number, maxBatches: number): readonly Batch[];
   /** Aborted transactions with records in [from, upTo). */
   aborted(from: Offset, upTo: Offset): readonly AbortedTransaction[];
 }
 
 /**
- * Why a step failed. CORRUPT_MESSAGE: the bytes are not what was stored; another replica has them. INVALID_RECORD: they are, and cannot be unpacked, on no
- * replica. Trying again helps against neither.
+ * Why a step failed. CORRUPT_MESSAGE: the bytes differ from what was stored, and another replica has them.
+ * INVALID_RECORD: the bytes are intact but no replica can decode them. Neither is retriable.
  */
 export type CleanError = "CORRUPT_MESSAGE" | "INVALID_RECORD" | "KAFKA_STORAGE_ERROR";
 
 export type CleanStep =
-  /** Keys were noted; nothing changes yet. */
+  /** Keys were added to the map; nothing changes yet. */
   | { readonly kind: "noted"; readonly readBytes: number }
   | {
       readonly kind: "filtered";
-      /** The batches with last offset in [from, upTo) were looked at. */
+      /** The batches whose last offset is in [from, upTo) were filtered. */
       readonly from: Offset;
       /** Exclusive. */
       readonly upTo: Offset;
-      /** What they are to be from now on; null = as they are. */
+      /** Their replacement; null = unchanged. */
       readonly batches: readonly Batch[] | null;
       readonly readBytes: number;
       readonly keptBytes: number;
-      /** Exclusive, of the whole compaction. When `upTo` has reached it, it is done. */
+      /** The exclusive end of the whole run, which is complete when `upTo` reaches it. */
       readonly end: Offset;
-      /** Up to now. */
+      /** Totals so far. */
       readonly counts: CompactionCounts;
     };
 
@@ -68,7 +73,7 @@ export class CleaningRun {
     this.#noteFrom = plan.dirtyFrom;
   }
 
-  /** `putsAllAnew`: also what stays as it is; where a log lies in very many places, they become one. */
+  /** `putsAllAnew` also rewrites unchanged batches, to consolidate a log that is spread over many ranges. */
   step(from: Offset, source: CleaningSource, { putsAllAnew = false } = {}): CleanStep {
     return this.#noteFrom === null ? this.#filter(from, source, putsAllAnew) : this.#note(this.#noteFrom, source);
   }

@@ -18,9 +18,9 @@ import { transactionMarkerIn } from "./transaction-marker.ts";
 /** Bit 6 of a batch's attributes: its base timestamp says until when its tombstones stay. */
 const DELETE_HORIZON = 0x40;
 
-/** What is inside a batch, for whoever decides about it: given by the package that knows the record format. */
+/** The contents of a batch as compaction sees them, supplied by the package that knows the record format. */
 export interface RecordFormat {
-  /** Throws where bytes are no records. */
+  /** Throws if the bytes are not valid records. */
   open(batch: Uint8Array): {
     readonly records: readonly {
       readonly offset: number;
@@ -28,30 +28,35 @@ export interface RecordFormat {
       /** False: a tombstone. */
       readonly hasValue: boolean;
     }[];
-    /** The batch with these of its records only, by index, and in its own codec. `deleteHorizonMs`: set in its header; null = as it was. */
+    /**
+     * Rebuilds the batch in its own codec with only the records at these indexes. `deleteHorizonMs` is set in its
+     * header; null = unchanged.
+     */
     keep(kept: readonly number[], deleteHorizonMs: number | null): Uint8Array;
   };
-  /** The header alone: offsets, producer and sequence stay. */
+  /** An empty batch that keeps the offsets, producer and sequence numbers. */
   withoutRecords(batch: Uint8Array): Uint8Array;
-  /** The header of what it made. */
+  /** Reads the header of a rebuilt batch. */
   facts(batch: Uint8Array): BatchFacts;
-  /** 16 bytes that stand for a key. */
+  /** A 16-byte digest of a key. */
   digest(key: Uint8Array): Uint8Array;
 }
 
 export interface CompactionPlan {
-  /** Everything below was compacted before, but for tombstones. */
+  /** Everything below is already compacted, except for tombstones. */
   readonly dirtyFrom: Offset;
-  /** Exclusive: the first offset that must stay as it is. At or below the last stable offset. */
+  /** Exclusive: the first offset that must not change. At or below the last stable offset. */
   readonly upTo: Offset;
   readonly highWatermark: Offset;
-  /** Wall clock at the beginning. */
+  /** Wall clock at the start of the run. */
   readonly nowMs: number;
   /** `delete.retention.ms` */
   readonly deleteRetentionMs: number;
-  /** Keys that the map takes; when it is full the compaction ends there, and the next one goes on. */
+  /** The capacity of the key map. When it is full, the run ends there and the next one continues. */
   readonly keysMax: number;
-  /** Where the batch ends from which a replica knows the epoch and the sequence of each producer that is not forgotten, by its id. */
+  /**
+   * For each known producer id, the last offset of the batch from which a replica learns its epoch and sequence number.
+   */
   readonly producers: ReadonlyMap<number, Offset>;
 }
 
@@ -74,7 +79,7 @@ export interface CompactionCounts {
   readonly keys: number;
   readonly recordsRead: number;
   readonly recordsKept: number;
-  /** Records without a key, from before the topic was compacted: they go. */
+  /** Records without a key, from before the topic was compacted. They are removed. */
   readonly recordsWithoutKey: number;
 }
 

@@ -1,22 +1,25 @@
 /** Free disk space and the thresholds for it. Pure. */
 
-/** Below this a disk counts as nearly full, and produce is refused. */
+/** Below this much free space, a disk is nearly full and produce requests are rejected. */
 export const FREE_BYTES_MIN = 512 * 1024 * 1024;
-/** With so many times the least room there may be, produce is taken again. */
+/** Produce requests are accepted again at this multiple of the minimum free space. */
 export const RESUME_FACTOR = 1.25;
-/** What people are told to make room for. */
+/** The free space that error messages ask the operator for. */
 export const FREE_MEBIBYTES_TO_RESUME = (FREE_BYTES_MIN * RESUME_FACTOR) / (1024 * 1024);
 
-/** A nearly full disk with so much room is compacted: that wins room, and what it copies first is gone with the next file. */
+/**
+ * A nearly full disk with this much free space is still compacted. That frees space, and the temporary copies go with
+ * the next file.
+ */
 export const FREE_BYTES_TO_COMPACT = FREE_BYTES_MIN / 2;
 
-/** What `statfs` of Node tells. */
+/** The result of Node's `statfs`. */
 export interface FileSystemBlocks {
   readonly blocks: number;
   readonly bavail: number;
-  /** The size that transfers should have: on shared folders of virtual machines up to 256 times that of a block. */
+  /** The preferred transfer size, which is up to 256 times the block size on shared folders of virtual machines. */
   readonly bsize: number;
-  /** The size of a block; Node 22 does not tell it. */
+  /** The block size. Node 22 does not report it. */
   readonly frsize?: number;
 }
 

@@ -6,7 +6,7 @@ export interface EpochEntry {
   readonly startOffset: Offset;
 }
 
-/** Answer to "where does this epoch end here?"; both are -1 when the log knows of no epoch (Kafka's UNDEFINED_EPOCH_OFFSET). */
+/** An epoch and its end offset in this log. Both are -1 if the log has no epochs (Kafka's UNDEFINED_EPOCH_OFFSET). */
 export interface EpochEnd {
   readonly epoch: number;
   /** Exclusive. */
@@ -41,7 +41,10 @@ export class EpochCache {
     return this.#entries.at(-1)?.epoch ?? -1;
   }
 
-  /** Notes that an epoch begins at an offset. Entries that contradict it (a later start or epoch) give way, as in Kafka; the same epoch again changes nothing. */
+  /**
+   * Records that an epoch starts at an offset. As in Kafka, conflicting entries (a later start or epoch) are removed.
+   * Repeating an epoch changes nothing.
+   */
   assign(epoch: number, startOffset: Offset): void {
     invariant(epoch >= 0, `not a valid leader epoch: ${epoch}`);
     const last = this.#entries.at(-1);
@@ -52,7 +55,10 @@ export class EpochCache {
     this.#onChange();
   }
 
-  /** Forgets epochs that begin at or after the log's new end: also when nothing was cut off, or a follower asks for ever (KAFKA-10706). */
+  /**
+   * Removes the epochs that start at or after the new log end, even if no record was truncated. Otherwise a follower
+   * would retry forever (KAFKA-10706).
+   */
   truncateFromEnd(endOffset: Offset): void {
     const kept = this.#entries.filter((entry) => entry.startOffset < endOffset);
     if (kept.length === this.#entries.length) return;
@@ -60,7 +66,7 @@ export class EpochCache {
     this.#onChange();
   }
 
-  /** Forgets epochs that end at or before the log's new start; the one that spans it begins there from now on. */
+  /** Removes the epochs that end at or before the new log start. The epoch that spans it then starts there. */
   truncateFromStart(startOffset: Offset): void {
     const later = this.#entries.findIndex((entry) => entry.startOffset > startOffset);
     const spanning = (later === -1 ? this.#entries.length : later) - 1;

@@ -7,17 +7,20 @@ import type { Batch } from "./partition-log.ts";
 
 export const NO_TIME_MS = -1;
 
-/** Of a batch whose records have no time. `wallMs`: when it was appended. */
+/** The indexed time of a batch whose records have no timestamp. `wallMs` is its append time. */
 export function filedAtAppend(wallMs: number): number {
   return -wallMs;
 }
 
-/** Whether a batch is as young as a time. Of which nothing is known, it is. */
+/** Whether a batch is at or after the given time. A batch with an unknown time counts as young. */
 export function isYoung(filedMs: number, sinceMs: number): boolean {
   return filedMs >= sinceMs || filedMs === NO_TIME_MS || filedMs <= -sinceMs;
 }
 
-/** The answer to `findYoung` over batches in order: where the first young one begins; null where that is the first of all. */
+/**
+ * The result of `findYoung` for batches in log order: the offset of the first young batch, or null if that is the first
+ * batch.
+ */
 export function youngFrom(batches: readonly Batch[], sinceMs: number): Batch["facts"]["baseOffset"] | null {
   const at = batches.findIndex(({ facts }) => isYoung(facts.maxTimestampMs, sinceMs));
   if (at <= 0) return at === 0 || batches.length === 0 ? null : endOf(batches);

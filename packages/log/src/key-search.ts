@@ -6,22 +6,22 @@ import type { Offset } from "@vitrine/core";
 import type { OffsetRange } from "./log-disk.ts";
 
 export interface KeySearch extends OffsetRange {
-  /** The number of the key. */
+  /** The hash of the key. */
   readonly hash: number;
-  /** Which end it begins at. */
+  /** The end at which the search starts. */
   readonly order: "newest" | "oldest";
 }
 
 export interface KeyPlaces {
-  /** Apart from each other, in the order of the search: outside of them no record has the key, as far as was looked. */
+  /** Disjoint ranges, in search order. In the searched part, no record outside them has the key. */
   readonly spans: readonly OffsetRange[];
-  /** How far that is: everything from here up where the newest come first, else everything below. */
+  /** The extent of the search: everything from this offset up if it ran newest first, otherwise everything below it. */
   readonly reached: Offset;
-  /** Offsets for which an index knew it, and no batch was read. */
+  /** The number of offsets that an index covered, so that no batch was read. */
   readonly indexed: number;
 }
 
-/** Where nothing is known of keys, they may be anywhere. */
+/** The result if keys cannot be inspected: the key may be anywhere. */
 export function anywhere({ from, upTo, order }: KeySearch): KeyPlaces {
   return { spans: from < upTo ? [{ from, upTo }] : [], reached: order === "newest" ? from : upTo, indexed: 0 };
 }

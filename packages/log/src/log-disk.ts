@@ -20,13 +20,13 @@ import type {
 } from "./partition-log.ts";
 import type { Survey, SurveySpec } from "./virtual-segments.ts";
 
-/** What a disk held when it was opened. */
+/** The contents of a disk when it was opened. */
 export interface LoadedDisk {
   readonly directoryId: Uuid;
   readonly logs: readonly LoadedLog[];
   readonly quorumState: QuorumStateRecord | null;
   readonly snapshot: SnapshotFile | null;
-  /** False when the disk has lost something that it had confirmed. A process that was killed lost nothing where every commit is synced. */
+  /** False if the disk has lost acknowledged data. If every commit is synced, a killed process loses nothing. */
   readonly cleanShutdown: boolean;
 }
 
@@ -50,7 +50,7 @@ export type DiskReport =
       readonly type: "read";
       readonly id: number;
       readonly batches: readonly Batch[];
-      /** Of what is on disk, where it was asked for. */
+      /** The aborted transactions in the data on disk, if requested. */
       readonly aborted?: readonly AbortedTransaction[];
     }
   | {
@@ -73,35 +73,49 @@ export type DiskReport =
 
 export interface LogDisk {
   readonly loaded: LoadedDisk;
-  /** Memory for one batch that both this thread and the storage thread can see. Valid while somebody holds the view. */
+  /** Allocates memory for one batch, shared with the storage thread. It is valid while a view of it is referenced. */
   allocate(sizeBytes: number): Uint8Array;
   /**
-   * The bytes in such memory: themselves where they are in it already (a frame that was read into it; nobody changes them any more) and a log that
-   * keeps them keeps little else alive, else a copy.
+   * Returns the bytes in shared memory. They are used in place if they are already there (a frame that was read into it
+   * and is no longer modified) and retaining them keeps little other memory alive. Otherwise they are copied.
    */
   adopt(bytes: Uint8Array): Uint8Array;
-  /** Takes one turn's writes. Never blocks and never throws: what goes wrong is reported. Bytes must come from `allocate` or `adopt`. */
+  /**
+   * Submits one turn's writes. It never blocks or throws; failures are reported as events. Bytes must come from
+   * `allocate` or `adopt`.
+   */
   write(handOver: HandOver): void;
-  /** Reads committed batches; the answer is a report with the same id. */
+  /** Reads committed batches. The result is a report with the same id. */
   read(id: number, key: LogKey, spec: ReadSpec): void;
-  /** First batch whose newest record is at or after the time and lies in [from, upTo); what is below `from` may still be stored and is passed over. */
+  /**
+   * Finds the first batch in [from, upTo) whose newest record is at or after the timestamp. Batches below `from` may
+   * still be stored and are skipped.
+   */
   findTimestamp(id: number, key: LogKey, timestampMs: number, range: OffsetRange): void;
-  /** The oldest batch from which on the log still holds at least `bytes`: what lies before it is over `retention.bytes`. null = everything is needed. */
+  /**
+   * Finds the batch from which the log still holds at least `bytes`; everything before it exceeds `retention.bytes`.
+   * null = the whole log is needed.
+   */
   findKept(id: number, key: LogKey, bytes: number): void;
-  /** Where the first batch begins that is as young as a time (`isYoung`); null = with the first, the end where there is none. */
+  /**
+   * Finds the offset of the first batch that is young enough (`isYoung`): null if it is the log's first batch, or the
+   * end if there is none.
+   */
   findYoung(id: number, key: LogKey, sinceMs: number): void;
-  /** Where records with a key may lie, in a bounded part of the range. */
+  /** Finds the offsets that may contain a key, searching a bounded part of the range. */
   findKey(id: number, key: LogKey, search: KeySearch): void;
-  /** Whether `findKey` may cost room and work beforehand for this log; it is answered in any case. Default true. */
+  /**
+   * Whether the disk may spend space and time on a key index for this log. `findKey` works either way. Default true.
+   */
   indexKeys(key: LogKey, isWanted: boolean): void;
-  /** Cuts what is stored in a range into segments. A log that is gone has none. */
+  /** Splits the stored batches of a range into segments. A removed log has none. */
   survey(id: number, key: LogKey, spec: SurveySpec): void;
-  /** Does the next step of a compaction, reading what is stored. */
+  /** Computes the next step of a compaction from the stored batches. */
   clean(id: number, key: LogKey, request: CleanRequest): void;
   /** Set once, before the first write. */
   onReport(listener: (report: DiskReport) => void): void;
-  /** Everything about the directory but the bytes that wait. */
+  /** The directory's health, without the pending bytes. */
   health(): Pick<StoreHealth, "state" | "freeBytes" | "totalBytes" | "nearlyFull" | "durability">;
-  /** Waits for what was written, notes the orderly stop, closes the files. */
+  /** Waits for pending writes, records the clean shutdown and closes the files. */
   close(brokerEpoch: number): Promise<void>;
 }

@@ -4,9 +4,9 @@ import type { EpochEntry } from "./epoch-cache.ts";
 import type { Batch, LogDescriptor, LogKey, QuorumStateRecord, SnapshotFile, Ticket } from "./partition-log.ts";
 import type { ProducerEntry } from "./producer-state.ts";
 
-/** One change on its way to the disk. Order within a hand-over is the order in which the machines asked. */
+/** One pending disk operation. Within a hand-over, operations are in the order in which they were requested. */
 export type LogOp =
-  /** Also tells a changed topic name or retention class of a log that exists. */
+  /** Also reports a changed topic name or retention class of an existing log. */
   | { readonly type: "create"; readonly descriptor: LogDescriptor }
   | { readonly type: "remove"; readonly key: LogKey }
   | { readonly type: "append"; readonly key: LogKey; readonly batch: Batch }
@@ -17,7 +17,7 @@ export type LogOp =
   /** Drops everything; start and end become offset. */
   | { readonly type: "restart"; readonly key: LogKey; readonly offset: Offset }
   | { readonly type: "log-start"; readonly key: LogKey; readonly offset: Offset }
-  /** Compaction: these take the place of the batches with last offset in [from, upTo). */
+  /** Compaction: these batches replace those whose last offset is in [from, upTo). */
   | {
       readonly type: "replace";
       readonly key: LogKey;
@@ -46,23 +46,26 @@ export interface HandOver {
   readonly bytes: number;
 }
 
-/** Exact stored size of a log after a ticket, when something was taken from it since the report before: corrects the estimate made when that was cold. */
+/**
+ * The exact stored size of a log after a ticket, reported if data was removed since the last report. It corrects the
+ * estimate made for data outside the tail.
+ */
 export interface SizeReport {
   readonly key: LogKey;
   readonly ticket: Ticket;
   readonly sizeBytes: number;
-  /** Of all that is stored. */
+  /** Across all stored batches. */
   readonly maxTimestampMs: number;
 }
 
-/** Whether it takes something from a log, so that its size is to be reported. */
+/** Whether the operation removes data from a log, so that the log's size must be reported. */
 export function takesAway<Op extends { readonly type: string }>(
   op: Op,
 ): op is Extract<Op, { readonly type: "truncate" | "restart" | "log-start" | "replace" }> {
   return op.type === "truncate" || op.type === "restart" || op.type === "log-start" || op.type === "replace";
 }
 
-/** What a store knows of a log when it opens. */
+/** The state of a log when the store opens. */
 export interface LoadedLog {
   readonly descriptor: LogDescriptor;
   readonly logStartOffset: Offset;

@@ -42,7 +42,7 @@ export class MemoryCleaner {
     this.#format = format;
   }
 
-  /** The next step over what is stored now; a log that is gone is empty. */
+  /** Computes the next step from the currently stored batches. A removed log is empty. */
   step(id: number, log: CleanableLog = EMPTY, { run: number, plan, from }: CleanRequest): DiskReport {
     if (!this.#format)
       return { type: "clean-failed", id, error: "KAFKA_STORAGE_ERROR", reason: "this disk cannot decode records" };

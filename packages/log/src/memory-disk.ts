@@ -38,7 +38,7 @@ interface StoredLog {
   readonly aborted: readonly AbortedTransaction[];
 }
 
-/** What a memory disk holds at one moment; handed from one life of a node to the next. */
+/** A snapshot of an in-memory disk, passed from one incarnation of a node to the next. */
 export interface DurableState {
   readonly directoryId: Uuid;
   readonly logs: ReadonlyMap<LogKey, StoredLog>;
@@ -51,9 +51,12 @@ export function emptyDisk(directoryId: Uuid): DurableState {
 }
 
 export interface MemoryDiskOptions {
-  /** Runs a step soon: with it the disk commits and answers by itself. Without, the driver calls `commitNext` and `answerReads`. */
+  /**
+   * Schedules a step, so that the disk commits and responds automatically. Without it, the driver calls `commitNext`
+   * and `answerReads`.
+   */
   readonly auto?: (run: () => void) => void;
-  /** What records look like; without it nothing is compacted. */
+  /** The record format. Without it nothing is compacted. */
   readonly format?: RecordFormat;
 }
 
@@ -145,7 +148,7 @@ export class MemoryDisk implements LogDisk {
     this.#ask(() => ({ type: "key-found", id, places: anywhere(search) }));
   }
 
-  /** It has none. */
+  /** The in-memory disk has no key index. */
   indexKeys(): void {}
 
   survey(id: number, key: LogKey, spec: SurveySpec): void {
@@ -174,7 +177,7 @@ export class MemoryDisk implements LogDisk {
     while (this.commitNext());
   }
 
-  /** Hand-overs that wait. */
+  /** Pending hand-overs. */
   get pendingTickets(): readonly Ticket[] {
     return this.#pending.map((handOver) => handOver.ticket);
   }
@@ -192,7 +195,7 @@ export class MemoryDisk implements LogDisk {
     return true;
   }
 
-  /** Answers the oldest read. False when there is none. */
+  /** Completes the oldest read. Returns false if there is none. */
   answerRead(): boolean {
     const next = this.#reads.shift();
     if (!next) return false;
@@ -200,12 +203,12 @@ export class MemoryDisk implements LogDisk {
     return true;
   }
 
-  /** Commits and answers until nothing waits. */
+  /** Commits and completes reads until nothing is pending. */
   settle(): void {
     while (this.commitNext() || this.answerRead());
   }
 
-  /** A failed fsync: nothing that waits is ever committed (T10). */
+  /** Simulates a failed fsync: no pending hand-over is ever committed (T10). */
   failNow(reason: string): void {
     this.#failed = true;
     this.#pending.length = 0;
@@ -217,7 +220,7 @@ export class MemoryDisk implements LogDisk {
     this.#freeBytes = freeBytes;
   }
 
-  /** What the next life finds: all that was reported, and the first `extra` hand-overs that were not. */
+  /** The state after a crash: all reported hand-overs, and the first `extra` unreported ones. */
   crash(extra = 0): DurableState {
     let state = this.#state;
     for (const handOver of this.#pending.splice(0).slice(0, extra)) state = applyHandOver(state, handOver);

@@ -14,7 +14,7 @@ import type { KeyPlaces, KeySearch } from "./key-search.ts";
 import type { ProducerState } from "./producer-state.ts";
 import type { Survey, SurveySpec } from "./virtual-segments.ts";
 
-/** Number of a hand-over to the storage thread, growing by one; 0 = nothing was ever handed over. */
+/** The sequence number of a hand-over to the storage thread; 0 = nothing has been handed over yet. */
 export type Ticket = Brand<number, "Ticket">;
 
 /** Names a log on this node: `<topicId>-<partition>`, or METADATA_LOG. Files and rows are keyed by it, never by topic name. */
@@ -27,9 +27,12 @@ export interface LogDescriptor {
   readonly key: LogKey;
   readonly topicId: Uuid;
   readonly partition: PartitionIndex;
-  /** For people who open the files: never used to find anything. */
+  /** Only for users who inspect the files; never used for lookups. */
   readonly topicName: string;
-  /** Partitions of one class share files, so that one kept for ever does not pin its neighbours' bytes: for example `delete:604800000:-1`. May change with the topic's config. */
+  /**
+   * Partitions of one class share files, so that a partition with unlimited retention does not pin the data of others.
+   * An example is `delete:604800000:-1`. It may change with the topic's config.
+   */
   readonly retentionClass: string;
 }
 
@@ -39,12 +42,15 @@ export interface Batch {
   readonly bytes: Uint8Array;
 }
 
-/** What a synchronous read gives: whole batches, or the news that the offset lies below the tail and must be read cold. */
+/**
+ * The result of a synchronous read: whole batches, or an indication that the offset is below the tail and needs a cold
+ * read.
+ */
 export type TailRead =
   | {
       readonly kind: "batches";
       readonly batches: readonly Batch[];
-      /** Where it was asked for. */
+      /** Present if requested. */
       readonly aborted?: readonly AbortedTransaction[];
     }
   | { readonly kind: "cold" }
@@ -57,7 +63,10 @@ export interface ReadSpec {
   readonly upTo: Offset;
   /** Soft bound: at least one batch is returned, however large, then as many as fit. */
   readonly maxBytes: number;
-  /** Also tell which aborted transactions have records in what is read, by their first offsets. Then `upTo` is the last stable offset or below. */
+  /**
+   * Also return the aborted transactions that have records in the result, ordered by first offset. `upTo` must then be
+   * at most the last stable offset.
+   */
   readonly tellsAborted?: boolean;
 }
 
@@ -71,73 +80,104 @@ export interface PartitionLog {
   readonly durableEndOffset: Offset;
   readonly highWatermark: Offset;
   /**
-   * Below it every transaction is decided, and the decision committed: as far as `read_committed` reads. Never above the high watermark, with which
-   * it must be read in one look (KAFKA-9807).
+   * The limit for `read_committed`: every transaction below it has a committed marker. It never exceeds the high
+   * watermark, and the two must be read together (KAFKA-9807).
    */
   readonly lastStableOffset: Offset;
   /** Stored bytes in [logStartOffset, logEndOffset). */
   readonly sizeBytes: number;
   readonly epochs: EpochCache;
   readonly producers: ProducerState;
-  /** Newest time of any record, below 0 where none has one: what ListOffsets(max timestamp) needs without a read. */
+  /**
+   * The largest record timestamp, or a negative value if no record has one. It answers ListOffsets(max timestamp)
+   * without a read.
+   */
   readonly maxTimestampMs: number;
-  /** Exclusive: where compaction has got to, Kafka's cleaner-offset-checkpoint. 0 = nothing was compacted. Durable; a cut takes it back. */
+  /**
+   * The exclusive offset up to which the log is compacted, like Kafka's cleaner-offset-checkpoint; 0 = not compacted.
+   * It is durable, and a truncation moves it back.
+   */
   readonly cleanedTo: Offset;
-  /** Compactions that changed something, since the log was made: what was read before may be read otherwise now. */
+  /** The number of compactions that changed this log. After a change, rereading a range may give a different result. */
   readonly cleanings: number;
-  /** Grows with everything that cuts the end off: who computed something of the log before must not put it in place after. */
+  /**
+   * Increases with every truncation of the end. A result computed before a truncation must not be installed after it.
+   */
   readonly cuts: number;
 
   /**
-   * Adds a batch whose offsets and leader epoch are already patched. `facts.baseOffset >= logEndOffset` (holes come from compaction),
-   * leader epochs never decrease; anything else is an InvariantViolation. The bytes are copied out, once, or
-   * taken over where they lie in the store's own memory already; the caller changes them no more.
-   * Updates the epoch cache and the producer state in the same hand-over.
+   * Appends a batch whose offsets and leader epoch are already patched. Throws InvariantViolation unless
+   * `facts.baseOffset >= logEndOffset` (compaction leaves gaps) and the leader epoch does not decrease. The bytes are
+   * copied once, or adopted if they are already in the store's memory; the caller must not modify them afterwards. The
+   * epoch cache and producer state are updated in the same hand-over.
    */
   append(batch: Batch): void;
-  /** Removes every batch that reaches offset or beyond. Never below the high watermark unless `unclean` is said (L5). */
+  /**
+   * Removes every batch that contains `offset` or a later one. Never truncates below the high watermark unless
+   * `unclean` is set (L5).
+   */
   truncateTo(offset: Offset, options?: { unclean?: boolean }): void;
-  /** Drops everything and begins anew at offset: a follower whose position lies outside its leader's log; a snapshot that was installed. */
+  /**
+   * Removes everything and restarts the log at `offset`. Used when a follower's position is outside its leader's log,
+   * and after installing a snapshot.
+   */
   truncateFullyAndStartAt(offset: Offset): void;
   /** Checkpointed with the next hand-over that carries anything for this log, or at latest with a periodic one. Never decreases except by truncation. */
   setHighWatermark(offset: Offset): void;
-  /** DeleteRecords and retention: exact and at once; bytes follow by unlinking files. Never above the high watermark. */
+  /**
+   * For DeleteRecords and retention. It takes effect immediately and exactly; disk space is freed later by unlinking
+   * files. Never above the high watermark.
+   */
   setLogStartOffset(offset: Offset): void;
-  /** Notes (epoch, startOffset) on becoming leader, also with no writes (KAFKA-7415). */
+  /** Records (epoch, startOffset) on becoming leader, even without writes (KAFKA-7415). */
   assignEpochStart(leaderEpoch: number, startOffset: Offset): void;
 
-  /** Reads from memory. Costs nothing but references. */
+  /** Reads from memory without copying. */
   readTail(spec: ReadSpec): TailRead;
-  /** Asks a reader thread; the answer is a `read` event with the same id. CRC-checked. At most one second under normal disks; a log removed meanwhile answers an error. */
+  /**
+   * Starts a CRC-checked read on a reader thread. The result is a `read` event with the same id, within a second on a
+   * normal disk. If the log is removed in the meantime, the result is an error.
+   */
   readCold(id: number, spec: ReadSpec): void;
-  /** Asks for the first batch whose max timestamp is at or after the given one, at or above `from`, below upTo; answered by a `found` event with the same id. */
+  /**
+   * Searches [from, upTo) for the first batch whose max timestamp is at or after the given one. The result is a `found`
+   * event with the same id.
+   */
   findTimestamp(id: number, timestampMs: number, upTo: Offset, from?: Offset): void;
   /**
-   * Asks from which batch on the log still holds at least `bytes` (Kafka's rule of `retention.bytes`: what is over may go, never more);
-   * answered by a `kept` event with the same id.
+   * Finds the batch from which the log still holds at least `bytes`. As with Kafka's `retention.bytes`, only the excess
+   * may be deleted. The result is a `kept` event with the same id.
    */
   findKept(id: number, bytes: number): void;
   /**
-   * Asks where what is as young as `sinceMs` (wall clock) begins: the first such batch, and all that follow it, stay under `retention.ms`. By the newest
-   * record, or the append where no record has a time. Answered by a `kept` event; the end of what is stored where all of it is older.
+   * Finds the first batch at or after `sinceMs` (wall clock), which `retention.ms` keeps together with all later
+   * batches. A batch's time is that of its newest record, or its append time if no record has one. The result is a
+   * `kept` event, with the end of the stored data if all of it is older.
    */
   findYoung(id: number, sinceMs: number): void;
   /**
-   * Asks where records with a key may lie, below the durable end; answered by a `key-found` event, which says how far was looked. What is compacted meanwhile
-   * keeps its offsets.
+   * Finds the offsets below the durable end that may contain a key. The result is a `key-found` event, which states how
+   * far the search went. Concurrent compaction does not change offsets.
    */
   findKey(id: number, search: KeySearch): void;
 
-  /** Asks for the segments of a part of the log, as Kafka would have cut them; only what is durable is looked at. Answered by a `surveyed` event. */
+  /**
+   * Computes the segments that Kafka would have rolled for the durable part of a range. The result is a `surveyed`
+   * event.
+   */
   survey(id: number, spec: SurveySpec): void;
-  /** Asks for the next step of a compaction, which runs beside this thread and changes nothing yet; answered by a `cleaned` event or `clean-failed`. */
+  /**
+   * Computes the next step of a compaction on another thread, without changing the log. The result is a `cleaned` or
+   * `clean-failed` event.
+   */
   clean(id: number, request: CleanRequest): void;
   /**
-   * Puts batches in place of those with last offset in [from, upTo), which lies below the high watermark and the durable end; atomic, in the order
-   * of hand-overs. Offsets stay: a batch that is left keeps its first and last one. What lies below the log start is left out.
+   * Atomically replaces the batches whose last offset is in [from, upTo), in hand-over order. The range must be below
+   * the high watermark and the durable end. A remaining batch keeps its first and last offset. Batches below the log
+   * start are omitted.
    */
   replace(from: Offset, upTo: Offset, batches: readonly Batch[]): void;
-  /** Compaction has got to here; `changed`: it took something away. */
+  /** Records how far the log is compacted. `changed`: the compaction removed something. */
   setCleanedTo(offset: Offset, changed: boolean): void;
 }
 
@@ -158,7 +198,7 @@ export interface SnapshotFile {
   readonly bytes: Uint8Array;
 }
 
-/** When the disk worked on a commit, in monotonic milliseconds of the thread that hears of it. */
+/** When the disk worked on a commit, in monotonic milliseconds of the receiving thread. */
 export interface CommitSpan {
   readonly beganMs: number;
   readonly endedMs: number;
@@ -169,9 +209,9 @@ export type LogEvent =
   | {
       readonly type: "committed";
       readonly ticket: Ticket;
-      /** Logs whose writes were in it, once each. */
+      /** The logs that had writes in this commit, each listed once. */
       readonly logs: readonly LogKey[];
-      /** Where the disk measures itself. */
+      /** Present if the disk measures its commits. */
       readonly span?: CommitSpan;
     }
   /** Fail-stop (T10): nothing after this ticket will ever be committed. */
@@ -180,7 +220,7 @@ export type LogEvent =
       readonly type: "read";
       readonly id: number;
       readonly batches: readonly Batch[];
-      /** Where it was asked for. */
+      /** Present if requested. */
       readonly aborted?: readonly AbortedTransaction[];
     }
   | {
@@ -207,7 +247,7 @@ export interface StoreHealth {
   /** Bytes free on the disk that holds the data directory. */
   readonly freeBytes: number;
   readonly totalBytes: number;
-  /** Produce is refused with KAFKA_STORAGE_ERROR while true; hysteresis is the store's. */
+  /** While true, produce requests are rejected with KAFKA_STORAGE_ERROR. The store applies hysteresis. */
   readonly nearlyFull: boolean;
   /** Handed over or queued and not yet committed (T12). */
   readonly uncommittedBytes: number;
@@ -217,27 +257,36 @@ export interface StoreHealth {
 }
 
 export interface HandOverOptions {
-  /** High watermarks ride along with other writes; this sends them by themselves, which a broker does once a second. */
+  /**
+   * High watermarks are normally written together with other writes. This flag writes them on their own, which a broker
+   * does once per second.
+   */
   readonly checkpoint?: boolean;
-  /** Wall clock: when the batches in it were appended. Without it those whose records have no time never grow old. */
+  /** The wall-clock append time of its batches. Without it, batches whose records have no timestamp never expire. */
   readonly wallMs?: number;
 }
 
-/** All logs of one node and their one way to the disk. */
+/** All logs of one node, and their shared path to the disk. */
 export interface LogStore {
   readonly directoryId: Uuid;
   readonly logs: ReadonlyMap<LogKey, PartitionLog>;
   /** As loaded at open, then as last saved. */
   readonly quorumState: QuorumStateRecord | null;
-  /** False when the durable-offset marker says that the disk lost something it had confirmed, or the last stop was not orderly: the broker then registers without its previous epoch. */
+  /**
+   * False if the durable marker shows that the disk lost acknowledged data, or if the last shutdown was not clean. The
+   * broker then registers without its previous epoch.
+   */
   readonly cleanShutdown: boolean;
   readonly health: StoreHealth;
 
   /** Creates the log, empty, or returns the existing one. */
   create(descriptor: LogDescriptor): PartitionLog;
-  /** Forgets a log: deleted topic or stray replica. Bytes follow. */
+  /** Removes the log of a deleted topic or stray replica. Disk space is freed later. */
   remove(key: LogKey): void;
-  /** Whether an index of the log's keys is worth its room (`vitrine.key.index.enable`). Default true; changes no answer. */
+  /**
+   * Whether to build a key index for the log (`vitrine.key.index.enable`). Default true. It never changes a search
+   * result.
+   */
   indexKeys(key: LogKey, isWanted: boolean): void;
   saveQuorumState(state: QuorumStateRecord): void;
   saveSnapshot(snapshot: SnapshotFile): void;
@@ -247,15 +296,18 @@ export interface LogStore {
   readonly nextTicket: Ticket;
   /** Last ticket that was committed. */
   readonly committedTicket: Ticket;
-  /** High watermarks have moved and no write has carried them yet. */
+  /** Whether high watermarks have changed that no hand-over has included yet. */
   readonly checkpointPending: boolean;
   /**
-   * Step 3 of the turn: everything queued since the last call goes out as one message. Returns its ticket, or the last one given if nothing was
-   * queued.
+   * Step 3 of the turn: submits everything queued since the last call as one message. Returns its ticket, or the
+   * previous ticket if nothing was queued.
    */
   handOver(options?: HandOverOptions): Ticket;
-  /** Where events go. Set once, by the broker, before the first handOver. Called outside of any turn; the broker queues them in its inbox. */
+  /**
+   * Sets the event listener, once, before the first handOver. It is called outside any turn, and the broker queues the
+   * events in its inbox.
+   */
   onEvent(listener: (event: LogEvent) => void): void;
-  /** Waits for what was handed over, writes the clean-shutdown marker with the broker epoch, closes the files. */
+  /** Waits for pending hand-overs, writes the clean-shutdown marker with the broker epoch, and closes the files. */
   close(brokerEpoch: number): Promise<void>;
 }

@@ -15,7 +15,7 @@ const SEQUENCE_LAST = 0x7fff_ffff;
 
 export interface ProducerBatch {
   readonly producerEpoch: number;
-  /** Both -1 where it has none: offsets that a group commits inside a transaction. */
+  /** Both are -1 for a batch without sequence numbers, such as offsets that a group commits in a transaction. */
   readonly baseSequence: number;
   readonly lastSequence: number;
   readonly baseOffset: Offset;
@@ -23,13 +23,13 @@ export interface ProducerBatch {
   readonly timestampMs: number;
 }
 
-/** A marker that ended a transaction of a producer, or none where it was sent twice. */
+/** A producer's transaction marker. A resent marker ends no transaction. */
 export interface ProducerMarker {
   readonly offset: Offset;
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
   readonly timestampMs: number;
-  /** Where the transaction began that it ended. */
+  /** The first offset of the transaction that it ended. */
   readonly transactionFirstOffset: Offset | null;
 }
 
@@ -37,13 +37,15 @@ export interface ProducerEntry {
   readonly producerId: number;
   /** The epoch of the newest batch or marker. */
   readonly producerEpoch: number;
-  /** Oldest first; the newest five, and everything above the high watermark, so that a truncation finds what was before. */
+  /**
+   * Oldest first: the last five, plus all above the high watermark, so that a truncation can restore the earlier state.
+   */
   readonly batches: readonly ProducerBatch[];
-  /** Kept as far back as batches are. */
+  /** Retained as far back as the batches. */
   readonly markers: readonly ProducerMarker[];
   /** Where its open transaction began. */
   readonly transactionFirstOffset: Offset | null;
-  /** Of the newest marker; -1: none came yet. */
+  /** From the newest marker; -1 if there is none yet. */
   readonly coordinatorEpoch: number;
   /** Broker time of the sweep that saw it last used; null = used since the last sweep. */
   readonly lastSeenMs: number | null;
@@ -51,7 +53,7 @@ export interface ProducerEntry {
 
 export type ProducerCheck =
   | { readonly kind: "ok" }
-  /** Sent before: answer with the offsets it got then. */
+  /** A duplicate: respond with its original offsets. */
   | {
       readonly kind: "duplicate";
       readonly baseOffset: Offset;
@@ -68,7 +70,7 @@ export interface MarkerFacts {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
-  /** `transaction.version` of its coordinator: from 2 on each transaction ends with an epoch of its own (KIP-890). */
+  /** The coordinator's `transaction.version`. From 2 on, each transaction ends with a new epoch (KIP-890). */
   readonly transactionVersion: number;
 }
 
@@ -130,7 +132,10 @@ export class ProducerState {
     return this.#entries.get(producerId) ?? null;
   }
 
-  /** Whether a batch may be appended. A producer nobody remembers may begin with any sequence (its state may have expired). */
+  /**
+   * Whether a batch may be appended. An unknown producer may start at any sequence number, because its state may have
+   * expired.
+   */
   check(facts: BatchFacts): ProducerCheck {
     const entry = facts.producerId < 0 ? undefined : this.#entries.get(facts.producerId);
     if (!entry) return OK;
@@ -161,7 +166,7 @@ export class ProducerState {
     return facts.baseSequence === expected ? accepted : outOfOrder();
   }
 
-  /** Whether a marker may be appended: not by a coordinator of the past, nor for a transaction of the past. */
+  /** Whether a marker may be appended. Markers from a stale coordinator or for an earlier transaction are rejected. */
   checkMarker({ producerId, producerEpoch, coordinatorEpoch, transactionVersion }: MarkerFacts): MarkerCheck {
     const entry = this.#entries.get(producerId);
     if (!entry) return "ok";
@@ -174,8 +179,8 @@ export class ProducerState {
   }
 
   /**
-   * Notes an appended batch, and what it says where it is a marker. What lies below the high watermark and is not among the newest five is forgotten.
-   * Gives where the transaction began that it ended; null = it ended none.
+   * Records an appended batch or marker, and drops entries that are below the high watermark and not among the last
+   * five. Returns the first offset of the transaction that it ended, or null.
    */
   append(facts: BatchFacts, highWatermark: Offset, marker: TransactionMarker | null = null): Offset | null {
     const { producerId, producerEpoch, baseOffset, isControl, isTransactional } = facts;
@@ -215,7 +220,10 @@ export class ProducerState {
     return ended;
   }
 
-  /** Goes back to what was known before the batches that reach offset: a transaction whose marker went is open again. A producer left without any is forgotten. */
+  /**
+   * Restores the state from before the batches that reach `offset`. A transaction whose marker is removed reopens, and
+   * a producer with no entries left is dropped.
+   */
   truncateFromEnd(offset: Offset, highWatermark: Offset): void {
     let isChanged = false;
     for (const entry of this.#entries.values()) {
@@ -246,8 +254,9 @@ export class ProducerState {
   }
 
   /**
-   * Forgets producers idle for longer than expirationMs of broker time (never data time, KAFKA-9144). Call it now and then:
-   * a producer used since the last call counts as seen now. One with an open transaction stays until that has ended.
+   * Drops producers that have been idle for longer than expirationMs of broker time, never record time (KAFKA-9144).
+   * Call it periodically: a producer used since the last call counts as used now. A producer with an open transaction
+   * is kept until the transaction ends.
    */
   expire(nowMs: number, expirationMs: number): void {
     for (const entry of this.#entries.values()) {

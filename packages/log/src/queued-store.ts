@@ -29,10 +29,13 @@ import { TailBudget } from "./tail-budget.ts";
 import type { SurveySpec } from "./virtual-segments.ts";
 
 export interface QueuedStoreOptions {
-  /** Memory of all tails together; above it the oldest durable batches of the largest tails leave it. */
+  /** The memory limit of all tails together. Above it, the oldest durable batches of the largest tails are evicted. */
   readonly tailBytesMax?: number;
   readonly uncommittedBytesMax?: number;
-  /** Newest time of a batch's records, for batches whose header has none; -1 = no record has one, which is assumed where this is left out. */
+  /**
+   * Computes the max timestamp of a batch whose header has none. -1 = no record has one, which is assumed if this
+   * option is omitted.
+   */
   readonly newestTimestamp?: (batch: Uint8Array) => number;
 }
 

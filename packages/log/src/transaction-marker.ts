@@ -15,7 +15,10 @@ export interface TransactionMarker {
   readonly coordinatorEpoch: number;
 }
 
-/** What a control batch says of a transaction; null where it speaks of something else, or compaction has emptied it. */
+/**
+ * Reads the transaction marker in a control batch; null for other control records, or if compaction has emptied the
+ * batch.
+ */
 export function transactionMarkerIn(batch: Uint8Array): TransactionMarker | null {
   const view = new DataView(batch.buffer, batch.byteOffset, batch.byteLength);
   if (batch.length < HEADER_BYTES || view.getInt32(RECORD_COUNT_AT) === 0) return null;

@@ -16,12 +16,12 @@ export interface VirtualSegment {
   /** Exclusive. */
   readonly endOffset: Offset;
   readonly sizeBytes: number;
-  /** Newest time of its first batch: what its age counts from; -1 = that batch says none. */
+  /** The max timestamp of its first batch, from which its age is measured; -1 if that batch has none. */
   readonly firstTimestampMs: number;
   readonly largestTimestampMs: number;
 }
 
-/** What cutting must know of a batch. */
+/** The batch fields needed to compute segments. */
 export interface BatchPlace {
   readonly baseOffset: number;
   readonly lastOffset: number;
@@ -29,7 +29,10 @@ export interface BatchPlace {
   readonly maxTimestampMs: number;
 }
 
-/** Which batches to look at: those with last offset in [from, upTo). `last` is the segment that ended at `from` and may go on. */
+/**
+ * Selects the batches whose last offset is in [from, upTo). `last` is the segment that ended at `from` and may be
+ * extended.
+ */
 export interface SurveySpec {
   readonly from: Offset;
   readonly upTo: Offset;
@@ -40,7 +43,7 @@ export interface SurveySpec {
 /** Segments in order, the first of which replaces `last`. */
 export interface Survey {
   readonly segments: readonly VirtualSegment[];
-  /** How far was looked: below what was asked where there are very many segments. */
+  /** The end of the surveyed range, which is below the requested end if there are very many segments. */
   readonly upTo: Offset;
 }
 
@@ -61,7 +64,7 @@ export class SegmentCutter {
     this.#open = spec.last;
   }
 
-  /** Takes the next batch. False: nothing more is taken. */
+  /** Adds the next batch. Returns false if no more batches are accepted. */
   add(batch: BatchPlace): boolean {
     const open = this.#open;
     if (open && !this.#rolls(open, batch)) {

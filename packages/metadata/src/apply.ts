@@ -23,7 +23,7 @@ export interface AppliedTo {
   readonly epoch: number;
 }
 
-/** Applies records in order. The image given stays as it is. */
+/** Applies records in order, without modifying the given image. */
 export function applyRecords(
   image: MetadataImage,
   records: readonly MetadataRecord[],
@@ -39,7 +39,7 @@ export function applyRecords(
   return { image: after, delta: deltaOf(image, after, draft.touched) };
 }
 
-/** One record on a copy in the making. */
+/** Applies one record to a draft. */
 export function applyRecord(draft: ImageDraft, record: MetadataRecord): void {
   switch (record.type) {
     case "RegisterBrokerRecord":
@@ -167,7 +167,7 @@ function newPartition(record: RecordOf<"PartitionRecord">): PartitionImage {
   };
 }
 
-/** Any change grows the partition epoch, naming a leader (also the same one) the leader epoch. */
+/** Any change increments the partition epoch. Naming a leader, even the same one, increments the leader epoch. */
 export function changedPartition(old: PartitionImage, record: RecordOf<"PartitionChangeRecord">): PartitionImage {
   const electing = record.leader !== NO_LEADER_CHANGE;
   return {

@@ -37,17 +37,20 @@ export const BROKER_CONFIGS: readonly ConfigDef[] = [
 
 const byName = new Map([...BROKER_CONFIGS, ...VITRINE].map((def) => [def.name, def]));
 
-/** The definition of a broker setting, or undefined where nobody has one of that name. */
+/** The definition of a broker setting, or undefined for an unknown name. */
 export function brokerConfigDef(name: string): ConfigDef | undefined {
   return byName.get(name);
 }
 
-/** Whether a setting is about the cluster and not about one of its brokers. */
+/** Whether a setting applies only to the whole cluster, not to a single broker. */
 export function isOfCluster(name: string): boolean {
   return VITRINE.some((def) => def.name === name);
 }
 
-/** Another broker setting that stands in where one is not set: `log.retention.hours` for `log.retention.ms`, with the factor to its unit. */
+/**
+ * A fallback for an unset broker setting, such as `log.retention.hours` for `log.retention.ms`, with its unit
+ * conversion factor.
+ */
 export interface StandIn {
   readonly name: string;
   readonly factor: number;

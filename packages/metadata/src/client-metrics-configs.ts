@@ -2,7 +2,7 @@
 import type { ConfigDef } from "@vitrine/core";
 import { int, list } from "./broker-configs/notation.ts";
 
-/** What a subscription may look at to choose its clients. */
+/** The client attributes that a subscription can match on. */
 export const CLIENT_MATCHES = [
   "client_instance_id",
   "client_id",
@@ -13,13 +13,13 @@ export const CLIENT_MATCHES = [
 ] as const;
 export type ClientMatch = (typeof CLIENT_MATCHES)[number];
 
-/** A value that a client must have, whole: `client_id=billing-.*`. */
+/** A pattern that a client attribute must match in full: `client_id=billing-.*`. */
 export interface ClientPattern {
   readonly match: ClientMatch;
   readonly pattern: RegExp;
 }
 
-/** null: no such pattern can be. */
+/** Returns null for an invalid pattern. */
 export function readClientPattern(text: string): ClientPattern | null {
   const parts = text.split("=").map((part) => part.trim());
   const match = CLIENT_MATCHES.find((known) => known === parts[0]);

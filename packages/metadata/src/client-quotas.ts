@@ -10,7 +10,10 @@ import type {
 import type { MetadataImage, QuotaEntity, QuotaEntityType } from "./image.ts";
 import type { RecordOf } from "./records.ts";
 
-/** Quotas of a user, a client id, or both. Bytes per second, percent of a thread, partitions made or deleted per second. */
+/**
+ * Quotas of a user, a client id or both: bytes per second, percent of a thread, and partitions created or deleted per
+ * second.
+ */
 export const CLIENT_QUOTAS: ReadonlyMap<string, QuotaKind> = new Map([
   ["producer_byte_rate", "long"],
   ["consumer_byte_rate", "long"],
@@ -30,7 +33,7 @@ export function isQuotaEntityType(word: string): word is QuotaEntityType {
   return ENTITY_TYPES.some((type) => type === word);
 }
 
-/** An entity as records and answers carry it. */
+/** An entity in the form used by records and responses. */
 export function wireEntity(entity: QuotaEntity): ClientQuotaRecordEntityData[] {
   return [...entity].map(([entityType, entityName]) => ({ entityType, entityName }));
 }
@@ -53,7 +56,7 @@ const EXACT = 0;
 const DEFAULT = 1;
 const ANY = 2;
 
-/** Every quota that the filter takes. Strict: of entities with no other parts than those the filter names. */
+/** All quotas that match the filter. A strict filter matches only entities without further components. */
 export function describeClientQuotas(
   image: MetadataImage,
   request: DescribeClientQuotasRequest,

@@ -2,7 +2,7 @@
 import { brokerConfigDef } from "./broker-configs.ts";
 import type { ControllerSettings } from "./controller-types.ts";
 
-/** What was given at start, the rest by Kafka's defaults. */
+/** Reads the start-up settings, with Kafka's defaults for the rest. */
 export function controllerSettings(staticConfigs: ReadonlyMap<string, string>): ControllerSettings {
   const text = (name: string) => staticConfigs.get(name) ?? brokerConfigDef(name)?.default ?? "";
   const number = (name: string) => Number(text(name));

@@ -5,13 +5,16 @@ import type * as wire from "@vitrine/protocol/types";
 
 /** Settings of a controller; names of Kafka's settings in the comments, defaults in `controller-settings.ts`. */
 export interface ControllerSettings {
-  /** `broker.session.timeout.ms`: silence after which a broker is fenced. */
+  /** `broker.session.timeout.ms`: time without a heartbeat after which a broker is fenced. */
   readonly sessionTimeoutMs: number;
   /** `default.replication.factor`. */
   readonly defaultReplicationFactor: number;
   /** `num.partitions`. */
   readonly numPartitions: number;
-  /** `min.insync.replicas` of the cluster; written into the metadata log when the cluster is born, from then on the log decides. */
+  /**
+   * The cluster-wide `min.insync.replicas`. It is written to the metadata log when the cluster is created, and the log
+   * is authoritative afterwards.
+   */
   readonly minInsyncReplicas: number;
   /** `auto.leader.rebalance.enable`. */
   readonly autoLeaderRebalance: boolean;
@@ -25,7 +28,7 @@ export interface ControllerSettings {
   readonly staticConfigs: ReadonlyMap<string, string>;
 }
 
-/** When and where a decision is made. */
+/** The time and log position of a decision. */
 export interface At {
   /** Monotonic milliseconds. */
   readonly nowMs: number;
@@ -33,7 +36,7 @@ export interface At {
   readonly nextOffset: Offset;
 }
 
-/** Things only the active controller knows the reason of; for logs and the event timeline. */
+/** Events whose cause only the active controller knows, for logs and the event timeline. */
 export type ControllerEvent =
   | {
       readonly type: "broker-registered";
@@ -54,21 +57,21 @@ export type ControllerEvent =
   | { readonly type: "leaders-rebalanced"; readonly partitions: number };
 
 /**
- * What the controller decided. The records are already applied to its working image; the driver appends them to the metadata log as one
- * batch beginning at `At.nextOffset`, and gives the reply out once the high watermark has reached `endOffset`, also where there are no records:
- * the reply may have seen what is not committed yet.
+ * The controller's decision. Its records are already applied to the working image. The driver appends them to the
+ * metadata log as one batch at `At.nextOffset`, and sends the reply once the high watermark reaches `endOffset`. It
+ * waits even if there are no records, because the reply may reflect uncommitted state.
  */
 export interface Decision<Reply> {
   readonly records: readonly MetadataRecord[];
   readonly reply: Reply;
-  /** The high watermark must reach this before the reply leaves. */
+  /** The high watermark must reach this offset before the reply is sent. */
   readonly endOffset: Offset;
   readonly events: readonly ControllerEvent[];
 }
 
 /**
- * StoredKey and ServerKey of a salted password (RFC 5802); `mechanism` is Kafka's number. Comes from outside because a machine has no hash
- * functions; null where a node has none, which then takes no new credentials.
+ * Derives StoredKey and ServerKey from a salted password (RFC 5802); `mechanism` is Kafka's number. It is injected
+ * because state machines have no hash functions. A node without it (null) accepts no new credentials.
  */
 export type ScramKeys = (
   mechanism: number,
@@ -83,12 +86,15 @@ interface Spending {
   readonly spend?: (partitions: number) => boolean;
 }
 
-/** Every command with its question and its answer: Kafka's own requests where Kafka has one. */
+/** Every command with its request and reply types, which are Kafka's where they exist. */
 export interface CommandTable {
   registerBroker: { ask: { request: wire.BrokerRegistrationRequest }; reply: wire.BrokerRegistrationResponse };
   brokerHeartbeat: { ask: { request: wire.BrokerHeartbeatRequest }; reply: wire.BrokerHeartbeatResponse };
   unregisterBroker: { ask: { request: wire.UnregisterBrokerRequest }; reply: wire.UnregisterBrokerResponse };
-  /** A refused reconnect: the process is gone. Ignored where the broker has registered again since (`brokerEpoch` differs; -1 = any). */
+  /**
+   * A reconnect was refused, so the process is gone. Ignored if the broker has registered again since (`brokerEpoch`
+   * differs; -1 = any).
+   */
   fenceBroker: { ask: { brokerId: NodeId; brokerEpoch: number; reason: string }; reply: { fenced: boolean } };
   alterPartition: { ask: { request: wire.AlterPartitionRequest }; reply: wire.AlterPartitionResponse };
   createTopics: { ask: { request: wire.CreateTopicsRequest } & Spending; reply: wire.CreateTopicsResponse };
@@ -118,23 +124,26 @@ export interface CommandTable {
   };
   updateFeatures: { ask: { request: wire.UpdateFeaturesRequest }; reply: wire.UpdateFeaturesResponse };
   allocateProducerIds: { ask: { request: wire.AllocateProducerIdsRequest }; reply: wire.AllocateProducerIdsResponse };
-  /** What somebody did elsewhere, to records, groups or processes: for the log of actions. */
+  /** An action on records, groups or processes that another node performed, for the audit log. */
   noteAction: { ask: { action: ActionType; changes: readonly ActionChange[] }; reply: object };
-  /** Leadership of the metadata quorum begins and the log is replayed: sessions start afresh, a new cluster gets its first records. `gracePeriodMs`: so much longer than a session brokers may take to be heard for the first time, because they are starting. */
+  /**
+   * This node now leads the quorum and has replayed the log. Sessions restart, and a new cluster gets its bootstrap
+   * records. `gracePeriodMs` extends the first session for brokers that are still starting.
+   */
   becameActive: { ask: { readonly gracePeriodMs?: number }; reply: { probe: readonly NodeId[] } };
-  /** Time has passed: sessions, preferred leaders. */
+  /** Runs the time-based checks: session expiry and preferred leaders. */
   tick: { ask: object; reply: null };
 }
 
 export type CommandType = keyof CommandTable;
 
-/** Whose act a command is, and when by the wall clock. */
+/** The actor behind a command, and the wall-clock time. */
 export interface Asked {
   readonly by: Actor;
   readonly timeMs: number;
 }
 
-/** A command: `{ type: "createTopics", request }`. `asked`: what it changes goes into the log of actions. */
+/** A command, such as `{ type: "createTopics", request }`. With `asked`, its changes are written to the audit log. */
 export type Command<Type extends CommandType = CommandType> = {
   [T in CommandType]: { readonly type: T; readonly asked?: Asked } & Readonly<CommandTable[T]["ask"]>;
 }[Type];

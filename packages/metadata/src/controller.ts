@@ -32,7 +32,7 @@ import type { MetadataImage } from "./image.ts";
 
 export interface ControllerOptions {
   readonly settings: ControllerSettings;
-  /** All that the log holds below the beginning of this epoch. */
+  /** The image of the log up to the start of this epoch. */
   readonly image: MetadataImage;
   /** Epoch of the quorum in which this node leads. */
   readonly epoch: number;
@@ -53,7 +53,7 @@ export class Controller {
     this.#epoch = options.epoch;
   }
 
-  /** With everything decided, committed or not. */
+  /** Includes all decisions, committed or not. */
   get image(): MetadataImage {
     return this.#image;
   }
@@ -71,7 +71,7 @@ export class Controller {
     return { records: draft.records, reply, endOffset: draft.endOffset, events: draft.events };
   }
 
-  /** When the next `tick` is due, monotonic milliseconds; null: never, as things stand. */
+  /** When the next `tick` is due, in monotonic milliseconds; null if none is needed. */
   nextDeadlineMs(): number | null {
     let deadline = this.#rebalanceAtMs;
     for (const broker of this.#image.brokers.values()) {
@@ -82,17 +82,17 @@ export class Controller {
     return deadline;
   }
 
-  /** When a broker was last heard of by this controller, monotonic milliseconds. */
+  /** When this controller last heard from a broker, in monotonic milliseconds. */
   lastContactMs(brokerId: number): number | null {
     return this.#control.sessions.lastContactMs(brokerId);
   }
 
-  /** The broker in the controller's own process is never silent: who could say so is there. */
+  /** The broker in the controller's own process never times out: it is running whenever the controller is. */
   hear(brokerId: number, nowMs: number): void {
     this.#control.sessions.hear(brokerId, nowMs);
   }
 
-  /** Last metadata offset a broker said it has applied; -1 before its first heartbeat here. */
+  /** The last metadata offset that a broker reported as applied; -1 before its first heartbeat to this controller. */
   brokerMetadataOffset(brokerId: number): Offset | -1 {
     const offset = this.#control.sessions.metadataOffset(brokerId);
     return offset < 0 ? -1 : toOffset(offset);

@@ -57,7 +57,7 @@ const CONFIG_TYPE_CODES: Readonly<Record<ConfigEntry["type"], number>> = {
   password: 9,
 };
 
-/** One setting as people see it. */
+/** The description of one setting. */
 export interface ConfigEntry {
   readonly name: string;
   /** null: not set and without default, or a secret. */
@@ -68,11 +68,11 @@ export interface ConfigEntry {
   /** `unknown`: a name that Kafka has no definition for. */
   readonly type: ConfigDef["type"] | "unknown";
   readonly documentation: string;
-  /** Where it could come from, in order of precedence; the first is in effect. */
+  /** The possible sources, in order of precedence. The first is in effect. */
   readonly synonyms: readonly { readonly name: string; readonly value: string | null; readonly source: ConfigSource }[];
 }
 
-/** Every setting of a topic; null: as a new topic would have it. */
+/** Every setting of a topic; null describes a new topic. */
 export function topicConfigEntries(image: MetadataImage, topicName: string | null, node: NodeConfigs): ConfigEntry[] {
   return TOPIC_CONFIGS.map((def) => {
     const layers = topicConfigLayers(image, topicName, def, node);
@@ -82,7 +82,7 @@ export function topicConfigEntries(image: MetadataImage, topicName: string | nul
   });
 }
 
-/** Every setting of the broker `node` is, and what else was set on it. */
+/** Every setting of the broker `node`, including unknown ones that were set on it. */
 export function brokerConfigEntries(image: MetadataImage, node: NodeConfigs): ConfigEntry[] {
   const known = BROKER_CONFIGS.map((def) => {
     const layers = fromName(brokerConfigLayers(image, def.name, node), def.name);
@@ -93,7 +93,7 @@ export function brokerConfigEntries(image: MetadataImage, node: NodeConfigs): Co
   return [...known, ...others.map((name) => setEntry(name, brokerConfigLayers(image, name, node)))];
 }
 
-/** Every setting of a group, whether there is such a group or not. */
+/** Every setting of a group, whether or not the group exists. */
 export function groupConfigEntries(image: MetadataImage, groupId: string, node: NodeConfigs): ConfigEntry[] {
   return GROUP_CONFIGS.map((def) => {
     const layers = groupConfigLayers(image, groupId, def, node);
@@ -101,7 +101,7 @@ export function groupConfigEntries(image: MetadataImage, groupId: string, node: 
   });
 }
 
-/** Every setting of a subscription to clients' metrics, whether there is such a subscription or not. */
+/** Every setting of a client metrics subscription, whether or not it exists. */
 export function clientMetricsConfigEntries(image: MetadataImage, subscription: string): ConfigEntry[] {
   return CLIENT_METRICS_CONFIGS.map((def) => {
     const layers = clientMetricsConfigLayers(image, subscription, def);
@@ -110,7 +110,7 @@ export function clientMetricsConfigEntries(image: MetadataImage, subscription: s
   });
 }
 
-/** What was set for all brokers at run time; nothing else, as in Kafka. */
+/** The cluster-wide dynamic settings, and as in Kafka no others. */
 export function clusterDefaultEntries(image: MetadataImage): ConfigEntry[] {
   return [...configOf(image, "broker", "")].map(([name, value]) =>
     setEntry(name, [{ name, value, source: "DYNAMIC_DEFAULT_BROKER", effective: value }]),
@@ -161,7 +161,7 @@ function unknownEntry(name: string, layers: readonly ConfigLayer[]): ConfigEntry
   return { name, value: null, source, readOnly: true, sensitive: true, type: "unknown", documentation: "", synonyms };
 }
 
-/** The whole answer, as the broker `node` gives it. Settings of other brokers have to be asked for there. */
+/** The DescribeConfigs response of the broker `node`. Another broker's settings must be requested from that broker. */
 export function describeConfigs(
   image: MetadataImage,
   request: DescribeConfigsRequest,

@@ -20,26 +20,26 @@ export type ConfigSource =
   | "DYNAMIC_CLIENT_METRICS"
   | "DYNAMIC_GROUP";
 
-/** The node whose view is asked for: settings of one broker may differ from the next one's. */
+/** The node whose settings apply. Settings can differ between brokers. */
 export interface NodeConfigs {
-  /** null: a node that is no broker. */
+  /** null for a node without the broker role. */
   readonly brokerId: NodeId | null;
-  /** What was given at start, by Kafka's names. */
+  /** The start-up settings, by Kafka's names. */
   readonly staticConfigs: ReadonlyMap<string, string>;
 }
 
-/** One place that could decide a setting. */
+/** One possible source of a setting's value. */
 export interface ConfigLayer {
-  /** Name of the setting in that place. */
+  /** The setting's name in that source. */
   readonly name: string;
   /** As written there. */
   readonly value: string;
   readonly source: ConfigSource;
-  /** In the unit of the setting asked for (hours turned into milliseconds). */
+  /** In the unit of the requested setting, for example hours converted to milliseconds. */
   readonly effective: string;
 }
 
-/** The layers of a broker setting that have a value; the first decides. Defaults of Kafka count as a layer. */
+/** The layers of a broker setting that have a value, including Kafka's default. The first one applies. */
 export function brokerConfigLayers(image: MetadataImage, name: string, node: NodeConfigs): ConfigLayer[] {
   const layers: ConfigLayer[] = [];
   const add = (source: ConfigSource, at: string, value: string | null | undefined, factor = 1) => {
@@ -58,7 +58,7 @@ export function brokerConfigLayers(image: MetadataImage, name: string, node: Nod
   return layers;
 }
 
-/** The layers of a topic setting. `topicName` null: as a new topic would have it. */
+/** The layers of a topic setting. A null `topicName` means a new topic. */
 export function topicConfigLayers(
   image: MetadataImage,
   topicName: string | null,
@@ -79,7 +79,7 @@ export function groupConfigLayers(
   return ownLayers(image, def, configOf(image, "group", groupId).get(def.name), "DYNAMIC_GROUP", node);
 }
 
-/** The layers of a subscription's setting; a default is none of them, as in Kafka. */
+/** The layers of a subscription's setting. As in Kafka, the default is not a layer. */
 export function clientMetricsConfigLayers(
   image: MetadataImage,
   subscription: string,
@@ -116,14 +116,17 @@ function scaled(value: string, factor: number): string {
   return factor === 1 || Number(value) < 0 ? value : String(Number(value) * factor);
 }
 
-/** What a leader, a log and a validator of records need to know of a topic, as numbers. Infinity and -1 mean no limit, as each field says. */
+/**
+ * The parsed topic settings that leaders, logs and record validation need. Infinity or -1 means no limit, as noted on
+ * each field.
+ */
 export interface TopicConfig {
   /** Every setting as text, by Kafka's name. */
   readonly values: ReadonlyMap<string, string>;
   readonly minInsyncReplicas: number;
   readonly uncleanLeaderElection: boolean;
   readonly cleanupPolicy: { readonly delete: boolean; readonly compact: boolean };
-  /** -1: for ever. */
+  /** -1: no limit. */
   readonly retentionMs: number;
   /** -1: no limit. */
   readonly retentionBytes: number;
@@ -137,11 +140,11 @@ export interface TopicConfig {
   readonly messageTimestampAfterMaxMs: number;
   readonly compressionType: string;
   readonly deleteRetentionMs: number;
-  /** Which parts of a record have to name a registered schema. */
+  /** Which parts of a record must reference a registered schema. */
   readonly needsSchemas: { readonly keys: boolean; readonly values: boolean };
 }
 
-/** A topic's settings in effect on a node. A topic without settings, or one that does not exist yet, has the defaults. */
+/** A topic's effective settings on a node. A topic that has no settings or does not exist yet gets the defaults. */
 export function effectiveTopicConfig(image: MetadataImage, topicName: string | null, node: NodeConfigs): TopicConfig {
   const values = new Map<string, string>();
   for (const def of TOPIC_CONFIGS) {
@@ -151,7 +154,7 @@ export function effectiveTopicConfig(image: MetadataImage, topicName: string | n
   return topicConfigOf(values);
 }
 
-/** One topic setting in effect, as text: cheaper than all of them. */
+/** The effective value of one topic setting, as a string. This is cheaper than resolving all settings. */
 export function effectiveTopicValue(
   image: MetadataImage,
   topicName: string | null,
@@ -162,12 +165,12 @@ export function effectiveTopicValue(
   return def && topicConfigLayers(image, topicName, def, node)[0]?.effective;
 }
 
-/** `min.insync.replicas` in effect for a topic: the one place that knows. */
+/** The effective `min.insync.replicas` of a topic. All code must resolve it here. */
 export function minIsrOf(image: MetadataImage, topicName: string, node: NodeConfigs): number {
   return Number(effectiveTopicValue(image, topicName, "min.insync.replicas", node));
 }
 
-/** One broker setting in effect, as text. */
+/** The effective value of one broker setting, as a string. */
 export function effectiveBrokerValue(image: MetadataImage, name: string, node: NodeConfigs): string | undefined {
   return brokerConfigLayers(image, name, node)[0]?.effective;
 }

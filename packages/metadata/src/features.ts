@@ -6,7 +6,10 @@ import type { BrokerRegistration, FeatureRange } from "./image.ts";
 
 export const METADATA_VERSION = "metadata.version";
 
-/** Only features that work here stand in the table: clients change their ways by them. A new cluster is born with the newest level of each. */
+/**
+ * Lists only implemented features, because clients change their behaviour based on them. A new cluster starts with the
+ * newest level of each.
+ */
 export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map([
   // Kafka's 3.3-IV3 to 4.3-IV0.
   [METADATA_VERSION, { min: 7, max: 30 }],
@@ -18,13 +21,13 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map([
   ["group.version", { min: 0, max: 1 }],
 ]);
 
-/** Kafka's 4.1-IV0: what a cluster has that was made before levels of metadata.version were written down here. */
+/** Kafka's 4.1-IV0, the level of clusters created before Vitrine recorded metadata.version. */
 export const UNWRITTEN_METADATA_VERSION = 26;
 
 /** Levels that changed what stands in the metadata log, in Kafka. There is no way back over one of them. */
 const METADATA_CHANGED_AT = [8, 11, 13, 14, 15, 17, 23, 30];
 
-/** Whether going back from one level of metadata.version to another could lose metadata. */
+/** Whether a downgrade between two levels of metadata.version could lose metadata. */
 export function losesMetadata(from: number, to: number): boolean {
   return METADATA_CHANGED_AT.some((level) => to < level && level <= from);
 }
@@ -36,12 +39,12 @@ const FIRST_RELEASE: ReadonlyMap<string, FeatureRange> = new Map([
 ]);
 const NOTHING: FeatureRange = { min: 0, max: 0 };
 
-/** The levels of a feature that a registered broker knows. */
+/** The levels of a feature that a registered broker supports. */
 export function supportedBy({ features }: Pick<BrokerRegistration, "features">, name: string): FeatureRange {
   return (features.size === 0 ? FIRST_RELEASE : features).get(name) ?? NOTHING;
 }
 
-/** What a broker says of itself when it registers. */
+/** The features that a broker reports when it registers. */
 export function supportedFeatures(): { name: string; minSupportedVersion: number; maxSupportedVersion: number }[] {
   return [...SUPPORTED_FEATURES].map(([name, { min, max }]) => ({
     name,
@@ -50,7 +53,7 @@ export function supportedFeatures(): { name: string; minSupportedVersion: number
   }));
 }
 
-/** The same as it is kept. */
+/** The same features in their stored form. */
 export function featureRanges(
   said: Iterable<ReturnType<typeof supportedFeatures>[number]>,
 ): BrokerRegistration["features"] {

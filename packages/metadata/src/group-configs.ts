@@ -78,8 +78,8 @@ export function groupConfigDef(name: string): ConfigDef | undefined {
 }
 
 /**
- * Broker settings between which a group's own must lie: `group.consumer.min.session.timeout.ms` and `group.consumer.max.session.timeout.ms` for
- * `consumer.session.timeout.ms`. Not every setting has both.
+ * The broker settings that limit a group setting, such as `group.consumer.min.session.timeout.ms` and
+ * `group.consumer.max.session.timeout.ms` for `consumer.session.timeout.ms`. Not every setting has both.
  */
 export function groupConfigBounds(name: string): { readonly min: string; readonly max: string } {
   const at = name.indexOf(".");

@@ -6,7 +6,7 @@ import type { Action, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core
 import { Offset as offset } from "@vitrine/core";
 import type { PartitionMap } from "./partition-map.ts";
 
-/** A place where a broker listens. Ours are named CLIENT, PEER and HTTP. */
+/** One of a broker's listener endpoints. */
 export interface Endpoint {
   readonly name: string;
   readonly host: string;
@@ -49,9 +49,9 @@ export interface PartitionImage {
   readonly lastKnownElr: readonly NodeId[];
   /** -1: none. */
   readonly leader: NodeId;
-  /** Grows with each election. */
+  /** Increases with each election. */
   readonly leaderEpoch: number;
-  /** Grows with each change of the partition. */
+  /** Increases with each change to the partition. */
   readonly partitionEpoch: number;
   readonly leaderRecoveryState: LeaderRecoveryState;
   readonly addingReplicas: readonly NodeId[];
@@ -70,7 +70,10 @@ export type ResourceType = "topic" | "broker" | "group" | "client-metrics";
 /** Key into `MetadataImage.configs`: `topic:orders`, `broker:1`; `broker:` holds the defaults of all brokers. */
 export type ResourceKey = `${ResourceType}:${string}`;
 
-/** Whom a quota is about: one or both of user and client id, or an address; each by name or (null) as the default of its kind. */
+/**
+ * The subject of a quota: a user, a client id, both, or an address. Each is a name, or null for the default of its
+ * type.
+ */
 export type QuotaEntity = ReadonlyMap<QuotaEntityType, string | null>;
 export type QuotaEntityType = "user" | "client-id" | "ip";
 
@@ -80,7 +83,7 @@ export interface ClientQuota {
   readonly values: ReadonlyMap<string, number>;
 }
 
-/** What a broker keeps of a password (RFC 5802): enough to check a proof, not enough to make one. */
+/** The stored form of a password (RFC 5802), which suffices to verify a proof but not to create one. */
 export interface ScramCredential {
   readonly user: string;
   /** Kafka's number: 1 SCRAM-SHA-256, 2 SCRAM-SHA-512. */
@@ -92,7 +95,7 @@ export interface ScramCredential {
 }
 
 export interface MetadataImage {
-  /** End of what is applied, exclusive: the offset the next record will have. */
+  /** The exclusive end of the applied records, which is the next record's offset. */
   readonly offset: Offset;
   /** Controller epoch of the last record applied. */
   readonly epoch: number;
@@ -100,7 +103,7 @@ export interface MetadataImage {
   readonly brokers: ReadonlyMap<NodeId, BrokerRegistration>;
   readonly topicsById: ReadonlyMap<Uuid, TopicImage>;
   readonly topicsByName: ReadonlyMap<string, TopicImage>;
-  /** What was set at run time, and nothing else. A resource without settings has no entry. */
+  /** Only the dynamic settings. A resource without any has no entry. */
   readonly configs: ReadonlyMap<ResourceKey, ReadonlyMap<string, string>>;
   /** Finalized feature levels; level 0 has no entry. */
   readonly features: ReadonlyMap<string, number>;
@@ -108,16 +111,16 @@ export interface MetadataImage {
   readonly clientQuotas: ReadonlyMap<string, ClientQuota>;
   /** By `scramKey`. */
   readonly scramCredentials: ReadonlyMap<string, ScramCredential>;
-  /** First producer id not yet given out. */
+  /** The first unallocated producer id. */
   readonly nextProducerId: number;
-  /** What people did, oldest first; the last ACTIONS_MAX. */
+  /** The audit log: the last ACTIONS_MAX entries, oldest first. */
   readonly actions: readonly Action[];
 }
 
-/** Actions that are remembered. */
+/** The number of audit log entries that are retained. */
 export const ACTIONS_MAX = 1_000;
 
-/** What a key stands for. */
+/** The resource that a key identifies. */
 export function resourceOf(key: ResourceKey): { readonly resourceType: ResourceType; readonly resourceName: string } {
   const at = key.indexOf(":");
   return { resourceType: key.slice(0, at) as ResourceType, resourceName: key.slice(at + 1) };
@@ -150,18 +153,18 @@ export function partitionOf(
   return image.topicsById.get(topicId)?.partitions.get(partition);
 }
 
-/** One word for an entity, the same whatever the order of its parts. */
+/** A key for an entity that does not depend on the order of its components. */
 export function quotaKey(entity: QuotaEntity): string {
   const part = (type: QuotaEntityType) => (entity.has(type) ? [type, entity.get(type) ?? null] : []);
   return JSON.stringify([part("user"), part("client-id"), part("ip")]);
 }
 
-/** Under which a SCRAM credential stands in the image. */
+/** The key of a SCRAM credential in the image. */
 export function scramKey(user: string, mechanism: number): string {
   return `${mechanism}:${user}`;
 }
 
-/** What was set on a resource at run time. */
+/** The dynamic settings of a resource. */
 export function configOf(image: MetadataImage, type: ResourceType, name: string): ReadonlyMap<string, string> {
   return image.configs.get(`${type}:${name}`) ?? NOTHING_SET;
 }
@@ -173,7 +176,7 @@ export function endpointOf(broker: BrokerRegistration, listener: string): Endpoi
   return broker.endpoints.find((endpoint) => endpoint.name === listener);
 }
 
-/** May lead and be in an ISR. */
+/** Whether the broker may lead partitions and be in an ISR. */
 export function isActive(image: MetadataImage, id: NodeId): boolean {
   const broker = image.brokers.get(id);
   return broker !== undefined && !broker.fenced && !broker.inControlledShutdown;

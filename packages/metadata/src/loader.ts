@@ -32,7 +32,7 @@ export class MetadataLoader {
     this.#image = image;
   }
 
-  /** All that is committed and complete. */
+  /** The image of all committed records outside open metadata transactions. */
   get image(): MetadataImage {
     return this.#image;
   }
@@ -57,7 +57,7 @@ export class MetadataLoader {
       this.#image = { ...this.#image, offset: position.offset, epoch: position.epoch };
   }
 
-  /** Replaces everything by a snapshot; the delta says what that changed. */
+  /** Replaces the image with a snapshot and returns the delta. */
   loadSnapshot(
     records: readonly MetadataRecord[],
     position: AppliedTo,

@@ -19,7 +19,7 @@ export interface PreviewQuestion {
   readonly down: ReadonlySet<NodeId>;
   /** Voters of the metadata quorum. */
   readonly voters: readonly NodeId[];
-  /** Voters that cannot be heard already now. */
+  /** Voters that are already unreachable. */
   readonly votersDown: ReadonlySet<NodeId>;
   /** Broker settings given at start, as the controllers have them. */
   readonly staticConfigs: ReadonlyMap<string, string>;
@@ -30,14 +30,14 @@ export interface PartitionPreview {
   readonly topicName: string;
   readonly partition: PartitionIndex;
   readonly leaderBefore: NodeId;
-  /** -1: nobody will lead; neither reads nor writes. */
+  /** -1: there will be no leader, so reads and writes fail. */
   readonly leaderAfter: NodeId;
   readonly isrBefore: readonly NodeId[];
   readonly isrAfter: readonly NodeId[];
   readonly minInsyncReplicas: number;
-  /** Writes with acks=all will be refused (NOT_ENOUGH_REPLICAS), and nothing new becomes visible to consumers. */
+  /** Writes with acks=all will be rejected (NOT_ENOUGH_REPLICAS), and no new records become visible to consumers. */
   readonly refusesWrites: boolean;
-  /** It refuses them now already. */
+  /** The partition already rejects them. */
   readonly refusedBefore: boolean;
 }
 
@@ -46,7 +46,7 @@ export interface QuorumPreview {
   readonly majority: number;
   /** Voters alive afterwards. */
   readonly left: number;
-  /** False: nothing of the cluster's metadata can change, no leader moves, nobody is fenced. */
+  /** If false, the cluster's metadata cannot change: no leadership moves and no broker is fenced. */
   readonly hasMajority: boolean;
   readonly hadMajority: boolean;
 }
@@ -56,7 +56,7 @@ export interface Preview {
   readonly partitions: readonly PartitionPreview[];
   readonly leadersMove: number;
   readonly leaderless: number;
-  /** Partitions that take writes with acks=all now and would not afterwards, those without a leader among them. */
+  /** Partitions that accept acks=all writes now but would not afterwards, including those left without a leader. */
   readonly stopWrites: number;
   readonly quorum: QuorumPreview;
 }

@@ -27,9 +27,9 @@ export type { MetadataRecord } from "@vitrine/protocol/types";
 /** A record of one kind. */
 export type RecordOf<Type extends MetadataRecord["type"]> = Extract<MetadataRecord, { type: Type }>;
 
-/** `leader` of a PartitionChangeRecord that leaves the leader alone. */
+/** The `leader` of a PartitionChangeRecord that does not change the leader. */
 export const NO_LEADER_CHANGE = -2;
-/** `leader` of a partition that nobody leads. */
+/** The `leader` of a partition without a leader. */
 export const NO_LEADER = -1;
 
 /** Resource types as ConfigRecord and the config requests carry them (`ConfigResource.Type`). */
@@ -65,7 +65,7 @@ export function unregisterBrokerRecord(fields: UnregisterBrokerRecord): RecordOf
   return { type: "UnregisterBrokerRecord", version: 0, ...fields };
 }
 
-/** What changes of a registration; absent fields stay as they are. */
+/** A change to a registration. Absent fields are unchanged. */
 export interface RegistrationChange {
   readonly fenced?: boolean;
   readonly inControlledShutdown?: true;

@@ -9,7 +9,7 @@ import { refuse } from "./control/draft.ts";
 import type { MetadataImage } from "./image.ts";
 import { repeated } from "./repeated.ts";
 
-/** Those of the users named; of all users where none is. */
+/** The credentials of the listed users, or of all users if none is listed. */
 export function describeUserScramCredentials(
   image: MetadataImage,
   request: DescribeUserScramCredentialsRequest,

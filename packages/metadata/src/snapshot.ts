@@ -40,7 +40,7 @@ export function snapshotRecords(image: MetadataImage): MetadataRecord[] {
   return records;
 }
 
-/** The image a snapshot stands for. */
+/** Builds the image from a snapshot's records. */
 export function imageFromSnapshot(
   clusterId: string,
   records: readonly MetadataRecord[],

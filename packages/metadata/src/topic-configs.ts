@@ -326,8 +326,8 @@ export function topicConfigDef(name: string): ConfigDef | undefined {
 }
 
 /**
- * Rules between settings, on all values the topic would have. The sentence that says what is wrong, or null. How `local.retention.*` and
- * `retention.*` relate matters to Kafka only where remote storage is on, and here it never is.
+ * Checks the constraints between settings on the topic's resulting values. Returns the error message, or null. Kafka
+ * compares `local.retention.*` with `retention.*` only if remote storage is enabled, which it never is in Vitrine.
  */
 export function checkTopicConfigs(values: ReadonlyMap<string, string>): string | null {
   const number = (name: string) => Number(values.get(name) ?? topicConfigDef(name)?.default);

@@ -28,12 +28,12 @@ export const API_TABLE: readonly ApiRow[] = API_ROWS;
 const byKey: (ApiRow | undefined)[] = [];
 for (const row of API_TABLE) byKey[row.key] = row;
 
-/** The row of a key from the wire; undefined for numbers nobody uses. */
+/** Looks up an API key from the wire; undefined if it is unassigned. */
 export function apiRow(key: number): ApiRow | undefined {
   return byKey[key];
 }
 
-/** Name for logs: `Fetch`, or `key 99` for numbers nobody uses. */
+/** The name for logs: `Fetch`, or `key 99` for an unassigned key. */
 export function apiName(key: number): string {
   return byKey[key]?.name ?? `key ${key}`;
 }
@@ -43,12 +43,13 @@ export interface VersionSpan {
   readonly max: number;
 }
 
-/** What a listener tells in its ApiVersions answer, by key. */
+/** The versions that a listener advertises in ApiVersions, by key. */
 export type Advertised = ReadonlyMap<number, VersionSpan>;
 
 /**
- * What clients are told. A key stands here only when it works. Produce begins at 0 although 0 to 2 are refused: librdkafka before 2.11.1
- * switches compression off when it does not see them (KAFKA-18659). The oldest versions that old librdkafka tests for are included.
+ * The versions advertised to clients. Only working keys are listed. Produce starts at 0 although versions 0 to 2 are
+ * rejected, because librdkafka before 2.11.1 disables compression otherwise (KAFKA-18659). The oldest versions that old
+ * librdkafka tests for are included.
  */
 export const CLIENT_ADVERTISED: Advertised = new Map([
   [ApiKey.Produce, { min: 0, max: 13 }],
@@ -110,8 +111,9 @@ export const CLIENT_ADVERTISED: Advertised = new Map([
 ]);
 
 /**
- * What the gateway speaks to the brokers' listeners of clients. While a cluster is upgraded, gateway and brokers are not of one version, and a connection
- * does not survive a version that its listener does not serve: so it stays with the versions that the first release served, and names topics.
+ * The versions that the gateway uses on the brokers' client listeners. During an upgrade the gateway and the brokers
+ * run different releases, and an unsupported version closes the connection. The gateway therefore stays with the first
+ * release's versions and addresses topics by name.
  */
 export const GATEWAY_SPEAKS: Advertised = new Map([
   ...CLIENT_ADVERTISED,
@@ -126,7 +128,7 @@ export const GATEWAY_SPEAKS: Advertised = new Map([
   [ApiKey.AddPartitionsToTxn, { min: 0, max: 3 }],
 ]);
 
-/** What our own nodes are told: every version of every key; both ends are the same program. */
+/** The versions advertised to peers: every version of every key, because both ends are the same program. */
 export const PEER_ADVERTISED: Advertised = new Map<number, VersionSpan>([
   ...API_TABLE.map((row) => [row.key, { min: row.min, max: row.max }] as const),
   // From version 10 on they name topics by id alone, before by name alone. HTTP asks through this listener, the clients' or none, and names them.

@@ -91,12 +91,12 @@ export function readBatchFacts(bytes: Uint8Array, at = 0): BatchFacts | BatchErr
   };
 }
 
-/** Tells the two results apart. */
+/** Distinguishes a BatchError from batch facts. */
 export function isBatchError(result: BatchFacts | BatchError): result is BatchError {
   return "reason" in result;
 }
 
-/** Sets what a broker sets: both fields lie outside the CRC. */
+/** Sets the base offset and leader epoch, which the CRC does not cover. */
 export function patchBatch(bytes: Uint8Array, baseOffset: number, leaderEpoch: number, at = 0): void {
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, BATCH_HEADER_BYTES);
   view.setInt32(BATCH_AT.baseOffset, Math.floor(baseOffset / 0x1_0000_0000));
@@ -104,7 +104,7 @@ export function patchBatch(bytes: Uint8Array, baseOffset: number, leaderEpoch: n
   view.setInt32(BATCH_AT.leaderEpoch, leaderEpoch);
 }
 
-/** The CRC-32C the batch states, of the bytes from `attributes` to its end. */
+/** The CRC-32C in the batch header, which covers the bytes from `attributes` to the end. */
 export function batchCrc(bytes: Uint8Array, at = 0): number {
   return new DataView(bytes.buffer, bytes.byteOffset + at).getUint32(BATCH_AT.crc);
 }
@@ -116,8 +116,8 @@ export interface BatchSlice {
 }
 
 /**
- * The batches of a records field, in order. A last batch that is cut off is left out: a fetch that ends by size may end inside one.
- * Anything else that is no batch ends the walk with an error.
+ * The batches of a records field, in order. A partial last batch is omitted, because a size-limited fetch may end
+ * inside a batch. Any other invalid data ends the iteration with an error.
  */
 export function splitBatches(bytes: Uint8Array): { readonly batches: BatchSlice[]; readonly error: BatchError | null } {
   const batches: BatchSlice[] = [];

@@ -6,12 +6,15 @@ import { PbfReader } from "pbf";
 import { ProtocolError } from "./protocol-error.ts";
 import { compressionOf, decompress } from "./records/compression.ts";
 
-/** One number of a client. */
+/** One data point of a client. */
 export interface ClientMetric {
   readonly name: string;
   /** As `partition=0,topic=orders`, in order of their names; empty without any. */
   readonly attributes: string;
-  /** "sum": growth since the last report, where clients do as they are told; "gauge": the value now. */
+  /**
+   * "sum": the increase since the last report, if the client honours the requested temporality. "gauge": the current
+   * value.
+   */
   readonly kind: "sum" | "gauge";
   readonly value: number;
 }
@@ -20,8 +23,8 @@ export interface ClientMetric {
 const NUMBERS_MAX = 10_000;
 
 /**
- * Reads a report; histograms and whatever else no Kafka client sends are passed over. Throws ProtocolError where it is damaged, or unpacks to more than
- * `maxBytes`.
+ * Decodes a report. Histograms and other types that no Kafka client sends are skipped. Throws ProtocolError if it is
+ * corrupt or decompresses to more than `maxBytes`.
  */
 export function readClientMetrics(bytes: Uint8Array, compressionType: number, maxBytes: number): ClientMetric[] {
   const compression = compressionOf(compressionType);

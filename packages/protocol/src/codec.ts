@@ -2,8 +2,8 @@ import type { Reader } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
 /**
- * The generated readers and writers of an API key. Methods, not properties: a row for `FetchRequest` may stand in a table of rows for
- * `unknown`; who takes one out by its key knows the type (`RequestOf`).
+ * The generated readers and writers of an API key. They are methods rather than properties, so that a row for
+ * `FetchRequest` fits in a table of rows for `unknown`. Callers that look up a row by key know its type (`RequestOf`).
  */
 export interface ApiCodec<Request = unknown, Response = unknown> {
   readonly key: number;
@@ -13,7 +13,7 @@ export interface ApiCodec<Request = unknown, Response = unknown> {
   writeResponse(writer: Writer, response: Response, version: number): void;
 }
 
-/** The same for a message that stands by itself. */
+/** The same for a standalone message. */
 export interface SchemaCodec<T = unknown> {
   readonly name: string;
   /** Record type, -1 when it has none. */

@@ -27,14 +27,16 @@ export interface DecodedRequest {
   readonly body: unknown;
 }
 
-/** The numbers at the front of a request. */
+/** The fixed numeric fields at the start of a request. */
 export interface RequestNumbers {
   readonly apiKey: number;
   readonly apiVersion: number;
   readonly correlationId: number;
 }
 
-/** Enough of a request to refuse it: read without trusting the rest. Throws ProtocolError where not even that is there. */
+/**
+ * Reads just enough of a request to reject it, without trusting the rest. Throws ProtocolError if even that is missing.
+ */
 export function peekRequest(frame: Uint8Array): RequestNumbers {
   if (frame.length < 8)
     throw new ProtocolError(`a request must have at least 8 bytes, but this one has ${frame.length}`);
@@ -50,14 +52,15 @@ function int32At(bytes: Uint8Array, at: number): number {
 }
 
 /**
- * Array elements of one request, all arrays together. An honest request has far fewer (50,000 partitions with their replicas are 400,000); a hostile
- * frame of 17 MiB, a sixth of what is allowed, could ask for eight million objects, a hundred times its weight in memory.
+ * The limit on array elements across all arrays of one request. Legitimate requests have far fewer: 50,000 partitions
+ * with their replicas have 400,000. Without it, a malicious 17 MiB frame, a sixth of the allowed size, could create
+ * eight million objects and use a hundred times its size in memory.
  */
 export const REQUEST_ELEMENTS_MAX = 1_000_000;
 
 /**
- * A frame, without its length, to a request. Throws ProtocolError. Bytes after the message are let pass, as Kafka does: librdkafka leaves
- * three of them behind its question for all topics.
+ * Decodes a request frame without its length prefix. Throws ProtocolError. Like Kafka, it ignores trailing bytes:
+ * librdkafka leaves three after its request for all topics.
  */
 export function decodeRequest(frame: Uint8Array): DecodedRequest {
   const reader = new Reader(frame);
@@ -89,7 +92,7 @@ export interface DecodedResponse<Body = unknown> {
   readonly body: Body;
 }
 
-/** A frame, without its length, to the response of a request sent with that key and version. Throws ProtocolError. */
+/** Decodes a frame, without its length prefix, as the response for this key and version. Throws ProtocolError. */
 export function decodeResponse<K extends ApiKeyNumber>(
   apiKey: K,
   apiVersion: number,

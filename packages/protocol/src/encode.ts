@@ -49,8 +49,8 @@ export function encodeResponse(apiKey: number, apiVersion: number, correlationId
 }
 
 /**
- * The same as pieces that follow each other: record batches are not copied but the very bytes of the body, which must not change until they are
- * sent.
+ * Encodes a response as consecutive pieces. Record batches are not copied, so the body's bytes must not change until
+ * they are sent.
  */
 export function encodeResponseParts(
   apiKey: number,
@@ -68,8 +68,8 @@ export function encodeResponseParts(
 }
 
 /**
- * The answer to an ApiVersions request of a version we do not know (KIP-511): a v0 body with error 35 that names only ApiVersions' own
- * range, so that the client can ask again.
+ * The response to an ApiVersions request with an unsupported version (KIP-511): a v0 body with error 35 that lists only
+ * the range of ApiVersions, so that the client can retry.
  */
 export function encodeUnknownApiVersions(correlationId: number, advertised: Advertised): Uint8Array {
   const span = advertised.get(ApiKey.ApiVersions) ?? { min: 0, max: 0 };
@@ -82,7 +82,7 @@ export function encodeUnknownApiVersions(correlationId: number, advertised: Adve
   return encodeResponse(ApiKey.ApiVersions, 0, correlationId, body);
 }
 
-/** The rows of an ApiVersions answer for a listener. */
+/** The entries of a listener's ApiVersions response. */
 export function apiVersionRows(advertised: Advertised): ApiVersionsResponseApiVersion[] {
   return [...advertised]
     .sort(([a], [b]) => a - b)

@@ -9,7 +9,7 @@ import { xxh3 } from "@node-rs/xxhash";
 /** Kafka's version of the layout. */
 const LAYOUT = 0;
 
-/** Of one topic: its id, name and size, and the racks in which each partition has replicas. `racks` goes by partition. */
+/** Hashes one topic's id, name, partition count and replica racks. `racks` is indexed by partition. */
 export function topicHash(topic: {
   readonly id: Uuid;
   readonly name: string;
@@ -46,7 +46,7 @@ export function topicHash(topic: {
   return signed(xxh3.xxh64(bytes));
 }
 
-/** Of all topics that a group reads, by name; 0 for none. */
+/** Hashes all topics that a group subscribes to, by name; 0 if there are none. */
 export function groupMetadataHash(topicHashes: ReadonlyMap<string, bigint>): bigint {
   if (topicHashes.size === 0) return 0n;
   const view = new DataView(new ArrayBuffer(8 * topicHashes.size));

@@ -3,7 +3,7 @@ import { apiRow } from "./api-keys.ts";
 import type { Reader } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
-/** What stands before a request's body. */
+/** The header that precedes a request's body. */
 export interface RequestFrameHeader {
   readonly apiKey: number;
   readonly apiVersion: number;
@@ -12,12 +12,15 @@ export interface RequestFrameHeader {
   readonly clientId: string | null;
 }
 
-/** Whether the version of this key has compact encodings and tag sections. ApiVersions is asked about for versions we do not know. */
+/**
+ * Whether this version of the key uses compact encodings and tagged fields. For ApiVersions, it is also called with
+ * unknown versions.
+ */
 export function isFlexible(apiKey: number, apiVersion: number): boolean {
   return apiVersion >= (apiRow(apiKey)?.flexibleSince ?? Infinity);
 }
 
-/** Reads a request header, v1 or v2 as the version asks. The client id is no compact string even in v2. */
+/** Reads a request header, v1 or v2 depending on the API version. The client id is not a compact string, even in v2. */
 export function readRequestHeader(reader: Reader): RequestFrameHeader {
   const apiKey = reader.int16();
   const apiVersion = reader.int16();

@@ -10,16 +10,16 @@ export interface KeyQuestion {
   readonly from: number;
   /** Exclusive. */
   readonly upTo: number;
-  /** Which end it begins at. */
+  /** The end at which the search starts. */
   readonly order: "newest" | "oldest";
 }
 
 export interface KeyAnswer {
-  /** In the order of the search: outside of them no record has the key, as far as was looked. */
+  /** In search order. In the searched part, no record outside these ranges has the key. */
   readonly spans: readonly { readonly from: number; readonly upTo: number }[];
-  /** How far that is: everything from here up where the newest come first, else everything below. */
+  /** The extent of the search: everything from this offset up if it ran newest first, otherwise everything below it. */
   readonly reached: number;
-  /** Offsets for which an index knew it. */
+  /** The number of offsets that an index covered. */
   readonly indexed: number;
 }
 

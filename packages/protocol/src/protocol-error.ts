@@ -6,7 +6,7 @@ import type { ErrorName } from "@vitrine/core";
  */
 export class ProtocolError extends Error {
   override readonly name = "ProtocolError";
-  /** Kafka's name for it: what a reply would carry. */
+  /** The Kafka error that a response would carry. */
   readonly errorName: ErrorName;
 
   constructor(message: string, errorName: ErrorName = "INVALID_REQUEST") {

@@ -14,7 +14,10 @@ export class Reader {
   #text: Buffer | null = null;
   readonly end: number;
   at: number;
-  /** Array elements and unknown tags that may still come, all together: an object weighs far more than the two bytes that can ask for it. */
+  /**
+   * The remaining budget of array elements and unknown tags. An object takes far more memory than the two bytes that
+   * can request it.
+   */
   elementsLeft = Infinity;
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
@@ -24,7 +27,7 @@ export class Reader {
     this.end = end;
   }
 
-  /** Claims the next bytes; the offset they begin at. */
+  /** Consumes the next bytes and returns their start position. */
   take(length: number): number {
     const at = this.at;
     if (length > this.end - at)
@@ -37,7 +40,7 @@ export class Reader {
     return this.end - this.at;
   }
 
-  /** Of answers, which our own nodes send: the message must fill its frame, or the version was misunderstood. */
+  /** For responses from Vitrine nodes: the message must fill its frame, or the versions do not match. */
   finish(): void {
     if (this.at !== this.end) throw new ProtocolError(`${this.end - this.at} bytes are left over after the message`);
   }
@@ -75,7 +78,7 @@ export class Reader {
     return value;
   }
 
-  /** An int64 that a client chose, an offset or a time: what is beyond 2^53 is as far away as can be. */
+  /** Reads a client-chosen int64, such as an offset or timestamp, and clamps it to the safe integer range. */
   clampedInt64(): number {
     const value = this.#int64At(this.take(8));
     return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, value));
@@ -141,7 +144,10 @@ export class Reader {
     throw new ProtocolError(`the varlong at byte ${start} exceeds 2^53`);
   }
 
-  /** Number of elements of an array that is not null; each takes at least `leastSize` bytes, so a wild count is refused here. */
+  /**
+   * Reads the length of a non-null array. Each element takes at least `leastSize` bytes, so an impossible length is
+   * rejected here.
+   */
   arrayLength(flexible: boolean, leastSize: number): number {
     const count = this.nullableArrayLength(flexible, leastSize);
     if (count < 0) throw new ProtocolError(`a non-nullable array is null at byte ${this.at}`);
@@ -226,7 +232,7 @@ export class Reader {
     return this.at + size;
   }
 
-  /** A known tag must fill the size it states. */
+  /** A known tagged field must consume exactly its stated size. */
   tagDone(end: number): void {
     if (this.at !== end)
       throw new ProtocolError(`a tagged field ends at byte ${this.at}, but its size specifies byte ${end}`);

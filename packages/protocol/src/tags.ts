@@ -4,19 +4,19 @@ export interface UnknownTag {
   readonly data: Uint8Array;
 }
 
-/** Tags from here on are ours, between our own brokers; Kafka numbers its own upwards from 0. */
+/** Tags from this number up are private to Vitrine's brokers. Kafka numbers its tags from 0. */
 export const FIRST_PRIVATE_TAG = 10_000;
 
-/** On a partition's answer to Produce: the batch had been written before, and these are its old offsets. */
+/** On a Produce partition response: the batch is a duplicate, and these are its original offsets. */
 export const DUPLICATE_TAG = FIRST_PRIVATE_TAG + 1;
 
-/** On a NoOpRecord of the metadata log, and on a request to alter no settings: what somebody did. */
+/** On a NoOpRecord of the metadata log, and on a request that alters no configs: an audit log entry. */
 export const ACTION_TAG = FIRST_PRIVATE_TAG + 2;
 
-/** On ListOffsets: what other settings of retention would delete. */
+/** On ListOffsets: a preview of what different retention settings would delete. */
 export const RETENTION_TAG = FIRST_PRIVATE_TAG + 3;
 
-/** On a partition of ListOffsets and on its answer: where records with a key lie (`key-search-tags.ts`). */
+/** On a ListOffsets partition and its response: a key search (`key-search-tags.ts`). */
 export const KEY_SEARCH_TAG = FIRST_PRIVATE_TAG + 4;
 
 /** The bytes of a tag, or null when the struct does not carry it. */
@@ -24,12 +24,12 @@ export function tagData(struct: { readonly unknownTags?: readonly UnknownTag[] }
   return struct.unknownTags?.find((entry) => entry.tag === tag)?.data ?? null;
 }
 
-/** A private tag that holds one whole number (8 bytes, big-endian): safe integers only. */
+/** A private tag that holds one safe integer (8 bytes, big-endian). */
 export function numberTag(tag: number, value: number): UnknownTag {
   return numbersTag(tag, [value]);
 }
 
-/** The same for several, one behind the other. */
+/** A private tag that holds several consecutive integers. */
 export function numbersTag(tag: number, values: readonly number[]): UnknownTag {
   const data = new Uint8Array(values.length * 8);
   const view = new DataView(data.buffer);
@@ -59,7 +59,7 @@ export function tagNumbers(
   return values.every(Number.isSafeInteger) ? values : null;
 }
 
-/** A private tag that holds JSON, in ASCII: machines have no codec of text. */
+/** A private tag that holds JSON, in ASCII because state machines have no text codec. */
 export function jsonTag(tag: number, value: unknown): UnknownTag {
   // Halves of a character beyond the first plane come one by one, as JSON has them.
   const json = JSON.stringify(value).replaceAll(
@@ -69,7 +69,7 @@ export function jsonTag(tag: number, value: unknown): UnknownTag {
   return { tag, data: Uint8Array.from(json, (character) => character.charCodeAt(0)) };
 }
 
-/** What a tag of JSON holds, or null when it is absent or cannot be read. */
+/** The value of a JSON tag, or null if it is absent or invalid. */
 export function tagJson(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): unknown {
   const data = tagData(struct, tag);
   if (data === null) return null;

@@ -33,7 +33,9 @@ export class Writer {
     return this.at + this.#partBytes;
   }
 
-  /** What was written since reset(true). Long fields are the very bytes that were given: they must not change until the message is sent. */
+  /**
+   * The bytes written since reset(true). Long fields are not copied, so they must not change until the message is sent.
+   */
   finishParts(): Uint8Array[] {
     const parts = this.#parts ?? [];
     this.#parts = null;
@@ -50,7 +52,7 @@ export class Writer {
     return out;
   }
 
-  /** What was written since reset, in memory of its own. */
+  /** A copy of the bytes written since reset. */
   finish(): Uint8Array {
     const end = this.at;
     this.at = 0;
@@ -61,7 +63,7 @@ export class Writer {
     return out;
   }
 
-  /** Room for that many bytes; the offset they begin at. */
+  /** Reserves that many bytes and returns their start position. */
   take(length: number): number {
     const at = this.at;
     this.at = at + length;
@@ -194,7 +196,7 @@ export class Writer {
     this.raw(value);
   }
 
-  /** One field of bytes that lie in several places. */
+  /** Writes one bytes field from several pieces. */
   bytesInPieces(pieces: readonly Uint8Array[], flexible: boolean): void {
     let length = 0;
     let copied = 0;
@@ -241,7 +243,7 @@ export class Writer {
     this.at = after;
   }
 
-  /** Writes the unknown tags from `from` on that come before the known tag `below`; where to go on. */
+  /** Writes the unknown tags, starting at index `from`, that precede the known tag `below`. Returns the next index. */
   unknownTags(tags: readonly UnknownTag[] | undefined, from: number, below: number): number {
     if (tags === undefined) return 0;
     let next = from;

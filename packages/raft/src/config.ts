@@ -15,7 +15,10 @@ export interface RaftTimings {
   readonly fetchMaxWaitMs: number;
   /** `controller.quorum.retry.backoff.ms`: pause after a request that failed. */
   readonly retryBackoffMs: number;
-  /** When a leader is known to be gone, the voter of rank k waits k times this, so that one of them usually wins the first vote. */
+  /**
+   * When the leader is known to be gone, the voter of rank k waits k times this, so that the first election usually
+   * succeeds.
+   */
   readonly electionStaggerMs: number;
 }
 
@@ -31,18 +34,18 @@ export const DEFAULT_RAFT_TIMINGS: RaftTimings = {
 
 /** Sizes, bytes or records. */
 export interface RaftLimits {
-  /** Soft bound of one fetch answer: at least one batch. */
+  /** Soft size limit of a fetch response, which contains at least one batch. */
   readonly fetchMaxBytes: number;
   readonly snapshotChunkBytes: number;
-  /** A proposal above this is refused whole, with RECORD_LIST_TOO_LARGE (KAFKA-14204). */
+  /** A larger proposal is rejected entirely with RECORD_LIST_TOO_LARGE (KAFKA-14204). */
   readonly proposalMaxBytes: number;
-  /** A snapshot to download may not be larger: memory is bounded. */
+  /** Maximum size of a downloaded snapshot, which bounds memory. */
   readonly snapshotMaxBytes: number;
-  /** Fetches parked at a leader; beyond it they are answered at once, empty. */
+  /** Maximum number of fetches parked at a leader. Further fetches get an immediate empty response. */
   readonly parkedFetchesMax: number;
   /** Records kept below a snapshot, so that followers a little behind need no snapshot. */
   readonly recordsKeptBelowSnapshot: number;
-  /** Observers whose progress is remembered, least recently seen leave first. */
+  /** Maximum number of tracked observers. The least recently seen is evicted first. */
   readonly observersMax: number;
 }
 
@@ -59,7 +62,7 @@ export const DEFAULT_RAFT_LIMITS: RaftLimits = {
 export interface RaftConfig {
   readonly nodeId: NodeId;
   readonly directoryId: Uuid;
-  /** Requests that name another cluster are refused; null checks nothing. */
+  /** Requests for another cluster are rejected; null disables the check. */
   readonly clusterId: string | null;
   /** Ids of the voters; a node that is not among them is an observer. */
   readonly voters: readonly NodeId[];
@@ -70,7 +73,7 @@ export interface RaftConfig {
   readonly makeLeaderChangeBatch: (change: LeaderChange) => Batch;
   /** Unique among all reads of this store. */
   readonly nextReadId: () => number;
-  /** The sentence that says what is wrong with a downloaded snapshot (CRC, form), or null. */
+  /** Verifies a downloaded snapshot's CRC and format. Returns the error message, or null. */
   readonly checkSnapshot: (snapshot: SnapshotFile) => string | null;
 }
 

@@ -7,27 +7,32 @@ import type { RaftRequest, RaftResponse } from "./messages.ts";
 export type SendFailure = "refused" | "disconnected" | "timeout" | "not-sent";
 
 export type RaftEvent =
-  /** A request of another node. `replyTo` is the driver's own and comes back, once, in a `reply` effect, perhaps much later. */
+  /**
+   * A request from another node. `replyTo` is opaque to raft and is returned once in a `reply` effect, possibly much
+   * later.
+   */
   | { readonly type: "request"; readonly replyTo: unknown; readonly request: RaftRequest }
-  /** The answer to a `send` effect. Ignored unless the request with this id is still the one that is waited for. */
+  /** The response to a `send` effect. It is ignored unless the request with this id is still in flight. */
   | { readonly type: "response"; readonly from: NodeId; readonly requestId: number; readonly response: RaftResponse }
   | { readonly type: "requestFailed"; readonly to: NodeId; readonly requestId: number; readonly reason: SendFailure }
   /** The log moved its durable end, or a saved state reached the disk. */
   | { readonly type: "committed" }
-  /** Fail-stop (T10): the machine gives up leadership and falls silent; the process must end. */
+  /** Fail-stop (T10): the state machine gives up leadership and produces no further output. The process must exit. */
   | { readonly type: "storeFailed" }
-  /** The answer to `readCold` of the metadata log; the id came from `config.nextReadId`. Ids that are not raft's are ignored. */
+  /** The result of `readCold` on the metadata log, with an id from `config.nextReadId`. Other ids are ignored. */
   | { readonly type: "read"; readonly id: number; readonly batches: readonly Batch[] }
   | { readonly type: "readFailed"; readonly id: number; readonly error: ErrorName }
-  /** A connection attempt was refused: the process is gone. If it led, its freshness is void (R21). */
+  /**
+   * A connection attempt was refused, so the process is gone. If it was the leader, it no longer counts as alive (R21).
+   */
   | { readonly type: "peerRefused"; readonly nodeId: NodeId }
   | { readonly type: "peerConnected"; readonly nodeId: NodeId }
   /** Time has reached `nextDeadlineMs()`; harmless at any other time. */
   | { readonly type: "tick" };
 
 /**
- * A gate is the disk gate of T5: the effect may leave once `store.committedTicket >= gate`. 0 = at once. Gates of the turn's own writes
- * equal the ticket that the turn's hand-over will carry. Gated effects of a failed store never leave.
+ * The disk gate of T5: the effect may be released once `store.committedTicket >= gate`, or immediately for 0. The gate
+ * of a turn's own writes is the ticket of that turn's hand-over. Gated effects of a failed store are never released.
  */
 export type Gate = Ticket;
 
@@ -51,7 +56,7 @@ export type RaftEffect =
    * only after this and after it has applied the log up to epochStartOffset (KAFKA-15345).
    */
   | { readonly type: "leaderReady"; readonly epoch: number; readonly epochStartOffset: Offset }
-  /** No longer leader of that epoch. What was proposed and is not committed may or may not survive. */
+  /** This node no longer leads that epoch. Uncommitted proposals may or may not survive. */
   | { readonly type: "lostLeadership"; readonly epoch: number }
   | { readonly type: "highWatermarkAdvanced"; readonly offset: Offset }
   /** The log was emptied and begins at endOffset: load `store.latestSnapshot()`. Never on an active leader (KAFKA-12958). */

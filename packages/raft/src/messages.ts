@@ -21,9 +21,9 @@ export interface VoteRequest {
   readonly candidateEpoch: number;
   readonly candidateId: NodeId;
   readonly candidateDirectoryId: Uuid;
-  /** Who is asked; -1 when the sender does not say. */
+  /** The voter that is asked; -1 if unspecified. */
   readonly voterId: NodeId;
-  /** ZERO_UUID when the sender does not say. */
+  /** ZERO_UUID if unspecified. */
   readonly voterDirectoryId: Uuid;
   /** Epoch of the last record of the candidate's log; 0 when it has none. */
   readonly lastEpoch: number;
@@ -40,7 +40,7 @@ export interface VoteResponse {
   readonly voteGranted: boolean;
 }
 
-/** A new leader, and from then on its heartbeat to voters that do not fetch (KAFKA-16536). */
+/** Announces a new leader, and then serves as its heartbeat to voters that do not fetch (KAFKA-16536). */
 export interface BeginQuorumEpochRequest {
   readonly type: "beginQuorumEpoch";
   readonly clusterId: string | null;
@@ -57,7 +57,10 @@ export interface BeginQuorumEpochResponse {
   readonly leaderId: NodeId;
 }
 
-/** A leader that gives up; the first of the successors starts an election at once, the others a little later each. */
+/**
+ * Announces a leader's resignation. The first successor starts an election immediately, and each of the others slightly
+ * later.
+ */
 export interface EndQuorumEpochRequest {
   readonly type: "endQuorumEpoch";
   readonly clusterId: string | null;
@@ -74,19 +77,22 @@ export interface EndQuorumEpochResponse {
   readonly leaderId: NodeId;
 }
 
-/** One replica asks for the log. A voter's fetchOffset is its acknowledgement: everything below it is on its disk. */
+/** A replica's fetch. A voter's fetchOffset is its acknowledgement: everything below it is on the voter's disk. */
 export interface FetchRequest {
   readonly type: "fetch";
   readonly clusterId: string | null;
-  /** -1 is a reader that is no replica: it is served below the high watermark only. */
+  /** -1 is a reader that is not a replica, which is served only below the high watermark. */
   readonly replicaId: NodeId;
   readonly replicaDirectoryId: Uuid;
-  /** -1: does not know. */
+  /** -1: unknown. */
   readonly currentLeaderEpoch: number;
   readonly fetchOffset: Offset;
   /** Epoch of the record before fetchOffset; 0 when the log is empty. */
   readonly lastFetchedEpoch: number;
-  /** What the follower knows; the leader answers at once when it knows a higher one (KIP-1166). -1: wants to be told; null: does not care. */
+  /**
+   * The follower's high watermark. The leader responds immediately if its own is higher (KIP-1166). -1: unknown, and
+   * any value is wanted; null: not used.
+   */
   readonly highWatermark: number | null;
   readonly maxBytes: number;
   readonly maxWaitMs: number;
@@ -102,7 +108,10 @@ export interface FetchResponse {
   readonly logStartOffset: number;
   /** Whole batches, in order; empty with an error, a diverging epoch or a snapshot id. */
   readonly batches: readonly Batch[];
-  /** Largest epoch of the leader not above the requested one, and where it ends: the follower truncates and asks again. */
+  /**
+   * The leader's largest epoch at or below the requested one, and its end offset. The follower truncates and fetches
+   * again.
+   */
   readonly divergingEpoch: { readonly epoch: number; readonly endOffset: Offset } | null;
   /** The offset is gone: fetch this snapshot. */
   readonly snapshotId: SnapshotId | null;

@@ -50,14 +50,14 @@ export type ProposeResult =
   | { readonly ok: true; readonly firstOffset: Offset; readonly lastOffset: Offset; readonly epoch: number }
   | { readonly ok: false; readonly error: ErrorName };
 
-/** What this node knows of the quorum. */
+/** This node's view of the quorum. */
 export interface RaftView {
   readonly role: RaftRole;
   readonly isVoter: boolean;
   readonly epoch: number;
   /** -1: none known. */
   readonly leaderId: NodeId;
-  /** Whom this node voted for in this epoch; -1: nobody. */
+  /** This node's vote in this epoch; -1: none. */
   readonly votedId: NodeId;
   readonly votedDirectoryId: Uuid;
   readonly highWatermark: Offset;
@@ -67,17 +67,17 @@ export interface RaftView {
   readonly epochStartOffset: Offset | null;
 }
 
-/** One replica of the metadata log as its leader sees it; what DescribeQuorum and the console show. */
+/** One replica of the metadata log as the leader sees it, for DescribeQuorum and the console. */
 export interface ReplicaState {
   readonly nodeId: NodeId;
   readonly isVoter: boolean;
   /** -1: has not fetched in this epoch. */
   readonly logEndOffset: number;
-  /** What counts for the high watermark: for a voter its fetch offset, for this node its disk. */
+  /** The offset that counts toward the high watermark: a voter's fetch offset, or this node's durable end. */
   readonly durableEndOffset: number;
   /** Monotonic; -1: never. */
   readonly lastFetchMs: number;
-  /** Last time it had everything; monotonic; -1: never. */
+  /** When it was last caught up, in monotonic time; -1: never. */
   readonly lastCaughtUpMs: number;
 }
 
@@ -93,7 +93,7 @@ export class Raft {
     this.#core.announce();
   }
 
-  /** Takes one event. Throws InvariantViolation on what must never be: the process must end then. */
+  /** Handles one event. Throws InvariantViolation on an impossible state, and the process must then exit. */
   step(event: RaftEvent, nowMs: number): void {
     const core = this.#core;
     if (core.failed) return;
@@ -102,7 +102,10 @@ export class Raft {
     this.#tick(this.#nowMs);
   }
 
-  /** Effects since the last call, in order. Parked fetches are answered here, so that all proposals of a turn go out together. */
+  /**
+   * Returns the effects since the last call, in order. Parked fetches complete here, so that all proposals of a turn
+   * are sent together.
+   */
   drainEffects(): RaftEffect[] {
     const { state } = this.#core;
     if (state.role === "leader" && !this.#core.failed) {
@@ -113,8 +116,8 @@ export class Raft {
   }
 
   /**
-   * Appends whole or not at all; leader only. Batches continue the log from `log.logEndOffset` and carry this epoch. One batch is one
-   * atom: readers never see half of it; of several batches a new leader may keep the first ones only.
+   * Appends all batches or none; leader only. The batches must start at `log.logEndOffset` and carry this epoch. Each
+   * batch is atomic, but a new leader may keep only the first few of several batches.
    */
   propose(batches: readonly Batch[], nowMs: number): ProposeResult {
     const core = this.#core;
@@ -134,7 +137,7 @@ export class Raft {
     return { ok: true, firstOffset, lastOffset: Offset(end - 1), epoch: core.epoch };
   }
 
-  /** Orderly stop: hands leadership over. Does nothing when not leader. */
+  /** Hands over leadership for a graceful shutdown. Does nothing if this node is not the leader. */
   resign(nowMs: number): void {
     this.#nowMs = Math.max(this.#nowMs, nowMs);
     if (!this.#core.failed) resign(this.#core, this.#nowMs);
@@ -188,7 +191,10 @@ export class Raft {
     return states;
   }
 
-  /** Whether a majority can be heard, as far as this node can know: a leader by its fetches, a follower by its leader. */
+  /**
+   * Whether a majority is reachable, as far as this node knows. A leader judges by the fetches it receives, and a
+   * follower by its leader.
+   */
   hasQuorum(nowMs: number): boolean {
     const core = this.#core;
     const { state } = core;

@@ -40,7 +40,10 @@ export function toAlterPartitionRequest(
   });
 }
 
-/** What the answer means for each partition. One that the answer leaves out counts as unanswered; so does everything after `null` (no answer). */
+/**
+ * The outcome for each partition. A partition that the response omits counts as unanswered, as do all partitions if the
+ * response is `null`.
+ */
 export function alterPartitionOutcomes(
   response: AlterPartitionResponse | null,
 ): (item: Pick<AlterPartitionItem, "topicId" | "partitionIndex">) => AlterPartitionOutcome {

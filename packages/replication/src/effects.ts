@@ -9,14 +9,19 @@ import type { AlterPartitionItem } from "./types.ts";
 export type ReplicationEffect =
   /** The high watermark moved: settle parked produces and fetches of this partition. */
   | { readonly type: "highWatermark"; readonly partition: Partition; readonly highWatermark: Offset }
-  /** Ask the controller to change the ISR; give the answer to `partition.onAlterPartition(requestId, outcome, now)`, exactly once. */
+  /**
+   * Request an ISR change from the controller, and pass the result to `partition.onAlterPartition(requestId, outcome,
+   * now)` exactly once.
+   */
   | {
       readonly type: "alterPartition";
       readonly partition: Partition;
       readonly requestId: number;
       readonly item: AlterPartitionItem;
     }
-  /** The ISR that counts (committed) has changed, or an attempt began or ended: parked produces must be looked at, the console told. */
+  /**
+   * The committed ISR changed, or a proposal began or ended. Recheck parked produce requests and notify the console.
+   */
   | {
       readonly type: "isrChanged";
       readonly partition: Partition;
@@ -33,14 +38,17 @@ export type ReplicationEffect =
       readonly leader: NodeId;
       readonly leaderEpoch: number;
     }
-  /** A follower dropped its records from `to` on, because its leader's history differs there. */
+  /** A follower truncated its log to `to`, because it diverges from the leader's there. */
   | { readonly type: "truncated"; readonly partition: Partition; readonly from: Offset; readonly to: Offset }
-  /** The follower's log start moved with its leader's, or a DeleteRecords took place here. */
+  /** The log start advanced, following the leader or because of a local DeleteRecords. */
   | { readonly type: "logStart"; readonly partition: Partition; readonly logStartOffset: Offset }
-  /** This replica stopped following: its leader's history contradicts what is committed here. Needs a person. */
+  /**
+   * This replica stopped following, because the leader's log contradicts its committed records. An operator must
+   * intervene.
+   */
   | { readonly type: "failed"; readonly partition: Partition; readonly reason: string };
 
-/** Where partitions push. A plain array will do. */
+/** Receives the partitions' effects. A plain array suffices. */
 export interface EffectSink {
   push(effect: ReplicationEffect): unknown;
 }

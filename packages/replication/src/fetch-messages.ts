@@ -29,7 +29,7 @@ export interface FollowerIdentity {
   readonly directoryId: Uuid;
 }
 
-/** The request that a planned fetch becomes on the wire. */
+/** Converts a planned fetch to a Fetch request. */
 export function toFetchRequest(planned: PlannedFetch, follower: FollowerIdentity): FetchRequest {
   return newFetchRequest({
     replicaState: newFetchRequestReplicaState({ replicaId: follower.replicaId, replicaEpoch: follower.brokerEpoch }),
@@ -63,7 +63,7 @@ function toWirePartition(partition: PlannedPartition, replicaDirectoryId: Uuid):
   });
 }
 
-/** A leader's answer, as the plan takes it. */
+/** Converts a leader's response to the form that the plan accepts. */
 export function toPlannedAnswer(response: FetchResponse): PlannedFetchAnswer {
   return {
     error: errorFromCode(response.errorCode).name,
@@ -81,7 +81,9 @@ export function toPlannedAnswer(response: FetchResponse): PlannedFetchAnswer {
   };
 }
 
-/** The leader's side: what a decoded Fetch request (any version) asks of the session cache. `session` below v7 is "none". */
+/**
+ * On the leader, converts a decoded Fetch request of any version for the session cache. Below v7, `session` is "none".
+ */
 export function toFetchOpening(request: FetchRequest): FetchOpening {
   return {
     sessionId: request.sessionId,

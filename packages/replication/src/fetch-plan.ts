@@ -54,19 +54,19 @@ interface InFlight {
 
 type PartitionName = Pick<PlannedPartition, "topicId" | "topicName" | "partitionIndex">;
 
-/** Holds back the catching up of replicas (KIP-73); belongs to the broker, because all its fetches share one rate. */
+/** Throttles replicas that are catching up (KIP-73). The broker owns it, because all its fetches share one rate. */
 export interface FollowerThrottle {
-  /** Whether there is anything to ask it. */
+  /** Whether any throttle is configured. */
   readonly isActive: boolean;
-  /** Milliseconds until the partition may be asked for again; 0 = now. */
+  /** Milliseconds until the partition may be fetched again; 0 = now. */
   pauseMs(partition: Partition, nowMs: number): number;
-  /** Bytes have come for a partition. */
+  /** Records the bytes received for a partition. */
   took(partition: Partition, bytes: number, nowMs: number): void;
 }
 
-/** What came back for one request. */
+/** The response to one request. */
 export interface PlannedFetchAnswer {
-  /** Error of the whole answer. */
+  /** The top-level error. */
   readonly error: FetchedData["error"];
   readonly sessionId: number;
   readonly partitions: readonly (FetchedData & { readonly key: PartitionKey })[];
@@ -116,12 +116,12 @@ export class FetchPlan {
     return this.#entries.size;
   }
 
-  /** Partitions that the next request looks at: those in which something happened. */
+  /** The partitions that the next request visits, which are those that changed. */
   get changedCount(): number {
     return this.#changed.size;
   }
 
-  /** Takes a partition in, or up again in a new leader epoch: errors of the old one are forgotten. */
+  /** Adds a partition, or resets it for a new leader epoch and clears the old epoch's errors. */
   add(partition: Partition): void {
     this.remove(partition);
     this.#unstored.appended(partition);
@@ -147,7 +147,7 @@ export class FetchPlan {
     this.#leaveSession(entry);
   }
 
-  /** Our disk went on in this partition. */
+  /** This partition's durable end advanced. */
   onCommitted(partition: Partition): void {
     this.#unstored.committed(partition);
     const entry = this.#entries.get(partitionKey(partition));
@@ -172,7 +172,7 @@ export class FetchPlan {
     return this.#eager || this.#unstored.news.size > 0 ? this.#compose(0, nowMs) : null;
   }
 
-  /** An answer to the request with this id; answers to requests that are given up are dropped. */
+  /** Handles the response to the request with this id. Responses to abandoned requests are dropped. */
   onAnswer(
     requestId: number,
     answer: PlannedFetchAnswer,
@@ -204,7 +204,7 @@ export class FetchPlan {
     for (const data of answer.partitions) this.#take(data, requestId, verifyCrc, nowMs);
   }
 
-  /** No answer: lost, refused or timed out. */
+  /** The request got no response: it was lost, refused or timed out. */
   onFailure(requestId: number, nowMs: number): void {
     if (requestId === this.#reportId) this.#reportId = null;
     // What the leader said in an answer that was lost, it will not say again in this session.

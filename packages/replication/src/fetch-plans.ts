@@ -11,7 +11,7 @@ import type { PlannedFetch } from "./planned-fetch.ts";
 import type { ReplicationSettings } from "./settings.ts";
 
 export class FetchPlans {
-  /** Told of every commit by the broker. */
+  /** The broker reports every commit to it. */
   readonly disk = new DiskPace();
   readonly #settings: ReplicationSettings;
   readonly #throttle: FollowerThrottle | null;
@@ -23,7 +23,10 @@ export class FetchPlans {
     this.#throttle = throttle;
   }
 
-  /** Call after each applyMetadata (and close) of a partition: puts it into the plan of its leader, or of nobody. */
+  /**
+   * Call after each applyMetadata or close of a partition. Moves the partition to its leader's plan, or removes it from
+   * all plans.
+   */
   sync(partition: Partition): void {
     const home = this.#homes.get(partition);
     const { state } = partition;
@@ -36,13 +39,13 @@ export class FetchPlans {
     this.#planOf(leader).add(partition);
   }
 
-  /** Our disk went on in this partition. */
+  /** This partition's durable end advanced. */
   onCommitted(partition: Partition): void {
     const home = this.#homes.get(partition);
     if (home) this.#plans.get(home.leader)?.onCommitted(partition);
   }
 
-  /** The requests to send now. Leave it uncalled while the store has too much uncommitted (T12). */
+  /** The requests to send now. Do not call it while the store has too much uncommitted data (T12). */
   next(nowMs: number): PlannedFetch[] {
     const requests: PlannedFetch[] = [];
     for (const plan of this.#plans.values()) {
@@ -65,7 +68,7 @@ export class FetchPlans {
     this.#plans.get(to.leader)?.onFailure(to.requestId, nowMs);
   }
 
-  /** When `next` wants to be called though nothing happened; null = not at all. */
+  /** When to call `next` even without an event; null = never. */
   get nextDeadlineMs(): number | null {
     let deadline: number | null = null;
     for (const plan of this.#plans.values()) deadline = earliest(deadline, plan.nextDeadlineMs);

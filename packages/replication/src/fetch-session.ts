@@ -11,7 +11,7 @@
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";
 
-/** One partition as a fetcher asked for it. */
+/** One partition of a fetch request. */
 export interface FetchSpec {
   /** ZERO_UUID below Fetch v13. */
   readonly topicId: Uuid;
@@ -23,32 +23,32 @@ export interface FetchSpec {
   readonly currentLeaderEpoch: number;
   readonly logStartOffset: number;
   readonly maxBytes: number;
-  /** Only our own followers say it; null = as Kafka has it, the fetch offset. */
+  /** Only Vitrine's followers send it; null = the fetch offset, as in Kafka. */
   readonly durableEndOffset: number | null;
 }
 
 export interface FetchOpening {
   readonly sessionId: number;
-  /** 0 opens a session, -1 ends one or asks for none, anything else goes on with one. */
+  /** 0 opens a session, -1 closes one or requests none, and any other value continues one. */
   readonly sessionEpoch: number;
   readonly isFollower: boolean;
-  /** Of the follower's registration; -1 for consumers. */
+  /** The follower's broker epoch; -1 for consumers. */
   readonly brokerEpoch: number;
   readonly partitions: readonly FetchSpec[];
   readonly forgotten: readonly Pick<FetchSpec, "topicId" | "topicName" | "partitionIndex">[];
 }
 
-/** What the filter needs to know of one partition's answer. */
+/** The fields of a partition's response that the session filter needs. */
 export interface FetchMarks {
   readonly topicId: Uuid;
   readonly topicName: string;
   readonly partitionIndex: PartitionIndex;
   readonly isError: boolean;
   readonly isDiverging: boolean;
-  /** The fetcher is sent to another replica: it must hear of it. */
+  /** The fetcher is redirected to another replica, which the response must report. */
   readonly isRedirected: boolean;
   readonly hasRecords: boolean;
-  /** There is more to read than was given. */
+  /** More data is available than was returned. */
   readonly hasUnread: boolean;
   readonly highWatermark: number;
   readonly logStartOffset: number;
@@ -57,26 +57,38 @@ export interface FetchMarks {
 /** One request within a session, or without any. */
 export interface FetchContext {
   /**
-   * What to look at, in the order in which it should be served: all that the request names and, in a session, where something has happened. While the
-   * request waits, more may come; once it is over, that is a matter of the next one.
+   * The partitions to visit, in serving order: those in the request and, in a session, those that changed. More may be
+   * added while the request waits; later changes belong to the next request.
    */
   readonly partitions: readonly FetchSpec[];
-  /** There is nothing that it could wait for. */
+  /** The request has no partitions to wait for. */
   readonly isEmpty: boolean;
-  /** In a session: what `onNews` calls when more has come; null: whoever waits hears of each partition by itself. */
+  /**
+   * In a session, the key that `onNews` reports when partitions are added. If null, the waiter watches each partition
+   * itself.
+   */
   readonly newsKey: string | null;
-  /** The session has gone on with another request, or has ended: this one is to be answered now, of what still `stands`. */
+  /**
+   * The session has ended or continued with another request. Respond to this one now, for the partitions for which
+   * `stands` is true.
+   */
   readonly isOver: boolean;
-  /** Whether the session has not been asked otherwise since. */
+  /** Whether no later request has changed the session's entry for this partition. */
   stands(spec: FetchSpec): boolean;
-  /** Under which key `touch` will speak of this partition. */
+  /** The key that `touch` uses for this partition. */
   watch(spec: FetchSpec, key: string): void;
-  /** What goes into the answer: in a session only what is new. Call once, when the answer is made; it remembers what the fetcher will know. */
+  /**
+   * Selects the partitions for the response, which in a session are those with new information. Call it once, when
+   * building the response; it records what the fetcher will then know.
+   */
   answer<Result>(
     results: readonly Result[],
     marksOf: (result: Result) => FetchMarks,
   ): { sessionId: number; results: Result[] };
-  /** Id for an answer that brings nothing and changes nothing, because the fetcher is throttled: it asks again from where it was. */
+  /**
+   * The session id for an empty response to a throttled fetcher. Nothing changes, and the fetcher retries from the same
+   * position.
+   */
   readonly throttledSessionId: number;
 }
 
@@ -114,11 +126,11 @@ interface Session {
 export interface FetchSessionOptions {
   /** `max.incremental.fetch.session.cache.slots` (Kafka: 1000). */
   readonly slots?: number;
-  /** How long a session is safe from others of its kind (Kafka: 120 s). */
+  /** How long a session is protected from eviction by others of its kind (Kafka: 120 s). */
   readonly minEvictionMs?: number;
-  /** A random whole number in [1, 2^31): ids must not repeat after a restart. */
+  /** Returns a random integer in [1, 2^31), so that ids do not repeat after a restart. */
   readonly newSessionId: () => number;
-  /** Something happened in a session: whoever waits at its `newsKey` should look. */
+  /** A session changed, so requests that wait on its `newsKey` should be rechecked. */
   readonly onNews?: (newsKey: string) => void;
 }
 
@@ -144,7 +156,7 @@ export class FetchSessions {
     return this.#sessions.size;
   }
 
-  /** Something happened in a partition: the sessions that hold it must look at it. */
+  /** Marks a partition as changed in all sessions that contain it. */
   touch(key: string): void {
     for (const cached of this.#watchers.get(key) ?? []) {
       cached.session.news.add(cached);

@@ -18,9 +18,9 @@ export class Follower {
   readonly role = "follower";
   readonly leader: NodeId;
   readonly leaderEpoch: number;
-  /** The leader came from an unclean election: its history wins even over what was committed here. */
+  /** The leader came from an unclean election, so its log overrides even this replica's committed records. */
   readonly unclean: boolean;
-  /** Set when following would lose what is committed here; only a new leader epoch clears it. */
+  /** Set if following would lose committed records. Only a new leader epoch clears it. */
   failedReason: string | null = null;
   readonly #context: PartitionContext;
   #inFlight: FollowerFetchPosition | null = null;
@@ -35,13 +35,16 @@ export class Follower {
     this.unclean = unclean;
   }
 
-  /** Where to go on. Becomes the question in flight; an earlier one is forgotten with its answer. Null: this partition has failed. */
+  /**
+   * Returns the next fetch position and makes it the in-flight fetch; the response to an earlier one is then ignored.
+   * Null if this partition has failed.
+   */
   nextFetch(): FollowerFetchPosition | null {
     this.#inFlight = this.position();
     return this.#inFlight;
   }
 
-  /** Where it is; null: this partition has failed. */
+  /** The current position; null if this partition has failed. */
   position(): FollowerFetchPosition | null {
     if (this.failedReason !== null) return null;
     const { log } = this.#context;
@@ -78,7 +81,7 @@ export class Follower {
     return refused ?? { kind: "applied", advanced: this.#context.log.logEndOffset > before };
   }
 
-  /** Our disk went on, so may our high watermark. */
+  /** The durable end advanced, so the high watermark may advance too. */
   onCommitted(): void {
     this.#followLeaderMarks();
   }

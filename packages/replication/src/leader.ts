@@ -31,7 +31,10 @@ const refuse = (error: ErrorName, message: string): AppendResult => ({ ok: false
 export class Leader {
   readonly role = "leader";
   readonly leaderEpoch: number;
-  /** Log end when this epoch began. Until the high watermark is here, what is committed is not fully known (P11). */
+  /**
+   * The log end when this epoch began. Until the high watermark reaches it, the leader does not fully know what is
+   * committed (P11).
+   */
   readonly epochStartOffset: Offset;
   readonly isr: IsrState;
   readonly #context: PartitionContext;
@@ -52,7 +55,7 @@ export class Leader {
     this.#watchLag(nowMs);
   }
 
-  /** The same leader epoch goes on; replicas, ISR, liveness or configs may differ. */
+  /** Applies metadata within the same leader epoch. Replicas, ISR, liveness or configs may have changed. */
   applyMetadata(assignment: PartitionAssignment, nowMs: number): void {
     this.#setReplicas(assignment, nowMs);
     const before = this.isr.committed;
@@ -123,8 +126,9 @@ export class Leader {
   }
 
   /**
-   * What is not committed waits, however few are in sync: they may come back in time, and a client that is told earlier writes the record twice.
-   * An ISR that is too small is an error only of what was committed before it became so (`Partition.checkEnoughReplicasReachOffset`).
+   * An uncommitted write keeps waiting however small the ISR is, because replicas may return in time and an early error
+   * makes the client write a duplicate. A small ISR is an error only for a write that was committed before the ISR
+   * shrank (`Partition.checkEnoughReplicasReachOffset`).
    */
   produceStatus(requiredOffset: Offset): ProduceStatus {
     if (this.#context.log.highWatermark < requiredOffset) return { kind: "waiting" };
@@ -132,7 +136,7 @@ export class Leader {
     return { kind: "done" };
   }
 
-  /** A replica's fetch: checked, and only then taken as progress (KAFKA-13141). */
+  /** Validates a replica's fetch and only then records its progress (KAFKA-13141). */
   onFollowerFetch(fetch: FollowerFetch, nowMs: number): FetchCheck {
     const { log } = this.#context;
     const progress = this.#followers.get(fetch.replicaId);
@@ -168,7 +172,7 @@ export class Leader {
     return this.#context.log.highWatermark >= this.epochStartOffset;
   }
 
-  /** Smallest log start of the live replicas: DeleteRecords is done once it has passed the asked offset. */
+  /** The smallest log start of the live replicas. DeleteRecords completes once it reaches the requested offset. */
   lowWatermark(): Offset {
     let low: number = this.#context.log.logStartOffset;
     for (const [id, progress] of this.#followers) {
@@ -233,7 +237,7 @@ export class Leader {
     return Math.min(this.#context.minIsr, this.#followers.size + 1);
   }
 
-  /** Called after anything that may let replicas in or out, or the high watermark on. */
+  /** Call after any event that may change the ISR or advance the high watermark. */
   settle(nowMs: number): void {
     this.#maybeRecover();
     this.#maybeExpand(nowMs);

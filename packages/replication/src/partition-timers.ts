@@ -14,7 +14,7 @@ export class PartitionTimers {
   /** The one that counts of each partition. An earlier wish takes its place; the old one is dropped when its time comes. */
   readonly #next = new Map<Partition, Wake>();
 
-  /** A later wish than one that stands is found out when that one's time comes. */
+  /** A deadline later than the scheduled one is picked up when the scheduled one fires. */
   wake(partition: Partition, deadlineMs: number): void {
     const known = this.#next.get(partition);
     if (known && known.deadlineMs <= deadlineMs) return;
@@ -23,7 +23,7 @@ export class PartitionTimers {
     heapPush(this.#heap, wake);
   }
 
-  /** Calls those whose time has come. Returns how many were looked at. */
+  /** Calls the partitions that are due. Returns how many were visited. */
   tick(nowMs: number): number {
     let looked = 0;
     for (; looked < CALLED_MAX && this.nextDeadlineMs <= nowMs; looked++) {

@@ -48,11 +48,14 @@ export interface PartitionOptions {
   readonly localId: NodeId;
   readonly log: PartitionLog;
   readonly settings: ReplicationSettings;
-  /** Makes the control batch that ends a transaction, with the wall clock's time: the record format is not this package's. */
+  /**
+   * Builds the control batch that ends a transaction, with the wall-clock time. It is injected because this package
+   * does not know the record format.
+   */
   readonly markerBatch: (marker: TransactionMarkerSpec) => Uint8Array;
   /** Shared by all partitions of a broker. */
   readonly effects: EffectSink;
-  /** Likewise; absent for whoever asks `nextDeadlineMs` by itself. */
+  /** Also shared. Omit it if the caller polls `nextDeadlineMs` itself. */
   readonly timers?: PartitionTimers;
 }
 
@@ -61,14 +64,15 @@ export interface MetadataView {
   /** min.insync.replicas of the topic. */
   readonly minIsr: number;
   /**
-   * Epoch of this process's own registration, -1 while there is none. While `liveness` shows another, the metadata is from an earlier life
-   * (a starting node reads the metadata log from its beginning) and plays no role: an old leadership or an old leader's word could undo
-   * what was committed since. Absent: not checked, for whoever never shows the past.
+   * The epoch of this process's own registration, or -1 before it. While `liveness` shows a different epoch, the
+   * metadata predates this incarnation (a starting node replays the metadata log from the beginning) and assigns no
+   * role, because an old leadership or a former leader could undo later commits. Callers that never replay old metadata
+   * can omit it to skip the check.
    */
   readonly localBrokerEpoch?: number;
   /**
-   * `unclean.leader.election.enable` of the topic: a replica may have been elected that lacked committed records, perhaps while this one was away
-   * and saw nothing of it. Then the leader's history wins, also below the high watermark.
+   * The topic's `unclean.leader.election.enable`. If set, a replica that lacked committed records may have been
+   * elected, possibly while this one was down. The leader's log then wins, even below the high watermark.
    */
   readonly uncleanLeaderElection?: boolean;
   readonly nowMs: number;
@@ -130,7 +134,7 @@ export class Partition {
     return this.#current.role === "leader" ? this.#current.isr.committed : (this.#assignment?.isr ?? []);
   }
 
-  /** What metadata says now: role, ISR, liveness of the replicas and the topic's min.insync.replicas. Safe to repeat. */
+  /** Applies the current metadata: role, ISR, replica liveness and the topic's min.insync.replicas. Idempotent. */
   applyMetadata(assignment: PartitionAssignment, view: MetadataView): void {
     this.#context.liveness = view.liveness;
     this.#context.minIsr = view.minIsr;
@@ -147,7 +151,7 @@ export class Partition {
     else if (this.#current.role === "leader") this.#current.applyMetadata(this.#assignment ?? assignment, view.nowMs);
   }
 
-  /** Brokers were fenced, unfenced, began to stop or registered anew; or min.insync.replicas changed. */
+  /** Brokers were fenced or unfenced, began a shutdown or registered again, or min.insync.replicas changed. */
   updateView(view: MetadataView): void {
     this.#context.liveness = view.liveness;
     this.#context.minIsr = view.minIsr;
@@ -155,7 +159,10 @@ export class Partition {
     else if (this.#current.role === "leader") this.#current.settle(view.nowMs);
   }
 
-  /** The replica was removed or its topic deleted: nothing more comes from here. The broker removes the log. */
+  /**
+   * The replica was removed or its topic deleted, so the partition produces no more effects. The broker removes the
+   * log.
+   */
   close(): void {
     this.#deferred = null;
     this.#current = { role: "offline" };
@@ -174,8 +181,8 @@ export class Partition {
   }
 
   /**
-   * Ends a producer's transaction as leader, by the word of its coordinator: refused where an acks=all produce is, and done when that would be, with the
-   * high watermark at `requiredOffset`.
+   * As leader, appends the marker that a transaction coordinator requests. It is rejected and completed like an
+   * acks=all write, with the high watermark at `requiredOffset`.
    */
   appendMarker(marker: TransactionMarkerSpec): AppendResult {
     const current = this.#current;
@@ -184,7 +191,7 @@ export class Partition {
     return { ok: false, error: "NOT_LEADER_OR_FOLLOWER", message };
   }
 
-  /** Where an acks=all produce of this leader epoch stands. */
+  /** The status of an acks=all write of this leader epoch. */
   produceStatus({ requiredOffset, leaderEpoch }: { requiredOffset: Offset; leaderEpoch: number }): ProduceStatus {
     const current = this.#current;
     if (current.role !== "leader" || current.leaderEpoch !== leaderEpoch) return NOT_LEADER;
@@ -199,8 +206,8 @@ export class Partition {
   }
 
   /**
-   * A consumer fetches from us. `ok`: read up to readableEnd (the high watermark, or with `readsCommitted` the last stable offset). `fromFollower`: a
-   * follower may serve it, up to the same as far as it has heard (KIP-392).
+   * Handles a consumer's fetch. On `ok`, read up to readableEnd: the high watermark, or the last stable offset with
+   * `readsCommitted`. With `fromFollower`, a follower may serve it up to its own values of these (KIP-392).
    */
   onConsumerFetch(fetch: {
     fetchOffset: Offset;
@@ -216,9 +223,7 @@ export class Partition {
     return checkFetch(this.log, fetch, readableEnd(this.log, fetch.readsCommitted));
   }
 
-  /**
-   * Where a consumer may read from this offset on, as the leader knows: in-sync followers that have it (KAFKA-14372). Empty elsewhere.
-   */
+  /** The in-sync followers that have this offset, as far as the leader knows (KAFKA-14372). Empty on a non-leader. */
   readCandidates(fetchOffset: number, nowMs: number): readonly ReadCandidate[] {
     const current = this.#current;
     if (current.role !== "leader") return [];
@@ -232,14 +237,17 @@ export class Partition {
     });
   }
 
-  /** FENCED_LEADER_EPOCH if the asker is behind, UNKNOWN_LEADER_EPOCH if we are (KIP-320); -1 is not checked. Then whether we lead. */
+  /**
+   * Returns FENCED_LEADER_EPOCH if the requester's epoch is older and UNKNOWN_LEADER_EPOCH if it is newer (KIP-320); -1
+   * is not checked. Then checks that this node is the leader.
+   */
   checkLeaderEpoch(currentLeaderEpoch: number): ErrorName | null {
     return this.#checkEpoch(currentLeaderEpoch) ?? (this.isLeader ? null : "NOT_LEADER_OR_FOLLOWER");
   }
 
   /**
-   * ListOffsets(latest): the high watermark for clients, the last stable offset for those that read what is committed, the log end for replicas. Unknown
-   * until this epoch's start is committed (P11).
+   * ListOffsets(latest): the high watermark for clients, the last stable offset for `read_committed` clients, and the
+   * log end for replicas. Unknown until this epoch's start is committed (P11).
    */
   latestOffset({
     asReplica,
@@ -280,12 +288,12 @@ export class Partition {
     return this.#current.role === "leader" ? this.#current.lowWatermark() : this.log.logStartOffset;
   }
 
-  /** Where to fetch next, as follower; null when there is nothing to ask. */
+  /** As follower, the next fetch position; null if there is nothing to fetch. */
   nextFetch(): FollowerFetchPosition | null {
     return this.#current.role === "follower" ? this.#current.nextFetch() : null;
   }
 
-  /** What a report to the leader says, as follower. */
+  /** As follower, the position to report to the leader. */
   fetchPosition(): FollowerFetchPosition | null {
     return this.#current.role === "follower" ? this.#current.position() : null;
   }
@@ -306,7 +314,7 @@ export class Partition {
     else if (this.#current.role === "follower") this.#current.onCommitted();
   }
 
-  /** The controller's answer to an `alterPartition` effect. */
+  /** Handles the controller's response to an `alterPartition` effect. */
   onAlterPartition(requestId: number, outcome: AlterPartitionOutcome, nowMs: number): void {
     if (this.#current.role === "leader") this.#current.onAlterPartition(requestId, outcome, nowMs);
   }
@@ -315,12 +323,12 @@ export class Partition {
     if (this.#current.role === "leader") this.#current.tick(nowMs);
   }
 
-  /** When `tick` wants to be called; null = not at all. */
+  /** When to call `tick`; null = never. */
   get nextDeadlineMs(): number | null {
     return this.#current.role === "leader" ? this.#current.nextDeadlineMs : null;
   }
 
-  /** Every replica as the leader sees it; empty elsewhere. */
+  /** Every replica as the leader sees it. Empty on a non-leader. */
   replicaViews(nowMs: number): readonly ReplicaView[] {
     const current = this.#current;
     if (current.role !== "leader") return [];

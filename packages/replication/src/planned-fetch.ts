@@ -18,9 +18,12 @@ export interface PlannedPartition extends FollowerFetchPosition {
 
 export interface PlannedFetch {
   readonly leader: NodeId;
-  /** Give it back with the answer. */
+  /** Pass it back with the response. */
   readonly requestId: number;
-  /** 0: answer at once. Above 0 the request may wait at the leader: send it on a connection that nothing waits behind (lane "poll"). */
+  /**
+   * 0: respond immediately. Above 0 the request may wait at the leader, so send it on a connection that no other
+   * request shares (lane "poll").
+   */
   readonly maxWaitMs: number;
   readonly minBytes: number;
   readonly maxBytes: number;

@@ -2,7 +2,7 @@
 export interface ReplicationSettings {
   /** `replica.lag.time.max.ms`: how long a replica may stay behind before it leaves the ISR. */
   readonly replicaLagTimeMaxMs: number;
-  /** `replica.fetch.wait.max.ms`: how long a leader may hold a fetch that has nothing to give. */
+  /** `replica.fetch.wait.max.ms`: how long a leader may hold a fetch that has no data to return. */
   readonly replicaFetchWaitMaxMs: number;
   /** `replica.fetch.backoff.ms`: pause after an error, per partition and per leader. */
   readonly replicaFetchBackoffMs: number;
@@ -10,7 +10,7 @@ export interface ReplicationSettings {
   readonly replicaFetchMaxBytes: number;
   /** `replica.fetch.response.max.bytes`: per request. */
   readonly replicaFetchResponseMaxBytes: number;
-  /** How long to wait before an AlterPartition without an answer is sent again. */
+  /** Backoff before an unanswered AlterPartition is retried. */
   readonly alterPartitionRetryMs: number;
 }
 

@@ -38,7 +38,7 @@ export interface AlterPartitionItem {
   readonly leaderRecoveryState: number;
 }
 
-/** The controller's answer to one AlterPartitionItem, or why there is none. */
+/** The controller's response to one AlterPartitionItem, or the reason why there is none. */
 export type AlterPartitionOutcome =
   | {
       readonly ok: true;
@@ -57,7 +57,7 @@ export interface LeaderAppend {
   /** Read from the header; the caller has checked the CRC, the size and the records. */
   readonly facts: BatchFacts;
   readonly acks: Acks;
-  /** Refuses unless the partition is still in this leader epoch; absent = any. */
+  /** Rejects the append unless the partition is still in this leader epoch; absent = any. */
   readonly expectedLeaderEpoch?: number;
   /** Monotonic. */
   readonly nowMs: number;
@@ -87,12 +87,12 @@ export type AppendResult =
       readonly leaderEpoch: number;
       /** The batch was in the log already (idempotent producer); nothing was appended, the offsets are the original ones. */
       readonly duplicate: boolean;
-      /** The newest timestamp of the batch as it stands in the log: for a duplicate, what it got when it was written. */
+      /** The batch's max timestamp as stored in the log. For a duplicate, that of the original write. */
       readonly maxTimestampMs: number;
     }
   | { readonly ok: false; readonly error: ErrorName; readonly message: string };
 
-/** Where a parked acks=all produce stands. */
+/** The status of a parked acks=all write. */
 export type ProduceStatus =
   | { readonly kind: "waiting" }
   | { readonly kind: "done" }
@@ -101,10 +101,10 @@ export type ProduceStatus =
 /** A follower's fetch of one partition, as the leader sees it. */
 export interface FollowerFetch {
   readonly replicaId: NodeId;
-  /** Epoch of the follower's registration; -1 when the sender does not say. */
+  /** The follower's broker epoch; -1 if unspecified. */
   readonly brokerEpoch: number;
   readonly fetchOffset: Offset;
-  /** Everything below is on the follower's disk; absent = as Kafka has it, the fetch offset. */
+  /** Everything below is on the follower's disk; absent = the fetch offset, as in Kafka. */
   readonly durableEndOffset?: Offset;
   /** Epoch of the last record below fetchOffset; -1 = empty log. */
   readonly lastFetchedEpoch: number;
@@ -125,7 +125,7 @@ export type FetchCheck =
   | { readonly kind: "diverging"; readonly diverging: DivergingEpoch }
   | { readonly kind: "error"; readonly error: ErrorName };
 
-/** What a follower asks its leader for, one partition. */
+/** One partition of a follower's fetch request. */
 export interface FollowerFetchPosition {
   readonly fetchOffset: Offset;
   readonly lastFetchedEpoch: number;
@@ -134,7 +134,7 @@ export interface FollowerFetchPosition {
   readonly logStartOffset: Offset;
 }
 
-/** One partition of a fetch answer, as the follower takes it. */
+/** One partition of a fetch response, as the follower receives it. */
 export interface FetchedData {
   readonly error: ErrorName;
   readonly highWatermark: number;
@@ -145,27 +145,27 @@ export interface FetchedData {
   readonly records: Uint8Array | null;
 }
 
-/** What a follower did with an answer. */
+/** How a follower handled a response. */
 export type FetchOutcome =
   /** `advanced`: batches were appended, so more may wait at the leader. */
   | { readonly kind: "applied"; readonly advanced: boolean }
   /** Position changed by truncation; fetch again at once. */
   | { readonly kind: "truncated" }
-  /** It answers a question of another time (epoch, position or role have moved on); nothing was done. */
+  /** The response is stale, because the epoch, position or role has changed. It was ignored. */
   | { readonly kind: "stale" }
   /** Fetch again after a back-off; the error says why. */
   | { readonly kind: "retry"; readonly error: ErrorName }
-  /** The partition cannot follow any more without losing what was committed; see the `failed` effect. */
+  /** The partition cannot keep following without losing committed records; see the `failed` effect. */
   | { readonly kind: "failed"; readonly reason: string };
 
 /** One replica as its leader sees it, for the console. */
 export interface ReplicaView {
   readonly replicaId: NodeId;
   readonly inIsr: boolean;
-  /** null: not heard of in this leader epoch. */
+  /** null: no fetch in this leader epoch. */
   readonly logEndOffset: number | null;
   readonly durableEndOffset: number | null;
-  /** Milliseconds since it last had everything; 0 for the leader, null = never in this epoch. */
+  /** Milliseconds since it was last caught up; 0 for the leader, null = never in this epoch. */
   readonly behindMs: number | null;
 }
 
@@ -173,7 +173,7 @@ export interface ReplicaView {
 export interface ReadCandidate {
   readonly replicaId: NodeId;
   readonly logEndOffset: number;
-  /** Milliseconds since it last had everything. */
+  /** Milliseconds since it was last caught up. */
   readonly behindMs: number;
 }
 

@@ -29,28 +29,33 @@ export type GroupPartition = CoordinatedPartition<GroupLogEntry, Decision, Group
 
 /** A group that this node coordinates, for the views. */
 export interface CoordinatedGroup extends CoordinatedGroupState {
-  /** Of `__consumer_offsets`. */
+  /** The group's partition of `__consumer_offsets`. */
   readonly coordinatorPartition: PartitionIndex;
-  /** Leader epoch of that partition: of two nodes that describe a group the one with the larger epoch is right. */
+  /** That partition's leader epoch. If two nodes describe a group, the one with the higher epoch is current. */
   readonly coordinatorEpoch: number;
 }
 
-/** What the live views see of groups. Empty on nodes without the broker role. */
+/** The groups as the live views see them. Empty on nodes without the broker role. */
 export interface GroupObserver {
-  /** Ids of groups coordinated here that changed since the last call (membership, state, offsets); includes ids of groups gone. */
+  /**
+   * Ids of this node's groups whose membership, state or offsets changed since the last call, including removed groups.
+   */
   takeChanged(): ReadonlySet<string>;
-  /** null when it is not coordinated here (any more) or does not exist. */
+  /** null if this node does not coordinate the group or it does not exist. */
   describe(groupId: string): CoordinatedGroup | null;
   ids(): Iterable<string>;
-  /** Partitions of `__consumer_offsets` whose groups this node coordinates, with the leader epoch; those that still load are not in it. */
+  /**
+   * The `__consumer_offsets` partitions whose groups this node coordinates, with their leader epochs. Partitions that
+   * are still loading are excluded.
+   */
   loaded(): Iterable<{ readonly partition: PartitionIndex; readonly epoch: number }>;
-  /** Called inside the turn with everything that happens to groups coordinated here. Returns the way to stop. */
+  /** Calls the listener inside the turn with every event of this node's groups. Returns an unsubscribe function. */
   onEvent(listener: (event: GroupNotice) => void): () => void;
 }
 
 export type GroupNotice =
   | GroupEvent
-  /** This node coordinates the groups of a partition from now on, or does not any more. */
+  /** This node has started or stopped coordinating the groups of a partition. */
   | {
       readonly type: "loaded" | "unloaded";
       readonly coordinatorPartition: PartitionIndex;

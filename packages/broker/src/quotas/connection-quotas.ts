@@ -16,10 +16,13 @@ import { canonicalAddress, quotaKey } from "@vitrine/metadata";
 import { Recent } from "./recent.ts";
 import { SampledRate, throttleTimeMs, type RateWindows } from "./sampled-rate.ts";
 
-/** What becomes of a connection. */
+/** Whether a connection is admitted. */
 export type Arrival =
   | { readonly outcome: "admitted" }
-  /** Told to nobody but our own people: Kafka closes without a word. `closeAfterMs`: how long the client is kept waiting for it. */
+  /**
+   * The reason is only for operators; like Kafka, the broker closes without a response. `closeAfterMs` delays the
+   * close.
+   */
   | { readonly outcome: "refused"; readonly reason: string; readonly closeAfterMs: number };
 
 /** Addresses whose rate is remembered; beyond it the one that came longest ago is forgotten, and begins anew. */
@@ -44,7 +47,7 @@ export class ConnectionQuotas {
   #addressRates: ReadonlyMap<string, number> = new Map();
   #defaultAddressRate: number | null = null;
 
-  /** `setting`: a broker setting in effect, as text. */
+  /** `setting` returns the effective value of a broker setting, as a string. */
   constructor(windows: RateWindows, setting: (name: string) => string | undefined) {
     this.#windows = windows;
     this.#setting = setting;
@@ -69,13 +72,16 @@ export class ConnectionQuotas {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Called when bounds may have changed: who waits looks again. Returns the way to stop. */
+  /**
+   * Calls the listener when the limits may have changed, so that waiting connections are rechecked. Returns an
+   * unsubscribe function.
+   */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** A connection is next: how long it waits because of the rate of all together. */
+  /** How long the next connection must wait because of the broker-wide connection rate. */
   paceMs(nowMs: number): number {
     if (this.#maxRate >= UNBOUNDED) return 0;
     return this.#throttle(this.#rate, this.#maxRate, nowMs);
@@ -86,12 +92,12 @@ export class ConnectionQuotas {
     return this.#count < this.#max;
   }
 
-  /** How many connections there are too many, after `max.connections` was lowered. */
+  /** The number of excess connections after `max.connections` was lowered. */
   get excess(): number {
     return Math.max(0, this.#count - this.#max);
   }
 
-  /** It has waited its turn, and there is room. `remoteAddress` as the socket tells it. */
+  /** Call once the connection has waited and there is room. `remoteAddress` is as the socket reports it. */
   admit(remoteAddress: string, nowMs: number): Arrival {
     const address = canonicalAddress(remoteAddress) ?? remoteAddress;
     const bound = this.#addressRates.get(address) ?? this.#defaultAddressRate;
@@ -118,7 +124,7 @@ export class ConnectionQuotas {
     return { outcome: "admitted" };
   }
 
-  /** One that was let in has ended. */
+  /** An admitted connection has closed. */
   gone(remoteAddress: string): void {
     const address = canonicalAddress(remoteAddress) ?? remoteAddress;
     const left = (this.#counts.get(address) ?? 0) - 1;

@@ -5,15 +5,15 @@
 import type { Uuid } from "@vitrine/core";
 import type { ClientMetric } from "@vitrine/protocol";
 
-/** One number of one client, over its last reports. */
+/** One metric series of one client, over its latest reports. */
 export interface PushedSeries {
   readonly metric: string;
   /** `partition=0,topic=orders`; empty without any. */
   readonly attributes: string;
   readonly kind: ClientMetric["kind"];
-  /** A sum since its first report here; a gauge as last reported. */
+  /** For a sum, the total since its first report to this broker. For a gauge, the last value. */
   readonly total: number;
-  /** Oldest first: a sum as growth per second, a gauge as it was. */
+  /** Oldest first: a sum's rate per second, or a gauge's value. */
   readonly points: readonly number[];
 }
 
@@ -22,7 +22,7 @@ export interface PushingClient {
   readonly clientId: string;
   /** Address without port. */
   readonly host: string;
-  /** Where its last report came from, with the port: one of its connections. */
+  /** The address and port of the connection that sent the last report. */
   readonly remote: string;
   /** Wall clock. */
   readonly pushedAtMs: number;

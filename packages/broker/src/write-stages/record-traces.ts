@@ -9,21 +9,21 @@ import type { Partition } from "@vitrine/replication";
 
 /** A stage that the record has reached. Times are monotonic. */
 export type RecordMark =
-  /** The whole request was here. */
+  /** The complete request arrived. */
   | { readonly stage: "received"; readonly atMs: number }
   /** It is in the leader's log. */
   | { readonly stage: "appended"; readonly atMs: number }
-  /** It is on its way to a follower. */
+  /** It was sent to a follower. */
   | { readonly stage: "sent"; readonly atMs: number; readonly broker: NodeId }
-  /** It is on a broker's disk; of a follower, when that has said so. */
+  /** It is on a broker's disk. For a follower, this is the time of its report. */
   | { readonly stage: "stored"; readonly atMs: number; readonly broker: NodeId }
   /** The high watermark has passed it. */
   | { readonly stage: "readable"; readonly atMs: number }
   | { readonly stage: "answered"; readonly atMs: number }
   | ({ readonly stage: "delivered"; readonly atMs: number } & Reader)
-  /** A group that is coordinated here has committed an offset behind it. */
+  /** A group that this broker coordinates has committed an offset past it. */
   | { readonly stage: "committed"; readonly atMs: number; readonly group: string; readonly clientId: string | null }
-  /** Another broker leads now: what comes of the record is not seen from here. */
+  /** Leadership moved, so this broker cannot trace the record further. */
   | { readonly stage: "lost"; readonly atMs: number };
 
 export type RecordListener = (mark: RecordMark) => void;

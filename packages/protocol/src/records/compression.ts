@@ -11,22 +11,23 @@ export const COMPRESSIONS = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 export type Compression = (typeof COMPRESSIONS)[number];
 
 /**
- * The most that a batch may unpack to, wherever one is unpacked: what a producer could write every reader can read. It bounds the memory that a small
- * batch can claim; it is no setting, because a log outlives its settings. `max.message.bytes` (1 MiB unless set) counts the batch as it is packed.
+ * The maximum decompressed size of a batch. It applies everywhere, so that every reader can read what a producer could
+ * write, and it limits the memory that a small batch can claim. It is not configurable, because a log outlives its
+ * settings. `max.message.bytes` (1 MiB by default) limits the compressed size.
  */
 export const MAX_DECOMPRESSED_BYTES = 128 * 1024 * 1024;
 
 const ROOM_BYTES_MIN = 1024;
 const ROOM_BYTES_MAX = 8 * 1024 * 1024;
 
-/** Name of the codec in a batch's attributes; null for numbers nobody uses. */
+/** The name of the codec in a batch's attributes; null for an unassigned number. */
 export function compressionOf(attributes: number): Compression | null {
   return COMPRESSIONS[attributes & 0x07] ?? null;
 }
 
 /**
- * Compresses as the Java client does, so that every client can read it (snappy with xerial's framing). `level`: of gzip (-1 to 9) and zstd; lz4 has
- * only the fast one here, snappy none.
+ * Compresses as the Java client does (snappy with xerial framing), so that every client can read the result. `level`
+ * applies to gzip (-1 to 9) and zstd. lz4 always uses its fast level, and snappy has none.
  */
 export function compress(compression: Compression, bytes: Uint8Array, level?: number): Uint8Array {
   switch (compression) {
@@ -47,8 +48,8 @@ export function compress(compression: Compression, bytes: Uint8Array, level?: nu
 }
 
 /**
- * Decompresses the payload of a batch. Sizes are checked before memory is taken. Throws ProtocolError: CORRUPT_MESSAGE when the bytes are
- * not what the codec makes, MESSAGE_TOO_LARGE beyond `maxBytes`.
+ * Decompresses the payload of a batch, checking sizes before it allocates. Throws ProtocolError: CORRUPT_MESSAGE if the
+ * bytes are invalid for the codec, or MESSAGE_TOO_LARGE beyond `maxBytes`.
  */
 export function decompress(compression: Compression, bytes: Uint8Array, maxBytes = MAX_DECOMPRESSED_BYTES): Uint8Array {
   try {

@@ -6,12 +6,12 @@ export function crc32c(bytes: Uint8Array): number {
   return native(bytes);
 }
 
-/** The CRC a whole batch should state: over everything from its attributes on. */
+/** Computes the CRC of a whole batch, from its attributes to its end. */
 export function computeBatchCrc(batch: Uint8Array): number {
   return native(batch.subarray(BATCH_AT.attributes));
 }
 
-/** Whether the batch's bytes are as they were when its CRC was made. */
+/** Whether the batch matches its CRC. */
 export function verifyBatchCrc(batch: Uint8Array): boolean {
   const stated = new DataView(batch.buffer, batch.byteOffset).getUint32(BATCH_AT.crc);
   return stated === computeBatchCrc(batch);
@@ -23,8 +23,8 @@ export function sealBatch(batch: Uint8Array): void {
 }
 
 /**
- * States the greatest timestamp of a batch, and whose time it is: that of its records, or the broker's (`message.timestamp.type=LogAppendTime`), which
- * then is every record's. The CRC covers both.
+ * Sets a batch's max timestamp and timestamp type. With `message.timestamp.type=LogAppendTime`, that timestamp applies
+ * to every record. The CRC covers both fields.
  */
 export function setMaxTimestamp(batch: Uint8Array, timestampMs: number, isLogAppendTime: boolean): void {
   const view = new DataView(batch.buffer, batch.byteOffset);

@@ -44,7 +44,10 @@ const HORIZON_MAX_MS = 2 ** 51;
 /** Filtering is synchronous and never nests, so one buffer serves all of it. */
 const writer = new Writer();
 
-/** The record format, as `packages/log` needs it to compact. Throws ProtocolError (CORRUPT_MESSAGE) where bytes are no records. */
+/**
+ * The record format that `packages/log` needs for compaction. Throws ProtocolError (CORRUPT_MESSAGE) if the bytes are
+ * not valid records.
+ */
 export const recordFormat = { open, withoutRecords, facts, digest };
 
 /** 16 bytes that stand for a key. Kafka takes MD5; nobody should be able to make two keys that share this. */

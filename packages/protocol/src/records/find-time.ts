@@ -13,8 +13,9 @@ export interface TimedOffset {
 }
 
 /**
- * First record of a batch at or after a time, at or above an offset; null where there is none. Of the records only times and offsets are looked at: a batch
- * may hold millions. Throws ProtocolError: MESSAGE_TOO_LARGE where it unpacks to more than is read anywhere, else INVALID_RECORD where it holds no records.
+ * Finds a batch's first record at or after a timestamp and an offset; null if there is none. It reads only timestamps
+ * and offsets, because a batch may hold millions of records. Throws ProtocolError: MESSAGE_TOO_LARGE if the batch
+ * exceeds the decompression limit, or INVALID_RECORD if its payload is not valid records.
  */
 export function findRecordByTime(batch: Uint8Array, timestampMs: number, fromOffset: number): TimedOffset | null {
   const facts = readBatchFacts(batch);
@@ -46,7 +47,9 @@ export function findRecordByTime(batch: Uint8Array, timestampMs: number, fromOff
   }
 }
 
-/** Newest time of a batch's records, whatever its header says; -1 where none has one, or it cannot be unpacked. */
+/**
+ * The max timestamp of a batch's records, regardless of its header; -1 if none has one or the batch cannot be decoded.
+ */
 export function newestTimestamp(batch: Uint8Array): number {
   const facts = readBatchFacts(batch);
   const compression = isBatchError(facts) ? null : compressionOf(facts.attributes);

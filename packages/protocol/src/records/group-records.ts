@@ -57,8 +57,8 @@ export function encodeGroupRecord(record: GroupRecord): {
 }
 
 /**
- * Back to the record. null: a type that this program does not know, to be passed over as Kafka does it (left over from another version).
- * Throws ProtocolError where the bytes lie. Types 0 and 1 are both committed offsets; 0 is from before Kafka 0.8.2.
+ * Decodes a record. Returns null for an unknown type from another version, which is skipped as in Kafka. Throws
+ * ProtocolError if the bytes are malformed. Types 0 and 1 are both committed offsets; 0 predates Kafka 0.8.2.
  */
 export function decodeGroupRecord(key: Uint8Array, value: Uint8Array | null): GroupRecord | null {
   const reader = new Reader(key);

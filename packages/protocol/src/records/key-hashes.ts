@@ -11,14 +11,14 @@ import { compressionOf, decompress } from "./compression.ts";
 
 const QUOTE = 0x22;
 
-/** The number of a key that people write as this text. */
+/** The hash of a key that a user enters as this text. */
 export function hashOfKeyText(text: string): number {
   return murmur2(Buffer.from(text)) >>> 0;
 }
 
 /**
- * Tells the numbers of the keys in a batch, in order, for as long as the listener answers true. Throws ProtocolError where the bytes are no records: then it is not
- * known which keys are there.
+ * Calls the listener with the hash of each key in a batch, in order, while it returns true. Throws ProtocolError if the
+ * bytes are not valid records, in which case the batch's keys are unknown.
  */
 export function eachKeyHash(batch: Uint8Array, listener: (hash: number) => boolean): void {
   const facts = readBatchFacts(batch);

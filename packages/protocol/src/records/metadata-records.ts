@@ -27,7 +27,7 @@ export function encodeMetadataRecord(record: MetadataRecord): Uint8Array {
   return writer.finish();
 }
 
-/** Back to the record. Throws ProtocolError for types and versions this program does not know: a newer one wrote them. */
+/** Decodes a record. Throws ProtocolError for unknown types and versions, which a newer release wrote. */
 export function decodeMetadataRecord(value: Uint8Array): MetadataRecord {
   const reader = new Reader(value);
   const frame = reader.uvarint();
@@ -55,7 +55,7 @@ export function buildMetadataBatch(
   );
 }
 
-/** The metadata records of a batch with their offsets. Control batches hold none: ask `facts.isControl` first. */
+/** The metadata records of a batch with their offsets. Control batches have none, so check `facts.isControl` first. */
 export function readMetadataBatch(batch: Uint8Array): { readonly offset: number; readonly record: MetadataRecord }[] {
   const out: { offset: number; record: MetadataRecord }[] = [];
   for (const { offset, value } of iterateRecords(batch)) {

@@ -5,7 +5,9 @@ import type { RecordHeader } from "./build.ts";
 import { compressionOf, decompress, MAX_DECOMPRESSED_BYTES } from "./compression.ts";
 import { nullableBytes } from "./nullable-bytes.ts";
 
-/** A record as it stands in the log; key, value and header values are views on the batch (or on its decompressed payload). */
+/**
+ * A record as stored in the log. Its key, value and header values are views of the batch or its decompressed payload.
+ */
 export interface StoredRecord {
   readonly offset: number;
   readonly timestampMs: number;
@@ -16,7 +18,10 @@ export interface StoredRecord {
 
 const NO_HEADERS: readonly RecordHeader[] = [];
 
-/** The records of one batch, in order; decompression happens at the first. Throws ProtocolError (CORRUPT_MESSAGE) where the bytes lie. */
+/**
+ * Iterates over a batch's records, decompressing at the first. Throws ProtocolError (CORRUPT_MESSAGE) if the bytes are
+ * malformed.
+ */
 export function* iterateRecords(batch: Uint8Array, maxBytes = MAX_DECOMPRESSED_BYTES): Generator<StoredRecord, void> {
   const { reader, facts, stampMs } = openBatch(batch, maxBytes);
   for (let count = 0; count < facts.recordCount; count++)

@@ -18,8 +18,8 @@ export function encodeTransactionRecord(record: TransactionRecord): {
 }
 
 /**
- * Back to the record. null: a type or a version that this program does not know, to be passed over as Kafka does it (left over from another
- * version). Throws ProtocolError where the bytes lie.
+ * Decodes a record. Returns null for an unknown type or version from another release, which is skipped as in Kafka.
+ * Throws ProtocolError if the bytes are malformed.
  */
 export function decodeTransactionRecord(key: Uint8Array, value: Uint8Array | null): TransactionRecord | null {
   const keyReader = new Reader(key);

@@ -8,7 +8,7 @@ import { numberRecords, rebuildBatch } from "./rebuild-batch.ts";
 import { type SchemaIds, schemaIdsIn, type SchemaRules } from "./schema-ids.ts";
 import { walkRecords, type RecordProblem, type RecordRules, type WalkedRecords } from "./walk.ts";
 
-/** The topic's settings that decide about a batch, and the time of the check. */
+/** The topic settings that govern validation, and the current time. */
 export interface ProduceRules {
   /** Version of the Produce request, the newest when left out: zstd needs 7. */
   readonly apiVersion?: number;
@@ -28,9 +28,12 @@ export interface ProduceRules {
   readonly compression?: TopicCompression;
   /** Batches of our own coordinators may be control batches. */
   readonly allowControl?: boolean;
-  /** Schemas that its records have to name; looked at after everything else, by whoever knows which there are. */
+  /** The schemas that the records must reference. The caller, which knows the registered schemas, checks them last. */
   readonly schemas?: SchemaRules;
-  /** For whoever has little time: the check ends with MESSAGE_TOO_LARGE where the batch unpacks to more. */
+  /**
+   * For callers with a time budget: validation stops with MESSAGE_TOO_LARGE if the batch decompresses to more than
+   * this.
+   */
   readonly decompressedBytesMax?: number;
 }
 
@@ -44,25 +47,29 @@ export interface TopicCompression {
 export type ProduceCheck =
   | {
       readonly ok: true;
-      /** What to append: the bytes as sent, or a copy that is right where they were not, or as the topic wants it (time, codec). */
+      /**
+       * The bytes to append: the original, or a copy that was repaired or converted to the topic's timestamp type and
+       * codec.
+       */
       readonly bytes: Uint8Array;
       readonly facts: BatchFacts;
-      /** Records that had to be written anew for it; 0 where only the header was, or nothing. */
+      /** The number of records that were rewritten; 0 if at most the header changed. */
       readonly decodedRecords: number;
-      /** Where the rules ask for schemas. */
+      /** Present if the rules require schemas. */
       readonly schemaIds?: SchemaIds;
     }
   | {
       readonly ok: false;
       readonly error: ErrorName;
       readonly message: string;
-      /** The records at fault, where the rule is about single records (Produce v8+). */
+      /** The invalid records, if a per-record rule failed (Produce v8+). */
       readonly recordErrors: readonly RecordProblem[];
     };
 
 /**
- * What a broker checks before it appends what a client sent, in Kafka's order (`ProduceRequest.validateRecords`, `LogValidator`). A header is a claim:
- * every record is walked over, and what clients are known to state wrongly (the greatest timestamp, the offsets inside) is put right.
+ * Validates a produced batch in Kafka's order (`ProduceRequest.validateRecords`, `LogValidator`). The header is not
+ * trusted: every record is checked, and fields that clients are known to get wrong (the max timestamp and the offset
+ * deltas) are repaired.
  */
 export function validateProduceBatch(records: Uint8Array | null, rules: ProduceRules): ProduceCheck {
   if (records === null || records.length === 0) return bad("INVALID_RECORD", "the request contains no record batch");
