@@ -50,6 +50,8 @@ export interface CallOptions {
   readonly accept?: string;
   /** ETag of the state that a change is meant for: a ProblemError with status 412 when it is another by now. */
   readonly ifMatch?: string;
+  /** Makes a produce request safe to repeat. */
+  readonly idempotencyKey?: string;
   readonly signal?: AbortSignal;
 }
 
@@ -258,6 +260,7 @@ export class HttpClient {
     return {
       accept: options.accept ?? "application/json",
       ...(type === undefined ? {} : { "content-type": type }),
+      ...(options.idempotencyKey === undefined ? {} : { "idempotency-key": options.idempotencyKey }),
       ...(options.ifMatch === undefined ? {} : { "if-match": options.ifMatch }),
       ...(this.#options.token === undefined ? {} : { authorization: `Bearer ${this.#options.token}` }),
     };

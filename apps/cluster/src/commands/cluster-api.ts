@@ -1,0 +1,151 @@
+/** The cluster's HTTP API for commands and init files. Failed requests throw an `ApiError` worded for a terminal. */
+import { setTimeout as delay } from "node:timers/promises";
+import type { Problem } from "@vitrine/api";
+import { type CallOptions, HttpClient, ProblemError } from "@vitrine/live-client";
+import { errorCodeOf, errorMessageOf } from "../outcome.ts";
+import { CommandError, EXIT } from "./command-error.ts";
+import type { ClusterLocation } from "./locate-cluster.ts";
+
+type RequestOptions = CallOptions & { readonly timeoutMs?: number };
+
+/** Longer than the server tries to write, so that its response gives the reason for a failure. */
+const TIMEOUT_MS = 40_000;
+const RETRY_PAUSE_MS = 250;
+/** Long enough for a leader election or a restart of the gateway. */
+export const RETRY_FOR_MS = 60_000;
+
+export class ApiError extends CommandError {
+  readonly problem: Problem;
+
+  constructor(problem: Problem, message = problemText(problem)) {
+    const isForeign = problem.type.endsWith("/unexpected-answer");
+    const exitCode =
+      problem.status === 0 || isForeign ? EXIT.unreachable : problem.status === 404 ? EXIT.notFound : EXIT.failed;
+    super(message, exitCode);
+    this.problem = problem;
+  }
+}
+
+/** Leaves out hints that describe HTTP requests, which the user of a command does not write. */
+export function problemText({ detail, hint }: Pick<Problem, "detail" | "hint">): string {
+  const isAboutHttp = /\b(?:curl|GET|PUT|POST|PATCH|DELETE)\b|\w=|\/(?:values|records)\b/.test(hint ?? "");
+  return hint === undefined || isAboutHttp ? detail : `${detail.replace(/\.$/, "")}; ${hint}`;
+}
+
+export class ClusterApi {
+  readonly location: ClusterLocation;
+  /** The latest `Vitrine-Unavailable` header: the brokers or partitions that are missing from a response. */
+  unavailable: string | null = null;
+
+  constructor(location: ClusterLocation) {
+    this.location = location;
+  }
+
+  async text(
+    method: string,
+    path: string,
+    { timeoutMs = TIMEOUT_MS, ...options }: RequestOptions = {},
+  ): Promise<string> {
+    const { url, token } = this.location;
+    let cause = "the connection was closed";
+    const http = new HttpClient({
+      baseUrl: url,
+      timeoutMs,
+      ...(token === null ? {} : { token }),
+      // HttpClient reports neither response headers nor why a connection failed.
+      fetch: async (...request) => {
+        try {
+          const response = await fetch(...request);
+          this.unavailable = response.headers.get("vitrine-unavailable") ?? this.unavailable;
+          return response;
+        } catch (error) {
+          const inner = error instanceof Error ? (error.cause ?? error) : error;
+          cause = errorCodeOf(inner) || errorMessageOf(inner);
+          throw error;
+        }
+      },
+    });
+    try {
+      return await http.text(method, path, options);
+    } catch (error) {
+      if (!(error instanceof ProblemError)) throw error;
+      if (error.problem.status !== 0) throw new ApiError(error.problem);
+      throw new ApiError(
+        error.problem,
+        `No response from ${url} (${cause}). Check that the cluster is running and that this is its HTTP address.`,
+      );
+    }
+  }
+
+  async json<Reply>(method: string, path: string, options: CallOptions = {}): Promise<Reply> {
+    const text = await this.text(method, path, options);
+    try {
+      return JSON.parse(text) as Reply;
+    } catch {
+      throw new CommandError(`${this.location.url} did not respond with JSON. Check the address.`, EXIT.unreachable);
+    }
+  }
+
+  /** The resource, or null if it does not exist. */
+  async find<Reply>(path: string): Promise<Reply | null> {
+    try {
+      return await this.json<Reply>("GET", path);
+    } catch (error) {
+      if (error instanceof ApiError && error.exitCode === EXIT.notFound) return null;
+      throw error;
+    }
+  }
+
+  /** Reads every page of a list. */
+  async list<Row>(path: string, query: CallOptions["query"] = {}): Promise<Row[]> {
+    const rows: Row[] = [];
+    let cursor: string | undefined;
+    do {
+      const page = await this.json<{ data: Row[]; next: string | null }>("GET", path, { query: { ...query, cursor } });
+      rows.push(...page.data);
+      cursor = page.next ?? undefined;
+    } while (cursor !== undefined);
+    return rows;
+  }
+}
+
+export const topicPath = (topic: string): string => `/topics/${pathSegment(topic, "topic")}`;
+export const groupPath = (group: string): string => `/groups/${pathSegment(group, "group")}`;
+
+/** URLs drop empty and dot segments, so such a name would address another route. */
+export function pathSegment(name: string, kind: string): string {
+  if (/^\.{0,2}$/.test(name)) throw new CommandError(`"${name}" cannot be used as a ${kind} name.`);
+  return encodeURIComponent(name.toWellFormed());
+}
+
+export const hasStatus = (error: unknown, ...statuses: readonly number[]): error is ApiError =>
+  error instanceof ApiError && statuses.includes(error.problem.status);
+
+export const isTransient = (error: unknown): boolean =>
+  hasStatus(error, 0, 429, 502, 503, 504) && (error.problem.retriable || error.problem.status !== 503);
+
+interface RetryOptions {
+  readonly signal?: AbortSignal;
+  /** Called before the first retry. */
+  readonly onRetry?: (error: ApiError) => void;
+  /** Another HTTP status to treat as transient. */
+  readonly alsoOn?: number;
+}
+
+/** Repeats an idempotent request while it fails with a transient error. */
+export async function retrying<Result>(
+  request: () => Promise<Result>,
+  { signal, onRetry, alsoOn = -1 }: RetryOptions = {},
+): Promise<Result> {
+  const deadlineMs = performance.now() + RETRY_FOR_MS;
+  for (let attempt = 0; ; attempt++) {
+    try {
+      return await request();
+    } catch (error) {
+      if (!(error instanceof ApiError) || performance.now() > deadlineMs) throw error;
+      if (error.problem.status !== alsoOn && !isTransient(error)) throw error;
+      if (attempt === 0) onRetry?.(error);
+      await delay(RETRY_PAUSE_MS, undefined, signal === undefined ? {} : { signal });
+    }
+  }
+}

@@ -1,0 +1,69 @@
+import { expect, test } from "vitest";
+import { locateCluster } from "./locate-cluster.ts";
+import { checkFirstLine, type InputOptions, toEnvelope } from "./produce/input-record.ts";
+import { LineSplitter } from "./produce/line-splitter.ts";
+import { escapeBytes, table } from "./terminal-text.ts";
+
+test("--url comes before VITRINE_URL, and so does --data-dir", () => {
+  const env = { VITRINE_URL: "http://b/kafka/", VITRINE_TOKEN: "t" };
+  expect(locateCluster({ url: "a:1", token: "u" }, env)).toEqual({
+    ok: true,
+    value: { url: "http://a:1", token: "u" },
+  });
+  expect(locateCluster({}, env)).toEqual({ ok: true, value: { url: "http://b/kafka", token: "t" } });
+  expect(locateCluster({ dataDir: "nowhere" }, env)).toMatchObject({ sentence: expect.stringContaining("nowhere") });
+  expect(locateCluster({ url: "kafka://a" }, env).ok).toBe(false);
+});
+
+test("lines are the same wherever the chunks are cut, and a line is bounded", () => {
+  const input = Buffer.from("a\r\n\nZoë\nlast");
+  for (let cut = 0; cut <= input.length; cut++) {
+    const splitter = new LineSplitter(true);
+    const lines = [...splitter.push(input.subarray(0, cut)), ...splitter.push(input.subarray(cut)), ...splitter.end()];
+    expect(lines.map(String)).toEqual(["a\r", "", "Zoë", "last"]);
+  }
+  expect(() => [...new LineSplitter(true).push(Buffer.alloc(2 ** 24 + 1))]).toThrow("larger than 16 MiB");
+});
+
+const envelopes: InputOptions = { format: "envelopes" };
+
+test.each<[string, InputOptions, string]>([
+  ["a\r", { crlf: true }, '{"value_b64":"YQ=="}'],
+  ["7=", { keySeparator: "=", keySchema: "1", tombstone: true }, '{"key":7,"tombstone":true}'],
+  ['\ufeff{"value": 9007199254740993}\r', envelopes, '{"value":9007199254740993}'],
+  ['{"partition":1,"value":1}', envelopes, '{"partition":1,"value":1}'],
+  ['{"partition":1,"offset":0,"value":1}', envelopes, '{"value":1}'],
+  [
+    '{"headers":{"a":null},"value":1}',
+    { ...envelopes, header: [["b", "2"]] },
+    '{"headers":[["a",null],["b","2"]],"value":1}',
+  ],
+])("the line %j with %j", (line, options, envelope) => {
+  expect(toEnvelope(Buffer.from(line), options)).toBe(envelope);
+});
+
+test.each([
+  ['{"value":"\xff"}', "not valid UTF-8"],
+  ['{"value":1', "one JSON object per line"],
+  ['{"id":1}', 'unknown field "id"'],
+  ['{"value":null}', "ambiguous"],
+  ['{"value":1,"schema":{}}', "pass --schema"],
+])("the envelope %j is rejected", (line, message) => {
+  expect(() => toEnvelope(Buffer.from(line, "latin1"), envelopes)).toThrow(message);
+});
+
+test("output of consume --json is not stored as values by accident", () => {
+  const line = Buffer.from('{"topic":"a","partition":0,"offset":0,"timestamp":1,"value":1}');
+  expect(() => checkFirstLine(line, {})).toThrow("--format envelopes");
+  expect(checkFirstLine(line, { format: "lines" })).toEqual([]);
+});
+
+test("names and values cannot control the terminal", () => {
+  expect(
+    table([
+      ["GROUP", "N"],
+      ["a\u001b\n", null],
+    ]),
+  ).toBe("GROUP      N\na\\u001b\\n  -");
+  expect(escapeBytes(Buffer.from([0x61, 0x9b, 0x1b]))).toBe("a\\x9b\\x1b");
+});

@@ -1,0 +1,89 @@
+/** Reads a topic without a consumer group. One page is requested at a time, after the previous one was written out. */
+import { setTimeout as delay } from "node:timers/promises";
+import { type Cursor, formatCursor, mergeCursor, parseCursor, type Problem, type ReadReply } from "@vitrine/api";
+import { ownValue } from "@vitrine/core";
+import type { CallOptions } from "@vitrine/live-client";
+import { ApiError, type ClusterApi, RETRY_FOR_MS, retrying, topicPath } from "../cluster-api.ts";
+import { CommandError } from "../command-error.ts";
+import { warn } from "../run-command.ts";
+import { parseReply } from "./consumed-record.ts";
+import type { RecordPrinter } from "./record-printer.ts";
+
+export interface ReadPlan {
+  readonly api: ClusterApi;
+  readonly topic: string;
+  readonly printer: RecordPrinter;
+  readonly isDecoded: boolean;
+  /** Stop at these offsets; null: wait for new records. */
+  readonly ends: Cursor | null;
+  readonly signal: AbortSignal;
+}
+
+interface Reply extends ReadReply {
+  readonly unavailable?: readonly { readonly partition: number; readonly problem: Problem }[];
+}
+
+/** Keeps the request's address short. */
+const PARTITIONS_PER_READ_MAX = 500;
+const UNAVAILABLE_PAUSE_MS = 250;
+
+export const warnOfRetry = ({ message }: ApiError): void => warn(`${message.replace(/\.$/, "")}. Retrying.`);
+
+export async function readPartitions(
+  { api, topic, printer, isDecoded, ends, signal }: ReadPlan,
+  start: CallOptions["query"],
+  partitions: string | undefined,
+): Promise<void> {
+  const path = `${topicPath(topic)}/records`;
+  const read = (method: string, suffix: string, options: CallOptions) =>
+    retrying(() => api.text(method, path + suffix, { ...options, signal }), { signal, onRetry: warnOfRetry });
+  const isBeforeEnd = (partition: number, offset: number) =>
+    ends === null || offset < (ends.get(partition)?.offset ?? 0);
+  let text = await read("GET", "", { query: { ...start, ...printer.query, partitions } });
+  let cursor: Cursor = new Map();
+  let stalledSinceMs: number | null = null;
+  for (let round = 1; ; round++) {
+    const { reply, records } = parseReply<Reply>(text, isDecoded);
+    reportGaps(topic, reply, cursor, ends !== null);
+    await printer.print(records.filter(({ partition, offset }) => isBeforeEnd(partition, offset)));
+    const next = parseCursor(reply.next)!;
+    // A recreated topic may have fewer partitions.
+    cursor = reply.gaps === undefined ? mergeCursor(cursor, next) : next;
+    const open = [...cursor].filter(([partition, { offset }]) => isBeforeEnd(partition, offset)).map(([id]) => id);
+    if (printer.isDone || open.length === 0) return;
+
+    const failed = reply.unavailable?.find(({ partition }) => open.includes(partition))?.problem;
+    if (failed === undefined) stalledSinceMs = null;
+    else if (records.length === 0) {
+      if (!failed.retriable || performance.now() - (stalledSinceMs ?? Infinity) > RETRY_FOR_MS)
+        throw new ApiError(failed);
+      if (stalledSinceMs === null) warnOfRetry(new ApiError(failed));
+      stalledSinceMs ??= performance.now();
+      await delay(UNAVAILABLE_PAUSE_MS, undefined, { signal });
+    }
+
+    // The server fills a page in the order given. Rotating it keeps a busy partition from starving the others.
+    const first = round % open.length;
+    const rotated = [...open.slice(first), ...open.slice(0, first)].slice(0, PARTITIONS_PER_READ_MAX).join();
+    const isCaughtUp = ends === null && (reply.up_to_date || records.length === 0);
+    const scope = isCaughtUp
+      ? { partitions, wait: "20s" }
+      : { partitions: rotated, wait: records.length > 0 ? "0s" : "1s" };
+    text = await read("POST", "/read", {
+      query: { ...printer.query, ...scope, clamp: true },
+      json: { cursor: formatCursor(cursor) },
+    });
+  }
+}
+
+function reportGaps(topic: string, reply: Reply, before: Cursor, stopsAtEnd: boolean): void {
+  if (reply.gaps !== undefined) {
+    if (stopsAtEnd) throw new CommandError(`Topic ${topic} was deleted and recreated while it was being read.`);
+    return warn(`Topic ${topic} was recreated. Reading continues at its first record.`);
+  }
+  for (const [partition, { offset }] of before) {
+    const logStart = ownValue(reply.log_start, String(partition)) ?? 0;
+    if (logStart > offset)
+      warn(`Offsets ${offset} to ${logStart - 1} of partition ${partition} were deleted before they were read.`);
+  }
+}

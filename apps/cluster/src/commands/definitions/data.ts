@@ -1,0 +1,145 @@
+/** Defines the commands for topics, records and groups. Implementations are imported when a command runs. */
+import { type Command, InvalidArgumentError, Option } from "commander";
+import type { ClusterApi } from "../cluster-api.ts";
+import type { CommonOptions } from "../run-command.ts";
+import { collect, withClusterOptions } from "./shared-options.ts";
+
+const EXIT_CODES = "\nExit codes: 0 success, 1 failure, 2 topic, group or schema not found, 3 cluster not reachable.";
+
+export function defineDataCommands(program: Command): void {
+  defineTopics(program.command("topics").alias("topic").description("list, describe, create and delete topics"));
+  defineProduce(program);
+  defineConsume(program);
+  defineGroups(program.command("groups").alias("group").description("list, describe and reset consumer groups"));
+  dataCommand(program, "open", "print a console sign-in link and open it in a browser")
+    .option("--no-browser", "only print the link")
+    .action((options) => run(options, async (api) => (await import("../open.ts")).openConsole(api, options)));
+}
+
+function defineTopics(topics: Command): void {
+  const load = () => import("../topics.ts");
+  dataCommand(topics, "list", "list topics")
+    .alias("ls")
+    .option("-i, --internal", "include internal topics")
+    .action((options) => run(options, async (api) => (await load()).listTopics(api, options)));
+  dataCommand(topics, "describe <topic>", "show a topic's configs, partitions and offsets")
+    .option("-a, --all-configs", "include configs that have their default value")
+    .action((topic, options) => run(options, async (api) => (await load()).describeTopic(api, topic, options)));
+  dataCommand(topics, "create <topics...>", "create topics; succeeds if a topic already exists with these settings")
+    .option("-p, --partitions <n>", "number of partitions (default: the cluster's)", integer(1))
+    .option("-r, --replication <n>", "replication factor (default: the cluster's)", integer(1))
+    .option("-c, --config <name=value>", "topic config, such as cleanup.policy=compact; repeatable", pairs(/=/))
+    .action((names, options) => run(options, async (api) => (await load()).createTopics(api, names, options)));
+  dataCommand(topics, "delete <topics...>", "delete topics and their records")
+    .option("--if-exists", "succeed if a topic does not exist")
+    .action((names, options) => run(options, async (api) => (await load()).deleteTopics(api, names, options)));
+}
+
+function defineProduce(program: Command): void {
+  const format = new Option(
+    "--format <format>",
+    "lines: one value per line (default); envelopes: one JSON record per line, as from `consume --json`; whole: one record",
+  ).choices(["lines", "envelopes", "whole"]);
+  dataCommand(program, "produce <topic>", "write records from standard input or a file", "print the result as JSON")
+    .option("-f, --file <file>", "read this file instead of standard input")
+    .addOption(format)
+    .addOption(new Option("-k, --key <key>", "key of every record that has none").conflicts("keySeparator"))
+    .option("-K, --key-separator <text>", "split each line into key and value at the first occurrence of this text")
+    .option("-H, --header <name=value>", "header to add to every record; repeatable", pairs(/[=:]/))
+    .option("-p, --partition <n>", "write to this partition (default: by key, as the Java client does)", integer(0))
+    .option("-Z, --tombstone", "write empty values as tombstones (null)")
+    .option("--crlf", "remove the CR of CR LF line endings")
+    .addOption(
+      new Option("--keep-partition", "write consumed records to their original partition").conflicts("partition"),
+    )
+    .optionsGroup("Schema options:")
+    .option("--schema <schema>", "encode JSON values with a registered schema: latest, an ID, or SUBJECT:VERSION")
+    .option("--message <name>", "Protobuf message of the values (default: the first in the schema)")
+    .option("--key-schema <schema>", "like --schema, for keys")
+    .option("--key-message <name>", "like --message, for keys")
+    .action((topic, options) =>
+      run(options, async (api) => (await import("../produce/produce.ts")).produce(api, topic, options)),
+    );
+}
+
+function defineConsume(program: Command): void {
+  const option = (flags: string, text: string, ...conflicts: string[]) => new Option(flags, text).conflicts(conflicts);
+  dataCommand(program, "consume <topic>", "print the records of a topic", "print one JSON envelope per record")
+    .option("--from-beginning", "start at the earliest record (default: only new records)")
+    .addOption(
+      option(
+        "-o, --offset <offset>",
+        "start at an offset, or at the last N records per partition with -N",
+        "fromBeginning",
+      ).argParser(offset),
+    )
+    .addOption(option("--since <time>", "start at a time: 15m, 2h, or ISO 8601", "fromBeginning", "offset"))
+    .option("-p, --partition <list>", "read only these partitions, such as 0,2", partitions)
+    .addOption(
+      option("-g, --group <group>", "join this consumer group and commit offsets", "offset", "since", "partition"),
+    )
+    .option("-n, --max-messages <n>", "exit after printing this many records", integer(1))
+    .option("-e, --exit-at-end", "exit at the current end of the topic; starts at the beginning by default")
+    .option("--filter <filter>", "print only matching records, such as 'value.total > 100 and headers.region = EU'")
+    .option("-d, --decode", "decode Avro, Protobuf and JSON Schema records with the schema registry")
+    .addOption(option("-K, --key-separator <text>", "print the key and this text before each value", "json"))
+    .addOption(option("-v, --verbose", "also print partition, offset, time, key and headers", "json", "keySeparator"))
+    .addOption(option("--raw", "print no newline after each value", "json", "verbose"))
+    .action((topic, options) =>
+      run(options, async (api) => (await import("../consume/consume.ts")).consume(api, topic, options)),
+    );
+}
+
+function defineGroups(groups: Command): void {
+  const load = () => import("../groups.ts");
+  dataCommand(groups, "list", "list consumer groups")
+    .alias("ls")
+    .action((options) => run(options, async (api) => (await load()).listGroups(api, options)));
+  dataCommand(groups, "describe <group>", "show a group's members, committed offsets and lag").action(
+    (group, options) => run(options, async (api) => (await load()).describeGroup(api, group, options)),
+  );
+  dataCommand(groups, "reset <group>", "change the committed offsets of a group that has no active members")
+    .option("--to <position>", "earliest, latest, an offset, an ISO 8601 time, or a duration before now such as 15m")
+    .addOption(
+      new Option("--shift-by <n>", "move by this many offsets; negative moves back")
+        .argParser(integer(-Number.MAX_SAFE_INTEGER))
+        .conflicts("to"),
+    )
+    .option("-t, --topic <topic>", "orders or orders:0,2; repeatable (default: all with committed offsets)", collect)
+    .option("--dry-run", "show the new offsets without committing them")
+    .action((group, options) => run(options, async (api) => (await load()).resetGroup(api, group, options)));
+}
+
+function dataCommand(parent: Command, usage: string, description: string, json = "print JSON"): Command {
+  const command = parent.command(usage).description(description).option("--json", json);
+  return withClusterOptions(command).addHelpText("after", EXIT_CODES);
+}
+
+async function run(options: CommonOptions, command: (api: ClusterApi) => Promise<void>): Promise<void> {
+  const { runCommand } = await import("../run-command.ts");
+  await runCommand(options, command);
+}
+
+function integer(min: number): (text: string) => number {
+  return (text) => {
+    if (/^[-+]?\d+$/.test(text) && Number.isSafeInteger(Number(text)) && Number(text) >= min) return Number(text);
+    throw new InvalidArgumentError(min < 0 ? "Expected an integer." : `Expected an integer of at least ${min}.`);
+  };
+}
+
+function pairs(separator: RegExp) {
+  return (text: string, before: readonly [string, string][] = []): [string, string][] => {
+    const at = text.search(separator);
+    if (at < 1) throw new InvalidArgumentError("Expected name=value.");
+    return [...before, [text.slice(0, at), text.slice(at + 1)]];
+  };
+}
+
+function partitions(text: string, before: readonly number[] = []): number[] {
+  return [...before, ...text.split(",").map(integer(0))];
+}
+
+function offset(text: string): string {
+  if (/^(?:earliest|latest|-?\d{1,16})$/.test(text)) return text;
+  throw new InvalidArgumentError("Expected an offset, -N, earliest or latest.");
+}

@@ -1,0 +1,98 @@
+/** Sends envelopes in bounded batches, one request at a time, and counts what happened to each record. */
+import type { ProduceReply, ReceiptLine } from "@vitrine/api";
+import type { CallOptions } from "@vitrine/live-client";
+import { ApiError, type ClusterApi, problemText, topicPath } from "../cluster-api.ts";
+import { CommandError } from "../command-error.ts";
+
+const BATCH_RECORDS_MAX = 5_000;
+/** Below the API's limit for one line of NDJSON. A larger record is sent alone, as a JSON body. */
+const BATCH_BYTES_MAX = 1_000_000;
+const ERRORS_MAX = 10;
+
+export interface ProduceTotals {
+  written: number;
+  rejected: number;
+  /** Records that may or may not have been written. */
+  unconfirmed: number;
+  /** The last input line that was sent. */
+  last_line: number;
+  readonly errors: { readonly line: number; readonly message: string }[];
+}
+
+export class BatchSender {
+  readonly totals: ProduceTotals = { written: 0, rejected: 0, unconfirmed: 0, last_line: 0, errors: [] };
+  /** Offset of the last record written to each partition. */
+  readonly lastOffsets = new Map<number, number>();
+  readonly #api: ClusterApi;
+  readonly #path: string;
+  readonly #query: NonNullable<CallOptions["query"]>;
+  #batch: { readonly line: number; readonly envelope: string }[] = [];
+  #bytes = 0;
+
+  constructor(api: ClusterApi, topic: string, query: NonNullable<CallOptions["query"]>) {
+    this.#api = api;
+    this.#path = `${topicPath(topic)}/records`;
+    this.#query = query;
+  }
+
+  hasRoomFor(envelope: string): boolean {
+    return this.#batch.length < BATCH_RECORDS_MAX && this.#bytes + Buffer.byteLength(envelope) <= BATCH_BYTES_MAX;
+  }
+
+  add(line: number, envelope: string): void {
+    this.#batch.push({ line, envelope });
+    this.#bytes += Buffer.byteLength(envelope);
+  }
+
+  /** Returns false if any record was not written. Throws if the request as a whole failed. */
+  async flush(): Promise<boolean> {
+    const batch = this.#batch;
+    if (batch.length === 0) return true;
+    const body = batch.map(({ envelope }) => envelope).join("\n");
+    const isLarge = this.#bytes > BATCH_BYTES_MAX;
+    this.#batch = [];
+    this.#bytes = 0;
+    const { totals } = this;
+    const before = { ...totals };
+    totals.last_line = batch.at(-1)!.line;
+    try {
+      const receipts = await (isLarge ? this.#sendAlone(body) : this.#sendLines(body));
+      for (const receipt of receipts) this.#count(receipt, batch[receipt.n ?? 0]!.line);
+    } catch (error) {
+      if (error instanceof ApiError && error.problem.side_effects === "none") totals.rejected += batch.length;
+      throw error;
+    } finally {
+      totals.unconfirmed += batch.length - (totals.written - before.written) - (totals.rejected - before.rejected);
+    }
+    return totals.written - before.written === batch.length;
+  }
+
+  async #sendLines(body: string): Promise<ReceiptLine[]> {
+    const type = "application/x-ndjson";
+    const options = { body: `${body}\n`, contentType: type, accept: type, query: this.#query };
+    const text = await this.#api.text("POST", this.#path, options);
+    try {
+      return text.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as ReceiptLine]));
+    } catch {
+      throw new CommandError("The response to the produce request is not valid NDJSON.");
+    }
+  }
+
+  async #sendAlone(body: string): Promise<ReceiptLine[]> {
+    const options = { body, contentType: "application/json", query: this.#query };
+    const { offsets } = await this.#api.json<ProduceReply>("POST", this.#path, options);
+    return offsets.map(({ partition, last_offset: offset }) => ({ n: 0, partition, offset }));
+  }
+
+  #count({ n, error, records = 1, partition, offset, last_offset }: ReceiptLine, line: number): void {
+    const { totals } = this;
+    if (error !== undefined) {
+      // Without `n` the request was cut off; records without a receipt count as unconfirmed.
+      if (n !== undefined && error.side_effects === "none") totals.rejected += records;
+      if (totals.errors.length < ERRORS_MAX) totals.errors.push({ line, message: problemText(error) });
+    } else if (partition !== undefined && offset !== undefined) {
+      totals.written += records;
+      this.lastOffsets.set(partition, last_offset ?? offset);
+    }
+  }
+}

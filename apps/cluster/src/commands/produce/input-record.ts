@@ -1,0 +1,109 @@
+/** Converts one line of input to an envelope of the HTTP API. JSON is copied as text, so numbers keep their digits. */
+import { isUtf8 } from "node:buffer";
+import { ENVELOPE_MEMBERS } from "@vitrine/api";
+import { memberSlices } from "@vitrine/live-client";
+import { CommandError } from "../command-error.ts";
+import { isJson } from "../is-json.ts";
+
+export interface InputOptions {
+  readonly format?: "lines" | "envelopes" | "whole";
+  readonly key?: string;
+  readonly keySeparator?: string;
+  readonly header?: readonly (readonly [string, string])[];
+  readonly tombstone?: boolean;
+  readonly crlf?: boolean;
+  readonly keepPartition?: boolean;
+  readonly partition?: number;
+  readonly schema?: string;
+  readonly keySchema?: string;
+}
+
+const CR = 0x0d;
+/** Fields that `consume --json` prints and that are not written. */
+const READ_FIELDS = ["topic", "offset", "schema", "schema_fault", "key_json", "key_schema", "key_schema_fault"];
+const FIELDS = new Set<string>([...ENVELOPE_MEMBERS, ...READ_FIELDS]);
+
+/** Returns null for a blank line between envelopes. Throws a CommandError if the line is invalid. */
+export function toEnvelope(line: Buffer, options: InputOptions): string | null {
+  const fields = options.format === "envelopes" ? envelopeFields(line, options) : plainFields(line, options);
+  if (fields === null) return null;
+  if (options.key !== undefined && (fields.get("key") ?? "null") === "null" && !fields.has("key_b64")) {
+    fields.delete("key");
+    fields.set(...keyField(Buffer.from(options.key), options));
+  }
+  if (options.header !== undefined) fields.set("headers", withHeaders(fields.get("headers"), options.header));
+  return `{${Array.from(fields, ([name, json]) => `"${name}":${json}`).join()}}`;
+}
+
+function plainFields(line: Buffer, options: InputOptions): Map<string, string> {
+  const fields = new Map<string, string>();
+  let value = options.crlf && line.at(-1) === CR ? line.subarray(0, -1) : line;
+  if (options.keySeparator !== undefined) {
+    const at = value.indexOf(options.keySeparator);
+    if (at === -1) throw new CommandError(`the key separator ${JSON.stringify(options.keySeparator)} is missing`);
+    fields.set(...keyField(value.subarray(0, at), options));
+    value = value.subarray(at + Buffer.byteLength(options.keySeparator));
+  }
+  if (options.tombstone && value.length === 0) return fields.set("tombstone", "true");
+  return fields.set("value_b64", `"${value.toString("base64")}"`);
+}
+
+function keyField(key: Buffer, { keySchema }: InputOptions): [string, string] {
+  if (keySchema === undefined) return ["key_b64", `"${key.toString("base64")}"`];
+  if (!isUtf8(key)) throw new CommandError("the key is not valid UTF-8, which --key-schema requires");
+  const text = key.toString();
+  return ["key", isJson(text) ? text.replace(/[\r\n]/g, " ") : JSON.stringify(text)];
+}
+
+function envelopeFields(line: Buffer, options: InputOptions): Map<string, string> | null {
+  if (!isUtf8(line)) throw new CommandError("the envelope is not valid UTF-8; put binary data in value_b64 or key_b64");
+  // trim() also removes a byte-order mark.
+  const text = line.toString().trim();
+  if (text === "") return null;
+  if (!text.startsWith("{") || !isJson(text))
+    throw new CommandError('expected one JSON object per line, such as {"key":"a","value":{"n":1}}');
+  const fields = memberSlices(text, 0);
+  const unknown = [...fields.keys()].find((name) => !FIELDS.has(name));
+  if (unknown !== undefined)
+    throw new CommandError(`unknown field ${JSON.stringify(unknown)}; the fields are ${ENVELOPE_MEMBERS.join(", ")}`);
+  if (fields.get("value") === "null" && !fields.has("tombstone"))
+    throw new CommandError('"value":null is ambiguous; add "tombstone":true, or use "value_text":"null"');
+  if (fields.has("schema") && options.schema === undefined)
+    throw new CommandError("the value was decoded; pass --schema to encode it again, or consume without --decode");
+  const keyJson = fields.get("key_json");
+  if (keyJson !== undefined && options.keySchema !== undefined) {
+    fields.delete("key_b64");
+    fields.set("key", keyJson);
+  }
+  // A consumed record's partition belongs to the source topic, which may have more partitions than the target.
+  const isConsumed = fields.has("offset");
+  if ((isConsumed && !options.keepPartition) || options.partition !== undefined) fields.delete("partition");
+  // Kafka uses -1 for a record without a timestamp.
+  if (fields.get("timestamp") === "-1") fields.delete("timestamp");
+  for (const name of READ_FIELDS) fields.delete(name);
+  return fields;
+}
+
+function withHeaders(json: string | undefined, added: readonly (readonly [string, string])[]): string {
+  const own: unknown = JSON.parse(json ?? "null") ?? [];
+  if (typeof own !== "object") throw new CommandError("headers must be an object or an array of pairs");
+  return JSON.stringify([...(Array.isArray(own) ? (own as unknown[]) : Object.entries(own!)), ...added]);
+}
+
+/** Checks the first line for signs that the options do not match the input. Returns warnings. */
+export function checkFirstLine(line: Buffer, { format, crlf }: InputOptions): string[] {
+  if (format !== undefined) return [];
+  const start = line.toString("utf8", 0, 400);
+  if (/^\{"topic":"[^"]+","partition":\d+,"offset":\d+,"timestamp":/.test(start))
+    throw new CommandError(
+      "this is output of `consume --json`; pass --format envelopes to copy the records, or --format lines to store the JSON",
+    );
+  return [
+    ...(start.startsWith("\ufeff")
+      ? ["The input starts with a byte-order mark, which stays in the first record."]
+      : []),
+    ...(line.at(-1) === CR && !crlf
+      ? ["Lines end with CR LF. The CR stays in each value unless you pass --crlf."]
+      : []),
+  ];
+}

@@ -1,0 +1,112 @@
+/** `vitrine produce`: writes standard input or a file to a topic, and stops at the first batch with a failure. */
+import { createReadStream } from "node:fs";
+import { addAbortSignal, PassThrough } from "node:stream";
+import type { ClusterApi } from "../cluster-api.ts";
+import { CommandError, EXIT } from "../command-error.ts";
+import { type CommonOptions, interruption, isAbort, print, warn } from "../run-command.ts";
+import { counted, escapeText } from "../terminal-text.ts";
+import { BatchSender } from "./batch-sender.ts";
+import { checkFirstLine, type InputOptions, toEnvelope } from "./input-record.ts";
+import { LineSplitter } from "./line-splitter.ts";
+
+interface ProduceOptions extends CommonOptions, InputOptions {
+  readonly file?: string;
+  readonly message?: string;
+  readonly keyMessage?: string;
+}
+
+/** Input that arrives during a request collects here and becomes the next batch. No timer delays a record. */
+const READ_AHEAD_BYTES = 512 * 1024;
+
+export async function produce(api: ClusterApi, topic: string, options: ProduceOptions): Promise<void> {
+  checkOptions(options);
+  const { partition, schema, message, keySchema: key_schema, keyMessage: key_message } = options;
+  const sender = new BatchSender(api, topic, { partition, schema, message, key_schema, key_message });
+  // Fails now, and not after the user has typed a record.
+  await api.json("GET", "/session");
+  const signal = interruption();
+  let isComplete = false;
+  try {
+    isComplete = await sendInput(sender, options, signal);
+    if (!isComplete) process.exitCode = EXIT.failed;
+  } catch (error) {
+    if (error instanceof CommandError) {
+      process.exitCode = error.exitCode;
+      warn(error.message);
+    } else if (!isAbort(error)) throw error;
+  }
+  const { totals } = sender;
+  for (const error of totals.errors) warn(`line ${error.line}: ${error.message}`);
+  const written = `Produced ${counted(totals.written, "record")} to ${topic}`;
+  if (!isComplete) {
+    const rejected = totals.rejected > 0 ? `; ${totals.rejected} rejected` : "";
+    const unconfirmed =
+      totals.unconfirmed > 0 ? `; ${totals.unconfirmed} unconfirmed, which may have been written` : "";
+    const rest = totals.last_line === 0 ? "Nothing was sent." : `Nothing after line ${totals.last_line} was sent.`;
+    warn(`${written}${rejected}${unconfirmed}. ${rest}`);
+  }
+  const last_offsets = Object.fromEntries(sender.lastOffsets);
+  if (isComplete || options.json)
+    await print(options, { topic, complete: isComplete, ...totals, last_offsets }, `${escapeText(written)}.`);
+}
+
+function checkOptions({ format = "lines", keySeparator, crlf, tombstone, keepPartition }: ProduceOptions): void {
+  if (keySeparator === "") throw new CommandError("--key-separator must not be empty.");
+  if (format !== "lines" && (keySeparator !== undefined || crlf))
+    throw new CommandError("--key-separator and --crlf apply only to --format lines.");
+  if (format === "envelopes" && tombstone)
+    throw new CommandError('--tombstone does not apply to envelopes; use "tombstone":true.');
+  if (format !== "envelopes" && keepPartition) throw new CommandError("--keep-partition requires --format envelopes.");
+}
+
+/** Returns whether every record was written. */
+async function sendInput(sender: BatchSender, options: ProduceOptions, signal: AbortSignal): Promise<boolean> {
+  const isFile = options.file !== undefined && options.file !== "-";
+  const isTyped = !isFile && process.stdin.isTTY;
+  if (isTyped) warn("Reading records from the terminal. Press Ctrl-D to finish.");
+  const splitter = new LineSplitter(options.format !== "whole");
+  let lineNumber = 1;
+  const send = async (lines: Iterable<Buffer>): Promise<boolean> => {
+    for (const envelope of envelopesOf(lines)) {
+      if (envelope instanceof CommandError) {
+        if (await sender.flush()) sender.totals.errors.push({ line: lineNumber, message: envelope.message });
+        return false;
+      }
+      if (!sender.hasRoomFor(envelope) && !(await sender.flush())) return false;
+      signal.throwIfAborted();
+      sender.add(lineNumber, envelope);
+    }
+    return sender.flush();
+  };
+  function* envelopesOf(lines: Iterable<Buffer>): Generator<string | CommandError> {
+    try {
+      for (const line of lines) {
+        if (lineNumber === 1) for (const warning of checkFirstLine(line, options)) warn(warning);
+        const envelope = toEnvelope(line, options);
+        if (envelope !== null) yield envelope;
+        lineNumber++;
+      }
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error;
+      yield error;
+    }
+  }
+
+  const source = isFile ? createReadStream(options.file) : process.stdin;
+  const input = addAbortSignal(signal, new PassThrough({ readableHighWaterMark: READ_AHEAD_BYTES }));
+  const name = isFile ? options.file : "standard input";
+  source.on("error", (error: Error) => input.destroy(new CommandError(`Cannot read ${name}: ${error.message}`)));
+  source.pipe(input);
+  const showsProgress = process.stderr.isTTY && !options.json;
+  try {
+    for await (const chunk of input) {
+      if (!(await send(splitter.push(chunk as Buffer)))) return false;
+      if (showsProgress)
+        process.stderr.write(`${counted(sender.totals.written, "record")} written${isTyped ? "\n" : "\r"}`);
+    }
+    return await send(splitter.end());
+  } finally {
+    if (showsProgress && !isTyped) process.stderr.write("\u001b[K");
+    source.destroy();
+  }
+}

@@ -1,0 +1,69 @@
+/** Runs a data command: locates the cluster, provides output and interruption, and turns errors into exit codes. */
+import { constants } from "node:os";
+import { errorCodeOf } from "../outcome.ts";
+import { onPackageManagerGone } from "../package-manager.ts";
+import { ClusterApi } from "./cluster-api.ts";
+import { CommandError, EXIT } from "./command-error.ts";
+import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
+import { escapeText } from "./terminal-text.ts";
+
+export interface CommonOptions extends ClusterOptions {
+  readonly json?: boolean;
+}
+
+/** The reader of standard output has exited, as `head` does. This is not a failure. */
+class OutputClosed extends Error {}
+
+/** Resolves once the operating system has accepted the data, so a slow reader slows the caller down. */
+export function write(data: string | Uint8Array): Promise<void> {
+  return new Promise((resolve, reject) => {
+    process.stdout.write(data, (error) => {
+      if (!error) resolve();
+      else if (["EPIPE", "ECONNRESET"].includes(errorCodeOf(error))) reject(new OutputClosed());
+      else reject(new CommandError(`Cannot write to standard output: ${error.message}`));
+    });
+  });
+}
+
+/** Prints `value` with `--json`, otherwise `text`. */
+export function print({ json }: CommonOptions, value: unknown, text: string): Promise<void> {
+  return write(`${json ? escapeText(JSON.stringify(value)) : text}\n`);
+}
+
+export function warn(message: string): void {
+  process.stderr.write(`vitrine: ${escapeText(message)}\n`);
+}
+
+let signalExitCode: number | null = null;
+
+/** Replaces the default handling of Ctrl-C, so that a command can finish its current step and clean up. */
+export function interruption(): AbortSignal {
+  const controller = new AbortController();
+  const interrupt = (signal: "SIGINT" | "SIGTERM" | "SIGHUP") => {
+    signalExitCode ??= 128 + constants.signals[signal];
+    controller.abort();
+  };
+  // Not `once`: npx forwards the terminal's Ctrl-C, so the signal can arrive twice.
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => interrupt(signal));
+  onPackageManagerGone(() => interrupt("SIGTERM"));
+  return controller.signal;
+}
+
+export const isAbort = (error: unknown): boolean => error instanceof Error && error.name === "AbortError";
+
+export async function runCommand(options: CommonOptions, command: (api: ClusterApi) => Promise<void>): Promise<void> {
+  // `write` reports errors through its callback.
+  for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
+  try {
+    const location = locateCluster(options);
+    if (!location.ok) throw new CommandError(location.sentence, EXIT.unreachable);
+    await command(new ClusterApi(location.value));
+  } catch (error) {
+    if (error instanceof CommandError) {
+      warn(error.message);
+      process.exitCode = error.exitCode;
+    } else if (!(error instanceof OutputClosed) && !isAbort(error)) throw error;
+  }
+  // A write to a reader that has stopped reading would keep the process alive.
+  if (signalExitCode !== null) process.exit(signalExitCode);
+}

@@ -1,0 +1,105 @@
+/** `vitrine topics list|describe|create|delete`. */
+import type { ConfigEntry, TopicDetail, TopicSummary } from "@vitrine/api";
+import { objectOf } from "@vitrine/core";
+import { type ClusterApi, topicPath } from "./cluster-api.ts";
+import { CommandError } from "./command-error.ts";
+import { type CommonOptions, print, warn } from "./run-command.ts";
+import { counted, escapeText, table } from "./terminal-text.ts";
+
+export async function listTopics(api: ClusterApi, options: CommonOptions & { internal?: boolean }): Promise<void> {
+  const topics = await api.list<TopicSummary>("/topics", { internal: options.internal });
+  const rows = topics.map((row) => [row.name, row.partitions, row.replication, row.under_replicated, row.leaderless]);
+  await print(options, topics, table([["NAME", "PARTITIONS", "REPLICAS", "UNDER-REPLICATED", "OFFLINE"], ...rows]));
+}
+
+export async function describeTopic(
+  api: ClusterApi,
+  name: string,
+  options: CommonOptions & { allConfigs?: boolean },
+): Promise<void> {
+  const topic = await api.json<TopicDetail>("GET", topicPath(name));
+  const all = options.allConfigs ? await api.list<ConfigEntry>(`${topicPath(name)}/config`) : null;
+  const configs =
+    all?.map((entry) => [entry.name, entry.value, entry.source]) ??
+    Object.entries(topic.config).map((entry) => [...entry, "topic"]);
+  const sections = [
+    table([
+      ["NAME", topic.name],
+      ["ID", topic.topic_id],
+      ["PARTITIONS", topic.partitions.length],
+      ["REPLICAS", topic.replication],
+    ]),
+    ...(configs.length === 0 ? [] : [table([["CONFIG", "VALUE", "SOURCE"], ...configs])]),
+    table([
+      ["PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "LOG-START-OFFSET", "HIGH-WATERMARK"],
+      ...topic.partitions.map((row) => [
+        row.partition,
+        row.leader < 0 ? null : row.leader,
+        row.leader_epoch,
+        row.replicas.join(),
+        row.isr.join(),
+        row.log_start,
+        row.high_watermark,
+      ]),
+    ]),
+  ];
+  await print(options, all === null ? topic : { ...topic, all_configs: all }, sections.join("\n\n"));
+}
+
+interface CreateOptions extends CommonOptions {
+  readonly partitions?: number;
+  readonly replication?: number;
+  readonly config?: readonly (readonly [string, string])[];
+}
+
+export function createTopics(api: ClusterApi, names: readonly string[], options: CreateOptions): Promise<void> {
+  const json = {
+    partitions: options.partitions,
+    replication: options.replication,
+    config: objectOf(options.config ?? []),
+  };
+  return forEachTopic(names, options, async (name) => {
+    const existed = (await api.find(topicPath(name))) !== null;
+    const { partitions, replication } = await api.json<TopicDetail>("PUT", topicPath(name), { json });
+    const shape = `${counted(partitions.length, "partition")}, replication factor ${replication}`;
+    return existed
+      ? { status: "exists", text: `Topic ${name} already exists (${shape}).` }
+      : { status: "created", text: `Created topic ${name} (${shape}).` };
+  });
+}
+
+export function deleteTopics(
+  api: ClusterApi,
+  names: readonly string[],
+  options: CommonOptions & { ifExists?: boolean },
+): Promise<void> {
+  return forEachTopic(names, options, async (name) => {
+    if (options.ifExists && (await api.find(topicPath(name))) === null)
+      return { status: "missing", text: `Topic ${name} does not exist.` };
+    await api.text("DELETE", topicPath(name), { query: { missing_ok: options.ifExists } });
+    return { status: "deleted", text: `Deleted topic ${name}.` };
+  });
+}
+
+/** A failure does not stop the remaining topics. Printing comes last, so a closed pipe does not stop them either. */
+async function forEachTopic(
+  names: readonly string[],
+  options: CommonOptions,
+  change: (name: string) => Promise<{ readonly status: string; readonly text: string }>,
+): Promise<void> {
+  const results: object[] = [];
+  const lines: string[] = [];
+  for (const name of names) {
+    try {
+      const { status, text } = await change(name);
+      results.push({ name, status });
+      lines.push(escapeText(text));
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error;
+      results.push({ name, status: "failed", error: error.message });
+      warn(error.message);
+      process.exitCode ??= error.exitCode;
+    }
+  }
+  if (options.json || lines.length > 0) await print(options, results, lines.join("\n"));
+}
