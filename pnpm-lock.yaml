@@ -371,6 +371,9 @@ importers:
       '@vitrine/log-sqlite':
         specifier: workspace:*
         version: link:../../packages/log-sqlite
+      '@vitrine/metadata':
+        specifier: workspace:*
+        version: link:../../packages/metadata
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../../packages/protocol

@@ -22,7 +22,7 @@ import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
 type LogStore = Awaited<ReturnType<typeof openSqliteLogStore>>;
 
 /** Makes a broker's HTTP listener act as the gateway, in a cluster that has no gateway process. */
-export interface EmbeddedGateway {
+export interface EmbeddedGateway extends Pick<HttpApiOptions, "aroundReset"> {
   /** Start-up token. */
   readonly token: string;
   /** One-use, for the first URL. */
@@ -101,7 +101,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
 
 type PublicRoutes = Pick<
   HttpApiOptions,
-  "role" | "guard" | "processControl" | "services" | "consoleDir" | "docsDir" | "ephemeral"
+  "role" | "guard" | "processControl" | "services" | "consoleDir" | "docsDir" | "ephemeral" | "aroundReset"
 >;
 
 function brokerRoutes(

@@ -5,6 +5,7 @@
 import type { ProcessRow, ProcessAction } from "@vitrine/api";
 import { PROCESS_ACTIONS } from "@vitrine/api";
 import type { AttachedSpec } from "./attached-specs.ts";
+import type { DeclaredState } from "./init/declared-state.ts";
 import type { GatewaySpec } from "./layout.ts";
 import type { ServiceAddresses } from "./services/open-services.ts";
 import type { HttpAccessOptions } from "./up-options.ts";
@@ -33,6 +34,8 @@ export interface GatewayStart {
   readonly insecure: boolean;
   /** The cluster keeps nothing beyond its end. */
   readonly ephemeral: boolean;
+  /** State to restore after a reset. */
+  readonly declared?: DeclaredState;
   readonly httpAccess: HttpAccessOptions;
   /** Apache Kafkas that it serves beside. */
   readonly attached: readonly AttachedSpec[];
@@ -65,6 +68,7 @@ export type ToGateway =
   | ToChild
   /** `awaitQuorum`: "ready" waits until the cluster can be heard. A gateway that is started again beside a lost quorum must serve and say so. */
   | { readonly type: "start"; readonly start: GatewayStart; readonly awaitQuorum: boolean }
+  | { readonly type: "connect-stopped" }
   | { readonly type: "processes"; readonly rows: readonly ProcessRow[] }
   | { readonly type: "result"; readonly requestId: number; readonly result: CommandResult };
 
@@ -76,6 +80,8 @@ export type FromChild =
   /** A signal reached the child itself. What it means is the supervisor's to say: it may have had the same one. */
   | { readonly type: "signal"; readonly signal: string }
   | { readonly type: "isolation"; readonly isolated: boolean }
+  /** From the gateway, before a reset. The supervisor replies with "connect-stopped". */
+  | { readonly type: "stop-connect" }
   /** From the gateway: somebody asks for a verb. */
   | { readonly type: "command"; readonly requestId: number; readonly command: ProcessCommandMessage }
   /** From the gateway: a broker is to play a full disk. */
@@ -88,6 +94,8 @@ export function readFromChild(message: unknown): FromChild | null {
   switch (message.type) {
     case "ready":
       return { type: "ready" };
+    case "stop-connect":
+      return { type: "stop-connect" };
     case "failed":
       return { type: "failed", sentence: String(fields["sentence"]) };
     case "signal":

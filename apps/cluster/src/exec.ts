@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
 import { spawn as crossSpawn } from "cross-spawn";
+import type { InitOptions } from "./init/load-declared.ts";
 import { errorCodeOf } from "./outcome.ts";
 import { onPackageManagerGone } from "./package-manager.ts";
 import { untilReady } from "./up-events.ts";
@@ -13,14 +14,16 @@ const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const NOT_FOUND = 127;
 const NOT_STARTED = 126;
 
-export interface ExecOptions {
+export interface ExecOptions extends InitOptions {
   readonly brokers: string;
   readonly port: string;
 }
 
 /** Ends this process with the command's exit code, 128 and the signal's number if one ended it, 1 when the cluster does not start. */
-export async function exec(command: readonly string[], { brokers, port }: ExecOptions): Promise<void> {
+export async function exec(command: readonly string[], options: ExecOptions): Promise<void> {
+  const { brokers, port, topic = [], init } = options;
   const args = ["up", "--ephemeral", "--json", "--brokers", brokers, "--port", port];
+  args.push(...topic.map((spec) => `--topic=${spec}`), ...(init === undefined ? [] : [`--init=${init}`]));
   const cluster = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...args], {
     // Ctrl-C is for the command, which may still need the cluster to clean up. The channel ends the cluster with this process, however that ends.
     detached: true,
@@ -42,13 +45,14 @@ export async function exec(command: readonly string[], { brokers, port }: ExecOp
     if (asked === null) process.stderr.write(`vitrine: ${ready.sentence}\n`);
     process.exit(asked === null ? 1 : codeOf(null, asked));
   }
-  const { brokers: nodes, gateway, schema_registry: schemas, connect } = ready.value;
+  const { brokers: nodes, gateway, token, schema_registry: schemas, connect } = ready.value;
   const child = crossSpawn(command[0]!, command.slice(1), {
     stdio: "inherit",
     env: {
       ...process.env,
       KAFKA_BOOTSTRAP_SERVERS: nodes.map(({ kafka }) => kafka).join(","),
       VITRINE_URL: gateway,
+      VITRINE_TOKEN: token,
       ...(schemas && { SCHEMA_REGISTRY_URL: schemas }),
       ...(connect && { CONNECT_URL: connect }),
     },

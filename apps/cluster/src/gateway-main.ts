@@ -14,9 +14,15 @@ let gateway: RunningGateway | null = null;
 let control: RemoteProcessControl | null = null;
 let frozen: readonly number[] = [];
 let ending = false;
+let onConnectStopped = () => {};
 
 function send(message: object): void {
   if (process.connected && process.send) process.send(message);
+}
+
+function stopConnect(): Promise<void> {
+  send({ type: "stop-connect" });
+  return new Promise((resolve) => (onConnectStopped = resolve));
 }
 
 function end(withinMs: number): void {
@@ -32,7 +38,7 @@ async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
     // Loaded while the brokers load, after the first message has been heard.
     const { openGateway } = await import("./wire.ts");
     control = new RemoteProcessControl(send, start.rows);
-    gateway = await openGateway({ start, processControl: control, onFatal: fail });
+    gateway = await openGateway({ start, processControl: control, stopConnect, onFatal: fail });
     if (awaitQuorum) await gateway.following;
     send({ type: "ready" });
   } catch (error) {
@@ -65,6 +71,9 @@ process.on("message", (message: ToGateway) => {
       control?.settle(requestId, result);
       return;
     }
+    case "connect-stopped":
+      onConnectStopped();
+      return;
     case "frozen":
       frozen = message.pids;
       return;

@@ -20,6 +20,7 @@ export interface GatewayPlan {
   readonly start: Omit<GatewayStart, "ticket" | "rows">;
   /** One-use ticket of the first URL. */
   readonly ticket: string;
+  readonly stopConnect: () => Promise<void>;
 }
 
 export interface GatewayHooks {
@@ -121,6 +122,9 @@ export class GatewayProcess {
         void this.#hooks.run(command).then((result) => this.send({ type: "result", requestId, result }));
         return;
       }
+      case "stop-connect":
+        void this.#plan.stopConnect().then(() => this.send({ type: "connect-stopped" }));
+        return;
       case "full-disk":
         this.#hooks.playFullDisk(message.broker, message.forMs);
         return;

@@ -188,6 +188,7 @@ export class ManagedProcess {
         this.#hooks.onSignal(this, message.signal);
         return;
       case "command":
+      case "stop-connect":
       case "full-disk":
         return;
     }

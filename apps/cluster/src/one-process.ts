@@ -9,6 +9,7 @@ import type { RunningNode } from "@vitrine/app-broker";
 import type { ProcessControl } from "@vitrine/http-api";
 import { childEnv } from "./child-env.ts";
 import { prepareConsole } from "./console-build.ts";
+import { createDeclared, resetHook } from "./init/init-hooks.ts";
 import { INSTALLATION } from "./installation.ts";
 import { hostPort, type NodeSpec, planLayout, reachable } from "./layout.ts";
 import { noteReady, readyReport } from "./ready-file.ts";
@@ -76,6 +77,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
       consoleDir: INSTALLATION.consoleDir,
       docsDir: INSTALLATION.docsDir,
       processControl: noProcessControl(spec),
+      aroundReset: resetHook(plan.declared, gateway, () => services.stopConnect()),
     },
     onReady: () => served.resolve(),
     onFatal(reason) {
@@ -87,6 +89,9 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   ({ node } = started);
   await served.promise;
   if (stop.begun) return null;
+  const initError = await createDeclared(plan.declared, { url: gateway, dataDir: null, progress });
+  if (stop.begun) return null;
+  if (initError !== null) return refuse(initError);
   const ready = readyReport({
     pid: process.pid,
     gateway,

@@ -3,6 +3,7 @@ import { isIPv6 } from "node:net";
 import { readHostName, readOrigin, readPathPrefix } from "@vitrine/api";
 import type { RawAttachedOptions } from "./attached-specs.ts";
 import { parseConnectConfig, type RawConnectOptions } from "./connect/worker-properties.ts";
+import type { InitOptions } from "./init/load-declared.ts";
 import { type Outcome, refused } from "./outcome.ts";
 
 export interface UpOptions {
@@ -47,7 +48,7 @@ export interface RawHttpAccessOptions {
 }
 
 /** As commander gives them: text or flags. */
-export interface RawUpOptions extends RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions {
+export interface RawUpOptions extends InitOptions, RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions {
   readonly attach?: readonly string[];
   readonly brokers?: string;
   readonly controllers?: string;

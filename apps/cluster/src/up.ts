@@ -10,6 +10,8 @@ import { prepareConsole } from "./console-build.ts";
 import { tellLittleRoom } from "./disk-room.ts";
 import { endWith, type Stop } from "./end-with.ts";
 import { openEphemeralDirectory } from "./ephemeral-directory.ts";
+import type { DeclaredState } from "./init/declared-state.ts";
+import { createDeclared, declaredStateOf } from "./init/init-hooks.ts";
 import { INSTALLATION } from "./installation.ts";
 import { hostPort, planLayout, reachable } from "./layout.ts";
 import type { ListenerPlan } from "./listener-plan.ts";
@@ -35,6 +37,8 @@ export async function up(raw: RawUpOptions): Promise<void> {
   if (!options.ok) return refuse(progress, options.sentence);
   const attached = await attachedBeside(raw);
   if (!attached.ok) return refuse(progress, attached.sentence);
+  const declared = await declaredStateOf(raw);
+  if (!declared.ok) return refuse(progress, declared.sentence);
   const { ephemeral, dataDir } = options.value;
   const directory = ephemeral ? openEphemeralDirectory(options.value) : openDataDirectory(dataDir, options.value);
   if (!directory.ok) return refuse(progress, directory.sentence);
@@ -60,7 +64,11 @@ export async function up(raw: RawUpOptions): Promise<void> {
   for (const note of listeners.value?.notes ?? []) progress.warn(note);
   const start = inOneProcess ? (await import("./one-process.ts")).runInOneProcess : run;
   const plan = { options: options.value, attached: attached.value, directory: directory.value, progress, startedAtMs };
-  await startWithRetries(start, { ...plan, ports: ports.value, listeners: listeners.value }, choose);
+  await startWithRetries(
+    start,
+    { ...plan, declared: declared.value, ports: ports.value, listeners: listeners.value },
+    choose,
+  );
 }
 
 async function startWithRetries(
@@ -156,6 +164,8 @@ export interface Run {
   readonly options: UpOptions;
   /** Apache Kafkas that are served beside it. */
   readonly attached: readonly AttachedSpec[];
+  /** State to create before the cluster is reported as ready. */
+  readonly declared: DeclaredState | null;
   readonly directory: DataDirectory;
   readonly ports: ClusterPorts;
   readonly listeners: ListenerPlan | null;
@@ -222,12 +232,14 @@ async function run(plan: Run): Promise<StartFailure | null> {
       entry: INSTALLATION.gatewayEntry,
       outputFile: join(directory.path, "logs", "gateway.out"),
       ticket,
+      stopConnect: () => services.stopConnect(),
       start: {
         spec: layout.gateway,
         secret: cluster.secret,
         token,
         insecure: options.insecure,
         ephemeral: options.ephemeral,
+        ...(options.ephemeral && plan.declared !== null && { declared: plan.declared }),
         httpAccess: options.httpAccess,
         attached,
         services: services.addresses,
@@ -269,6 +281,10 @@ async function run(plan: Run): Promise<StartFailure | null> {
     const isExplained = isPortTaken(sentence) || supervisor.processes.some(({ failedWith }) => failedWith === sentence);
     return { sentence, hasServed, needsLogs: !isExplained };
   }
+  const dataDir = options.ephemeral ? null : directory.path;
+  const initError = await createDeclared(plan.declared, { url: gatewayUrl, dataDir, progress });
+  if (stop.begun) return null;
+  if (initError !== null) return { sentence: initError, hasServed, needsLogs: false };
   serves = true;
   directory.noteProcesses(pids, report());
   // Before it is said: whoever waits for that reads the file next.

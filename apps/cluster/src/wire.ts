@@ -22,7 +22,9 @@ import { GATEWAY_SPEAKS } from "@vitrine/protocol/types";
 import { type AttachedCluster, engineOptions, serveAttached } from "./attached-cluster.ts";
 import { OWN_COLOUR, OWN_NAME } from "./attached-specs.ts";
 import type { GatewayStart } from "./control-messages.ts";
+import { resetHook } from "./init/init-hooks.ts";
 import { INSTALLATION } from "./installation.ts";
+import { hostPort, reachable } from "./layout.ts";
 import { ClusterList } from "./served-clusters.ts";
 import { acceptedHosts } from "./up-options.ts";
 
@@ -39,12 +41,19 @@ const OBSERVER_ID = 2_000_000_000;
 export interface GatewayParts {
   readonly start: GatewayStart;
   readonly processControl: ProcessControl | null;
+  /** Stops the supervisor's Connect worker, before a reset. */
+  readonly stopConnect?: () => Promise<void>;
   /** It cannot go on; the process must end. */
   readonly onFatal: (reason: string) => void;
 }
 
 /** Resolves when it listens and follows the quorum; rejects with the system's error when the port cannot be had. */
-export async function openGateway({ start, processControl, onFatal }: GatewayParts): Promise<RunningGateway> {
+export async function openGateway({
+  start,
+  processControl,
+  stopConnect,
+  onFatal,
+}: GatewayParts): Promise<RunningGateway> {
   const { spec } = start;
   const { write: logger } = openLogger({ file: start.logFile, level: "info", node: "gateway" });
   const peers = new TcpPeerNetwork({ clientId: "gateway", auth: { user: "gateway", secret: start.secret }, logger });
@@ -94,6 +103,7 @@ export async function openGateway({ start, processControl, onFatal }: GatewayPar
     processControl.onChange(() => live.applyProcesses(processControl.rows()));
   }
   const clusters = start.attached.length === 0 ? null : new ClusterList();
+  const ownUrl = `http://${hostPort(reachable(spec.host), spec.port)}`;
   const app = await createHttpServer({
     engine,
     ...(clusters === null ? {} : { clusters }),
@@ -115,6 +125,7 @@ export async function openGateway({ start, processControl, onFatal }: GatewayPar
     errors: broker.errors,
     asyncapi: () => asyncApiDocument(VERSION, start.httpAccess.pathPrefix),
     ephemeral: start.ephemeral,
+    ...(stopConnect && { aroundReset: resetHook(start.declared ?? null, ownUrl, stopConnect) }),
     services: () => start.services,
     consoleDir: start.consoleDir,
     clientFile: INSTALLATION.clientFile,

@@ -63,7 +63,10 @@ const NEVER_CALLED = /^(?:light-my-request|yaml|@fastify\/ajv-compiler|@fastify\
 
 const withoutWhatIsNeverCalled: Plugin = {
   name: "without what is never called",
-  resolveId: { filter: { id: NEVER_CALLED }, handler: (id) => `\0never-called:${id}` },
+  resolveId: {
+    filter: { id: NEVER_CALLED }, // Vitrine's own code does use `yaml`, for init files.
+    handler: (id, importer) => (importer?.includes("node_modules") ? `\0never-called:${id}` : null),
+  },
   load: {
     filter: { id: /^\0never-called:/ },
     handler: (id) => `module.exports = () => { throw new Error("${id.slice(1)} is not part of this build"); };`,

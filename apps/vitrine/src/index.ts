@@ -3,13 +3,20 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { errorMessageOf, type Outcome, refused } from "../../cluster/src/outcome.ts";
 import { type ReadyEvent, untilReady } from "../../cluster/src/up-events.ts";
+import type { VitrineInit } from "./init-types.ts";
 import { findSupportedNode } from "./runtime/newer-node.ts";
+
+export type { VitrineInit };
 
 export interface VitrineOptions {
   /** Number of brokers. One starts fastest; use three for replication. Default: 1. */
   readonly brokers?: number;
   /** Broker settings by their Kafka names, for example `{ "num.partitions": "3" }`. */
   readonly settings?: Readonly<Record<string, string>>;
+  /** Topics to create, each as `NAME[:PARTITIONS[:REPLICATION]]`, for example `["orders:6"]`. */
+  readonly topics?: readonly string[];
+  /** Topics, schemas, seed records and connectors to create: the path of an init file, or its contents as an object. */
+  readonly init?: string | VitrineInit;
   /** Start-up timeout, excluding the one-time download of a newer Node on Node 20. Default: 30,000. */
   readonly startTimeoutMs?: number;
 }
@@ -23,7 +30,7 @@ export interface RunningVitrine extends AsyncDisposable {
   readonly schemaRegistryUrl: string;
   /** Base URL of the Kafka Connect REST API; empty if its port was unavailable. */
   readonly connectUrl: string;
-  /** Deletes all topics, records and consumer groups without restarting the cluster. */
+  /** Deletes all topics, records and consumer groups without a restart, then restores `topics` and `init`. */
   reset(): Promise<void>;
   /** Stops the cluster and deletes its data. Further calls have no effect. */
   stop(): Promise<void>;
@@ -47,13 +54,18 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
     supportedNode = undefined;
     throw new Error(`Vitrine did not start: ${errorMessageOf(error)}`);
   });
-  const { brokers = 1, settings = {}, startTimeoutMs = START_TIMEOUT_MS } = options;
+  const { brokers = 1, settings = {}, topics = [], init, startTimeoutMs = START_TIMEOUT_MS } = options;
   const args = ["up", "--ephemeral", "--brokers", String(brokers), "--port", "0", "--json"];
+  args.push(...topics.map((topic) => `--topic=${topic}`));
+  if (init !== undefined) args.push(`--init=${typeof init === "string" ? init : "-"}`);
+  const input = typeof init === "object" ? JSON.stringify(init) : "";
   const child = spawn(node, [join(import.meta.dirname, "vitrine.js"), ...args], {
     // The IPC channel carries no messages. The cluster stops when it closes, which happens when this process exits.
-    stdio: ["ignore", "pipe", "pipe", "ipc"],
+    stdio: ["pipe", "pipe", "pipe", "ipc"],
     env: { ...process.env, ...asEnvironment(settings) },
   });
+  // The cluster may exit before it has read its input; its own error message is reported below.
+  child.stdin!.on("error", () => {}).end(input);
   const exited = new Promise<void>((resolve) => child.once("exit", () => resolve()));
   const stop = async () => {
     if (child.exitCode !== null || child.signalCode !== null) return;

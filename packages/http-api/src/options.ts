@@ -178,6 +178,8 @@ export interface HttpApiOptions {
   readonly errors?: ContainedErrors;
   /** The cluster keeps nothing beyond its end, so it may be reset over HTTP. */
   readonly ephemeral?: boolean;
+  /** Runs a reset and restores the state declared at start-up. Resolves with the reason if restoring failed. */
+  readonly aroundReset?: (reset: () => Promise<void>) => Promise<string | null>;
   /** AsyncAPI document of the live endpoints, served at /asyncapi.json. */
   readonly asyncapi?: () => unknown;
 }

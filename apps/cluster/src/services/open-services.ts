@@ -71,6 +71,8 @@ export interface OpenServices {
   readonly addresses: ServiceAddresses;
   /** The cluster serves: services that had work go on with it. `hasTopic` asks the cluster. */
   goOn(hasTopic: (name: string) => Promise<boolean>): Promise<void>;
+  /** Stops the Connect worker, if it is running. The next request starts a new one. */
+  stopConnect(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -117,6 +119,9 @@ export async function openServices(request: ServicesRequest): Promise<OpenServic
       const connect = settings.ok ? settings.value : new Map<string, string>();
       for (const [{ workTopic }, port] of ports)
         if (workTopic !== undefined && (await hasTopic(workTopic(connect)))) await port.wake();
+    },
+    async stopConnect() {
+      for (const [{ name }, port] of ports) if (name === "connect") await port.stopProcess();
     },
     async close() {
       await Promise.all(Array.from(ports.values(), (port) => port.close()));

@@ -69,6 +69,13 @@ export class ServicePort {
     await this.#process?.stop();
   }
 
+  /** Stops the process without restarting it. The port stays open. */
+  async stopProcess(): Promise<void> {
+    const process = this.#process;
+    this.#process = null;
+    await process?.stop();
+  }
+
   async #take(socket: Socket): Promise<void> {
     // A caller that is gone before anybody answers is nobody's fault.
     socket.on("error", () => socket.destroy());

@@ -7,7 +7,8 @@ import type { HttpApiOptions, HttpContext } from "../options.ts";
 import { resetCluster } from "../reset-cluster.ts";
 import { NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 
-export function resetRoutes(app: FastifyInstance, { engine }: HttpContext, { ephemeral }: HttpApiOptions): void {
+export function resetRoutes(app: FastifyInstance, { engine }: HttpContext, options: HttpApiOptions): void {
+  const { ephemeral, aroundReset } = options;
   app.post(
     "/reset",
     {
@@ -33,7 +34,18 @@ export function resetRoutes(app: FastifyInstance, { engine }: HttpContext, { eph
               "individually with DELETE /topics/NAME",
           }),
         );
-      await withSideEffects("possible", resetCluster(acting(engine, request)));
+      const reset = () => withSideEffects("possible", resetCluster(acting(engine, request)));
+      const detail = await (aroundReset?.(reset) ?? reset().then(() => null));
+      if (detail !== null)
+        refuse(
+          httpProblem({
+            status: 503,
+            slug: "init-failed",
+            title: "Declared state was not restored",
+            detail,
+            sideEffects: "applied",
+          }),
+        );
       return reply.code(204).send();
     },
   );

@@ -14,6 +14,8 @@ import {
 } from "./shared-options.ts";
 
 const PORT = "HTTP port; the Kafka and other ports shift by the same amount; 0 picks free ports";
+const TOPIC = "create this topic if it is missing, as NAME[:PARTITIONS[:REPLICATION]]; repeatable";
+const INIT = "YAML or JSON file of topics, schemas, seed records and connectors to create (default: $VITRINE_INIT)";
 
 export function defineClusterCommands(program: Command): void {
   program
@@ -30,6 +32,8 @@ export function defineClusterCommands(program: Command): void {
     .option("--ephemeral", "use a temporary data directory without fsync, and delete it on exit")
     .option("--rack-per-broker [prefix]", "put each broker in its own rack, named prefix + broker ID (default: rack-)")
     .option("--restart <when>", "restart policy for crashed processes: never or on-crash", "never")
+    .option("--topic <topic>", TOPIC, collect)
+    .option("--init <file>", INIT)
     .option("--connect-config <file>", CONNECT_CONFIG)
     .option("--ready-file <file>", "write addresses, process IDs and the token to this file once the cluster is ready")
     .option("--detach", "run in the background and return once the cluster is ready; `vitrine down` stops it")
@@ -96,10 +100,12 @@ export function defineClusterCommands(program: Command): void {
     .usage("[options] -- <command...>")
     .argument(
       "<command...>",
-      "the command to run; it receives KAFKA_BOOTSTRAP_SERVERS, VITRINE_URL, SCHEMA_REGISTRY_URL and CONNECT_URL",
+      "the command to run; it receives KAFKA_BOOTSTRAP_SERVERS, VITRINE_URL, VITRINE_TOKEN, SCHEMA_REGISTRY_URL and CONNECT_URL",
     )
     .option("--brokers <n>", "number of brokers; 1 starts fastest, 3 allow replication", "1")
     .option("--port <p>", PORT, "0")
+    .option("--topic <topic>", TOPIC, collect)
+    .option("--init <file>", INIT)
     .action(async (command, options) => {
       const { exec } = await import("../../exec.ts");
       await exec(command, options);

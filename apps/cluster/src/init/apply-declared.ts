@@ -1,0 +1,112 @@
+/** Creates the declared schemas, topics, seed records and connectors through the HTTP API (SPEC.md). */
+import { objectOf, ownValue } from "@vitrine/core";
+import { ClusterApi, hasStatus, pathSegment, retrying, topicPath } from "../commands/cluster-api.ts";
+import { counted, escapeText } from "../commands/terminal-text.ts";
+import type { DeclaredConnector, DeclaredSchema, DeclaredState, DeclaredTopic } from "./declared-state.ts";
+import { LocatedError, located } from "./located-error.ts";
+import { seedTopic } from "./seed-topic.ts";
+
+export interface InitTarget {
+  readonly url: string;
+  /** null: the cluster is ephemeral. */
+  readonly dataDir: string | null;
+  readonly progress: { line(text: string): void; warn(message: string): void };
+}
+
+type Reporter = InitTarget["progress"];
+
+const REGISTRY = "/services/schema_registry";
+const CONNECT = "/services/connect";
+
+/** Returns the reason if a step failed. */
+export async function applyDeclared(state: DeclaredState, target: InitTarget): Promise<string | null> {
+  const api = new ClusterApi({ url: target.url, token: null });
+  const progress: Reporter = {
+    line: (text) => target.progress.line(`  ${escapeText(text)}`),
+    warn: (message) => target.progress.warn(escapeText(message)),
+  };
+  const schemaIds = new Map<string, number>();
+  const context = { api, dataDir: target.dataDir, schemaIds };
+  try {
+    // IN2: topics come first, because a client that connects early would create them with default settings.
+    const created = new Set<DeclaredTopic>();
+    for (const topic of state.topics)
+      if (await located(topic.at, () => retrying(() => ensureTopic(api, topic, progress)))) created.add(topic);
+    for (const schema of state.schemas)
+      schemaIds.set(
+        schema.subject,
+        await located(schema.at, () => retrying(() => ensureSchema(api, schema, progress))),
+      );
+    for (const topic of state.topics.filter(({ records }) => records.length > 0)) {
+      const count = await located(topic.at, () => seedTopic(context, topic, created.has(topic)));
+      if (count > 0) progress.line(`Wrote ${counted(count, "seed record")} to ${topic.name}`);
+    }
+    for (const connector of state.connectors)
+      await located(connector.at, () => retrying(() => ensureConnector(api, connector, progress), DURING_REBALANCE));
+    return null;
+  } catch (error) {
+    if (!(error instanceof LocatedError)) throw error;
+    return `Cannot create the declared state: ${escapeText(error.message)}`;
+  }
+}
+
+/** Connect responds with 409 while its workers rebalance. */
+const DURING_REBALANCE = { alsoOn: 409 };
+
+/** IN3. Returns whether the topic was created. */
+async function ensureTopic(api: ClusterApi, topic: DeclaredTopic, progress: Reporter): Promise<boolean> {
+  const { name, partitions, replication, config } = topic;
+  const exists = (await api.find(topicPath(name))) !== null;
+  const json = { partitions: partitions ?? -1, replication: replication ?? -1, config: objectOf(config) };
+  try {
+    // For an existing topic, PUT only compares.
+    await api.text("PUT", topicPath(name), { json });
+  } catch (error) {
+    if (!hasStatus(error, 409) || error.problem.kafka_error !== "TOPIC_ALREADY_EXISTS") throw error;
+    progress.warn(`${topic.at}: ${error.problem.detail.replace(/\.$/, "")}. The topic was left unchanged.`);
+    return false;
+  }
+  if (!exists) progress.line(`Created topic ${name}`);
+  return !exists;
+}
+
+/** Returns the schema's ID. The registry ignores a schema that the subject already has. */
+async function ensureSchema(api: ClusterApi, declared: DeclaredSchema, progress: Reporter): Promise<number> {
+  const { at, subject, type: schemaType, schema, references, compatibility } = declared;
+  const name = pathSegment(subject, "subject");
+  if (compatibility !== null) {
+    const current = (await api.find<{ compatibilityLevel?: string }>(`${REGISTRY}/config/${name}`))?.compatibilityLevel;
+    if (current === undefined) await api.text("PUT", `${REGISTRY}/config/${name}`, { json: { compatibility } });
+    else if (current !== compatibility)
+      progress.warn(
+        `${at}: the compatibility of ${subject} is ${current}, not ${compatibility}. It was left unchanged.`,
+      );
+  }
+  const versions = `${REGISTRY}/subjects/${name}/versions`;
+  const countVersions = async () => (await api.find<number[]>(versions))?.length ?? 0;
+  const before = await countVersions();
+  const { id } = await api.json<{ id: number }>("POST", versions, { json: { schemaType, schema, references } });
+  if ((await countVersions()) > before) progress.line(`Registered schema ${id} for ${subject}`);
+  return id;
+}
+
+const connectorPath = (name: string) => `${CONNECT}/connectors/${pathSegment(name, "connector")}`;
+
+async function ensureConnector(api: ClusterApi, connector: DeclaredConnector, progress: Reporter): Promise<void> {
+  const { at, name, config } = connector;
+  const current = await api.find<Record<string, string>>(`${connectorPath(name)}/config`);
+  if (current === null) {
+    const json = { name, config: objectOf(config) };
+    const { warnings = [] } = await api.json<{ warnings?: string[] }>("POST", `${CONNECT}/connectors`, { json });
+    progress.line(`Created connector ${name}`);
+    for (const warning of warnings) progress.warn(`${at}: ${warning}`);
+    return;
+  }
+  const declared = objectOf<string>([["name", name], ...config]);
+  // Values are left out, because they may be passwords.
+  const differing = Object.keys({ ...current, ...declared }).filter(
+    (key) => ownValue(current, key) !== ownValue(declared, key),
+  );
+  if (differing.length > 0)
+    progress.warn(`${at}: connector ${name} exists and differs in ${differing.join(", ")}. It was left unchanged.`);
+}

@@ -1,0 +1,36 @@
+/** Connects declared state to a cluster start. The rest of this folder is loaded only if something is declared. */
+import type { Outcome } from "../outcome.ts";
+import type { InitTarget } from "./apply-declared.ts";
+import type { DeclaredState } from "./declared-state.ts";
+import type { InitOptions } from "./load-declared.ts";
+
+/** null: nothing is declared. */
+export async function declaredStateOf(options: InitOptions): Promise<Outcome<DeclaredState | null>> {
+  if (options.topic === undefined && options.init === undefined && !process.env.VITRINE_INIT)
+    return { ok: true, value: null };
+  return (await import("./load-declared.ts")).loadDeclared(options);
+}
+
+/** Returns the reason if the state could not be created. */
+export async function createDeclared(state: DeclaredState | null, target: InitTarget): Promise<string | null> {
+  return state === null ? null : (await import("./apply-declared.ts")).applyDeclared(state, target);
+}
+
+/**
+ * IN8: the HTTP server's `aroundReset` option. `url` is that server's own address. Resets run one after another.
+ * A Connect worker does not recover from the loss of its topics and group, so it is stopped; its next caller starts it.
+ */
+export function resetHook(state: DeclaredState | null, url: string, stopConnect: () => Promise<void>) {
+  let previous: Promise<unknown> = Promise.resolve();
+  return (reset: () => Promise<void>): Promise<string | null> => {
+    const done = previous.then(async () => {
+      await stopConnect();
+      await reset();
+      // A request during the reset may have started another worker.
+      await stopConnect();
+      return createDeclared(state, { url, dataDir: null, progress: { line() {}, warn() {} } });
+    });
+    previous = done.catch(() => {});
+    return done;
+  };
+}

@@ -1,0 +1,16 @@
+/** Attributes a failed request to the declaration that caused it. */
+import { CommandError } from "../commands/command-error.ts";
+
+export class LocatedError extends Error {
+  constructor(at: string, message: string) {
+    super(`${at}: ${message}`);
+  }
+}
+
+export async function located<Result>(at: string, step: () => Promise<Result>): Promise<Result> {
+  try {
+    return await step();
+  } catch (error) {
+    throw error instanceof CommandError ? new LocatedError(at, error.message) : error;
+  }
+}
