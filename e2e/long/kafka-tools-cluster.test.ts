@@ -5,7 +5,7 @@ import { javaProgram } from "../clients/available.ts";
 import { HandmadeProducer } from "../clients/handmade-producer.ts";
 import type { KafkaTools } from "../clients/kafka-tools.ts";
 import { endOffset, fetchAll } from "../clients/log-questions.ts";
-import { createTopic, describeTopic, LINES, produceLines, rowsOf } from "../clients/tool-helpers.ts";
+import { createTopic, describeTopic, LINES, produceLines, rowsOf } from "../clients/tool-commands.ts";
 import { ToolsSession } from "../clients/tools-session.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";

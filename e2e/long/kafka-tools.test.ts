@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { javaProgram } from "../clients/available.ts";
 import { type KafkaTools, VerifiableConsumer } from "../clients/kafka-tools.ts";
-import { createTopic, describeTopic, LINES, produceLines, rowsOf } from "../clients/tool-helpers.ts";
+import { createTopic, describeTopic, LINES, produceLines, rowsOf } from "../clients/tool-commands.ts";
 import { ToolsSession } from "../clients/tools-session.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
