@@ -1,8 +1,8 @@
-/** How a person calls this installation, for sentences that say what to type. */
+/** Builds the command lines that messages suggest, for the package or for a checkout. */
 import { resolve } from "node:path";
 import { INSTALLATION } from "./installation.ts";
 
-/** `npx vitrine down --data-dir /srv/kafka`; without the directory where it is the default one. */
+/** For example `npx vitrine down --data-dir /srv/kafka`. The default data directory is left out. */
 export function commandFor(command: string, dataDir: string): string {
   const vitrine = INSTALLATION.consoleSources === null ? "npx vitrine" : "npx -y pnpm@12 vitrine";
   if (resolve(dataDir) === resolve("data")) return `${vitrine} ${command}`;

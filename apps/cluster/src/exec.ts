@@ -1,4 +1,4 @@
-/** `vitrine exec -- COMMAND`: a cluster for one command, there when it starts and gone when it ends. */
+/** `vitrine exec -- COMMAND`: runs a command against a temporary cluster. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { constants } from "node:os";
@@ -10,7 +10,7 @@ import { untilReady } from "./up-events.ts";
 
 const STOP_WITHIN_MS = 10_000;
 const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-/** As shells have it. */
+/** The exit codes that shells use. */
 const NOT_FOUND = 127;
 const NOT_STARTED = 126;
 
@@ -19,13 +19,13 @@ export interface ExecOptions extends InitOptions {
   readonly port: string;
 }
 
-/** Ends this process with the command's exit code, 128 and the signal's number if one ended it, 1 when the cluster does not start. */
+/** Exits with the command's code, 128 + the number of the signal that killed it, or 1 if the cluster did not start. */
 export async function exec(command: readonly string[], options: ExecOptions): Promise<void> {
   const { brokers, port, topic = [], init } = options;
   const args = ["up", "--ephemeral", "--json", "--brokers", brokers, "--port", port];
   args.push(...topic.map((spec) => `--topic=${spec}`), ...(init === undefined ? [] : [`--init=${init}`]));
   const cluster = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...args], {
-    // Ctrl-C is for the command, which may still need the cluster to clean up. The channel ends the cluster with this process, however that ends.
+    // Ctrl-C must not reach the cluster: the command may need it to clean up. It stops when the IPC channel closes.
     detached: true,
     stdio: ["ignore", "pipe", "pipe", "ipc"],
     windowsHide: true,
@@ -35,7 +35,7 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
   const passOn = (signal: NodeJS.Signals) => {
     asked = signal;
     if (running === null && cluster.connected) cluster.disconnect();
-    // On a terminal the command has had Ctrl-C already, and takes a second one for impatience.
+    // On a terminal the command has already received Ctrl-C, and may treat a second one as a forced exit.
     else if (signal !== "SIGINT" || !process.stdin.isTTY) running?.kill(signal);
   };
   for (const signal of PASSED_ON) process.on(signal, () => passOn(signal));
@@ -68,7 +68,7 @@ function ended(child: ChildProcess, program: string): Promise<number> {
     child.once("error", (error) => {
       const isMissing = errorCodeOf(error) === "ENOENT";
       process.stderr.write(
-        `vitrine: ${program} ${isMissing ? "is not found" : `cannot be started: ${error.message}`}\n`,
+        `vitrine: ${program} ${isMissing ? "was not found" : `cannot be started: ${error.message}`}\n`,
       );
       resolve(isMissing ? NOT_FOUND : NOT_STARTED);
     });
@@ -79,7 +79,7 @@ function ended(child: ChildProcess, program: string): Promise<number> {
 const codeOf = (code: number | null, signal: NodeJS.Signals | null): number =>
   code ?? 128 + (signal === null ? 0 : constants.signals[signal]);
 
-/** By its channel, which ends it in order on every system. */
+/** Closing the IPC channel causes a clean shutdown on every operating system. */
 async function stop(cluster: ChildProcess): Promise<void> {
   if (cluster.exitCode !== null || cluster.signalCode !== null) return;
   const exited = once(cluster, "exit");

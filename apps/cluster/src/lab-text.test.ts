@@ -24,10 +24,10 @@ test("the end of a scenario is a table of what was counted, what was seen, and h
       "acks=0     100                  12",
       "acks=all    90            90     0         1.2 s",
       "",
-      "Seen",
+      "Observed",
       "  acks=0 lost 12 of 100 records.",
       "",
-      "The cluster is whole: all replicas are in sync.",
+      "Cluster recovered: all replicas are in sync.",
     ].join("\n"),
   );
 });

@@ -1,8 +1,8 @@
-/** What `vitrine lab` prints for people. Pure. */
+/** Formats the output of `vitrine lab`. Pure. */
 import { LAB_SCENARIOS, type LabClient, labCell, labColumns, type LabLine } from "@vitrine/api";
 import type { Paint } from "./summary.ts";
 
-/** All scenarios, a line each; as JSON one object a line. */
+/** Lists all scenarios, one per line, as text or JSON. */
 export function scenarioListText(asJson: boolean): string {
   if (asJson) return LAB_SCENARIOS.map((scenario) => JSON.stringify(scenario)).join("\n");
   const width = Math.max(...LAB_SCENARIOS.map(({ name }) => name.length));
@@ -13,10 +13,10 @@ export function scenarioHeadText(name: string, paint: Paint): string {
   const scenario = LAB_SCENARIOS.find((one) => one.name === name);
   if (scenario === undefined) return name;
   const { title, question, expect } = scenario;
-  return [paint.bold(title), question, "", "Expect", ...expect.map((sentence) => `  ${sentence}`), ""].join("\n");
+  return [paint.bold(title), question, "", "Expected", ...expect.map((sentence) => `  ${sentence}`), ""].join("\n");
 }
 
-/** null: a line that only programs want. */
+/** Returns null for a line that is printed only with `--json`. */
 export function labLineText(line: LabLine, paint: Paint): string | null {
   switch (line.lab) {
     case "begins":
@@ -26,17 +26,17 @@ export function labLineText(line: LabLine, paint: Paint): string | null {
       return `${paint.dim(`${(line.at_ms / 1_000).toFixed(1).padStart(5)} s`)}  ${line.text}`;
     case "ends": {
       const health = line.healthy
-        ? paint.green("The cluster is whole: all replicas are in sync.")
-        : paint.red("The cluster is not whole yet; see its Brokers page.");
+        ? paint.green("Cluster recovered: all replicas are in sync.")
+        : paint.red("The cluster has not recovered yet. See the console's Brokers page.");
       const why = line.problem === undefined ? [] : [paint.red(line.problem.detail), ""];
-      const stopped = line.outcome === "stopped" ? ["Ended before its time.", ""] : [];
-      const seen = line.seen.length === 0 ? [] : ["Seen", ...line.seen.map((sentence) => `  ${sentence}`), ""];
+      const stopped = line.outcome === "stopped" ? ["The scenario was stopped early.", ""] : [];
+      const seen = line.seen.length === 0 ? [] : ["Observed", ...line.seen.map((sentence) => `  ${sentence}`), ""];
       return ["", ...clientTable(line.clients), "", ...why, ...stopped, ...seen, health].join("\n");
     }
   }
 }
 
-/** Names to the left, numbers to the right. */
+/** Names are left-aligned and numbers right-aligned. */
 function clientTable(clients: readonly LabClient[]): string[] {
   const columns = labColumns(clients);
   const rows = [

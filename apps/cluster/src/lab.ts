@@ -1,4 +1,4 @@
-/** `vitrine lab SCENARIO`: plays a scenario of the lab on a running cluster, through its gateway. */
+/** `vitrine lab SCENARIO`: runs a failure scenario against a running cluster, through its gateway. */
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import type { LabLine } from "@vitrine/api";
@@ -13,10 +13,10 @@ export interface LabCommandOptions extends ClusterOptions {
   readonly json?: boolean;
 }
 
-/** As shells have it for Ctrl-C. */
+/** The exit code that shells use for Ctrl-C. */
 const INTERRUPTED = 130;
 
-/** Sets the exit code: 0 when the scenario was played to its end and the cluster is whole. */
+/** Sets the exit code: 0 if the scenario completed and the cluster recovered. */
 export async function lab(scenario: string | undefined, options: LabCommandOptions): Promise<void> {
   const say = (text: string) => process.stdout.write(`${text}\n`);
   const fail = (sentence: string) => {
@@ -37,15 +37,15 @@ export async function lab(scenario: string | undefined, options: LabCommandOptio
     method: "POST",
     headers: { authorization: `Bearer ${token}` },
   }).catch(() => null);
-  if (response === null) return fail(`The gateway ${url} does not answer.`);
+  if (response === null) return fail(`No response from the gateway at ${url}. Check that the cluster is running.`);
   if (!response.ok || response.body === null) {
     const { detail, hint, type } = problemOf(response.status, await response.text());
-    const remedy = type.endsWith("lab-would-disturb") ? "--disturb plays it all the same" : hint;
+    const remedy = type.endsWith("lab-would-disturb") ? "pass --disturb to run it anyway" : hint;
     return fail(`${detail}${remedy === undefined ? "" : `; ${remedy}`}.`);
   }
   const http = new HttpClient({ baseUrl: url, token });
   process.once("SIGINT", () => {
-    process.stderr.write("Ending the scenario; the cluster is made whole first.\n");
+    process.stderr.write("Stopping the scenario and restoring the cluster.\n");
     void http.text("DELETE", "/lab").catch(() => {});
   });
   const paint = paintFor(process.stdout);

@@ -1,4 +1,4 @@
-/** `vitrine status` and `vitrine down`: a cluster found by its data directory, wherever it was started from. */
+/** `vitrine status` and `vitrine down`: find a cluster by its data directory, whichever process started it. */
 import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { askLock, livingOf, type LockFile } from "./cluster-lock.ts";
@@ -6,17 +6,17 @@ import { commandFor } from "./command-name.ts";
 import { errorCodeOf, type Outcome } from "./outcome.ts";
 import { isAlive } from "./process-identity.ts";
 
-/** Longer than the supervisor gives its processes before it kills them. */
+/** Longer than the supervisor's shutdown timeout for its processes. */
 const DOWN_WITHIN_MS = 60_000;
 const LOOK_EVERY_MS = 20;
 
 interface Found {
   readonly dataDir: string;
-  /** `starting`: not everything serves yet. */
+  /** `starting`: the cluster is not ready yet. */
   readonly state: "running" | "starting" | "stopped";
-  /** The supervisor's lock while that lives. */
+  /** The lock file, if the supervisor is alive. */
   readonly lock: LockFile | null;
-  /** Its processes that live; after a kill of the supervisor they end by themselves, a moment later. */
+  /** The cluster's live processes. If the supervisor was killed, they exit shortly afterwards. */
   readonly pids: readonly number[];
 }
 
@@ -37,7 +37,7 @@ function fail(sentence: string): void {
   process.exitCode = 1;
 }
 
-/** Exit code 0: it runs and serves; 1: it does not. */
+/** Exits with 0 if the cluster is ready, otherwise with 1. */
 export function status(options: { readonly dataDir: string; readonly json?: boolean }): void {
   const found = findCluster(options.dataDir);
   if (!found.ok) return fail(found.sentence);
@@ -45,19 +45,18 @@ export function status(options: { readonly dataDir: string; readonly json?: bool
   process.exitCode = state === "running" ? 0 : 1;
   const say = (text: string) => process.stdout.write(`${text}\n`);
   if (options.json) return void say(JSON.stringify({ state, dataDir, ...lock?.ready }));
-  if (lock === null) return void say(`No cluster runs in ${dataDir}.`);
-  if (lock.ready === null)
-    return void say(`The cluster in ${dataDir} is starting (its supervisor is process ${lock.pid}).`);
+  if (lock === null) return void say(`No cluster is running in ${dataDir}.`);
+  if (lock.ready === null) return void say(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
   const { gateway, brokers, schema_registry: schemas, connect } = lock.ready;
-  say(`The cluster in ${dataDir} runs (its supervisor is process ${lock.pid}).`);
+  say(`The cluster in ${dataDir} is running (supervisor process ${lock.pid}).`);
   say(`  Console    ${gateway}`);
   say(`  Kafka      ${brokers.map(({ kafka }) => kafka).join(",")}`);
   if (schemas) say(`  Schemas    ${schemas}`);
   if (connect) say(`  Connect    ${connect}`);
-  say(`  Stop it    ${commandFor("down", dataDir)}`);
+  say(`  To stop    ${commandFor("down", dataDir)}`);
 }
 
-/** Stops it in order and waits until the last process is gone. Exit code 0 also when none ran: what was wanted is so. */
+/** Shuts the cluster down and waits for its last process. Also exits with 0 if no cluster was running. */
 export async function down(options: { readonly dataDir: string }): Promise<void> {
   const found = findCluster(options.dataDir);
   if (!found.ok) return fail(found.sentence);
@@ -67,7 +66,7 @@ export async function down(options: { readonly dataDir: string }): Promise<void>
   } catch (error) {
     if (errorCodeOf(error) !== "ESRCH")
       return fail(
-        `The cluster in ${dataDir} belongs to another user (its supervisor is process ${lock?.pid}); stop it as that one.`,
+        `The cluster in ${dataDir} belongs to another user (supervisor process ${lock?.pid}). Stop it as that user.`,
       );
   }
   const deadlineMs = performance.now() + DOWN_WITHIN_MS;
@@ -75,7 +74,10 @@ export async function down(options: { readonly dataDir: string }): Promise<void>
   const left = pids.filter(isAlive);
   if (left.length > 0)
     return fail(
-      `The cluster in ${dataDir} has not ended after ${DOWN_WITHIN_MS / 1000} s (left: process ${left.join(", ")}); ask again, or see ${dataDir}/logs.`,
+      `The cluster in ${dataDir} did not stop within ${DOWN_WITHIN_MS / 1000} s ` +
+        `(remaining processes: ${left.join(", ")}). Retry, or see ${dataDir}/logs.`,
     );
-  process.stdout.write(lock === null ? `No cluster runs in ${dataDir}.\n` : `Stopped the cluster in ${dataDir}.\n`);
+  process.stdout.write(
+    lock === null ? `No cluster is running in ${dataDir}.\n` : `Stopped the cluster in ${dataDir}.\n`,
+  );
 }

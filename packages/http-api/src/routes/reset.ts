@@ -17,7 +17,8 @@ export function resetRoutes(app: FastifyInstance, { engine }: HttpContext, optio
         operationId: "resetCluster",
         summary: "Delete all topics, records, groups, settings, quotas and user accounts",
         description:
-          "Only for ephemeral clusters (`vitrine up --ephemeral`), on the gateway. Topics created during the reset " +
+          "Only for ephemeral clusters (`vitrine up --ephemeral`), on the gateway. State declared with " +
+          "`--topic` or `--init` is restored. Topics created during the reset " +
           "may survive it. A recreated topic has a new id. Producers keep working, including transactional ones.",
         response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
       },

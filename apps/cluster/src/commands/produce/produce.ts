@@ -32,7 +32,8 @@ export async function produce(api: ClusterApi, topic: string, options: ProduceOp
   } catch (error) {
     if (error instanceof CommandError) {
       process.exitCode = error.exitCode;
-      warn(error.message);
+      // The API names its query parameter; the user wrote an option.
+      warn(error.message.replace(/^\?(key_)?schema=/, (_, isKey) => (isKey ? "--key-schema " : "--schema ")));
     } else if (!isAbort(error)) throw error;
   }
   const { totals } = sender;
