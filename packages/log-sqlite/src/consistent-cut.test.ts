@@ -1,5 +1,5 @@
 /** Backups of directories that are being written. Real files, real threads. */
-import { existsSync, mkdirSync, readdirSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { makeBatch } from "../test/batches.ts";
@@ -69,6 +69,19 @@ test("L85 a cut is one instant of all directories, although its files are rotate
   expect(inA.length).toBeLessThanOrEqual(written - 15);
   expect([0, 1]).toContain(inA.length - inB.length);
   expect([copyOfA.disk.loaded.cleanShutdown, copyOfA.logger]).toEqual([true, []]);
+});
+
+test("L85 a file that was sealed while an earlier backup read it is copied with its write-ahead log", async () => {
+  const store = await open("a");
+  await store.append(descriptor(), batch(0));
+  const [earlier, snapshot] = [new DirectorySnapshot(join(root, "a")), new DirectorySnapshot(join(root, "a"))];
+  earlier.capture({ isRunning: true });
+  for (const offset of upTo(15).slice(1)) await store.append(descriptor(), batch(offset));
+  expect(statSync(join(root, "a", `${dataFiles("a").toSorted()[0]}-wal`)).size).toBeGreaterThan(0);
+  expect(dataFiles("a").length).toBeGreaterThan(1);
+  snapshot.capture({ isRunning: true });
+  earlier.release();
+  expect(await (await restore(snapshot.files, "copy")).offsets(descriptor())).toEqual(upTo(15));
 });
 
 test("L85 a capture is not current after a commit, L86 a pause ends although its requester is gone", async () => {

@@ -85,9 +85,11 @@ export class DirectorySnapshot {
     for (const name of this.#names) {
       const shard = shardOf(name);
       if (this.#sealed.has(name)) continue;
-      // A sealed file keeps its write-ahead log if a reader prevented the last checkpoint.
-      if (shards.has(shard) && !hasWal(join(this.dir, name))) this.#sealed.set(name, holdDescriptor(this.dir, name));
-      else if (onLive(name)) shards.add(shard);
+      if (shards.has(shard)) {
+        // A sealed file keeps its write-ahead log if a reader prevented the last checkpoint.
+        const held = hasWal(join(this.dir, name)) ? holdDatabase(this.dir, name) : holdDescriptor(this.dir, name);
+        if (held !== null) this.#sealed.set(name, held);
+      } else if (onLive(name)) shards.add(shard);
     }
   }
 
