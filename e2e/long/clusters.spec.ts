@@ -1,3 +1,4 @@
+import { attachTo } from "../fixtures/attached.ts";
 import type { RunningCluster } from "../fixtures/cluster.ts";
 import { startCluster } from "../fixtures/cluster.ts";
 import { expect, test } from "@playwright/test";
@@ -38,6 +39,23 @@ test.describe("one console over two clusters", () => {
     await expect(page.getByTestId("page-title")).toContainText("made-there");
     expect((await prod.fetch("/topics/made-there")).status).toBe(200);
     expect((await own.fetch("/topics/made-there")).status).toBe(404);
+  });
+
+  test("a cluster attached read-only has a badge, and its write controls are disabled", async ({ page }) => {
+    await prod.fetch("/topics/viewed/values", { method: "POST", body: "hello" });
+    const attached = await attachTo(prod.bootstrapServers, ["--read-only"]);
+    try {
+      await page.goto(attached.url);
+      await expect(page.getByTestId("read-only")).toHaveText("Read-only");
+      await page.getByTestId("nav-topics").click();
+      await expect(page.getByTestId("create-topic").first()).toBeDisabled();
+      await page.goto(`${page.url().split("?")[0]}/viewed?tab=produce`);
+      await expect(page.getByTestId("produce-send")).toBeDisabled();
+      await page.getByTestId("produce-send").hover();
+      await expect(page.getByRole("tooltip")).toContainText("--read-only");
+    } finally {
+      await attached.stop();
+    }
   });
 
   test("one that is down stays in the list, with the reason", async ({ page }) => {

@@ -6,6 +6,7 @@ import { Dialog as Radix } from "radix-ui";
 import type { KeyboardEvent } from "react";
 import { useDeferredValue, useEffect, useMemo, useRef, useState } from "react";
 import { toast } from "sonner";
+import { useReadOnlyReason } from "../clusters/read-only.tsx";
 import { isHere, samePlace, useClusters } from "../clusters/use-clusters.ts";
 import { ProcessDialog, type ProcessAct } from "../features/brokers/process-dialog.tsx";
 import { actionButtons, actionsShown, whyNot } from "../features/brokers/process-actions.ts";
@@ -160,6 +161,7 @@ function usePlaces(): Command[] {
   const brokerIds = useBrokerIds();
   const clusters = useClusters();
   const servers = useBootstrapServers();
+  const isReadOnly = useReadOnlyReason() !== null;
   return useMemo(() => {
     const commands: Command[] = places.flatMap(({ items }) =>
       items.map(({ to, label, keywords, chord }) => ({
@@ -277,9 +279,12 @@ function usePlaces(): Command[] {
         group: "group",
         run: () => void navigate({ to: "/c/$id/groups/$group", params: { id, group } }),
       });
-    return commands;
-  }, [id, navigate, topics, groups, brokers, brokerIds, clusters, servers]);
+    return isReadOnly ? commands.filter((command) => !writeCommand.test(command.id)) : commands;
+  }, [id, navigate, topics, groups, brokers, brokerIds, clusters, servers, isReadOnly]);
 }
+
+/** The IDs of the commands that change the cluster. */
+const writeCommand = /^(?:create-topic$|elect-leaders$|traffic$|empty-|Produce to |Import a file into )/;
 
 const topicCommands: readonly { action: string; keywords: readonly string[]; search: Search }[] = [
   { action: "Produce to", keywords: ["produce", "send", "publish"], search: { tab: "produce" } },

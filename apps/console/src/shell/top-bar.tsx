@@ -1,6 +1,7 @@
 import { Menu, Monitor, Moon, Pause, Play, Search, Sun } from "lucide-react";
 import { useEffect, useState } from "react";
 import { ClusterSwitch } from "../clusters/cluster-switch.tsx";
+import { ReadOnlyBadge } from "../clusters/read-only.tsx";
 import { formatAge } from "../format/time.ts";
 import { connection } from "../live/connection.ts";
 import { useMoment } from "../live/moment.ts";
@@ -80,6 +81,7 @@ function ClusterTag() {
           </span>
         </span>
       </ClusterSwitch>
+      <ReadOnlyBadge />
     </div>
   );
 }

@@ -1,4 +1,5 @@
 import type { ButtonHTMLAttributes, MouseEvent, ReactNode } from "react";
+import { useReadOnlyReason } from "../clusters/read-only.tsx";
 import { usePastReason } from "../live/moment.ts";
 import { classNames } from "./class-names.ts";
 import { Hint } from "./hint.tsx";
@@ -18,7 +19,7 @@ export interface ButtonProps extends Omit<ButtonHTMLAttributes<HTMLButtonElement
   icon?: ReactNode;
   /** Why the button cannot be used now. It stays reachable by keyboard so that the reason can be read. */
   disabledReason?: string | null | undefined;
-  /** It changes the cluster, or leads to a dialog that does: not while the page shows the past. */
+  /** The button changes the cluster or opens a dialog that does. Disabled in historical views and read-only mode. */
   act?: boolean;
   "data-testid"?: string | undefined;
 }
@@ -41,7 +42,8 @@ export function Button({
   ...rest
 }: ButtonProps) {
   const pastReason = usePastReason();
-  const disabledReason = (act ? pastReason : null) ?? ownReason;
+  const readOnlyReason = useReadOnlyReason();
+  const disabledReason = (act ? (readOnlyReason ?? pastReason) : null) ?? ownReason;
   const disabled = disabledReason !== undefined && disabledReason !== null && disabledReason !== "";
   const button = (
     <button

@@ -1,5 +1,6 @@
 import { Plug, Plus } from "lucide-react";
 import { useMemo, useState } from "react";
+import { useReadOnlyReason } from "../../clusters/read-only.tsx";
 import { formatInteger, formatRate, plural, unknown } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { Page } from "../../shell/page.tsx";
@@ -21,6 +22,7 @@ export function ConnectorsPage() {
   const [search, change] = useViewState();
   const connectors = useConnectors();
   const rows = connectors.data;
+  const isReadOnly = useReadOnlyReason() !== null;
   const [edited, setEdited] = useState<ConnectorRow | "new" | null>(null);
   const keys = useMemo(() => [...(rows?.keys() ?? [])], [rows]);
   const useConnector = useMemo(() => (name: string) => rows?.get(name), [rows]);
@@ -47,13 +49,15 @@ export function ConnectorsPage() {
         {keys.length === 0 ? (
           <EmptyState
             icon={Plug}
-            title={titleOf(connectors)}
+            title={isReadOnly ? "Kafka Connect is disabled" : titleOf(connectors)}
             testId="no-connectors"
             {...(connectors.isSuccess ? { command: example() } : {})}
           >
-            {connectors.isError
-              ? explain(connectors.error).text
-              : "Source connectors import records from files, databases and other systems. Sink connectors export them."}
+            {isReadOnly
+              ? "Kafka Connect writes to the cluster, so it does not run in read-only mode."
+              : connectors.isError
+                ? explain(connectors.error).text
+                : "Source connectors import records from files, databases and other systems. Sink connectors export them."}
           </EmptyState>
         ) : (
           <DataTable

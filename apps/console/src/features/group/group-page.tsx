@@ -62,6 +62,7 @@ export function GroupPage() {
       actions={
         <>
           <Button
+            act
             size="small"
             icon={<RotateCcw aria-hidden size={13} />}
             onClick={() => setAct("reset")}
@@ -71,6 +72,7 @@ export function GroupPage() {
             Reset offsets
           </Button>
           <Button
+            act
             size="small"
             icon={<Trash2 aria-hidden size={13} className="text-bad" />}
             onClick={() => setAct("delete")}

@@ -111,6 +111,7 @@ export function ResetOffsetsDialog({
         <>
           <Button onClick={onClose}>Cancel</Button>
           <Button
+            act
             type="submit"
             form="reset-offsets-form"
             disabledReason={errors.value ?? errors.partitions ?? (dryRun.isPending ? "The preview is loading." : null)}

@@ -33,6 +33,7 @@ export default function ImportDialog({
       <>
         <Button onClick={onClose}>Cancel</Button>
         <Button
+          act
           key="start"
           tone="primary"
           type="submit"

@@ -89,6 +89,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
             </Button>
           ) : (
             <Button
+              act
               tone="primary"
               icon={<Play aria-hidden size={14} />}
               disabledReason={reason}

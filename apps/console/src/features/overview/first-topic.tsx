@@ -22,6 +22,7 @@ export function FirstTopic() {
         action={
           <span className="flex flex-wrap items-center justify-center gap-2">
             <Button
+              act
               tone="primary"
               icon={<Waves aria-hidden size={14} />}
               onClick={() => void trafficMaker.start()}

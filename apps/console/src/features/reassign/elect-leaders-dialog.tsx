@@ -51,7 +51,7 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
       footer={
         <>
           <Button onClick={onClose}>Cancel</Button>
-          <Button tone="primary" disabledReason={reason} onClick={() => elect.mutate()} data-testid="elect-confirm">
+          <Button act tone="primary" disabledReason={reason} onClick={() => elect.mutate()} data-testid="elect-confirm">
             Elect {elected.length === 0 ? "leaders" : plural(elected.length, "leader")}
           </Button>
         </>

@@ -40,7 +40,7 @@ function LeadersAway({ count, topic }: { count: number; topic?: string }) {
           <span className="min-w-0 flex-1">
             {plural(count, "partition")} {count === 1 ? "is" : "are"} not led by the preferred leader.
           </span>
-          <Button size="small" onClick={() => setOpen(true)} data-testid="elect-leaders">
+          <Button act size="small" onClick={() => setOpen(true)} data-testid="elect-leaders">
             Elect preferred leaders
           </Button>
         </section>

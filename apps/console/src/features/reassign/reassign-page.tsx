@@ -79,7 +79,13 @@ export function ReassignPage() {
           )}
           {shown !== undefined && <PlanView plan={shown} />}
           <div className="flex justify-end">
-            <Button tone="primary" disabledReason={reason} onClick={() => start.mutate()} data-testid="reassign-start">
+            <Button
+              act
+              tone="primary"
+              disabledReason={reason}
+              onClick={() => start.mutate()}
+              data-testid="reassign-start"
+            >
               Move {shown === undefined ? "partitions" : plural(shown.partitions.length, "partition")}
             </Button>
           </div>

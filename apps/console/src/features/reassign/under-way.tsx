@@ -47,6 +47,7 @@ export function UnderWay({ answer }: { answer: UseQueryResult<ReassignmentsUnder
       testId="reassign-under-way"
       aside={
         <Button
+          act
           size="small"
           icon={<Undo2 aria-hidden size={13} />}
           disabledReason={cancel.isPending ? "The request is in progress." : null}

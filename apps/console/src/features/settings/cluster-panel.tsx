@@ -71,7 +71,7 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
         onChange={setChosen}
       />
       <div>
-        <Button tone="primary" type="submit" disabledReason={reason} data-testid="cluster-label-save">
+        <Button act tone="primary" type="submit" disabledReason={reason} data-testid="cluster-label-save">
           Save
         </Button>
       </div>

@@ -38,6 +38,7 @@ export function LeadingSettings({
                 </p>
               </div>
               <Button
+                act
                 size="small"
                 aria-label={`Edit ${name}`}
                 onClick={() => onChange(entry)}

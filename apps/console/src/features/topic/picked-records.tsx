@@ -37,6 +37,7 @@ export function PickedRecords({
         ) : (
           <>
             <Button
+              act
               size="small"
               icon={<Send aria-hidden size={12} />}
               onClick={() => setSending(true)}

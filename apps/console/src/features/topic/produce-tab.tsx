@@ -1,6 +1,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { Plus, Send, X } from "lucide-react";
 import type { FormEvent, KeyboardEvent } from "react";
+import { useReadOnlyReason } from "../../clusters/read-only.tsx";
 import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
@@ -69,7 +70,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
     onSuccess: (receipt) =>
       setReceipts((before) => [{ n: (before[0]?.n ?? 0) + 1, ...receipt }, ...before].slice(0, receiptsKept)),
   });
-  const reason = errors.key ?? errors.headers ?? errors.value ?? key.fault ?? value.fault;
+  const reason = useReadOnlyReason() ?? errors.key ?? errors.headers ?? errors.value ?? key.fault ?? value.fault;
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (reason === null && !send.isPending) send.mutate();
@@ -284,6 +285,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
           </div>
           <div className="flex items-center gap-3">
             <Button
+              act
               tone="primary"
               type="submit"
               icon={<Send aria-hidden size={14} />}

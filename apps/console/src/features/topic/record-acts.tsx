@@ -67,6 +67,7 @@ export function RecordActs({ topic, record }: { topic: string; record: TailRecor
           testId="record-target"
         />
         <Button
+          act
           size="small"
           icon={<PencilLine aria-hidden size={13} />}
           onClick={() => act(send)}

@@ -82,6 +82,7 @@ export function SearchResults({
                 NDJSON
               </DownloadLink>
               <Button
+                act
                 size="small"
                 icon={<Send aria-hidden size={12} />}
                 onClick={() => setSending(true)}

@@ -68,6 +68,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
         <>
           <Button onClick={onClose}>Cancel</Button>
           <Button
+            act
             tone="primary"
             type="submit"
             form="create-topic-form"

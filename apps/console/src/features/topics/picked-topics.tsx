@@ -49,6 +49,7 @@ export function PickedTopics({
         >
           {acts.map(([kind, label, Icon]) => (
             <Button
+              act
               key={kind}
               size="small"
               icon={<Icon aria-hidden size={13} className={kind === "delete" ? "text-bad" : ""} />}

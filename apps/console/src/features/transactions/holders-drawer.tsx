@@ -79,6 +79,7 @@ function Holders({
         <li key={producer.producer_id} className="flex items-start gap-3 px-3 py-2.5">
           <HolderFacts producer={producer} />
           <Button
+            act
             size="small"
             aria-label={`Abort the transaction of producer ${producer.producer_id}`}
             disabledReason={

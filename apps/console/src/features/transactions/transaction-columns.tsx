@@ -133,6 +133,7 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       align: "end",
       cell: ({ id, state }) => (
         <Button
+          act
           size="small"
           icon={<Ban aria-hidden size={12} className="text-bad" />}
           aria-label={`Abort ${id}`}
