@@ -1,4 +1,7 @@
-/** What runs in pages, each in one file: `/client.js`, which clusters serve, and `vitrine/browser` and `vitrine/react`, which bundlers take. */
+/**
+ * Builds the browser code, one file each: `/client.js`, which clusters serve, and `vitrine/browser` and `vitrine/react`
+ * for bundlers.
+ */
 import { join } from "node:path";
 import { rolldown } from "rolldown";
 import { ROOT } from "./root.ts";

@@ -1,9 +1,12 @@
-/** What is imported from the package, once more for `require`: Jest and other CommonJS programs cannot load modules before Node 24.9. */
+/**
+ * Builds the CommonJS version of a library entry. Jest and other CommonJS programs cannot load ES modules before Node
+ * 24.9.
+ */
 import { join } from "node:path";
 import { rolldown } from "rolldown";
 import { ROOT } from "./root.ts";
 
-/** Adds `NAME.cjs` to `outDir`, whole in one file. */
+/** Adds `NAME.cjs` to `outDir` as a single file. */
 export async function buildForRequire(outDir: string, name: string, source: string): Promise<void> {
   const bundle = await rolldown({ input: join(ROOT, source), platform: "node", external: ["react"] });
   await bundle.write({ file: join(outDir, `${name}.cjs`), format: "cjs", comments: false });

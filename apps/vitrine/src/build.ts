@@ -1,11 +1,14 @@
-/** Vitrine as plain JavaScript: every process and thread is one file that loads at once, where the sources are two thousand modules. */
+/**
+ * Bundles Vitrine into plain JavaScript, with one entry file per process or thread. The bundle loads much faster than
+ * the two thousand source modules.
+ */
 import { readFileSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { type Plugin, rolldown } from "rolldown";
 import { buildForPages } from "./build-for-pages.ts";
 import { ROOT } from "./root.ts";
 
-/** What is started by name: programs and threads. */
+/** The programs and threads that are started by file name. */
 const ENTRIES = {
   vitrine: "apps/cluster/src/main.ts",
   bin: "apps/vitrine/src/bin.ts",
@@ -26,7 +29,10 @@ const ENTRIES = {
   "checkpoint-thread": "packages/log-sqlite/src/checkpoint-thread.ts",
 };
 
-/** Binaries for the user's machine come from the registry; `ws` looks for the last two and does without. */
+/**
+ * Native modules are installed from the registry for the user's platform. The last two are optional dependencies of
+ * `ws`.
+ */
 const EXTERNAL = [
   /^node:/,
   "better-sqlite3",
@@ -38,9 +44,9 @@ const EXTERNAL = [
   "utf-8-validate",
 ];
 
-/** `new URL("./x", import.meta.url)` goes on meaning the file beside it: an entry by its new name, anything else copied. */
-const besideTheCode: Plugin = {
-  name: "files beside the code",
+/** Keeps `new URL("./x", import.meta.url)` working: an entry gets its built name, and any other file is copied. */
+const adjacentFiles: Plugin = {
+  name: "adjacent files",
   transform: {
     filter: { id: /\.ts$/, code: "import.meta.url" },
     handler(code, id) {
@@ -51,18 +57,22 @@ const besideTheCode: Plugin = {
           return whole;
         }
         const entry = Object.entries(ENTRIES).find(([, source]) => join(ROOT, source) === path)?.[0];
-        if (entry === undefined) this.error(`${path} is started from ${id} and is no entry of the build`);
+        if (entry === undefined)
+          this.error(`${path} is started from ${id} but is not a build entry; add it to ENTRIES in build.ts`);
         return `new URL("./${entry}.js", import.meta.url)`;
       });
     },
   },
 };
 
-/** Fastify and its plugins name them for cases that are not ours: tests, YAML, schemas of their own. They are a third of all that a broker would load. */
+/**
+ * Fastify and its plugins import these for features that Vitrine does not use: request injection, YAML output and the
+ * default schema compilers. They would be a third of the code that a broker loads.
+ */
 const NEVER_CALLED = /^(?:light-my-request|yaml|@fastify\/ajv-compiler|@fastify\/fast-json-stringify-compiler)$/;
 
-const withoutWhatIsNeverCalled: Plugin = {
-  name: "without what is never called",
+const stubUnusedModules: Plugin = {
+  name: "stub unused modules",
   resolveId: {
     filter: { id: NEVER_CALLED }, // Vitrine's own code does use `yaml`, for init files.
     handler: (id, importer) => (importer?.includes("node_modules") ? `\0never-called:${id}` : null),
@@ -74,8 +84,8 @@ const withoutWhatIsNeverCalled: Plugin = {
 };
 
 /**
- * `import ... from "node:http"` runs every getter of that module, and with those for `WebSocket` and `fetch` all of undici, which a
- * start has no use for. `require` does not.
+ * `import ... from "node:http"` runs every getter of that module, and those for `WebSocket` and `fetch` load all of
+ * undici, which start-up does not need. `require` does not run them.
  */
 const builtinsByRequire: Plugin = {
   name: "built-in modules by require",
@@ -97,15 +107,15 @@ const builtinsByRequire: Plugin = {
 };
 
 /**
- * Writes the built files into `outDir`, which is emptied first. With a `checkout`, console and manual are read from there. Resolves with the
- * files that went in.
+ * Empties `outDir` and writes the built files into it. With a `checkout`, the build reads the console and the manual
+ * from that checkout. Resolves with the paths of the bundled source files.
  */
 export async function build(outDir: string, checkout: string | null): Promise<readonly string[]> {
   const bundle = await rolldown({
     input: Object.fromEntries(Object.entries(ENTRIES).map(([name, source]) => [name, join(ROOT, source)])),
     platform: "node",
     external: EXTERNAL,
-    plugins: [besideTheCode, withoutWhatIsNeverCalled, builtinsByRequire],
+    plugins: [adjacentFiles, stubUnusedModules, builtinsByRequire],
     transform: {
       define: { "process.env.VITRINE_CHECKOUT": checkout === null ? "undefined" : JSON.stringify(checkout) },
     },
@@ -116,7 +126,8 @@ export async function build(outDir: string, checkout: string | null): Promise<re
     format: "esm",
     entryFileNames: "[name].js",
     chunkFileNames: "[name]-[hash].js",
-    // Lines and names stay, for people who read a stack. One letter beyond Latin-1 would double the memory of its file.
+    // Line breaks and names are kept for readable stack traces. A single character beyond Latin-1 would double the
+    // memory that V8 needs for the file.
     comments: false,
     minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
   });

@@ -1,11 +1,14 @@
-/** The build that a checkout makes of itself, once for each state of its sources. Running clusters keep theirs while a newer one is made. */
+/**
+ * The cached build that a checkout runs, one per state of its sources. A running cluster keeps using its own build when
+ * a newer one is created.
+ */
 import { createHash } from "node:crypto";
 import { existsSync, globSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "./root.ts";
 
 const BUILDS = join(ROOT, "apps/vitrine/.cache");
-/** Enough that a cluster started before some changes can still restart its brokers. */
+/** A cluster that was started a few changes ago needs its build to restart brokers. */
 const KEPT_MAX = 10;
 const SOURCES = [
   "packages/*/src/**/*.{ts,sql}",
@@ -13,7 +16,7 @@ const SOURCES = [
   "{package.json,pnpm-lock.yaml}",
 ];
 
-/** The directory of the build of these sources, made now where it is missing (a second or two). Rejects when it cannot be made. */
+/** Resolves with the build directory for the current sources, building it first if necessary (a second or two). */
 export async function checkoutBuild(): Promise<string> {
   const dir = join(BUILDS, sourcesKey());
   if (existsSync(dir)) return dir;
@@ -23,7 +26,7 @@ export async function checkoutBuild(): Promise<string> {
   try {
     const { build } = await import("./build.ts");
     await build(draft, ROOT);
-    // In place when whole: whoever builds at the same time gets one or the other.
+    // The rename is atomic, so a concurrent build never sees a partial directory.
     if (!existsSync(dir)) renameSync(draft, dir);
   } finally {
     rmSync(draft, { recursive: true, force: true });
@@ -31,7 +34,7 @@ export async function checkoutBuild(): Promise<string> {
   return dir;
 }
 
-/** Names, sizes and times, as make does: reading two thousand files would cost each start more. */
+/** Hashes names, sizes and modification times. Reading two thousand files would slow down every start. */
 function sourcesKey(): string {
   const hash = createHash("sha256").update(process.version);
   for (const file of globSync(SOURCES, { cwd: ROOT }).toSorted()) {

@@ -1,4 +1,7 @@
-/** Declarations of what is imported from the package, for `import` and for `require`: each entry with those that it needs, and no others. */
+/**
+ * Emits the type declarations of the library entries, for `import` and for `require`, with only the files that they
+ * reference.
+ */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -8,7 +11,7 @@ const FLAGS =
   "--ignoreConfig --declaration --emitDeclarationOnly --target esnext --module nodenext --types node --strict --skipLibCheck --rewriteRelativeImportExtensions";
 const IMPORTED = /(["'])(\.{1,2}\/[^"']+)\.ts\1/g;
 
-/** `sources` are modules by their paths in the checkout; each is at `outDir/PATH.d.ts` and `PATH.d.cts` afterwards. */
+/** `sources` are paths relative to the checkout. Each is written to `outDir/PATH.d.ts` and `outDir/PATH.d.cts`. */
 export function emitDeclarations(sources: readonly string[], outDir: string): void {
   const emitted = `${outDir}-all`;
   const args = [...FLAGS.split(" "), "--rootDir", ROOT, "--outDir", emitted, ...sources];

@@ -1,4 +1,4 @@
 import { resolve } from "node:path";
 
-/** The checkout. */
+/** The root directory of the checkout. */
 export const ROOT = resolve(import.meta.dirname, "../../..");

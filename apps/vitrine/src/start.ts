@@ -1,4 +1,7 @@
-/** `pnpm start`: the command `vitrine` from a checkout. It runs what the package ships, because that starts three times as fast as the sources. */
+/**
+ * `pnpm start`: the `vitrine` command in a checkout. It runs a cached build, which starts three times as fast as the
+ * sources.
+ */
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { checkoutBuild } from "./checkout-build.ts";
@@ -8,7 +11,9 @@ async function entry(): Promise<string> {
     return join(await checkoutBuild(), "vitrine.js");
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    process.stderr.write(`vitrine: running from the sources, which starts more slowly: the build failed: ${reason}\n`);
+    process.stderr.write(
+      `vitrine: the build failed, so Vitrine runs from its sources and starts more slowly: ${reason}\n`,
+    );
     return join(import.meta.dirname, "../../cluster/src/main.ts");
   }
 }

@@ -1,4 +1,4 @@
-/** The licences of what is built in: their terms travel with the copies. */
+/** Collects the licenses of the bundled packages, which must be distributed with them. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
@@ -8,14 +8,17 @@ interface Manifest {
   readonly license?: string;
 }
 
-/** One text for all packages that the files belong to, by name. Throws when one of them says nothing of its terms. */
+/**
+ * Returns the notices of all packages that contain one of the files, sorted by name. Throws if a package has no
+ * license.
+ */
 export function thirdPartyNotices(files: readonly string[]): string {
   const homes = new Set(files.map(packageOf).filter((home) => home !== null));
   const notices = new Map<string, string>();
   for (const home of homes) {
     const { name, version, license } = readManifest(home);
     const file = readdirSync(home).find((entry) => /^(licen[cs]e|copying)/i.test(entry));
-    if (license === undefined && file === undefined) throw new Error(`${name} in ${home} has no licence.`);
+    if (license === undefined && file === undefined) throw new Error(`${name} in ${home} has no license.`);
     const text = file === undefined ? "" : `\n${readFileSync(join(home, file), "utf8").trim()}\n`;
     notices.set(`${name} ${version}`, `${name} ${version} (${license ?? "see below"})\n${text}`);
   }
@@ -23,7 +26,7 @@ export function thirdPartyNotices(files: readonly string[]): string {
   return `Vitrine's built files contain these packages.\n\n${sorted.join(`\n${"-".repeat(80)}\n\n`)}`;
 }
 
-/** The directory of the installed package that a file is part of; null for our own. */
+/** The directory of the installed package that contains the file; null for Vitrine's own files. */
 function packageOf(file: string): string | null {
   if (!file.includes("/node_modules/")) return null;
   for (let dir = dirname(file); !dir.endsWith("/node_modules"); dir = dirname(dir))
