@@ -23,9 +23,9 @@ export async function startConsoleServer(): Promise<ConsoleServer> {
   let cluster: ReadyEvent | null = null;
   const proxy: ProxyOptions = {
     ws: true,
-    configure(server) {
+    configure(_server, options) {
       // The address changes with each restart under `--port 0`.
-      Object.defineProperty(server.options, "target", { enumerable: true, get: () => cluster?.gateway });
+      Object.defineProperty(options, "target", { enumerable: true, get: () => cluster?.gateway });
     },
     bypass(request) {
       if (cluster === null) return false;
