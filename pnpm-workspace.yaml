@@ -26,7 +26,6 @@ catalog:
   "@tanstack/react-table": 9.3.1
   "@tanstack/react-virtual": 3.14.26
   "@types/better-sqlite3": 9.6.0
-  "@types/node": 24.19.5
   "@types/pg": 8.23.1
   "@types/react": 19.3.0
   "@types/react-dom": 19.3.0
@@ -68,10 +67,8 @@ catalog:
   sonner: 2.0.8
   tailwindcss: 4.3.5
   typebox: 1.4.3
-  typescript: 7.0.2
   undici: 8.12.4
   vite: 8.3.8
-  vitest: 5.1.0
   ws: 8.23.0
   yaml: 2.9.1
   zustand: 5.1.0
