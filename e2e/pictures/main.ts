@@ -114,7 +114,7 @@ async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Came
   // The map measures lost records only if it is open during the kill.
   await camera.open("/live");
   await killBroker(cluster);
-  await page.locator("[data-testid=live-map-departure][data-lost='0']").waitFor();
+  await page.locator("[data-testid=live-map-departure] [data-lost='0']").waitFor();
   await page.waitForTimeout(FALL_BEHIND_MS);
   for (const theme of THEMES) await camera.take(join(DOCS, `live-map-kill-${theme}.png`), theme);
   await camera.open("/topics/payments");
