@@ -28,7 +28,7 @@ test("a search looks through the whole topic, by text and by condition, and is a
   await page.getByTestId("tail-filter").fill("value.n >");
   await page.keyboard.press("Enter");
   await expect(page.getByTestId("tail-filter-fault")).toContainText(
-    "expected a value to compare value.n with, at character",
+    "Expected a value to compare value.n with, at character",
   );
   await expect(page.getByTestId("tail-search")).toBeDisabled();
   await expect(status, "what cannot be read is not looked for").toBeHidden();
