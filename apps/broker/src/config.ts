@@ -1,7 +1,7 @@
 /** Parses a node's configuration: a JSON file of Kafka properties, overridden by environment variables. No I/O. */
 import { hostname } from "node:os";
 import { readOrigin, readPathPrefix } from "@vitrine/api";
-import { parseStaticProperties } from "@vitrine/broker";
+import { hasNoEffect, parseStaticProperties } from "@vitrine/broker";
 import type { HostPort, PeerEndpoint, Roles } from "@vitrine/broker";
 import { ListenerSettingError } from "./listener-settings.ts";
 import { type NodeListeners, nodeListeners } from "./node-listeners.ts";
@@ -100,7 +100,19 @@ export function unknownVariables(env: Readonly<Record<string, string | undefined
   return Object.keys(env).filter((variable) => unknown.has(settingOf(variable) ?? ""));
 }
 
-/** null: the variable is none of ours. */
+export type SettingCheck =
+  | { readonly ok: true; readonly effect: "applied" | "none" | "unknown" }
+  | { readonly ok: false; readonly message: string };
+
+/** Validates one setting's value, and reports whether a node acts on the setting. */
+export function checkSetting(name: string, value: string): SettingCheck {
+  const parsed = parseStaticProperties(new Map([[name, value]]));
+  if (!parsed.ok) return parsed;
+  if (parsed.unknown.length > 0 && !OWN_NAMES.has(name)) return { ok: true, effect: "unknown" };
+  return { ok: true, effect: hasNoEffect(name) ? "none" : "applied" };
+}
+
+/** null if the variable does not start with `VITRINE_SET_`. */
 function settingOf(variable: string): string | null {
   if (!variable.startsWith("VITRINE_SET_")) return null;
   return variable.slice("VITRINE_SET_".length).toLowerCase().replaceAll("__", "-").replaceAll("_", ".");

@@ -46,3 +46,16 @@ test("what is written is read back; damage, a newer format and gaps are refused"
   );
   expect(sentenceOf(parseClusterFile(JSON.stringify({ ...known, secret: undefined }), "f"))).toContain("is incomplete");
 });
+
+test("chosen IDs apply to a new cluster and must match an existing one", () => {
+  const wanted = { brokers: 1, controllers: null, clusterId: "chosen", firstBrokerId: 0 };
+  const made = newClusterFile(wanted, { clusterId: "random", secret: "s" });
+  expect(made).toMatchObject({ clusterId: "chosen", brokers: [0], voters: [0] });
+  expect(fitClusterFile(made, { brokers: null, controllers: null }, "/d")).toEqual({ ok: true, value: made });
+  expect(
+    [{ clusterId: "other" }, { firstBrokerId: 1 }].map((id) => fitClusterFile(made, { ...wanted, ...id }, "/d")),
+  ).toEqual([
+    { ok: false, sentence: expect.stringContaining("has cluster ID chosen, not other") },
+    { ok: false, sentence: expect.stringContaining("has node ID 0, not 1") },
+  ]);
+});

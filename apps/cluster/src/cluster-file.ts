@@ -10,9 +10,9 @@ export const INCOMPLETE_BACKUP = { formatVersion: FORMAT_VERSION, incompleteBack
 export interface ClusterFile {
   readonly formatVersion: number;
   readonly clusterId: string;
-  /** Shared by all nodes; whoever has it may speak as a broker. */
+  /** Shared by all nodes; it authenticates peer connections. */
   readonly secret: string;
-  /** Ids of the brokers that ever were, from 1. */
+  /** Consecutive broker IDs, from 1 unless a container chose its node ID. */
   readonly brokers: readonly number[];
   /** Ids of the controllers in processes of their own, from 101; empty: brokers are the voters. */
   readonly controllers: readonly number[];
@@ -20,7 +20,13 @@ export interface ClusterFile {
   readonly voters: readonly number[];
 }
 
-export interface WantedCluster {
+/** IDs that the user chose. They apply to a new cluster, and must match an existing one. */
+export interface ClusterIdentity {
+  readonly clusterId?: string | null;
+  readonly firstBrokerId?: number | null;
+}
+
+export interface WantedCluster extends ClusterIdentity {
   readonly brokers: number | null;
   readonly controllers: number | null;
 }
@@ -30,14 +36,24 @@ const FIRST_CONTROLLER = 101;
 
 /** A new cluster. */
 export function newClusterFile(wanted: WantedCluster, random: { clusterId: string; secret: string }): ClusterFile {
-  const brokers = sequence(1, wanted.brokers ?? DEFAULT_BROKERS);
+  const brokers = sequence(wanted.firstBrokerId ?? 1, wanted.brokers ?? DEFAULT_BROKERS);
   const controllers = sequence(FIRST_CONTROLLER, wanted.controllers ?? 0);
   const voters = controllers.length > 0 ? controllers : brokers.slice(0, voterCount(brokers.length));
-  return { formatVersion: FORMAT_VERSION, ...random, brokers, controllers, voters };
+  const clusterId = wanted.clusterId ?? random.clusterId;
+  return { formatVersion: FORMAT_VERSION, clusterId, secret: random.secret, brokers, controllers, voters };
 }
 
-/** What this start makes of a known cluster: brokers may be added, nothing may be taken away. */
+/** Applies the options to an existing cluster. Brokers can be added, but not removed. */
 export function fitClusterFile(known: ClusterFile, wanted: WantedCluster, dataDir: string): Outcome<ClusterFile> {
+  const firstBrokerId = known.brokers[0] ?? 1;
+  const ids = [
+    ["cluster ID", known.clusterId, wanted.clusterId],
+    ["node ID", firstBrokerId, wanted.firstBrokerId],
+  ] as const;
+  for (const [name, stored, given] of ids) {
+    if ((given ?? stored) === stored) continue;
+    return refused(`The data in ${dataDir} has ${name} ${stored}, not ${given}; use that ID, or an empty directory.`);
+  }
   const brokers = wanted.brokers ?? known.brokers.length;
   if (brokers < known.brokers.length) {
     return refused(
@@ -53,7 +69,7 @@ export function fitClusterFile(known: ClusterFile, wanted: WantedCluster, dataDi
         `(${describeQuorum(known)}); omit --controllers, or choose another --data-dir.`,
     );
   }
-  return { ok: true, value: { ...known, brokers: sequence(1, brokers) } };
+  return { ok: true, value: { ...known, brokers: sequence(firstBrokerId, brokers) } };
 }
 
 /** Reads the text of cluster.json. */

@@ -5,6 +5,7 @@ import { Command } from "commander";
 import { commandFor } from "./command-name.ts";
 import { defineClusterCommands } from "./commands/definitions/cluster.ts";
 import { defineComponentCommands } from "./commands/definitions/components.ts";
+import { defineContainerCommand } from "./commands/definitions/container.ts";
 import { defineDataCommands } from "./commands/definitions/data.ts";
 import { defineOperationCommands } from "./commands/definitions/operations.ts";
 import { INSTALLATION } from "./installation.ts";
@@ -18,6 +19,7 @@ const program = new Command("vitrine")
   .helpOption("-h, --help", "print help");
 
 defineClusterCommands(program.commandsGroup("Run a local cluster:"));
+defineContainerCommand(program);
 defineDataCommands(program.commandsGroup("Work with topics, records and groups:"));
 defineOperationCommands(program.commandsGroup("Operate clusters:"));
 defineComponentCommands(program.commandsGroup("Run a single component:"));

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { AttachedSpec } from "./attached-specs.ts";
 import { isListenerVariable } from "./broker-listeners.ts";
 import { childEnv } from "./child-env.ts";
+import type { ClusterIdentity } from "./cluster-file.ts";
 import { type DataDirectory, openDataDirectory } from "./data-directory.ts";
 import { prepareConsole } from "./console-build.ts";
 import { tellLittleRoom } from "./disk-room.ts";
@@ -30,7 +31,7 @@ const LEFTOVERS_WITHIN_MS = 5_000;
 /** With `--port 0`, another program can take a port between our check and the start of its listener. */
 const START_ATTEMPTS = 5;
 
-export async function up(raw: RawUpOptions): Promise<void> {
+export async function up(raw: RawUpOptions, identity: ClusterIdentity = {}): Promise<void> {
   const startedAtMs = performance.now();
   const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
   const options = parseUpOptions(raw);
@@ -40,7 +41,8 @@ export async function up(raw: RawUpOptions): Promise<void> {
   const declared = await declaredStateOf(raw);
   if (!declared.ok) return refuse(progress, declared.sentence);
   const { ephemeral, dataDir } = options.value;
-  const directory = ephemeral ? openEphemeralDirectory(options.value) : openDataDirectory(dataDir, options.value);
+  const wanted = { ...options.value, ...identity };
+  const directory = ephemeral ? openEphemeralDirectory(wanted) : openDataDirectory(dataDir, wanted);
   if (!directory.ok) return refuse(progress, directory.sentence);
   await leftoversGone(directory.value.leftovers);
   const { cluster } = directory.value;

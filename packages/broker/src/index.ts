@@ -15,4 +15,4 @@ export type { Logger, LogLevel } from "./runtime.ts";
 export type { RecordListener, RecordMark } from "./write-stages/record-traces.ts";
 export type { PushedSeries, PushingClient } from "./telemetry/pushed-metrics.ts";
 export { readSettings, type BrokerSettings } from "./settings.ts";
-export { parseStaticProperties } from "./static-properties.ts";
+export { hasNoEffect, parseStaticProperties } from "./static-properties.ts";

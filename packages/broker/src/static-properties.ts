@@ -34,3 +34,8 @@ export function parseStaticProperties(given: ReadonlyMap<string, string>): Stati
 function isReadable(type: ConfigDef["type"], text: string): boolean {
   return type === "list" || (type !== "boolean" && Number.isFinite(Number(text)));
 }
+
+/** Whether this is a Kafka setting that Vitrine accepts and reports, but does not act on. */
+export function hasNoEffect(name: string): boolean {
+  return brokerConfigDef(name)?.idle === true;
+}

@@ -1,0 +1,33 @@
+/** `vitrine container`: the container image's entry point. Runs one broker, configured like `apache/kafka`. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { createProgress } from "../progress.ts";
+import type { RawUpOptions } from "../up-options.ts";
+import { up } from "../up.ts";
+import { planContainer } from "./container-plan.ts";
+import { readImageSettings } from "./image-settings.ts";
+
+export async function runContainer(raw: RawUpOptions): Promise<void> {
+  const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
+  const fail = (message: string) => {
+    progress.refuse(message);
+    process.exitCode = 1;
+  };
+  const settings = readImageSettings(process.env);
+  if (!settings.ok) return fail(settings.sentence);
+  const plan = planContainer(settings.value, raw.advertisedHost !== undefined);
+  if (!plan.ok) return fail(plan.sentence);
+  const { dataDir, clusterId, nodeId, properties, ignored } = plan.value;
+  // Starting empty beside Kafka's files would look like data loss.
+  if (existsSync(join(dataDir, "meta.properties"))) {
+    return fail(
+      `${dataDir} contains Apache Kafka data, which Vitrine cannot read. Use an empty volume, and copy the topics ` +
+        "with `vitrine move` if you need them.",
+    );
+  }
+  if (ignored.length > 0) progress.warn(`These settings have no effect in Vitrine: ${ignored.join(", ")}.`);
+  for (const [name, value] of properties)
+    process.env[`VITRINE_SET_${name.replaceAll("-", "__").replaceAll(".", "_").toUpperCase()}`] ??= value;
+  // A container runtime restarts only the supervisor, so the supervisor has to restart a crashed broker.
+  await up({ ...raw, dataDir, brokers: "1", restart: "on-crash" }, { clusterId, firstBrokerId: nodeId });
+}

@@ -1,0 +1,53 @@
+/** Collects broker settings as the `apache/kafka` image does: a mounted file, overridden by `KAFKA_*` variables. */
+import { readFileSync } from "node:fs";
+import { parseProperties } from "@vitrine/core";
+import { errorCodeOf, type Outcome, refused } from "../outcome.ts";
+
+export interface ImageSetting {
+  readonly value: string;
+  /** What the user wrote, for messages: the variable, or the property and its file. */
+  readonly source: string;
+}
+
+/** By Kafka's setting name. */
+export type ImageSettings = ReadonlyMap<string, ImageSetting>;
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+const MOUNTED_FILE = "/mnt/shared/config/server.properties";
+const VOLUME = "/var/lib/kafka/data";
+/** One underscore is a period, two are an underscore, three are a hyphen. */
+const SEPARATORS = [".", "_", "-"];
+
+export function readImageSettings(env: Environment): Outcome<ImageSettings> {
+  try {
+    return { ok: true, value: imageSettings(env, readFileSync(MOUNTED_FILE, "utf8")) };
+  } catch (error) {
+    if (errorCodeOf(error) === "ENOENT") return { ok: true, value: imageSettings(env, "") };
+    return refused(`Cannot read ${MOUNTED_FILE}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
+
+/** Empty values count as unset, because Compose substitutes them for undefined variables. */
+export function imageSettings(env: Environment, mountedFile: string): ImageSettings {
+  const settings = new Map<string, ImageSetting>();
+  const set = (name: string, source: string, value = "") => {
+    if (value.trim() !== "") settings.set(name, { value: value.trim(), source });
+  };
+  for (const [name, value] of parseProperties(mountedFile)) set(name, `${name} (server.properties)`, value);
+  for (const [variable, value] of Object.entries(env).toSorted(([a], [b]) => (a < b ? -1 : 1))) {
+    if (!variable.startsWith("KAFKA_")) continue;
+    const name = variable.slice("KAFKA_".length).toLowerCase();
+    set(
+      name.replaceAll(/_{1,3}/g, (run) => SEPARATORS[run.length - 1]!),
+      variable,
+      value,
+    );
+  }
+  set("cluster.id", "CLUSTER_ID", env["CLUSTER_ID"]);
+  return settings;
+}
+
+export function dataDirOf(settings: ImageSettings): string {
+  return (settings.get("log.dirs") ?? settings.get("log.dir"))?.value ?? VOLUME;
+}
