@@ -13,7 +13,7 @@ export function checkEncodable({ apiKey, apiVersion, clientId, body }: ApiReques
   if (version !== null) encodeRequest({ apiKey, apiVersion: version, correlationId: 0, clientId }, body);
 }
 
-/** The same for what goes to the controller: where it cannot, the journal says why. */
+/** The same check for a request to the controller. If it cannot be encoded, the reason is logged. */
 export function isEncodable(request: ApiRequest, logger: Logger): boolean {
   try {
     checkEncodable(request);

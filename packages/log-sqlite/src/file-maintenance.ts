@@ -18,7 +18,10 @@ import { type AbortedRow, prepareStatements } from "./statements.ts";
 /** Bound on what one step of copying forward moves, so that no commit waits long behind it. */
 const COPY_STEP_BYTES = 1024 * 1024;
 
-/** For the sake of another journal a file is left when it has grown to this share of its bound, so that files do not become many. */
+/**
+ * A file is rotated to change its journal mode only once it has reached this share of its size limit, to keep the
+ * number of files low.
+ */
 const LEFT_FILE_SHARE = 1 / 4;
 /** A file that is written is worth emptying when it has grown to this share of its bound. */
 const DEAD_FILE_SHARE = 1 / 8;

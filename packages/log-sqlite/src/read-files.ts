@@ -40,7 +40,10 @@ export interface ReadFile {
   readonly lastPlace: Database.Statement<[number, number, number, number], PlaceRow>;
   /** The last two are a time and the same below zero (`isYoung` of packages/log). */
   readonly firstYoung: Database.Statement<[number, number, number, number, number, number], PlaceRow>;
-  /** False while a file of an earlier version may have batches under a time that is not theirs (mend-times.ts): then all of it counts as young. */
+  /**
+   * False while a file of an earlier version may have batches indexed under the wrong timestamp (timestamp-repair.ts).
+   * All its batches then count as young.
+   */
   readonly hasTrueTimes: boolean;
   /** null: a file of an earlier version, in which there are none. */
   readonly aborted: Database.Statement<[number, number, number], AbortedRow> | null;

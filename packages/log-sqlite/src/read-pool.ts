@@ -32,7 +32,10 @@ import type {
 import { fromSharedMemory } from "./shared-batches.ts";
 import { PassingGarbage } from "./shared-garbage.ts";
 
-/** Threads that die are replaced until so many have: then something is wrong that a new one does not mend at once, such as want of memory. */
+/**
+ * Threads that exit are replaced up to this many times. Beyond that, the cause is one that a new thread will not fix
+ * immediately, such as low memory.
+ */
 const DEATHS_MAX = 10;
 /** After so long without another death it is tried again. */
 const REST_MS = 30_000;

@@ -147,7 +147,7 @@ export class Storage {
     }
   }
 
-  /** True while there is more to mend. */
+  /** True while there are more timestamps to repair. */
   #repairFor(budgetMs: number): boolean {
     if (!this.#timestampRepair) return false;
     if (!this.#timestampRepair.step(budgetMs, () => this.#commitOpen())) this.#timestampRepair = null;

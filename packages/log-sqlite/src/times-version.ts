@@ -1,8 +1,8 @@
 import type { Database } from "better-sqlite3";
 
 /**
- * `user_version` of a file in which every batch is filed under its own time. Earlier versions filed a batch whose header has no time under that of the
- * batch before it, whatever its records say; mend-times.ts puts that right.
+ * The `user_version` of a file in which every batch is indexed under its own timestamp. Earlier versions indexed a
+ * batch whose header has no timestamp under that of the previous batch; timestamp-repair.ts repairs this.
  */
 export const TIMES_VERSION = 1;
 

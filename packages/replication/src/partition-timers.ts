@@ -11,7 +11,9 @@ interface Wake extends Deadline {
 
 export class PartitionTimers {
   readonly #heap: Wake[] = [];
-  /** The one that counts of each partition. An earlier wish takes its place; the old one is dropped when its time comes. */
+  /**
+   * Each partition's current timer. An earlier deadline replaces it, and the replaced timer is discarded when it fires.
+   */
   readonly #next = new Map<Partition, Wake>();
 
   /** A deadline later than the scheduled one is picked up when the scheduled one fires. */

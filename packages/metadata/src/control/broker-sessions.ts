@@ -19,8 +19,8 @@ export class BrokerSessions {
   readonly #sessions = new Map<NodeId, Session>();
 
   /**
-   * A registration: the session of an earlier incarnation counts no longer. Or a new controller, which may have patience with who has to start yet; it
-   * lasts until the first heartbeat.
+   * Starts a session. A registration replaces the previous incarnation's session. A new controller may grant a grace
+   * period to brokers that are still starting, which lasts until their first heartbeat.
    */
   begin(id: NodeId, nowMs: number, gracePeriodMs = this.#sessions.get(id)?.gracePeriodMs ?? 0): void {
     this.#sessions.set(id, { lastContactMs: nowMs, gracePeriodMs, metadataOffset: -1, controlledShutdownOffset: null });
