@@ -27,6 +27,8 @@ const TRANSACTIONAL_IDS = ["copier-0", "copier-1"];
 const env = {
   VITRINE_SET_OFFSETS_TOPIC_NUM_PARTITIONS: "3",
   VITRINE_SET_TRANSACTION_STATE_LOG_NUM_PARTITIONS: "3",
+  // On a busy machine, the load's transactions may outlast their short timeout.
+  VITRINE_SET_TRANSACTION_ABORT_TIMED_OUT_TRANSACTION_CLEANUP_INTERVAL_MS: "3600000",
 };
 /** In the copy, the coordinator aborts the transactions that were open. */
 const copyEnv = { ...env, VITRINE_SET_TRANSACTION_ABORT_TIMED_OUT_TRANSACTION_CLEANUP_INTERVAL_MS: "200" };

@@ -55,7 +55,7 @@ async function fillOrders(servers: string): Promise<void> {
   await Promise.all([admin.disconnect(), producer.disconnect()]);
 }
 
-async function commitOffsets(url: string, tools: KafkaTools): Promise<void> {
+async function commitOffsets(tools: KafkaTools): Promise<void> {
   const reset = (group: string, topic: string, offset: number) =>
     tools.run(
       "kafka-consumer-groups",
@@ -64,13 +64,10 @@ async function commitOffsets(url: string, tools: KafkaTools): Promise<void> {
   await reset("billing", "orders:0,1", 2);
   await reset("billing", "orders:2", 5);
   await reset("audit", "orders:0", 0);
-  const isComplete = async () => (await seriesOf(url, "vitrine_consumer_lag_records")).size === 4;
-  await waitFor(isComplete, { what: "the lag of four partitions", everyMs: 200 });
 }
 
 /** The series of one metric: label values, joined by spaces, to the value. */
-async function seriesOf(url: string, name: string): Promise<Map<string, number>> {
-  const page = await (await fetch(`${url}/metrics`)).text();
+function seriesOf(page: string, name: string): Map<string, number> {
   const lines = page.matchAll(new RegExp(`^${name}(?:\\{(.*)\\})? (\\S+)$`, "gm"));
   const labelsOf = (text = "") => Array.from(text.matchAll(/"([^"]*)"/g), ([, value]) => value).join(" ");
   return new Map(Array.from(lines, ([, labels, value]) => [labelsOf(labels), Number(value)]));
@@ -81,12 +78,17 @@ async function expectLagAsKafkaReportsIt(url: string, tools: KafkaTools): Promis
   const rows = output.matchAll(/^(\S+) +(orders) +(\d+) +\d+ +\d+ +(\d+)/gm);
   const described = new Map(Array.from(rows, ([, group, topic, at, lag]) => [`${group} ${topic} ${at}`, Number(lag)]));
   expect([...described.values()].toSorted((a, b) => a - b)).toEqual([0, 3, 3, 5]);
-  expect(await seriesOf(url, "vitrine_consumer_lag_records")).toEqual(described);
-  const seconds = await seriesOf(url, "vitrine_consumer_lag_seconds");
+  const completePage = async () => {
+    const text = await (await fetch(`${url}/metrics`)).text();
+    const isComplete = seriesOf(text, "vitrine_consumer_lag_complete").get("") === 1;
+    return isComplete && seriesOf(text, "vitrine_consumer_lag_seconds").size === described.size ? text : null;
+  };
+  const page = await waitFor(completePage, { what: "the lag of every partition", everyMs: 200 });
+  expect(seriesOf(page, "vitrine_consumer_lag_records")).toEqual(described);
+  const seconds = seriesOf(page, "vitrine_consumer_lag_seconds");
   expect(seconds.get("billing orders 2")).toBe(0);
   expect(seconds.get("billing orders 0")).toBeGreaterThanOrEqual(AGE_SECONDS);
   expect(seconds.get("billing orders 0")).toBeLessThan(2 * AGE_SECONDS);
-  expect(await seriesOf(url, "vitrine_consumer_lag_complete")).toEqual(new Map([["", 1]]));
 }
 
 describeWith(javaProgram("KafkaTools.java"), "attached read-only to Apache Kafka", ({ classPath }) => {
@@ -190,7 +192,7 @@ describeWith(javaProgram("KafkaTools.java"), "attached read-only to Apache Kafka
   });
 
   test("lag in /metrics is what kafka-consumer-groups reports, and limits are counted", async () => {
-    await commitOffsets(attached.url, tools);
+    await commitOffsets(tools);
     await expectLagAsKafkaReportsIt(attached.url, tools);
     const engine = await openEngine();
     const survey = async (limits: Partial<typeof LAG_SURVEY_LIMITS>) => {
@@ -239,7 +241,7 @@ describeWith(javaProgram("KafkaTools.java"), "attached read-only to Apache Kafka
     const ownTools = new KafkaTools(classPath, own.bootstrapServers);
     try {
       await fillOrders(own.bootstrapServers);
-      await commitOffsets(own.url, ownTools);
+      await commitOffsets(ownTools);
       for (const url of [own.url, own.ready.brokers[0]!.http]) await expectLagAsKafkaReportsIt(url, ownTools);
     } finally {
       ownTools.stop();
