@@ -1,4 +1,4 @@
-/** The manual's tables are what the programs say, its links lead somewhere, and its SQL runs against the files of a real cluster. */
+/** The manual's generated tables are current, its links resolve, and its SQL runs against a real cluster's files. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import Database from "better-sqlite3";
@@ -39,6 +39,7 @@ test("conformance.md says what e2e/conformance records (pnpm conformance --page 
 test.each([
   ...pages.map((name) => `apps/docs/${name}`),
   "README.md",
+  ".github/CONTRIBUTING.md",
   "packages/README.md",
   "packages/core/README.md",
   "e2e/README.md",
@@ -53,7 +54,7 @@ test.each([
   expect(missing).toEqual([]);
 });
 
-describe("storage.md", () => {
+describe("with a running cluster", () => {
   let cluster: RunningCluster;
   beforeAll(async () => {
     cluster = await startCluster();
@@ -69,7 +70,7 @@ describe("storage.md", () => {
     (match) => [match[1]!, match[2]!.trim()] as const,
   );
 
-  test("there are three queries at least", () => {
+  test("storage.md has at least three queries", () => {
     expect(queries.length).toBeGreaterThanOrEqual(3);
   });
 
@@ -82,6 +83,26 @@ describe("storage.md", () => {
     } finally {
       db.close();
     }
+  });
+
+  test("every anchor that the manual and the README link to exists", async () => {
+    const served = new Map<string, string>();
+    for (const name of pages) served.set(name, await (await cluster.fetch(`/docs/${name}`)).text());
+    const links = [...pages, "../../README.md"].flatMap((name) =>
+      Array.from(pageText(name).matchAll(/\]\((?:apps\/docs\/)?([\w-]+\.md)?#([^)]+)\)/g), ([, page, anchor]) => ({
+        from: name,
+        page: page ?? name,
+        anchor,
+      })),
+    );
+    expect(links.length).toBeGreaterThan(50);
+    expect(links.filter(({ page, anchor }) => !served.get(page)?.includes(` id="${anchor}"`))).toEqual([]);
+  });
+
+  test("the index lists every page, so the sidebar has no leftover group", async () => {
+    const html = await (await cluster.fetch("/docs")).text();
+    expect(html).toContain("<h2>Start</h2>");
+    expect(html.split("<h2>More</h2>")[1]).toBeUndefined();
   });
 
   test.each(pages)("%s is a page of the gateway, and its pictures are served", async (name) => {
