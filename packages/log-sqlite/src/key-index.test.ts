@@ -172,8 +172,11 @@ test("L81 files of a version without an index get one, and a damaged one is thro
   expect(indexes()).toEqual([]);
   expect((await findAll(before, "7", "newest")).indexed).toBe(0);
   await before.close();
-  const after = await open({ segmentBytes: 20_000, maintenanceIntervalMs: 2 });
+  const indexing = await open({ segmentBytes: 20_000, maintenanceIntervalMs: 2 });
   await whenIndexed();
+  await indexing.close();
+  // Without maintenance, no file is rotated, deleted or indexed while the test damages the indexes.
+  const after = await open({ segmentBytes: 20_000, maintenanceIntervalMs: 600_000 });
   const { spans, indexed } = await findAll(after, "7", "newest");
   expect(spans).toHaveLength(100);
   expect(indexed).toBeGreaterThan(200);
