@@ -71,7 +71,7 @@ test("B56 B57 a request that only reads and fails costs its connection, and is t
   const broken = { topics: 7 };
   for (let round = 0; round < 3; round++) expect(cluster.call(1, ApiKey.Metadata, broken, 12)).toBe("close");
   expect(cluster.broker(1).errors.counts.get("answer")).toBe(3);
-  expect(cluster.logger.filter((line) => line.includes("an error was contained in Metadata"))).toHaveLength(1);
+  expect(cluster.logger.filter((line) => line.includes("unexpected error in Metadata"))).toHaveLength(1);
   expectServing();
 });
 

@@ -25,8 +25,8 @@ test("an error is contained, told with what and where, and counted by kind", () 
   expect(errors.run("view", "the view groups", fail("push is no function"))).toBeUndefined();
   errors.take("metric", "vitrine_topics", Object.create(null));
   expect(lines).toEqual([
-    "an error was contained in the view groups: TypeError: push is no function",
-    "an error was contained in vitrine_topics: a value that cannot be converted to a string was thrown",
+    "unexpected error in the view groups: TypeError: push is no function",
+    "unexpected error in vitrine_topics: a value that cannot be converted to a string was thrown",
   ]);
   expect([...errors.counts]).toEqual([
     ["view", 1],

@@ -70,7 +70,7 @@ export class ContainedErrors {
     this.#told.add(text);
     const fields = { ...more, kind, untold: this.#untold, stack: error instanceof Error ? error.stack : undefined };
     this.#untold = 0;
-    this.#options.logger?.("error", `an error was contained in ${text}`, fields);
+    this.#options.logger?.("error", `unexpected error in ${text}`, fields);
   }
 }
 

@@ -89,7 +89,7 @@ test("B57 an answer that fails, also for what may never be, is 500 and in the lo
   const { status, json } = await h.ask("GET", "/topics");
   expect(status).toBe(500);
   expect(logger).toMatchObject([
-    ["an error was contained in the response to GET /topics: InvariantViolation: no such thing", {}],
+    ["unexpected error in the response to GET /topics: InvariantViolation: no such thing", {}],
   ]);
   expect(json["instance"]).toBe(`/v1/requests/${logger[0]![1]["request"] as string}`);
   expect((await h.ask("GET", "/")).status).toBe(200);
@@ -105,6 +105,6 @@ test("B57 a stream that fails after it has begun breaks off, and its caller wait
   const streamed = { "content-type": "application/x-ndjson" };
   await expect(h.ask("GET", "/topics/orders/search?filter=alice", undefined, streamed)).rejects.toThrow("terminated");
   expect(logger).toMatchObject([
-    ["an error was contained in the stream of /topics/:topic/search: TypeError: cannot read this", {}],
+    ["unexpected error in the stream of /topics/:topic/search: TypeError: cannot read this", {}],
   ]);
 });
