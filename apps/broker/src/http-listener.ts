@@ -25,11 +25,11 @@ type LogStore = Awaited<ReturnType<typeof openSqliteLogStore>>;
 export interface EmbeddedGateway extends Pick<HttpApiOptions, "aroundReset"> {
   /** Start-up token. */
   readonly token: string;
-  /** One-use, for the first URL. */
+  /** One-time ticket for the first console URL. */
   readonly ticket: string;
-  /** Instead of those that the configuration names. */
+  /** Replaces the allowed hosts of the node's configuration. */
   readonly allowedHosts: readonly string[];
-  /** Services beside the cluster, by name. */
+  /** Addresses of Schema Registry and Connect, by name. */
   readonly services: () => Readonly<Partial<Record<string, string | null>>>;
   readonly consoleDir: string;
   readonly docsDir: string;
@@ -43,15 +43,17 @@ export interface HttpListenerParts {
   readonly schemas: () => Promise<SchemaValues>;
   readonly store: LogStore;
   readonly address: HostPort;
-  /** null: a gateway stands before it. */
+  /** null if the cluster has a gateway process. */
   readonly embeddedGateway: EmbeddedGateway | null;
-  /** Connections of Kafka's protocol, now. */
+  /** The current number of Kafka protocol connections. */
   readonly connections: () => number;
-  /** Who is connected to the port for clients, and who was refused lately. */
+  /** Connected and recently rejected Kafka clients. */
   readonly clients: () => readonly ConnectedClient[];
 }
 
-/** Opens it and gives the way to close it; rejects with the system's error when the port cannot be had. */
+/**
+ * Opens the listener and returns a function that closes it. Rejects with the system error if the port is unavailable.
+ */
 export async function openHttpListener(parts: HttpListenerParts): Promise<() => Promise<void>> {
   const { config, broker, schemas, store, address, connections, embeddedGateway } = parts;
   const engine = parts.engine();

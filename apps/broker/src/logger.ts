@@ -6,14 +6,14 @@ import { destination, pino } from "pino";
 
 /** Lines that wait to be written; beyond it they are dropped. */
 const BUFFERED_BYTES_MAX = 1 << 20;
-/** A file that has grown so far becomes `NAME.log.1`, in place of the one before. */
+/** At this size the file is rotated to `NAME.log.1`, replacing the previous one. */
 export const FILE_BYTES_MAX = 16 << 20;
 
 type Destination = ReturnType<typeof destination>;
 
 export interface NodeLogger {
   readonly write: Logger;
-  /** What is buffered goes out; call it before the process ends. */
+  /** Writes buffered lines; call it before the process exits. */
   flush(): void;
 }
 

@@ -14,7 +14,7 @@ export interface NodeMetricsParts {
   readonly stats: () => DiskStats;
 }
 
-/** Read once a second or so; the share of the processor is that since the last call. */
+/** Call about once a second; CPU usage covers the time since the previous call. */
 export function nodeMetricsReader(parts: NodeMetricsParts): () => NodeMetrics {
   const { broker, store, connections, stats } = parts;
   const upSinceMs = Math.round(Date.now() - process.uptime() * 1000);
@@ -65,7 +65,7 @@ export interface BrokerReadingParts extends NodeMetricsParts {
   readonly engine: Engine;
 }
 
-/** What /metrics tells of the broker; walks all partitions once per scrape. */
+/** The broker's values for /metrics. Iterates over all partitions once per scrape. */
 export function brokerReading({ broker, engine, store, connections, stats }: BrokerReadingParts): BrokerReading {
   const { health } = store;
   const { commits, bytes, commitMs } = stats();

@@ -6,11 +6,14 @@ import { type Random, seededRandom } from "@vitrine/core";
 export const realClock: Clock = { nowMs: () => performance.now(), wallMs: () => Date.now() };
 
 export interface HaltableScheduler extends Scheduler {
-  /** Nothing runs from now on, so the broker's store can be closed while the process lives on. */
+  /** Stops all callbacks, so that the broker's store can be closed while the process keeps running. */
   halt(): void;
 }
 
-/** Node's timers, with one outstanding. A later deadline leaves the timer as it is and is looked at when it fires: deadlines move all the time. */
+/**
+ * A scheduler with one pending Node timer. Deadlines change often, so a later deadline does not reset the timer; it is
+ * checked when the timer fires.
+ */
 export function realScheduler(): HaltableScheduler {
   let isHalted = false;
   let timer: NodeJS.Timeout | null = null;
@@ -45,7 +48,7 @@ export function realScheduler(): HaltableScheduler {
   };
 }
 
-/** Jitter and ids differ between nodes that start at the same moment. Secrets are made elsewhere. */
+/** Randomness for jitter and IDs, different for nodes that start simultaneously. Not for secrets. */
 export function realRandom(): Random {
   return seededRandom(randomBytes(4).readUInt32BE());
 }

@@ -6,19 +6,19 @@ export type ControlMessage =
   | { readonly type: "stop"; readonly handOver: boolean; readonly withinMs: number }
   | { readonly type: "isolate" }
   | { readonly type: "rejoin" }
-  /** Refuse what a full disk refuses, for so long. */
+  /** Simulates a full disk for the given time. */
   | { readonly type: "full-disk"; readonly forMs: number };
 
 export interface SupervisionHandlers {
   onControl(message: ControlMessage): void;
-  /** The supervisor died. Whatever is committed is safe; be quick. */
+  /** The supervisor died. Committed data is safe, so the node should exit quickly. */
   onOrphaned(): void;
 }
 
 export interface Supervision {
   readonly isSupervised: boolean;
   ready(): void;
-  /** Says why the node cannot start; resolves when it was sent. */
+  /** Reports why the node cannot start; resolves when the message is sent. */
   failed(sentence: string): Promise<void>;
   isolation(isolated: boolean): void;
 }

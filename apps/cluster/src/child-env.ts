@@ -1,7 +1,7 @@
 import { isListenerVariable } from "./broker-listeners.ts";
 import { INSTALLATION } from "./installation.ts";
 
-/** For every process that this one starts. */
+/** The environment of child processes. */
 export function childEnv(): NodeJS.ProcessEnv {
   return {
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !isListenerVariable(name))),

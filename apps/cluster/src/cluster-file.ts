@@ -1,7 +1,7 @@
 /** `cluster.json`: the cluster ID, secret and node IDs of a data directory. Parsing and validation do no I/O. */
 import { type Outcome, refused } from "./outcome.ts";
 
-/** Grows when the layout of the directory changes; older ones are migrated, newer ones refused. */
+/** Incremented when the directory layout changes. Older formats are migrated; newer ones are rejected. */
 export const FORMAT_VERSION = 1;
 
 /** The content of `cluster.json` while a backup is being written. Earlier versions reject it too, as incomplete. */
@@ -14,9 +14,9 @@ export interface ClusterFile {
   readonly secret: string;
   /** Consecutive broker IDs, from 1 unless a container chose its node ID. */
   readonly brokers: readonly number[];
-  /** Ids of the controllers in processes of their own, from 101; empty: brokers are the voters. */
+  /** IDs of dedicated controllers, from 101. Empty if the brokers are the voters. */
   readonly controllers: readonly number[];
-  /** The quorum. Fixed at the first start: a voter that others do not know of could split it. */
+  /** The quorum's voters. Fixed at the first start, because a voter unknown to the others could split the quorum. */
   readonly voters: readonly number[];
 }
 

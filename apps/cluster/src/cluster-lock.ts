@@ -6,7 +6,7 @@ import { isSameProcess, processIdentity, processSpace } from "./process-identity
 import type { ReadyReport } from "./ready-file.ts";
 import { createWhole, removeFile, writeWhole } from "./whole-file.ts";
 
-/** The file that names who has the directory. */
+/** The name of the lock file in a data directory. */
 export const LOCK_NAME = "cluster.lock";
 
 interface NotedProcess {
@@ -22,19 +22,22 @@ interface DirectoryNames {
 }
 
 export interface LockFile extends NotedProcess {
-  /** The directory that it was made for; older locks do not say it. */
+  /** The directory that the lock was created in; null in older locks. */
   readonly directory: DirectoryNames | null;
-  /** Where these pids mean something; older locks do not say it. */
+  /** The host and PID namespace of these pids; empty in older locks. */
   readonly space: string;
   readonly processes: readonly NotedProcess[];
-  /** null until everything serves; older locks do not say it either. */
+  /** null until the cluster is ready, and in older locks. */
   readonly ready: ReadyReport | null;
 }
 
 export interface Lock {
-  /** Processes of a supervisor that was killed, and that still live. */
+  /** Surviving child processes of a killed supervisor. */
   readonly leftovers: readonly number[];
-  /** Only helps `status`, `down` and the next start: a full disk must not end the cluster, so this fails in silence. */
+  /**
+   * Records processes and addresses for `status`, `down` and the next start. Errors are ignored, because a full disk
+   * must not stop the cluster.
+   */
   readonly note: (pids: readonly number[], ready: ReadyReport | null) => void;
   readonly release: () => void;
 }
@@ -42,7 +45,7 @@ export interface Lock {
 /** As many starts may take over one dead cluster's directory at the same moment; more is something else. */
 const TAKEOVERS_MAX = 10;
 
-/** The lock, or the pid of the supervisor that has it. Throws what the file system says. */
+/** Returns the lock, or the pid of the supervisor that holds it. Throws file system errors. */
 export function takeLock(directory: string): Lock | { readonly heldBy: number } {
   const file = join(directory, LOCK_NAME);
   const own = {
@@ -94,7 +97,10 @@ function removeStale(directory: string, text: string): void {
   removeFile(aside);
 }
 
-/** The lock of a directory, whether its supervisor lives or not; null when there is none. Refused where it cannot be read: it is for its user alone. */
+/**
+ * Reads a directory's lock, whether or not its supervisor is running; null if there is none. Fails if the file is
+ * unreadable, which it is for other users.
+ */
 export function askLock(directory: string): Outcome<LockFile | null> {
   const file = join(directory, LOCK_NAME);
   try {
@@ -110,13 +116,13 @@ export function askLock(directory: string): Outcome<LockFile | null> {
   }
 }
 
-/** The same where a lock that cannot be read is as good as none. */
+/** Like `askLock`, but returns null for an unreadable lock. */
 export function readLock(directory: string): LockFile | null {
   const asked = askLock(directory);
   return asked.ok ? asked.value : null;
 }
 
-/** Whether a directory's lock names processes of this machine, and none of them lives: its cluster was killed. */
+/** Whether the lock lists processes of this machine that have all exited, meaning that the cluster was killed. */
 export function isAbandoned(directory: string): boolean {
   const held = readLock(directory);
   return held !== null && held.space === processSpace() && livingOf([held, ...held.processes]).length === 0;

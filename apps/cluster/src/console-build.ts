@@ -10,11 +10,11 @@ export type ConsolePlaces = Pick<Installation, "consoleSources" | "consoleDir">;
 export type ConsoleState = "ready" | "building" | "missing";
 
 export interface ConsoleBuild {
-  /** "building": a build is needed, and `run` makes it. */
+  /** "building": a build is needed, which `run` performs. */
   readonly state: ConsoleState;
   /**
-   * Builds what has to be built; call it once, when the cluster serves: on two cores a build beside the brokers' start costs them a second.
-   * Resolves with null, or with a sentence when the build failed. At once when nothing had to be built.
+   * Builds the console if needed. Call it once, after the cluster is ready: on two cores, a concurrent build delays the
+   * brokers' start by a second. Resolves with an error message, or null on success.
    */
   run(): Promise<string | null>;
   stop(): void;
@@ -22,7 +22,9 @@ export interface ConsoleBuild {
 
 const READY: ConsoleBuild = { state: "ready", run: () => Promise.resolve(null), stop: () => {} };
 
-/** `consoleDir` always exists afterwards, with a page that says so while there is nothing better. Without sources it is ready as it is. */
+/**
+ * Ensures that `consoleDir` exists, with a placeholder page until the first build. Without sources it is ready as is.
+ */
 export function prepareConsole({ consoleSources: consoleApp, consoleDir: distDir }: ConsolePlaces): ConsoleBuild {
   if (consoleApp === null) return READY;
   if (isFresh(consoleApp, distDir)) return READY;

@@ -12,40 +12,40 @@ import type { HttpAccessOptions } from "./up-options.ts";
 
 /** To every child. */
 export type ToChild =
-  /** End in order. `handOver`: give leadership away first, because the cluster goes on without you. */
+  /** Shut down gracefully. `handOver`: transfer leadership first, because the rest of the cluster keeps running. */
   | { readonly type: "stop"; readonly handOver: boolean; readonly withinMs: number }
-  /** Who is frozen now. A child whose channel closes wakes them, so that they see it too and end. */
+  /** The currently frozen processes. A child whose channel closes resumes them, so that they exit too. */
   | { readonly type: "frozen"; readonly pids: readonly number[] };
 
-/** To brokers and controllers: cut the peer listener and peer connections, or heal the cut. Answered by `isolation`. */
+/** To brokers and controllers: drop or restore peer traffic. The reply is `isolation`. */
 export type ToNode =
   | ToChild
   | { readonly type: "isolate" }
   | { readonly type: "rejoin" }
-  /** Refuse what a full disk refuses, for so long; 0 ends it. */
+  /** Simulate a full disk for the given time; 0 ends the simulation. */
   | { readonly type: "full-disk"; readonly forMs: number };
 
 export interface GatewayStart {
   readonly spec: GatewaySpec;
   readonly secret: string;
-  /** For process control; null where there is none (`vitrine gateway`). */
+  /** The token for process control; null for `vitrine gateway`, which has none. */
   readonly token: string | null;
   readonly ticket: string | null;
   readonly insecure: boolean;
-  /** The cluster keeps nothing beyond its end. */
+  /** The cluster's data is deleted on exit. */
   readonly ephemeral: boolean;
   /** State to restore after a reset. */
   readonly declared?: DeclaredState;
   readonly httpAccess: HttpAccessOptions;
-  /** Apache Kafkas that it serves beside. */
+  /** Attached Apache Kafka clusters that the gateway also serves. */
   readonly attached: readonly AttachedSpec[];
-  /** Services on ports of their own. */
+  /** Addresses of Schema Registry and Connect. */
   readonly services: ServiceAddresses;
   readonly consoleDir: string;
   readonly docsDir: string;
   /** null: standard output. */
   readonly logFile: string | null;
-  /** Where a day of figures is kept for the charts; null: in memory. */
+  /** The file that stores a day of chart data; null keeps it in memory. */
   readonly chartsFile: string | null;
   readonly rows: readonly ProcessRow[];
 }
@@ -54,7 +54,7 @@ export interface ProcessCommandMessage {
   readonly verb: ProcessAction;
   readonly kind: "broker" | "controller";
   readonly id: number;
-  /** Where the gateway dies before it has brought the process back, the supervisor does. */
+  /** If the gateway dies before it has restored the process, the supervisor restores it. */
   readonly lent: boolean;
 }
 
@@ -66,28 +66,31 @@ export type CommandResult =
 
 export type ToGateway =
   | ToChild
-  /** `awaitQuorum`: "ready" waits until the cluster can be heard. A gateway that is started again beside a lost quorum must serve and say so. */
+  /**
+   * `awaitQuorum`: report "ready" only once the cluster is reachable. A restarted gateway does not wait, so that it can
+   * report a lost quorum.
+   */
   | { readonly type: "start"; readonly start: GatewayStart; readonly awaitQuorum: boolean }
   | { readonly type: "connect-stopped" }
   | { readonly type: "processes"; readonly rows: readonly ProcessRow[] }
   | { readonly type: "result"; readonly requestId: number; readonly result: CommandResult };
 
 export type FromChild =
-  /** Serves: a broker is registered and unfenced, a controller votes, the gateway listens. */
+  /** The process is ready: a broker is registered and unfenced, a controller is voting, or the gateway is listening. */
   | { readonly type: "ready" }
-  /** Cannot start; the sentence is for people. The process ends by itself. */
+  /** The process cannot start and will exit. The message is for the user. */
   | { readonly type: "failed"; readonly sentence: string }
-  /** A signal reached the child itself. What it means is the supervisor's to say: it may have had the same one. */
+  /** The child received a signal. The supervisor decides what to do, since it may have received the same one. */
   | { readonly type: "signal"; readonly signal: string }
   | { readonly type: "isolation"; readonly isolated: boolean }
   /** From the gateway, before a reset. The supervisor replies with "connect-stopped". */
   | { readonly type: "stop-connect" }
-  /** From the gateway: somebody asks for a verb. */
+  /** From the gateway: a user requested a process action. */
   | { readonly type: "command"; readonly requestId: number; readonly command: ProcessCommandMessage }
-  /** From the gateway: a broker is to play a full disk. */
+  /** From the gateway: simulate a full disk on a broker. */
   | { readonly type: "full-disk"; readonly broker: number; readonly forMs: number };
 
-/** Reads what a child sent; null = not understood, dropped. */
+/** Parses a child's message; null if it is not recognized. */
 export function readFromChild(message: unknown): FromChild | null {
   if (typeof message !== "object" || message === null || !("type" in message)) return null;
   const fields: Record<string, unknown> = { ...message };

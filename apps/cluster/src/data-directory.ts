@@ -19,21 +19,24 @@ export interface DataDirectory {
   /** Absolute. */
   readonly path: string;
   readonly cluster: ClusterFile;
-  /** Whether this start made it. */
+  /** Whether this start created the cluster. */
   readonly isNew: boolean;
-  /** Processes that the last supervisor left behind and that may still hold files and ports: it was killed a moment ago. */
+  /** Children of a recently killed supervisor that may still hold files and ports. */
   readonly leftovers: readonly number[];
-  /** Notes the processes that belong to this start, for the next one's `leftovers`, and how the cluster is reached once it serves. */
+  /** Records this run's processes, for the next start's `leftovers`, and the cluster's addresses once it is ready. */
   noteProcesses(pids: readonly number[], ready: ReadyReport | null): void;
-  /** Writes the cluster down, where this start made it or gave it brokers. Before that a start can be refused and leave all as it was. */
+  /** Writes `cluster.json` if the cluster is new or has new brokers. Until then, a failed start changes nothing. */
   keep(): Outcome<void>;
   /** Removes the files of a new cluster that never served. Whatever was there before this start stays. */
   discard(options: { readonly keepLogs: boolean }): void;
-  /** Gives the directory free; one that this start made and left empty goes. */
+  /** Releases the lock, and removes the directory if this start created it and it is empty. */
   release(): void;
 }
 
-/** Gives the outermost directory that it made; null: all were there. Not Node's recursive mkdir: below a directory that takes no entries (/proc) that one tries for ever. */
+/**
+ * Returns the outermost directory that it created, or null if all existed. Node's recursive mkdir is avoided because it
+ * retries forever below a directory such as /proc.
+ */
 export function makeDirectory(path: string): string | null {
   try {
     mkdirSync(path);
@@ -49,7 +52,7 @@ export function makeDirectory(path: string): string | null {
   }
 }
 
-/** Takes back what `makeDirectory` made, as far as nothing is in it. */
+/** Removes the directories that `makeDirectory` created, as long as they are empty. */
 export function removeEmpty(path: string, outermost: string | null): void {
   if (outermost === null) return;
   try {
@@ -60,7 +63,7 @@ export function removeEmpty(path: string, outermost: string | null): void {
   if (path !== outermost) removeEmpty(dirname(path), outermost);
 }
 
-/** Opens or makes the directory, takes its lock, and decides about the cluster in it. Nothing of that is kept before `keep`. */
+/** Opens or creates the directory, locks it, and loads or plans its cluster. The cluster is saved only by `keep`. */
 export function openDataDirectory(given: string, wanted: WantedCluster): Outcome<DataDirectory> {
   const path = resolve(given);
   const logs = join(path, "logs");

@@ -14,7 +14,10 @@ import { removeFile } from "./whole-file.ts";
 
 const LOOK_EVERY_MS = 25;
 
-/** Ends with code 0 when the cluster serves, or with the supervisor's own code and what it said. `args`: the command line behind `vitrine`. */
+/**
+ * Exits with 0 once the cluster is ready, or with the supervisor's exit code and output. `args` is the command line
+ * after `vitrine`.
+ */
 export async function upDetached(raw: RawUpOptions, args: readonly string[]): Promise<void> {
   const json = raw.json ?? false;
   const progress = createProgress(process.stdout, process.stderr, json);

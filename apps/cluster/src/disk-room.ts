@@ -5,7 +5,7 @@ import type { DataDirectory } from "./data-directory.ts";
 
 const MEBIBYTE = 1024 * 1024;
 
-/** One sentence, or null when there is room enough, or the file system cannot say. */
+/** A warning, or null if there is enough space or the free space is unknown. */
 export function tellLittleRoom({ path }: Pick<DataDirectory, "path">, ephemeral: boolean): string | null {
   let freeBytes: number;
   try {
@@ -16,7 +16,7 @@ export function tellLittleRoom({ path }: Pick<DataDirectory, "path">, ephemeral:
   return freeBytes < FREE_BYTES_MIN ? littleRoomSentence(path, freeBytes, ephemeral) : null;
 }
 
-/** Pure. Never says to remove anything of Vitrine's: all of that is records. */
+/** The warning never suggests deleting Vitrine's files, since they all contain records. */
 export function littleRoomSentence(path: string, freeBytes: number, ephemeral: boolean): string {
   const free = `Only ${Math.floor(freeBytes / MEBIBYTE)} MB are free on the disk that holds ${path}`;
   const until = `writes are rejected until ${FREE_MEBIBYTES_TO_RESUME} MB are free, but reads still work`;

@@ -1,13 +1,13 @@
 /** Stops the cluster of `vitrine up` on a signal, or when its parent process or package manager exits. */
 import { onPackageManagerGone } from "./package-manager.ts";
 
-/** Ends the cluster in order, then this process with the code. Once: what comes later does nothing. */
+/** Shuts the cluster down, then exits with the code. Only the first call has an effect. */
 export type Stop = ((exitCode: number) => Promise<void>) & { begun: boolean };
 
 /** Asked at once: a channel that breaks while the rest is loaded leaves no trace. */
 const hadParentChannel = process.channel !== undefined && process.channel !== null;
 
-/** Signals stop it, and the end of a package manager, or of a parent that started it with a channel: nobody is left who needs the cluster. */
+/** Stops the cluster on a signal, or when the package manager or the IPC parent that started it exits. */
 export function endWith(stopAll: () => Promise<void>): Stop {
   const stop: Stop = Object.assign(
     async (exitCode: number) => {

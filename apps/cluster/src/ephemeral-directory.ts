@@ -12,7 +12,7 @@ import { type Outcome, refused } from "./outcome.ts";
 
 const PREFIX = "vitrine-ephemeral-";
 
-/** Makes one below the system's directory for temporary files. `release()` removes it whole. */
+/** Creates a data directory in the system's temporary directory. `release()` deletes it. */
 export function openEphemeralDirectory(wanted: WantedCluster): Outcome<DataDirectory> {
   const parent = tmpdir();
   removeAbandoned(parent);

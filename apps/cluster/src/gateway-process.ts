@@ -18,7 +18,7 @@ export interface GatewayPlan {
   /** Standard output and error. */
   readonly outputFile: string;
   readonly start: Omit<GatewayStart, "ticket" | "rows">;
-  /** One-use ticket of the first URL. */
+  /** One-time ticket for the first console URL. */
   readonly ticket: string;
   readonly stopConnect: () => Promise<void>;
 }
@@ -74,7 +74,7 @@ export class GatewayProcess {
     if (this.#child?.connected) this.#child.send(message, () => {});
   }
 
-  /** null when it serves, else the sentence that says why not. */
+  /** Resolves with null when the gateway is ready, or with an error message. */
   async waitUntilReady(withinMs: number): Promise<string | null> {
     if (!this.#ready && !this.#failure) {
       await new Promise<void>((resolve) => {

@@ -5,7 +5,7 @@ const GARBAGE_PERCENT = 50;
 /** The newest Node that is known to take the flag for that: one that does not would not start. */
 const NODE_MAJOR_TRIED = 26;
 
-/** Flags of V8 for the processes of a cluster; what the user says in NODE_OPTIONS of the young generation stands. */
+/** V8 flags for a cluster's processes. A young generation size in NODE_OPTIONS takes precedence. */
 export function heapFlags(
   env: NodeJS.ProcessEnv,
   nodeVersion = process.versions.node,

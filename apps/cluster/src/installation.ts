@@ -16,11 +16,11 @@ export interface Installation {
   readonly consoleDir: string;
   /** The console's sources, from which `consoleDir` is made; null where there are none. */
   readonly consoleSources: string | null;
-  /** The client for pages; only a build has it. */
+  /** The browser client; exists only in a build. */
   readonly clientFile: string;
   /** The pages of the manual. */
   readonly docsDir: string;
-  /** Compiled code is kept here between starts: parsing costs each process some hundred milliseconds otherwise. */
+  /** The compile cache, which saves each process a few hundred milliseconds of parsing. */
   readonly compileCacheDir: string;
 }
 

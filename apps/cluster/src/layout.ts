@@ -32,7 +32,7 @@ export interface GatewaySpec {
   readonly clusterId: string;
   /** The quorum, whose log the gateway follows. */
   readonly voters: readonly { readonly nodeId: number; readonly host: string; readonly port: number }[];
-  /** Every node that the configuration knows; controllers of their own are known by it alone. */
+  /** Every configured node. This is the only source of information about dedicated controllers. */
   readonly nodes: readonly {
     readonly id: number;
     readonly roles: readonly NodeKind[];
@@ -58,13 +58,13 @@ export interface LayoutRequest {
   readonly host: string;
   /** Absent or null: one client listener on `host`, advertised as it is bound. */
   readonly listeners?: ListenerPlan | null;
-  /** Each broker's rack is this and its id. null: no racks. */
+  /** Each broker's rack is this prefix plus its ID. null: no racks. */
   readonly rackPrefix: string | null;
-  /** Names besides the loopback ones by which the HTTP interfaces may be called. */
+  /** Host names, besides loopback, that the HTTP listeners accept. */
   readonly allowedHosts?: readonly string[];
-  /** The data goes with the cluster: nothing waits for the disk. */
+  /** The data is deleted on exit, so it is never synced. */
   readonly ephemeral?: boolean;
-  /** Other origins whose pages may call them. */
+  /** Other origins whose pages may call the HTTP listeners. */
   readonly allowedOrigins?: readonly string[];
 }
 
@@ -98,7 +98,7 @@ export function planLayout(request: LayoutRequest): Layout {
   };
 }
 
-/** What `vitrine up` sets apart from Kafka's defaults. */
+/** The settings in which `vitrine up` differs from Kafka's defaults. */
 export function upProfile(brokerCount: number): Record<string, string> {
   return {
     "default.replication.factor": String(Math.min(3, brokerCount)),

@@ -19,7 +19,7 @@ import { unsupportedOn, actionsAllowedIn } from "./process-actions.ts";
 export interface ManagedProcessHooks {
   onChange(): void;
   onExit(process: ManagedProcess): void;
-  /** A signal reached the child itself. */
+  /** The child received a signal directly. */
   onSignal(process: ManagedProcess, signal: string): void;
 }
 
@@ -63,12 +63,12 @@ export class ManagedProcess {
     return this.#child?.pid ?? null;
   }
 
-  /** The sentence with which the last start failed; null when it did not. */
+  /** The error message of the last start; null if it succeeded. */
   get failedWith(): string | null {
     return this.#failure;
   }
 
-  /** Whether the last exit was nobody's wish. */
+  /** Whether the last exit was unexpected. */
   get crashed(): boolean {
     return this.#current === "exited" && this.#exit !== null && this.#reason === null;
   }
@@ -146,7 +146,7 @@ export class ManagedProcess {
     this.#enter(this.#beforeFreeze);
   }
 
-  /** Resolves true when a state is reached, false when the time is over first. */
+  /** Resolves with true when the state is reached, or false on timeout. */
   waitFor(done: (state: ProcessState) => boolean, withinMs: number): Promise<boolean> {
     if (done(this.#current)) return Promise.resolve(true);
     return new Promise((resolve) => {

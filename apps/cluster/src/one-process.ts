@@ -116,7 +116,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   return null;
 }
 
-/** The process is shown, and each verb says why it cannot be. */
+/** Lists the process, with every action marked as unsupported. */
 function noProcessControl({ kind, id, roles }: NodeSpec): ProcessControl {
   const row: ProcessRow = {
     kind,

@@ -7,12 +7,12 @@ export function refused(sentence: string): { readonly ok: false; readonly senten
   return { ok: false, sentence };
 }
 
-/** The error code of Node's system errors, or "" when it is none. */
+/** The code of a Node system error, or "" for other values. */
 export function errorCodeOf(error: unknown): string {
   return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : "";
 }
 
-/** What an error says, for the end of a sentence: Kafka's words come with a full stop, ours do not. */
+/** An error's message, for use at the end of a sentence. Kafka's messages end with a period; ours do not. */
 export function errorMessageOf(error: unknown): string {
   return (error instanceof Error ? error.message : String(error)).replace(/(?<!\.)\.$/, "");
 }

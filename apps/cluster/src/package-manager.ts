@@ -16,7 +16,7 @@ export interface Ancestor {
   readonly parentPid: number;
   /** The program and its arguments. */
   readonly words: readonly string[];
-  /** Whether its environment names a package manager; false where the system does not tell. */
+  /** Whether its environment names a package manager; false if the system does not expose it. */
   readonly hasManager: () => boolean;
 }
 
@@ -39,8 +39,8 @@ const isScriptShell = ([program, ...args]: readonly string[]) =>
 const isReaper = ({ pid, words: [program] }: Ancestor) => pid === 1 || nameOf(program) === "systemd";
 
 /**
- * From our parent up to the outermost manager: whoever is above it, a person's shell or a CI runner, is not ours to watch. Empty when no manager
- * started us; "gone" when one did that has been killed since. Pure.
+ * The ancestors from our parent up to the outermost package manager. Processes above it, such as a user's shell or a CI
+ * runner, are not watched. Empty if no manager started this process; "gone" if one did and has been killed.
  */
 export function managersAbove(
   self: Omit<Ancestor, "words">,
@@ -65,7 +65,10 @@ export function managersAbove(
 
 const NAMES_MANAGER = /(^|\0)npm_(config_user_agent|execpath)=/;
 
-/** Calls back once when a package manager that started this process is gone. Never for a process that none started, or that was detached from it. */
+/**
+ * Calls back once when the package manager that started this process exits. Never calls back if there is none, or if
+ * this process was detached.
+ */
 export function onPackageManagerGone(callback: () => void): void {
   // All managers tell their children who they are.
   if (process.env["npm_config_user_agent"] === undefined && process.env["npm_execpath"] === undefined) return;

@@ -18,7 +18,7 @@ export interface ClusterPorts {
   readonly gateway: number;
   /** In the order of the brokers. */
   readonly brokers: readonly BrokerPorts[];
-  /** Peer listeners of the controllers that are processes of their own. */
+  /** Peer ports of dedicated controllers. */
   readonly controllers: readonly number[];
 }
 
@@ -31,7 +31,7 @@ const CONTROLLER_AT = 1_212;
 
 const PORT_MAX = 65_535;
 
-/** What `--port` says; refused where it is no port from `min` on. */
+/** Parses `--port`, which must be at least `min`. */
 export function parsePort(text: string, min: 0 | 1): Outcome<number> {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : Infinity;
   return port >= min && port <= PORT_MAX
@@ -111,7 +111,7 @@ function listenerMessage({ name, host, port }: NamedPort, code: string): string 
   return `Cannot listen on ${host}:${port} (${name}): ${cause}.`;
 }
 
-/** Also used for what a child reports: its port was taken between our look and its start. */
+/** The error message for an unavailable port. Also used when a port is taken between the check and a child's start. */
 export function portSentence(
   listener: { readonly name: string; readonly port: number },
   host: string,

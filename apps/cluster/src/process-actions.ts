@@ -15,14 +15,14 @@ export function actionsAllowedIn(state: ProcessState, platform: string): Process
   return BY_STATE[state].filter((verb) => missing[verb] === undefined);
 }
 
-/** Verb to the reason, in words. */
+/** The actions that this platform does not support, each with the reason. */
 export function unsupportedOn(platform: string): Partial<Record<ProcessAction, string>> {
   if (platform !== "win32") return {};
   const reason = "Windows has no signals to suspend and resume a process";
   return { freeze: reason, unfreeze: reason };
 }
 
-/** Why a verb cannot be carried out now; null = it can. */
+/** Why an action is not possible in this state; null if it is. */
 export function actionConflict(verb: ProcessAction, state: ProcessState, name: string): string | null {
   if (BY_STATE[state].includes(verb)) return null;
   const possible = BY_STATE[state].join(", ");

@@ -9,8 +9,8 @@ const START_TOLERANCE_MS = 2_000;
 const ASK_WITHIN_MS = 10_000;
 
 /**
- * What to note beside a pid, for `isSameProcess` later; null when there is none. A zombie counts as gone. The start time where the system tells it
- * for nothing (Linux); elsewhere this moment: whoever has the pid later and began after it is somebody else.
+ * A value to store with a pid for `isSameProcess`; null if the process is gone or a zombie. On Linux it is the start
+ * time. Elsewhere it is the current time: a process with this pid that started later is a different one.
  */
 export function processIdentity(pid: number): string | null {
   if (!exists(pid)) return null;
@@ -19,7 +19,7 @@ export function processIdentity(pid: number): string | null {
   return stat.state === "Z" ? null : `started-${stat.startTicks}`;
 }
 
-/** Whether the process that had the pid when the identity was noted still lives. Where nobody can tell whose the pid is now, it counts as the same. */
+/** Whether the process that had this pid and identity is still running. True if that cannot be determined. */
 export function isSameProcess(pid: number, identity: string): boolean {
   if (!isAlive(pid)) return false;
   if (identity.startsWith("started-")) return processIdentity(pid) === identity;
@@ -70,7 +70,7 @@ function askStartTime(pid: number): number | null {
   return Number.isNaN(atMs) ? null : atMs;
 }
 
-/** Names where pids mean the same processes as here: a directory may be shared with other machines, and with containers. */
+/** Identifies this host and PID namespace, since a directory may be shared with other machines and containers. */
 export function processSpace(): string {
   try {
     return `${hostname()} ${readlinkSync("/proc/self/ns/pid")}`;

@@ -13,12 +13,12 @@ import {
 
 export interface Progress {
   line(text: string): void;
-  /** Something that is taken as it is, and hardly meant so. */
+  /** Reports something that is accepted but may be unintended. */
   warn(sentence: string): void;
   process(name: string, what: string): void;
   ready(summary: Summary): void;
   attached(summary: AttachedSummary): void;
-  /** The gateway is back after a crash; the old ticket is void. */
+  /** The gateway restarted after a crash; the old ticket is no longer valid. */
   gatewayBack(ready: ReadyReport, ticket: string): void;
   refuse(sentence: string): void;
 }
@@ -29,7 +29,7 @@ interface Output {
   write(text: string): unknown;
 }
 
-/** Colours are for a terminal that has them, and whose user wants them. */
+/** Uses colours only on a terminal that supports them, and only without NO_COLOR. */
 export function paintFor({ isTTY = false }: Pick<Output, "isTTY">): Paint {
   return isTTY && !process.env["NO_COLOR"] && process.env["TERM"] !== "dumb" ? COLOURED : PLAIN;
 }

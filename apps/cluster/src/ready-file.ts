@@ -26,7 +26,7 @@ export interface ReadyReport extends ServiceAddresses {
   }[];
 }
 
-/** The same where the brokers are not ours: nothing is said of their processes. */
+/** The ready file of `vitrine attach`, which has no process information for brokers. */
 export interface AttachedReport extends ServiceAddresses {
   readonly pid: number;
   readonly gateway: string;
@@ -34,7 +34,7 @@ export interface AttachedReport extends ServiceAddresses {
   /** Present with `--read-only`. */
   readonly read_only?: boolean;
   readonly brokers: readonly { readonly id: number; readonly kafka: string }[];
-  /** Where they have names. */
+  /** Present if the clusters are named. */
   readonly clusters?: readonly AttachedAddress[];
 }
 
@@ -104,7 +104,7 @@ export function noteReady(path: string, report: ReadyReport | AttachedReport): s
   }
 }
 
-/** At the end, and at a start: one that was killed left its own, and whoever waits for the new one would take it for that. */
+/** Called at shutdown, and at start-up so that a killed cluster's file is not mistaken for the new one. */
 export function removeReadyFile(path: string | null): void {
   try {
     if (path !== null) removeFile(path);

@@ -3,7 +3,7 @@ import type { ProcessRow } from "@vitrine/api";
 import type { ProcessCommand, ProcessControl, ProcessResult } from "@vitrine/http-api";
 import type { CommandResult } from "./control-messages.ts";
 
-/** Longer than any verb takes in the supervisor. */
+/** Longer than any process action takes in the supervisor. */
 const ANSWER_WITHIN_MS = 90_000;
 
 export class RemoteProcessControl implements ProcessControl {
@@ -46,13 +46,13 @@ export class RemoteProcessControl implements ProcessControl {
     return () => this.#listeners.delete(listener);
   }
 
-  /** From the supervisor: the rows are new. */
+  /** From the supervisor: process states changed. */
   setRows(rows: readonly ProcessRow[]): void {
     this.#current = rows;
     for (const listener of this.#listeners) listener();
   }
 
-  /** From the supervisor: a command is done. Results nobody waits for any more are dropped. */
+  /** From the supervisor: a command finished. Results of commands that timed out are dropped. */
   settle(requestId: number, result: CommandResult): void {
     const waiter = this.#waiting.get(requestId);
     this.#waiting.delete(requestId);

@@ -4,27 +4,27 @@ import type { ServiceAddresses } from "./services/open-services.ts";
 
 export interface Summary {
   readonly ready: ReadyReport;
-  /** One-use, for the browser. */
+  /** One-time ticket for the console URL. */
   readonly ticket: string;
   readonly dataDir: string;
-  /** The data goes with the cluster. */
+  /** The data is deleted on exit. */
   readonly ephemeral: boolean;
   readonly startedInMs: number;
   readonly consoleState: "ready" | "building" | "missing";
   /** Whether there are processes to kill. */
   readonly hasProcessControl: boolean;
-  /** A sentence; Ctrl-C unless it says something else. */
+  /** Replaces the default hint to press Ctrl-C. */
   readonly howToStop?: string;
 }
 
-/** What `vitrine attach` prints when it serves. */
+/** The data for the start-up summary of `vitrine attach`. */
 export interface AttachedSummary {
   readonly ready: AttachedReport;
   readonly startedInMs: number;
   readonly consoleState: Summary["consoleState"];
 }
 
-/** Emphasis: on a terminal, and there only. */
+/** Text styles, used only on a terminal. */
 export interface Paint {
   bold(text: string): string;
   dim(text: string): string;

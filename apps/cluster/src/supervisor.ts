@@ -14,11 +14,11 @@ export interface SupervisorOptions {
   readonly place: StartPlace;
   readonly gateway: GatewayPlan;
   readonly restartOnCrash: boolean;
-  /** A process came, went or changed its state. */
+  /** A process started, exited or changed state. */
   onChange(process: ManagedProcess | null): void;
-  /** The set of pids is new. */
+  /** The set of pids changed. */
   onPids(pids: readonly number[]): void;
-  /** The gateway died and is back, with a new ticket. */
+  /** The gateway was restarted, with a new ticket. */
   onGatewayRestart(ticket: string): void;
 }
 
@@ -76,7 +76,7 @@ export class Supervisor {
     return this.processes.map((process) => process.row());
   }
 
-  /** Starts everything at once; resolves when all serve, or with the sentence of the first that cannot. */
+  /** Starts all processes concurrently. Resolves with null when all are ready, or with the first error message. */
   async start(): Promise<string | null> {
     for (const process of this.processes) process.start();
     this.gateway.start();
@@ -91,7 +91,7 @@ export class Supervisor {
     return settled.promise;
   }
 
-  /** One verb. Rejects never. */
+  /** Runs one process action. Never rejects. */
   async run(command: ProcessCommandMessage): Promise<CommandResult> {
     const process = this.processes.find(({ spec }) => spec.kind === command.kind && spec.id === command.id);
     if (!process)
@@ -109,7 +109,7 @@ export class Supervisor {
     return { ok: true, reply: { verb: command.verb, process: process.row() } };
   }
 
-  /** Everything ends: brokers, then controllers, the gateway last. Bounded; whoever does not go is killed. */
+  /** Stops brokers, then controllers, then the gateway. A process that does not exit in time is killed. */
   async stopAll(): Promise<void> {
     this.#stopping = true;
     for (const timer of this.#restarts) clearTimeout(timer);
@@ -119,7 +119,7 @@ export class Supervisor {
     await this.gateway.stop(STOP_ALL_WITHIN_MS);
   }
 
-  /** Last resort, when stopping in order failed or must not wait: everything is killed now. */
+  /** Kills all processes immediately, when a graceful shutdown has failed or cannot wait. */
   killAll(): void {
     this.#stopping = true;
     for (const process of this.processes) process.kill("asked");

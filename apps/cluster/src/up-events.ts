@@ -16,7 +16,7 @@ export type UpEvent =
   | { readonly event: "refused"; readonly sentence: string }
   | ReadyEvent;
 
-/** null for a line that is no event: what Node itself prints when it fails. */
+/** null for a line that is not an event, such as Node's own crash output. */
 export function parseUpEvent(line: string): UpEvent | null {
   try {
     const parsed: unknown = JSON.parse(line);
@@ -26,7 +26,10 @@ export function parseUpEvent(line: string): UpEvent | null {
   }
 }
 
-/** Follows a started `vitrine up --json` until it serves; a refusal is what it said. Goes on reading: a full pipe would hold the cluster up. */
+/**
+ * Reads the output of `vitrine up --json` until the cluster is ready or fails. Keeps reading afterwards, because a full
+ * pipe would block the cluster.
+ */
 export function untilReady(cluster: ChildProcess, warn: (sentence: string) => void): Promise<Outcome<ReadyEvent>> {
   return new Promise((resolve) => {
     let said = "";

@@ -7,47 +7,47 @@ import type { InitOptions } from "./init/load-declared.ts";
 import { type Outcome, refused } from "./outcome.ts";
 
 export interface UpOptions {
-  /** null: what the data directory has, three in a new one. */
+  /** null: as in the data directory, or three for a new cluster. */
   readonly brokers: number | null;
-  /** Controllers in processes of their own. null: what the data directory has, none in a new one. */
+  /** Dedicated controllers. null: as in the data directory, or none for a new cluster. */
   readonly controllers: number | null;
-  /** Port of the gateway; the block moves with it. 0: any free ones. */
+  /** The gateway's port; the other ports shift with it. 0 picks free ports. */
   readonly port: number;
   readonly dataDir: string;
-  /** Data in a temporary directory that goes with the cluster, left to the page cache; `dataDir` means nothing then. */
+  /** Use a temporary directory without fsync, deleted on exit. `dataDir` is then ignored. */
   readonly ephemeral: boolean;
   readonly host: string;
   /** The host that brokers advertise to Kafka clients. null: the bound host, or this machine's name for a wildcard. */
   readonly advertisedHost: string | null;
-  /** Each broker's rack is this and its id. null: no racks. */
+  /** Each broker's rack is this prefix plus its ID. null: no racks. */
   readonly rackPrefix: string | null;
   readonly restartOnCrash: boolean;
   readonly readyFile: string | null;
   readonly insecure: boolean;
   readonly httpAccess: HttpAccessOptions;
-  /** Settings of Kafka Connect's worker; null: its defaults. */
+  /** The Connect worker's properties file; null for the defaults. */
   readonly connectConfig: string | null;
   readonly json: boolean;
 }
 
-/** How the world in front of a gateway calls it. */
+/** The hosts, origins and path through which clients reach a gateway. */
 export interface HttpAccessOptions {
-  /** Names besides the loopback ones. */
+  /** Host names besides loopback. */
   readonly allowedHosts: readonly string[];
   /** Other origins whose pages may call: `http://localhost:5173`. */
   readonly allowedOrigins: readonly string[];
-  /** `/kafka`; empty without a proxy that has it. */
+  /** A reverse proxy's path, such as `/kafka`; empty if there is none. */
   readonly pathPrefix: string;
 }
 
-/** As commander gives them. */
+/** The options as parsed by commander. */
 export interface RawHttpAccessOptions {
   readonly allowedHost?: readonly string[];
   readonly allowOrigin?: readonly string[];
   readonly pathPrefix?: string;
 }
 
-/** As commander gives them: text or flags. */
+/** The options as parsed by commander: strings and flags. */
 export interface RawUpOptions extends InitOptions, RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions {
   readonly attach?: readonly string[];
   readonly brokers?: string;
@@ -65,7 +65,7 @@ export interface RawUpOptions extends InitOptions, RawHttpAccessOptions, RawAtta
   readonly json?: boolean;
 }
 
-/** The port block (ports.ts) leaves room for so many; a laptop does not. */
+/** The most brokers that the port block (ports.ts) allows. */
 export const BROKERS_MAX = 32;
 export const CONTROLLERS_MAX = 9;
 /** The highest port of the block is 1312 above the gateway's (the last controller's). */

@@ -161,10 +161,10 @@ async function leftoversGone(pids: readonly number[]): Promise<void> {
   while (pids.some(isAlive) && performance.now() < deadlineMs) await new Promise((next) => setTimeout(next, 20));
 }
 
-/** What a start has found out before its processes begin. */
+/** Everything that is resolved before a cluster's processes start. */
 export interface Run {
   readonly options: UpOptions;
-  /** Apache Kafkas that are served beside it. */
+  /** Attached Apache Kafka clusters that the gateway also serves. */
   readonly attached: readonly AttachedSpec[];
   /** State to create before the cluster is reported as ready. */
   readonly declared: DeclaredState | null;
@@ -182,7 +182,7 @@ export interface StartFailure {
   readonly sentence: string;
   /** A broker was ready before the start failed, so it may have acknowledged records. */
   readonly hasServed: boolean;
-  /** The cause is in the logs and not in the sentence. */
+  /** The cause is in the logs and not in the message. */
   readonly needsLogs: boolean;
 }
 

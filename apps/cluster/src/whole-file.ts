@@ -20,17 +20,17 @@ function draftOf(file: string, content: unknown): string {
   }
 }
 
-/** Readers see the old file or the new one, never half of it. Throws what the file system says. */
+/** Writes a file atomically. Throws file system errors. */
 export function writeWhole(file: string, content: unknown): void {
   replaceFile(draftOf(file, content), file);
 }
 
-/** Renames, over what is there. */
+/** Renames a file, replacing the target. */
 export function replaceFile(from: string, to: string): void {
   whileHeldOpen(() => renameSync(from, to));
 }
 
-/** The same for a file that must not be there yet; false when it is. */
+/** Creates a file atomically; returns false if it already exists. */
 export function createWhole(file: string, content: unknown): boolean {
   const draft = draftOf(file, content);
   try {
@@ -55,7 +55,7 @@ function createWithoutLinks(file: string, content: unknown): boolean {
   }
 }
 
-/** A file alone: a directory of that name is somebody's, and throws. */
+/** Removes a file. Throws if the path is a directory. */
 export function removeFile(file: string): void {
   try {
     whileHeldOpen(() => unlinkSync(file));

@@ -30,7 +30,7 @@ import { acceptedHosts } from "./up-options.ts";
 
 export interface RunningGateway {
   readonly url: string;
-  /** Resolves when it has heard of a quorum and of a broker that serves: until then its `/readyz` says no, and a write would wait. */
+  /** Resolves once the gateway sees a quorum and an unfenced broker. Until then `/readyz` fails and writes wait. */
   readonly following: Promise<void>;
   close(): Promise<void>;
 }
@@ -43,11 +43,11 @@ export interface GatewayParts {
   readonly processControl: ProcessControl | null;
   /** Stops the supervisor's Connect worker, before a reset. */
   readonly stopConnect?: () => Promise<void>;
-  /** It cannot go on; the process must end. */
+  /** Called on a fatal error; the process must exit. */
   readonly onFatal: (reason: string) => void;
 }
 
-/** Resolves when it listens and follows the quorum; rejects with the system's error when the port cannot be had. */
+/** Resolves when the gateway is listening. Rejects with the system error if the port is unavailable. */
 export async function openGateway({
   start,
   processControl,

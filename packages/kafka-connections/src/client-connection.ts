@@ -5,7 +5,7 @@ export interface ClientOptions {
   readonly host: string;
   readonly port: number;
   readonly clientId?: string;
-  /** Towards a peer listener. */
+  /** Credentials for a peer listener. */
   readonly auth?: ChannelAuth;
   readonly connectTimeoutMs?: number;
 }
@@ -17,7 +17,7 @@ export interface ClientOptions {
 export class ClientConnection {
   readonly #channel: RequestChannel;
   readonly #clientId: string;
-  /** Why it ended; null while it lives. */
+  /** Why the connection closed; null while it is open. */
   ended: string | null = null;
   readonly #onEnded: Promise<void>;
 
@@ -27,7 +27,7 @@ export class ClientConnection {
     this.#onEnded = onEnded;
   }
 
-  /** Rejects when no connection comes about. */
+  /** Rejects if the connection fails. */
   static open(options: ClientOptions): Promise<ClientConnection> {
     const clientId = options.clientId ?? "vitrine";
     return new Promise((resolve, reject) => {
@@ -53,7 +53,7 @@ export class ClientConnection {
     });
   }
 
-  /** Sends at once, without waiting for earlier answers. Rejects when the connection ends first. */
+  /** Sends immediately, without waiting for earlier responses. Rejects if the connection closes first. */
   request<K extends ApiKeyNumber>(apiKey: K, apiVersion: number, body: RequestOf<K>): Promise<ResponseOf<K>> {
     if (this.ended !== null) return Promise.reject(new Error(this.ended));
     const frame = encodeRequest({ apiKey, apiVersion, correlationId: 0, clientId: this.#clientId }, body);
@@ -67,7 +67,7 @@ export class ClientConnection {
     });
   }
 
-  /** Resolves when the connection has ended, whoever ended it. */
+  /** Resolves when either side has closed the connection. */
   whenEnded(): Promise<void> {
     return this.#onEnded;
   }

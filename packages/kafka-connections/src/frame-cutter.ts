@@ -24,14 +24,17 @@ const UNASKED_BYTES = 64 * 1024;
 const HEAD_BYTES = 4;
 const EMPTY = new Uint8Array(0);
 
-/** Memory for a frame, with whatever in it. `key` is the frame's first int16 (of a request: its API key), -1 where it is not there yet. */
+/**
+ * Allocates uninitialized memory for a frame. `key` is the frame's first int16 (a request's API key), or -1 if it has
+ * not arrived.
+ */
 export type FrameMemory = (sizeBytes: number, key: number) => Uint8Array;
 
 const ordinaryMemory: FrameMemory = (sizeBytes) => Buffer.allocUnsafe(sizeBytes);
 
 /**
- * Asked once so much of a frame has come that it is worth its memory, and again with each `next` until it says true: until then the frame waits where
- * it is.
+ * Called once enough of a frame has arrived to allocate its memory, and again on each `next` until it returns true. The
+ * frame waits until then.
  */
 export type FrameAdmission = (sizeBytes: number, key: number) => boolean;
 
@@ -65,7 +68,7 @@ export class FrameCutter {
     this.#admission = admission;
   }
 
-  /** Adds a chunk. It may change after `keep`, or once `next` has given null and nothing waits. */
+  /** Adds a chunk. The caller may reuse it after `keep`, or once `next` has returned null and no frame is waiting. */
   push(chunk: Uint8Array): void {
     if (chunk.length === 0) return;
     if (this.#at === this.#chunk.length) this.#chunk = chunk;
@@ -73,19 +76,22 @@ export class FrameCutter {
     this.#at = 0;
   }
 
-  /** What no frame has taken yet is copied: the last chunk may change from here on. */
+  /** Copies the unconsumed bytes, so that the last chunk can be reused. */
   keep(): void {
     if (this.#at < this.#chunk.length) this.#chunk = Buffer.from(this.#chunk.subarray(this.#at));
     else this.#chunk = EMPTY;
     this.#at = 0;
   }
 
-  /** Bytes held that belong to no frame yet given out. */
+  /** Buffered bytes that have not been returned in a frame. */
   get bufferedBytes(): number {
     return this.#chunk.length - this.#at + this.#filled + this.#headFilled;
   }
 
-  /** The next whole frame without its length; null where it is not there yet, or waits. Throws FrameError when the length is negative or above `maxBytes`. */
+  /**
+   * The next complete frame without its length prefix; null if it is incomplete or waiting. Throws FrameError if the
+   * length is negative or above `maxBytes`.
+   */
   next(maxBytes: number): Uint8Array | null {
     if (this.#open === null && !this.#begin(maxBytes)) return null;
     return this.#fill();

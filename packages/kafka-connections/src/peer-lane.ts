@@ -1,7 +1,7 @@
 import type { PeerFailure, PeerResult } from "@vitrine/broker";
 import type { RequestChannel } from "./request-channel.ts";
 
-/** A request on its way to a peer. `settle` is called once, never inside the call that made it. */
+/** A pending request to a peer. `settle` is called once, and never synchronously. */
 export interface PeerCall {
   readonly apiKey: number;
   readonly apiVersion: number;
@@ -25,12 +25,12 @@ export function failCall(call: PeerCall, reason: PeerFailure): void {
   settle(call, { ok: false, reason });
 }
 
-/** Bounds of one lane; a request beyond them is "not-sent". */
+/** The limits of one lane; a request that exceeds them fails with "not-sent". */
 export interface LaneLimits {
-  /** Requests that wait for the connection, and their bytes; one may wait however large. */
+  /** Requests queued for the connection, and their bytes. One request of any size is always allowed. */
   readonly queuedMax: number;
   readonly queuedBytesMax: number;
-  /** Requests without an answer, those that were given up included. */
+  /** Requests without a response, including those that timed out. */
   readonly inFlightMax: number;
   readonly outputBytesMax: number;
 }
@@ -47,7 +47,7 @@ export class PeerLane {
   readonly #open: (lane: PeerLane) => RequestChannel;
   readonly #onAnswered: () => void;
   #queue: PeerCall[] = [];
-  /** How often in a row a connection broke before it was usable. */
+  /** Consecutive connections that failed before they were usable. */
   failures = 0;
 
   constructor(limits: LaneLimits, open: (lane: PeerLane) => RequestChannel, onAnswered: () => void = () => {}) {
@@ -92,7 +92,7 @@ export class PeerLane {
     before.retire();
   }
 
-  /** The connection is usable: what waited goes out. */
+  /** The connection is ready; sends the queued requests. */
   onOpen(): void {
     this.failures = 0;
     const queue = this.#queue;
@@ -100,14 +100,14 @@ export class PeerLane {
     for (const call of queue) if (call.state === "queued") this.#pass(this.channel!, call);
   }
 
-  /** No connection came about. */
+  /** The connection attempt failed. */
   failQueued(reason: PeerFailure): void {
     const queue = this.#queue;
     this.#queue = [];
     for (const call of queue) failCall(call, reason);
   }
 
-  /** Time is up for a call of this lane. */
+  /** A request on this lane timed out. */
   onTimeout(call: PeerCall): void {
     const wasSent = call.state === "sent";
     failCall(call, wasSent ? "timeout" : "not-sent");

@@ -18,24 +18,26 @@ import type { ChannelAuth, Software, TlsChoice } from "./request-channel.ts";
 import type { Logger } from "./logger.ts";
 
 export interface PeerNetworkOptions {
-  /** Client id of the requests that have none. */
+  /** The default client ID. */
   readonly clientId: string;
   /** The cluster secret for peer listeners; null towards client listeners (gateway, tools). */
   readonly auth: ChannelAuth;
-  /** What we are, told to client listeners. */
+  /** The client software name and version, sent to client listeners. */
   readonly software?: Software;
   /** Default: no TLS. */
   readonly tls?: TlsChoice;
-  /** What the other side serves; requests of other versions are "not-sent". Everything, unless told otherwise. */
+  /** The API versions that the remote side supports; other requests fail with "not-sent". Defaults to all. */
   readonly advertised?: Advertised;
   readonly logger?: Logger;
-  /** Told at every attempt, for whoever has to say why nobody answers; the journal hears of each peer once. */
+  /** Called on every failed connection attempt. The logger reports each peer only once. */
   readonly onTrouble?: (trouble: ConnectionTrouble) => void;
   readonly connectTimeoutMs?: number;
   readonly limits?: Partial<LaneLimits>;
   readonly pollConnectionsMax?: number;
   readonly pollQueuedMax?: number;
-  /** The log's own memory: large answers are read into it, which spares a copy of the batches taken from a leader. */
+  /**
+   * Allocates the log's memory. Large responses are read into it, which saves a copy of batches fetched from a leader.
+   */
   readonly allocate?: (sizeBytes: number) => Uint8Array;
 }
 
@@ -123,8 +125,8 @@ export class TcpPeerNetwork implements PeerNetwork {
   }
 
   /**
-   * On: nothing is sent and nothing delivered, and the other side is not told; requests end in their timeout. Off: the old connections end
-   * and peers are looked for again. The peer listener has its own switch.
+   * On: traffic is silently dropped in both directions, and requests time out. Off: old connections are closed and
+   * peers are probed again. The peer listener has its own switch.
    */
   isolate(on: boolean): void {
     if (on === this.#isolated) return;
@@ -132,7 +134,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     for (const node of this.#nodes.values()) node.isolate(on);
   }
 
-  /** Ends every connection; what is in flight fails. */
+  /** Closes every connection; in-flight requests fail. */
   close(): void {
     for (const node of this.#nodes.values()) node.close();
     this.#nodes.clear();

@@ -5,7 +5,7 @@ import { failCall, PeerLane, type LaneLimits, type PeerCall } from "./peer-lane.
 import { RequestChannel, type ChannelAuth, type ChannelEnd, type Software, type TlsChoice } from "./request-channel.ts";
 import type { Logger } from "./logger.ts";
 
-/** What all peers of a network share. */
+/** State shared by all peers of a network. */
 export interface PeerNodeSettings {
   readonly clientId: string;
   readonly auth: ChannelAuth;
@@ -87,7 +87,7 @@ export class PeerNode {
     owner.submit(call);
   }
 
-  /** Finds out whether the peer's process is there; the answer is an event. */
+  /** Checks whether the peer's process is reachable, and reports the result as an event. */
   probe(): void {
     if (this.#isolated || this.#closed) return;
     if (this.#state === "connected" && (this.#probe?.isOpen || this.#hasOpenChannel())) {
@@ -97,7 +97,7 @@ export class PeerNode {
     if (this.#probe === null) this.#startProbe(0);
   }
 
-  /** Everything falls silent, without a word to the other side; or the silent connections end and the peer is looked for again. */
+  /** On: silently drops all traffic. Off: closes the silenced connections and probes the peer again. */
   isolate(on: boolean): void {
     this.#isolated = on;
     if (on) {

@@ -14,24 +14,25 @@ import {
 import { FrameCutter, FrameError, type FrameMemory } from "./frame-cutter.ts";
 import { type SaslClient, saslClient, type SaslCredentials, SaslError } from "./sasl-client.ts";
 
-/** Who we are towards a peer listener, or a broker that asks; null towards listeners that ask nobody. */
+/** Credentials for a peer listener or a SASL listener; null for listeners without authentication. */
 export type ChannelAuth = SaslCredentials | null;
 
-/** Whom to believe and who we are, in Node's words; null: no TLS. */
+/** Trusted certificates and the client certificate, as Node TLS options; null for plaintext. */
 export type TlsChoice = Pick<
   ConnectionOptions,
   "ca" | "cert" | "key" | "pfx" | "passphrase" | "checkServerIdentity" | "rejectUnauthorized"
 > | null;
 
-/** What a program is called and which version it is (KIP-511). */
+/** The client software name and version (KIP-511). */
 export interface Software {
   readonly name: string;
   readonly version: string;
 }
 
 /**
- * Why a channel is closed. "refused": nobody listens there. "unreachable": no connection came about in time. "auth": the secret was not
- * believed. "unopened": it broke before it was usable. "lost": it broke afterwards. "ended": we closed it.
+ * Why a channel closed. "refused": the connection was refused. "unreachable": connecting failed or timed out. "auth":
+ * authentication failed. "unopened": it broke before it was usable. "lost": it broke afterwards. "ended": it was closed
+ * locally.
  */
 export type ChannelEnd = "refused" | "unreachable" | "auth" | "unopened" | "lost" | "ended";
 
@@ -40,25 +41,25 @@ export interface ChannelOptions {
   readonly port: number;
   readonly clientId: string;
   readonly auth: ChannelAuth;
-  /** Told before anything else, so that a console can show it; null where nobody looks. */
+  /** Sent first, so that the broker can show it; null to send nothing. */
   readonly software?: Software | null;
   readonly tls?: TlsChoice;
   readonly connectTimeoutMs: number;
   readonly frameBytesMax: number;
-  /** Memory for answers. */
+  /** Allocates memory for responses. */
   readonly frameMemory?: FrameMemory;
-  /** Usable from now on. */
+  /** Called when the channel is ready for requests. */
   readonly onOpen: () => void;
-  /** Once; every request without an answer has failed before. */
+  /** Called once, after all in-flight requests have failed. */
   readonly onEnd: (end: ChannelEnd, detail: string) => void;
 }
 
-/** What is asked of a channel; `frame` comes from encodeRequest. */
+/** A request to send; `frame` comes from encodeRequest. */
 export interface ChannelRequest {
   readonly apiKey: number;
   readonly apiVersion: number;
   readonly frame: Uint8Array;
-  /** acks=0: the other side answers nothing. */
+  /** False for acks=0, which has no response. */
   readonly expectsResponse: boolean;
   /** The body, or null when the connection broke first. */
   readonly onResponse: (body: object | null) => void;
@@ -87,7 +88,7 @@ export class RequestChannel {
   /** Monotonic time from which on nothing is to be asked here: the other side cuts off whoever asks in a session that is over (KIP-368). */
   #worksUntilMs = Number.POSITIVE_INFINITY;
   #isRetired = false;
-  /** Monotonic time of the last bytes from the other side. */
+  /** Monotonic time at which bytes last arrived. */
   lastHeardMs = performance.now();
 
   constructor(options: ChannelOptions) {
@@ -129,7 +130,7 @@ export class RequestChannel {
     return this.#state === "ended";
   }
 
-  /** Its session is about to end: what comes next is for another connection. */
+  /** The SASL session is about to expire; further requests need a new connection. */
   get isWorn(): boolean {
     return performance.now() >= this.#worksUntilMs;
   }
@@ -142,7 +143,7 @@ export class RequestChannel {
     return this.#inFlight.size;
   }
 
-  /** Bytes that the other side has not taken yet. */
+  /** Bytes that are buffered for sending. */
   get outputBytes(): number {
     return this.#socket.writableLength;
   }
@@ -162,20 +163,20 @@ export class RequestChannel {
     else this.#socket.write(frame, (error) => request.onResponse(error ? null : {}));
   }
 
-  /** Nothing is read or sent any more, and the other side is not told. */
+  /** Stops reading and writing without notifying the remote side. */
   silence(): void {
     this.#silent = true;
     clearTimeout(this.#openTimer);
     this.#socket.pause();
   }
 
-  /** Closes it as soon as nothing is in flight. */
+  /** Closes the channel once no request is in flight. */
   retire(): void {
     this.#isRetired = true;
     this.#endRetired();
   }
 
-  /** Closes it; what is in flight fails. */
+  /** Closes the channel; in-flight requests fail. */
   end(detail = "closed locally"): void {
     this.#fail("ended", detail);
   }

@@ -11,11 +11,11 @@ export interface SaslCredentials {
   readonly secret: string;
 }
 
-/** One side of a conversation: what to say after what the other side said. */
+/** The client's side of a SASL exchange. */
 export interface SaslClient {
-  /** What comes first. */
+  /** The initial message. */
   begin(): Uint8Array;
-  /** The next message; null: there is none, and the other side is believed. Throws `SaslError` where it is not. */
+  /** The next message, or null once the exchange has succeeded. Throws `SaslError` if the server cannot be verified. */
   next(challenge: Uint8Array): Uint8Array | null;
 }
 
@@ -24,7 +24,7 @@ export class SaslError extends Error {
   override readonly name = "SaslError";
 }
 
-/** `nonce`: a random one, unless a test brings that of a known conversation. */
+/** `nonce` is random, unless a test supplies one from a known exchange. */
 export function saslClient(
   credentials: SaslCredentials,
   nonce: string = randomBytes(18).toString("base64"),

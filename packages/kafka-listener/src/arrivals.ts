@@ -12,7 +12,7 @@ interface Waiting {
 }
 
 export interface ArrivalsHost {
-  /** From here on the socket is the host's, which tells its end to `gone`. */
+  /** The host takes ownership of the socket, and must call `gone` when it closes. */
   admitted(socket: Socket): void;
   refused(socket: Socket, reason: string): void;
 }
@@ -39,13 +39,13 @@ export class Arrivals {
     this.run();
   }
 
-  /** One that was let in has ended, so there is room for another. */
+  /** An admitted connection has closed, which frees a slot. */
   gone(remoteAddress: string): void {
     this.#admission.gone(remoteAddress);
     this.run();
   }
 
-  /** Lets in whoever may come. */
+  /** Admits as many queued connections as the quotas allow. */
   run(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
@@ -88,7 +88,7 @@ export class Arrivals {
     this.#delayed.set(socket, setTimeout(end, arrival.closeAfterMs));
   }
 
-  /** Nobody comes in any more, and whoever waits is closed. */
+  /** Stops admitting and closes all queued connections. */
   close(): void {
     this.#stop();
     if (this.#timer !== null) clearTimeout(this.#timer);

@@ -19,8 +19,8 @@ export class BorrowedReads {
   readonly #buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
 
   /**
-   * Reads from an accepted socket that was paused at once (`pauseOnConnect`). `take` gets each chunk and must be done with it when it returns.
-   * Gives the socket to use from now on; it is paused.
+   * Reads from a socket that was accepted with `pauseOnConnect`. `take` receives each chunk and must not retain it.
+   * Returns the socket to use from now on, still paused.
    */
   attach(accepted: Socket, take: (chunk: Uint8Array) => void): Socket {
     const inside = accepted as unknown as Inside;

@@ -14,17 +14,17 @@ export class ClientRecord {
   #refusal: string | null = null;
   #refusals = 0;
 
-  /** When it last asked something, or connected. Wall clock. */
+  /** Wall-clock time of the last request, or of connecting. */
   get lastHeardMs(): number {
     return this.#lastRequestMs ?? this.#connectedSinceMs;
   }
 
-  /** Whether something it sent was refused. */
+  /** Whether any of its requests was rejected. */
   get wasRefused(): boolean {
     return this.#refusal !== null;
   }
 
-  /** As ApiVersions said. */
+  /** As sent in ApiVersions. */
   get software(): { readonly name: string | null; readonly version: string | null } {
     return { name: this.#softwareName, version: this.#softwareVersion };
   }
@@ -41,7 +41,7 @@ export class ClientRecord {
     this.#refusals += 1;
   }
 
-  /** Takes what the client says about itself. */
+  /** Records the client ID and software that the client reports. */
   introduce(clientId: string | null, apiKey: number, apiVersion: number, body: unknown): void {
     if (clientId !== null && clientId !== this.#clientId) this.#clientId = shortText(clientId);
     if (apiKey !== ApiKey.ApiVersions || apiVersion < 3) return;

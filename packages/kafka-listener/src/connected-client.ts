@@ -4,15 +4,15 @@
 import type { Socket } from "node:net";
 import { ANONYMOUS, principalText } from "@vitrine/core";
 
-/** One connection to a listener, or one that was refused and is gone. */
+/** An open connection to a listener, or a closed one that was rejected. */
 export interface ConnectedClient {
-  /** Unique as long as the process lives: `client-17`. */
+  /** Unique within the process: `client-17`. */
   readonly connectionId: string;
   /** `127.0.0.1:51234`. */
   readonly remote: string;
-  /** As its last request said; null before the first, and where the client has none. */
+  /** From the last request; null before the first request, or if the client has none. */
   readonly clientId: string | null;
-  /** ApiVersions v3+ (KIP-511): `apache-kafka-java`, `librdkafka`; null where the client does not say. */
+  /** From ApiVersions v3+ (KIP-511): `apache-kafka-java`, `librdkafka`. null if the client does not send it. */
   readonly softwareName: string | null;
   readonly softwareVersion: string | null;
   /** Wall clock, milliseconds since 1970. */
@@ -22,16 +22,16 @@ export interface ConnectedClient {
   readonly requests: number;
   readonly bytesIn: number;
   readonly bytesOut: number;
-  /** `User:ANONYMOUS` without accounts. */
+  /** `User:ANONYMOUS` without authentication. */
   readonly principal: string;
   /** Kafka's name of the last request, as `Fetch`. */
   readonly lastApi: string | null;
   readonly lastApiVersion: number | null;
-  /** Why its last request, or the connection, was refused, in words; null when nothing was. */
+  /** Why the last request or the connection was rejected; null if nothing was. */
   readonly refusal: string | null;
-  /** How often this client (by host, client id and reason) was refused; 0 when never. */
+  /** The number of rejections with this host, client ID and reason. */
   readonly refusals: number;
-  /** Wall clock; null while it is connected. Only refused connections are kept after their end. */
+  /** Wall clock; null while connected. Only rejected connections are retained after they close. */
   readonly closedMs: number | null;
 }
 
@@ -40,7 +40,7 @@ const TEXT_MAX = 256;
 /** Refused clients remembered after their connection has gone; the one that was quiet longest makes room. */
 const REFUSED_MAX = 100;
 
-/** For show, never for decisions: cut, so that a connection holds a bounded amount of what its client says about itself. */
+/** Truncates client-supplied text, to bound memory per connection. For display only. */
 export function shortText(text: string): string {
   return text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX)}…` : text;
 }
@@ -63,7 +63,7 @@ export class RefusedClients {
   }
 }
 
-/** A connection that was not let in. */
+/** The record of a connection that was not admitted. */
 export function refusedArrival(connectionId: string, socket: Socket, reason: string): ConnectedClient {
   const nowMs = Date.now();
   return {

@@ -28,7 +28,7 @@ import type { Slot } from "./reply-queue.ts";
 import type { SaslServer, SaslStep } from "./sasl.ts";
 import { FETCH_BYTES_WHEN_FULL, type ListenerLimits, type ReplyBody, type RequestHandler } from "./types.ts";
 
-/** What all connections of a listener share. */
+/** State shared by all connections of a listener. */
 export interface ConnectionSettings {
   readonly listener: "client" | "peer";
   readonly advertised: Advertised;
@@ -40,9 +40,9 @@ export interface ConnectionSettings {
   readonly incoming: IncomingRequests;
   /** Whether produce requests must wait, because the disk is behind (T12). */
   readonly shouldPauseProduce: () => boolean;
-  /** Asks to be run again soon: it waits for shouldPauseProduce. */
+  /** Schedules another run of a connection that is blocked by shouldPauseProduce. */
   readonly retryLater: (connection: Connection) => void;
-  /** Whether all connections together hold more answers than they should. */
+  /** Whether unread responses across all connections exceed their limit. */
   readonly isOutputHigh: () => boolean;
   readonly onClosed: (connection: Connection) => void;
 }
@@ -129,7 +129,7 @@ export class Connection implements Receiver {
     socket.resume();
   }
 
-  /** Reads on, as far as the bounds allow. */
+  /** Reads and handles requests until a limit is reached. */
   run(): void {
     try {
       while (!this.#closed && !this.#silent && !this.#ending) {
@@ -165,7 +165,7 @@ export class Connection implements Receiver {
     }
   }
 
-  /** From here on nothing is read and nothing written, and nothing tells the other side (isolation). */
+  /** Stops reading and writing without notifying the remote side (isolation). */
   silence(): void {
     this.#silent = true;
     this.#socket.pause();
@@ -177,24 +177,24 @@ export class Connection implements Receiver {
     this.#socket.destroy();
   }
 
-  /** Answers in hand go out, then the connection ends. */
+  /** Sends pending responses, then closes the connection. */
   end(): void {
     this.#ending = true;
     this.#outgoing.flush();
     this.#leave();
   }
 
-  /** It ends for the sake of others; the console shows why. */
+  /** Closes the connection to free resources; the console shows the reason. */
   refuseToKeep(reason: string): void {
     this.#refuse(`was disconnected: ${reason}`, "info");
   }
 
-  /** What is known of the client. */
+  /** The client's details. */
   get client(): ClientRecord {
     return this.#client;
   }
 
-  /** Who this is, at this moment. */
+  /** A snapshot of the connection's details. */
   describe(): ConnectedClient {
     return this.#client.describe({
       connectionId: this.id,
@@ -206,7 +206,7 @@ export class Connection implements Receiver {
     });
   }
 
-  /** Bytes of answers that wait for the other side. */
+  /** Bytes of responses that the remote side has not read. */
   get outputBytes(): number {
     return this.#socket.writableLength;
   }
@@ -218,7 +218,7 @@ export class Connection implements Receiver {
     return isTheirs ? this.#socket.bytesRead : null;
   }
 
-  /** Later, because another connection is at work now. */
+  /** Deferred, because another connection is running now. */
   goOn(): void {
     setImmediate(() => this.run());
   }

@@ -16,7 +16,7 @@ export class IncomingRequests {
     this.#large = new ReceivingMemory(limits.receivingLargeBytesMax);
   }
 
-  /** Whether the receiver may take a request of that size. If not, it waits for `goOn`. */
+  /** Whether the receiver may read a request of this size. If not, it waits for `goOn`. */
   take(receiver: Receiver, sizeBytes: number): boolean {
     const memory = sizeBytes > ORDINARY_BYTES_MAX ? this.#large : this.#ordinary;
     const isTaken = memory.take(receiver, sizeBytes);

@@ -3,7 +3,7 @@ const HTTP = new Set(["GET ", "HEAD", "POST", "PUT ", "PATC", "DELE", "OPTI", "C
 /** Type handshake, version 3.x. */
 const TLS = 0x1603;
 
-/** What a client speaks whose first four bytes are no length of a request, and what to do about it; null where that is not known. */
+/** Recognizes another protocol from the first four bytes, and returns a message with the fix; null if unrecognized. */
 export function otherProtocol(statedBytes: number): string | null {
   if (statedBytes >>> 16 === TLS)
     return "sent a TLS handshake to a plaintext listener: set security.protocol=PLAINTEXT";

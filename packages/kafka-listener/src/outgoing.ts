@@ -5,9 +5,9 @@ import { writePieces } from "./write-pieces.ts";
 export interface OutgoingHost {
   /** Whether anything may still be written. */
   isOpen(): boolean;
-  /** What was answered has been written: there may be room for more requests. */
+  /** Completed responses were written, so there may be room for more requests. */
   flushed(): void;
-  /** A request is answered with the end of its connection. */
+  /** A request's outcome is to close the connection. */
   ended(): void;
 }
 
@@ -23,7 +23,7 @@ export class Outgoing {
     this.#host = host;
   }
 
-  /** Requests without an answer. */
+  /** The number of requests without a response. */
   get count(): number {
     return this.#replies.length;
   }
@@ -32,17 +32,17 @@ export class Outgoing {
     return this.#replies.fetches;
   }
 
-  /** Bytes of the requests without an answer. */
+  /** The total size of requests without a response. */
   get requestBytes(): number {
     return this.#replies.frameBytes;
   }
 
-  /** The place of a request's answer. */
+  /** Reserves a request's position in the response order. */
   open(requestBytes: number, isFetch: boolean): Slot {
     return this.#replies.open(requestBytes, isFetch);
   }
 
-  /** The slot holds its answer. */
+  /** Marks the slot's response as complete. */
   finish(slot: Slot): void {
     slot.done = true;
     if (this.#isFlushDue) return;
@@ -54,7 +54,7 @@ export class Outgoing {
     });
   }
 
-  /** Writes the answers whose turn has come. */
+  /** Writes the completed responses that are next in order. */
   flush(): void {
     if (!this.#host.isOpen()) return;
     const output: Uint8Array[] = [];

@@ -6,11 +6,11 @@
  * A sender that holds memory and stalls is disconnected, but only while others are waiting.
  */
 export interface Receiver {
-  /** Bytes that have come so far; null while it is this side that does not read. */
+  /** Bytes received so far; null while the broker itself is not reading. */
   readonly receivedBytes: number | null;
-  /** Its memory is there now. */
+  /** Called when its memory is available. */
   goOn(): void;
-  /** It holds up others for too long: its connection ends. */
+  /** Called when it has blocked others for too long; it must close its connection. */
   giveUp(): void;
 }
 
@@ -37,7 +37,7 @@ export class ReceivingMemory {
   readonly #waiting = new Map<Receiver, Waiting>();
   #takenBytes = 0;
 
-  /** One request has room in any case, however large. */
+  /** One request of any size is always allowed. */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
@@ -46,7 +46,7 @@ export class ReceivingMemory {
     return this.#waiting.size > 0;
   }
 
-  /** Whether the receiver has memory for its request, from now on until it leaves. If not, it waits for `goOn`. */
+  /** Reserves memory for the receiver's request until it leaves. If false, it waits for `goOn`. */
   take(receiver: Receiver, sizeBytes: number): boolean {
     if (this.#holders.has(receiver)) return true;
     if (!this.#waiting.has(receiver)) this.#waiting.set(receiver, { sizeBytes, passedBytes: 0 });
@@ -62,7 +62,7 @@ export class ReceivingMemory {
     for (const next of this.#serve()) next.goOn();
   }
 
-  /** To be called every second while somebody waits. */
+  /** Call every second while any receiver is waiting. */
   tick(): void {
     for (const [receiver, holder] of this.#holders) {
       const { receivedBytes } = receiver;

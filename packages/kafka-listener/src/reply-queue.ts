@@ -3,9 +3,9 @@ export interface Slot {
   readonly frameBytes: number;
   readonly isFetch: boolean;
   done: boolean;
-  /** The answer in pieces; none when none goes out. */
+  /** The response's buffers; empty if there is no response. */
   frame: readonly Uint8Array[];
-  /** The connection ends here. */
+  /** Close the connection at this point. */
   close: boolean;
 }
 
@@ -14,7 +14,7 @@ const NO_FRAME: readonly Uint8Array[] = [];
 /** Requests are handled concurrently, but responses are sent in request order, as Kafka clients require. */
 export class ReplyQueue {
   readonly #slots: Slot[] = [];
-  /** Bytes of the requests that are not answered. */
+  /** The total size of requests without a response. */
   frameBytes = 0;
   fetches = 0;
 
@@ -30,7 +30,7 @@ export class ReplyQueue {
     return slot;
   }
 
-  /** The next answer whose turn has come. */
+  /** The next response in order, if it is complete. */
   take(): Slot | null {
     const slot = this.#slots[0];
     if (slot === undefined || !slot.done) return null;

@@ -6,7 +6,7 @@ import type { SaslAuthenticateRequest, SaslHandshakeRequest } from "@vitrine/pro
 /** The mechanism between our own nodes: RFC 4616, user = node id, password = the cluster secret. */
 export const MECHANISM = "PLAIN";
 
-/** One step of the conversation: what to answer, and whether the other side is now known or must go. */
+/** One step of the exchange: the response, and whether authentication has succeeded or failed. */
 export interface SaslStep {
   readonly body: object;
   readonly outcome: "more" | "done" | "refused";
@@ -16,7 +16,7 @@ export interface SaslStep {
 export class SaslServer {
   readonly #secret: Buffer;
   #chosen = false;
-  /** Who the other side says it is; set once it is believed. */
+  /** The remote side's user name; set after successful authentication. */
   user = "";
 
   constructor(secret: string) {

@@ -1,67 +1,67 @@
 import type { ApiRequest, Arrival, RequestContext } from "@vitrine/broker";
 
-/** What a handler answers: a response body; null when none may be sent (acks=0); "close" when no honest answer exists. */
+/** A handler's result: a response body, null for no response (acks=0), or "close" if no valid response exists. */
 export type ReplyBody = object | null | "close";
 
 /**
- * Where requests go: the broker, or anything else that speaks Kafka's requests. `reply` is called once, now or later; for `muteMs` after it the
- * connection is not read, because a quota is used up (KIP-219).
+ * Handles requests; usually the broker. `reply` is called once, synchronously or later. The connection is then not read
+ * for `muteMs`, because a quota is exceeded (KIP-219).
  */
 export interface RequestHandler {
   submit(request: ApiRequest, from: RequestContext, reply: (body: ReplyBody, muteMs?: number) => void): void;
 }
 
-/** Who may connect: the broker's quotas of connections, or whatever a test makes of them. Times are of one clock that only grows. */
+/** Admission control: the broker's connection quotas, or a test's substitute. Times come from one monotonic clock. */
 export interface Admission {
-  /** A connection is next: how long it waits for its turn. */
+  /** How long the next connection must wait because of the rate limit. */
   paceMs(nowMs: number): number;
   readonly hasRoom: boolean;
-  /** How many connections there are too many. */
+  /** The number of connections above the limit. */
   readonly excess: number;
   admit(remoteAddress: string, nowMs: number): Arrival;
-  /** One that was let in has ended. */
+  /** An admitted connection has closed. */
   gone(remoteAddress: string): void;
-  /** Called when a bound may have changed. Returns the way to stop. */
+  /** Subscribes to changes of the limits. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
 }
 
-/** Bounds of one listener. Each names what happens when it is reached. */
+/** The limits of one listener, each with what happens when it is reached. */
 export interface ListenerLimits {
-  /** Connections at once; more are refused by closing them. */
+  /** Concurrent connections per address that is listened on; further ones are closed. */
   readonly connectionsMax: number;
-  /** `socket.request.max.bytes`: one request with everything in it; a larger one closes the connection. */
+  /** `socket.request.max.bytes`. A larger request closes the connection. */
   readonly frameBytesMax: number;
-  /** The same before the cluster secret has been given. */
+  /** The request size limit before authentication. */
   readonly preAuthFrameBytesMax: number;
   /**
-   * Memory of all requests that are coming in and are longer than one read (256 KiB), each up to a megabyte; a connection that has no room is not read
-   * until it has. What a connection holds without asking is one read and 64 KiB.
+   * Memory for all incoming requests between one read (256 KiB) and 1 MiB. A connection is not read until it has a
+   * reservation. Without one, it holds at most one read plus 64 KiB.
    */
   readonly receivingBytesMax: number;
-  /** The same of larger requests, so that they are never in the way of those. One has room in any case. */
+  /** A separate pool for larger requests, so that they never delay smaller ones. One request is always allowed. */
   readonly receivingLargeBytesMax: number;
-  /** Requests of one connection that are being handled; reading waits. */
+  /** In-flight requests per connection; reading pauses. */
   readonly inFlightMax: number;
-  /** Bytes of those requests; reading waits. */
+  /** Bytes of in-flight requests per connection; reading pauses. */
   readonly inFlightBytesMax: number;
-  /** Fetches of one connection that are being handled, because their answers are large; reading waits. */
+  /** In-flight fetches per connection, limited because their responses are large; reading pauses. */
   readonly inFlightFetchesMax: number;
-  /** Bytes of answers that the other side has not taken; reading waits until it has. */
+  /** Bytes of unread responses per connection; reading pauses. */
   readonly outputBytesMax: number;
   /**
-   * The same of all connections together: beyond it a fetch brings little (a megabyte, or one batch), so that many sides that do not read cannot take all
-   * memory.
+   * Bytes of unread responses across all connections. Above it, a fetch returns at most 1 MiB or one batch, so that
+   * stalled clients cannot exhaust memory.
    */
   readonly outputTotalBytesMax: number;
-  /** Silence after which a connection with nothing in flight is closed. */
+  /** Idle time after which a connection without in-flight requests is closed. */
   readonly idleTimeoutMs: number;
-  /** Time to give the cluster secret; then the connection is closed. */
+  /** Time allowed for sending the cluster secret before the connection is closed. */
   readonly authTimeoutMs: number;
 }
 
 const MIB = 1024 * 1024;
 
-/** What a fetch brings while `outputTotalBytesMax` is passed. */
+/** The maximum size of a fetch response while `outputTotalBytesMax` is exceeded. */
 export const FETCH_BYTES_WHEN_FULL = MIB;
 
 export const DEFAULT_LIMITS: ListenerLimits = {

@@ -7,7 +7,7 @@ const ONE_PIECE_BYTES = 32 * 1024;
 /** For all sockets: mostly the system has taken everything when `write` returns. */
 let together = Buffer.allocUnsafeSlow(ONE_PIECE_BYTES);
 
-/** Writes pieces with as few calls of the system as there can be. */
+/** Writes buffers with as few system calls as possible. */
 export function writePieces(socket: Socket, pieces: readonly Uint8Array[]): void {
   if (pieces.length <= 1) {
     if (pieces.length === 1) socket.write(pieces[0]!);

@@ -29,16 +29,16 @@ interface CheckThread {
 }
 
 export interface CheckThreadsOptions {
-  /** Memory that threads share, as the store gives it: what is not in it yet is copied there, and then is where the store wants it. */
+  /** Allocates the store's shared memory. Batches outside it are copied there, which saves the store a later copy. */
   readonly allocate: (sizeBytes: number) => Uint8Array;
   readonly logger: Logger;
-  /** What is wrong with the schemas that records name; null: nothing. */
+  /** Validates the schema IDs that records use; null if they are valid. */
   readonly schemaRefusal: (rules: SchemaRules, ids: SchemaIds) => Promise<ProduceCheck | null>;
 }
 
 /** Threads start on demand; most nodes never need one. */
 export class CheckThreads implements BatchChecks {
-  /** A message there and back takes about as much processor time as unpacking this much. */
+  /** A round trip to a thread costs about as much CPU time as decompressing this many bytes. */
   readonly leastBytes = 1024;
   readonly #options: CheckThreadsOptions;
   readonly #threads = new Set<CheckThread>();
@@ -64,7 +64,7 @@ export class CheckThreads implements BatchChecks {
     });
   }
 
-  /** Ends the threads; what is under check gets no answer any more. */
+  /** Stops the threads; pending checks never complete. */
   async close(): Promise<void> {
     this.#closed = true;
     await Promise.all([...this.#threads].map(({ worker }) => worker.terminate()));

@@ -1,6 +1,6 @@
 import type { ProduceCheck, ProduceRules, SchemaIds } from "@vitrine/protocol/produce-check";
 
-/** A batch to be checked: its bytes are read where they lie, in shared memory. */
+/** A batch to validate. Its bytes are read in place, from shared memory. */
 export interface AskedCheck {
   readonly id: number;
   readonly memory: SharedArrayBuffer;
@@ -11,13 +11,13 @@ export interface AskedCheck {
 
 export interface AnsweredCheck {
   readonly id: number;
-  /** "kept": the batch passes as the bytes that were sent. */
+  /** "kept": the batch is accepted unchanged. */
   readonly check: ProduceCheck | "kept";
-  /** Where the rules ask for schemas, and nothing else is wrong. */
+  /** Present if the rules require schemas and the batch is otherwise valid. */
   readonly schemaIds?: SchemaIds;
 }
 
-/** Of a batch about which nothing is known, so that it must not be taken. */
+/** The result for a batch that could not be validated and must be rejected. */
 export function unchecked(why: string): ProduceCheck {
   const message = `the batch could not be validated and was not written: ${why}`;
   return { ok: false, error: "UNKNOWN_SERVER_ERROR", message, recordErrors: [] };

@@ -6,7 +6,7 @@ import type { ProduceCheck } from "@vitrine/protocol";
 import type { SchemaIds, SchemaRules } from "@vitrine/protocol/produce-check";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 
-/** null: nothing is wrong. */
+/** null if all schema IDs are valid. */
 export async function schemaRefusal(
   schemas: Pick<SchemaValues, "unregistered">,
   { topic }: SchemaRules,
