@@ -1,5 +1,5 @@
 #!/bin/sh
-# What visitors of activity.html do, in a file for whoever counts it later: one JSON object a line, with the visitor as the record's key.
+# Archives the events of activity.html in a file, one JSON object per line. The record key identifies the visitor.
 # B=http://127.0.0.1:8080 sh activity.sh activity.ndjson
 set -eu
 B=${B:-http://127.0.0.1:8080}

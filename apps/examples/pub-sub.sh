@@ -1,20 +1,20 @@
 #!/bin/sh
-# Services that hear of orders: each of them gets all, and several programs of one service share them.
-# B=http://127.0.0.1:8080 sh pub-sub.sh hear billing        as many as you like, until Ctrl-C
-# B=http://127.0.0.1:8080 sh pub-sub.sh say '{"total":12}'
+# Publish and subscribe: every service receives all orders, and the instances of one service share them.
+# B=http://127.0.0.1:8080 sh pub-sub.sh subscribe billing        any number of instances, until Ctrl-C
+# B=http://127.0.0.1:8080 sh pub-sub.sh publish '{"total":12}'
 set -eu
 B=${B:-http://127.0.0.1:8080}
 
 case "${1:-}" in
-say)
-  curl -fsS -o /dev/null -H 'Content-Type: application/json' --data-binary "${2:?what}" "$B/topics/orders/values"
+publish)
+  curl -fsS -o /dev/null -H 'Content-Type: application/json' --data-binary "${2:?specify the order as JSON}" "$B/topics/orders/values"
   ;;
-hear)
-  SERVICE=${2:?which service}
+subscribe)
+  SERVICE=${2:?specify the service name}
   MEMBER="$SERVICE-$$"
   GROUP="$B/groups/$SERVICE/members"
   curl -fsS -o /dev/null -X PUT "$B/topics/orders"
-  # Each poll says that what the one before it brought is dealt with.
+  # With commit=delivered, each poll commits the records of the previous poll.
   curl -fsS -o /dev/null -H 'Content-Type: application/json' "$GROUP?wait=30" \
     -d '{"topics":["orders"],"member":"'"$MEMBER"'","from":"earliest","commit":"delivered"}'
   trap 'curl -fsS -o /dev/null -X DELETE "$GROUP/$MEMBER"' EXIT
@@ -24,7 +24,7 @@ hear)
   done
   ;;
 *)
-  echo "usage: sh pub-sub.sh say JSON | hear SERVICE" >&2
+  echo "usage: sh pub-sub.sh publish JSON | subscribe SERVICE" >&2
   exit 2
   ;;
 esac

@@ -1,13 +1,14 @@
 #!/bin/sh
-# A table of PostgreSQL as a table of SQLite that follows it: to search in, without a question to the first.
-# The database is named as for psql: PGHOST=127.0.0.1 PGPORT=5432 PGDATABASE=shop PGUSER=shop PGPASSWORD=secret sh search-table.sh products products.db
+# Replicates a PostgreSQL table to SQLite with change data capture (CDC), so that searches do not load PostgreSQL.
+# It takes psql's connection variables:
+# PGHOST=127.0.0.1 PGPORT=5432 PGDATABASE=shop PGUSER=shop PGPASSWORD=secret sh search-table.sh products products.db
 set -eu
 B=${B:-http://127.0.0.1:8080}
-TABLE=${1:?name the table}
+TABLE=${1:?specify the table name}
 FILE=$(realpath "${2:-$TABLE.db}")
 CONNECT="$B/services/connect/connectors"
 
-# PostgreSQL needs wal_level=logical. First come the rows that are there, then every change.
+# PostgreSQL needs wal_level=logical. The connector takes a snapshot, then streams changes.
 curl -fsS -o /dev/null -X PUT "$CONNECT/$TABLE-changes/config" -d @- <<END
 {
   "connector.class": "PostgresConnector",
@@ -26,7 +27,7 @@ curl -fsS -o /dev/null -X PUT "$CONNECT/$TABLE-changes/config" -d @- <<END
   "key.converter.schemas.enable": "false"
 }
 END
-# The key of a change is an object with the columns of the primary key.
+# The key of a change event is an object with the primary key columns.
 curl -fsS -o /dev/null -X PUT "$CONNECT/$TABLE-search/config" -d @- <<END
 {
   "connector.class": "JdbcSink",
@@ -42,4 +43,4 @@ curl -fsS -o /dev/null -X PUT "$CONNECT/$TABLE-search/config" -d @- <<END
   "key.converter.schemas.enable": "false"
 }
 END
-echo "Search in it: sqlite3 $FILE \"SELECT * FROM $TABLE WHERE name LIKE '%lamp%'\""
+echo "Query it with: sqlite3 $FILE \"SELECT * FROM $TABLE WHERE name LIKE '%lamp%'\""

@@ -51,7 +51,7 @@ test("what visitors of a page do is in a file for whoever counts it later", asyn
   const sees = (text: string) => existsSync(archive) && readFileSync(archive, "utf8").includes(text);
   await page.goto(`http://localhost:${site.port}/activity.html`);
   await page.getByRole("button", { name: "Lamp" }).click();
-  await expect(page.getByRole("status")).toHaveText("looked at since you came: 1");
+  await expect(page.getByRole("status")).toHaveText("Product views since you arrived: 1");
   const env = { ...process.env, B: cluster.url };
   execFileSync("sh", [join(ROOT, "apps/examples/activity.sh"), archive], { env, stdio: "ignore" });
   await waitFor(() => sees('"about":"Lamp"'), { what: "the visit in the file", timeoutMs: 40_000 });

@@ -62,8 +62,8 @@ test("log-aggregation.sh shows what goes wrong in any program", async ({ skip })
 test("metrics.sh keeps the latest of each place in a table", async ({ skip }) => {
   skip(...unlessInstalled("curl"));
   const file = join(files, "metrics.db");
-  await run("metrics.sh", ["keep", file]).ended;
-  for (const PLACE of ["here", "there"]) run("metrics.sh", ["tell"], { PLACE });
+  await run("metrics.sh", ["store", file]).ended;
+  for (const PLACE of ["here", "there"]) run("metrics.sh", ["report"], { PLACE });
   const places = () =>
     new SqliteFile(file, { readonly: true }).prepare("SELECT place FROM metrics ORDER BY place").pluck().all();
   await until("both places", () => places().join() === "here,there");
@@ -71,9 +71,9 @@ test("metrics.sh keeps the latest of each place in a table", async ({ skip }) =>
 
 test("pub-sub.sh: every service hears all, and its programs share them", async ({ skip }) => {
   skip(...unlessInstalled("curl"));
-  const [billing, ...stock] = ["billing", "stock", "stock"].map((service) => run("pub-sub.sh", ["hear", service]));
+  const [billing, ...stock] = ["billing", "stock", "stock"].map((service) => run("pub-sub.sh", ["subscribe", service]));
   const orders = Array.from({ length: 6 }, (_, total) => `{"total":${total}}`);
-  for (const order of orders) await run("pub-sub.sh", ["say", order]).ended;
+  for (const order of orders) await run("pub-sub.sh", ["publish", order]).ended;
   const heard = (...services: readonly Run[]) =>
     services
       .flatMap((service) => service.said().match(/\{"total":\d\}/g) ?? [])
