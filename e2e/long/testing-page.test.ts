@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { JAVA_FLAGS, pythonWith } from "../clients/available.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
+import { printedCommands } from "../fixtures/manual-blocks.ts";
 import { writeExample } from "../fixtures/testing-example.ts";
 import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
 import { ROOT, runCommand } from "../run-command.ts";
@@ -43,9 +44,10 @@ test("pytest", { timeout: TIMEOUT_MS }, async ({ skip }) => {
 test("go test", { timeout: TIMEOUT_MS }, async ({ skip }) => {
   if (!(await succeeds("go", ["version"]))) return skip("Go is not installed");
   const cwd = project("orders_test.go");
-  await succeeds("go", ["mod", "init", "orders"], cwd);
-  if (!(await succeeds("go", ["mod", "tidy"], cwd))) return skip("franz-go cannot be fetched");
-  expect(await withVitrine(cwd, ["go", "test", "./..."])).toMatch(/^ok\s+orders/m);
+  const [init, get, run] = printedCommands("testing.md", "go get").trim().split("\n");
+  expect(await succeeds("sh", ["-c", init!], cwd)).toBe(true);
+  if (!(await succeeds("sh", ["-c", get!], cwd))) return skip("franz-go cannot be fetched");
+  expect(await withVitrine(cwd, run!.replace("npx vitrine exec -- ", "").split(" "))).toMatch(/^ok\s+orders/m);
 });
 
 test("JUnit", { timeout: TIMEOUT_MS }, async ({ skip }) => {
