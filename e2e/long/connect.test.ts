@@ -69,7 +69,7 @@ test("statuses and bodies are those of Kafka Connect", async () => {
   });
   expect(await connect.ask("PATCH", "/connectors/in/config", { "task.max": 2 })).toMatchObject({
     status: 200,
-    body: { name: "in", warnings: [expect.stringMatching(/^task\.max changes nothing.*did you mean tasks\.max\?$/)] },
+    body: { name: "in", warnings: [expect.stringMatching(/^task\.max has no effect.*did you mean tasks\.max\?$/)] },
   });
   expect((await connect.ask("PATCH", "/connectors/in/config", { "task.max": null })).body).not.toHaveProperty(
     "warnings",
@@ -112,7 +112,7 @@ test("each configuration of the manual has only settings that something goes by"
   for (const configuration of documentedConfigurations()) {
     const path = `/connector-plugins/${configuration["connector.class"]}/config/validate`;
     const { status, body } = await connect.ask("PUT", path, { name: "documented", ...configuration });
-    expect([status, JSON.stringify(body)]).toEqual([200, expect.not.stringContaining("changes nothing")]);
+    expect([status, JSON.stringify(body)]).toEqual([200, expect.not.stringContaining("has no effect")]);
   }
 });
 

@@ -1,3 +1,6 @@
-/** `import { startSource } from "vitrine/connect"`: the types of a connector of one's own, and its tasks in a test, without a cluster. */
+/**
+ * `import { startSource } from "vitrine/connect"`: the API for writing your own connector, and for testing its tasks
+ * without a cluster.
+ */
 export * from "./plugin/index.ts";
 export * from "./testing/index.ts";

@@ -1,4 +1,4 @@
-/** A whole broker in the process of a test: real groups, real logs, nothing on disk and no port. */
+/** A complete broker in a test's process, with real groups and logs, but without a disk or a port. */
 import { Broker, type PeerNetwork, type Scheduler } from "@vitrine/broker";
 import { randomUuid, seededRandom } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";

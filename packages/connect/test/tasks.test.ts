@@ -1,4 +1,4 @@
-/** Tasks and what they are made of, over a broker, where the moment has to be chosen. */
+/** Tests of tasks and their components against a broker, for cases that need control over timing. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { deleteTopic, ensureTopic, failureOf, KafkaError } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol/types";

@@ -225,10 +225,10 @@ test("CN27 wrong configurations are refused with every fault, and nothing is cre
   const options = { mustBeNew: true, initialState: null };
   expect(await one.connectors.configure("wrong", wrong, options)).toMatchObject({
     kind: "invalid",
-    message: "the configuration of wrong is not right: file must be a whole path",
+    message: "the configuration of wrong is invalid: file must be a whole path",
   });
   expect(await one.connectors.configure("wrong", new Map(), options)).toMatchObject({
-    message: 'there is no connector "" here; there are Counting, Appending, Holding',
+    message: 'connector class "" not found; available connectors: Counting, Appending, Holding',
   });
   const endless = new Map([
     ["connector.class", "Appending"],
@@ -238,7 +238,7 @@ test("CN27 wrong configurations are refused with every fault, and nothing is cre
   ]);
   expect(await one.connectors.configure("wrong", endless, options)).toMatchObject({
     kind: "invalid",
-    message: expect.stringContaining("the sink reads orders-dead itself"),
+    message: expect.stringContaining("the sink consumes its own dead letter queue orders-dead"),
   });
   expect(await one.connectors.configure("wrong", new Map([...endless, ["topics.regex", "("]]), options)).toMatchObject({
     kind: "invalid",
@@ -252,11 +252,11 @@ test("CN27 wrong configurations are refused with every fault, and nothing is cre
     ]),
   );
   expect(several.ok && several.value.settings.flatMap(({ errors }) => errors)).toEqual([
-    "name must be given: Name of the connector.",
-    "connector.class must be given: Which connector it is.",
+    "name is required: Name of the connector.",
+    "connector.class is required: The name or alias of the connector class.",
     "Invalid value 0 for configuration tasks.max: must be at least 1",
-    "topic must be given: topic to write to",
-    "transforms.x.type must be given: it says which one this is",
+    "topic is required: topic to write to",
+    "transforms.x.type is required: it names the class to use",
   ]);
   const changing = (type: string) =>
     new Map([
@@ -267,10 +267,12 @@ test("CN27 wrong configurations are refused with every fault, and nothing is cre
       ["transforms.x.renames", "a=b"],
     ]);
   expect(await one.connectors.configure("wrong", changing("ReplaceField$Value"), options)).toMatchObject({
-    message: expect.stringMatching(/is not right: transforms\.x: Invalid value a=b .* renames: /),
+    message: expect.stringMatching(/is invalid: transforms\.x: Invalid value a=b .* renames: /),
   });
   expect(await one.connectors.configure("wrong", changing("ReplaceField"), options)).toMatchObject({
-    message: expect.stringContaining("ReplaceField here; say what it changes: ReplaceField$Value or ReplaceField$Key"),
+    message: expect.stringContaining(
+      "ReplaceField not found; specify the part to transform: ReplaceField$Value or ReplaceField$Key",
+    ),
   });
   expect(one.connectors.names).not.toContain("wrong");
 });
@@ -298,11 +300,11 @@ test("CN28 settings that nothing goes by are named, and refuse nothing", async (
     ok: true,
     value: {
       warnings: [
-        "task.max changes nothing: nothing here has such a setting; did you mean tasks.max?",
-        "value.converter.schema.enable changes nothing: nothing here has such a setting; did you mean value.converter.schemas.enable?",
-        "key.converter.schemas.enable changes nothing without key.converter: the worker's own converter goes by the worker's settings",
-        "transforms.hide.feilds changes nothing: nothing here has such a setting",
-        "transforms.keep.type changes nothing: nothing here has such a setting",
+        "task.max has no effect: unknown setting; did you mean tasks.max?",
+        "value.converter.schema.enable has no effect: unknown setting; did you mean value.converter.schemas.enable?",
+        "key.converter.schemas.enable has no effect without key.converter: the worker's default converter uses the worker's settings",
+        "transforms.hide.feilds has no effect: unknown setting",
+        "transforms.keep.type has no effect: unknown setting",
       ],
     },
   });
@@ -314,7 +316,7 @@ test("CN28 settings that nothing goes by are named, and refuse nothing", async (
   config.set("flie", "/tmp/out");
   expect(await one.connectors.configure("misspelt", config, options)).toMatchObject({
     kind: "invalid",
-    message: expect.stringMatching(/file must be given.*flie changes nothing.*did you mean file\?/),
+    message: expect.stringMatching(/file is required.*flie has no effect.*did you mean file\?/),
   });
 });
 
@@ -336,7 +338,7 @@ test("CN26 a secret is taken where the worker finds it, and told to nobody", asy
   });
   const missing = await one.connectors.patch("secretive", new Map([["topic", "${env:NO_SUCH_NAME}"]]));
   expect(missing).toMatchObject({
-    message: expect.stringContaining("the worker has no NO_SUCH_NAME in its environment"),
+    message: expect.stringContaining("the environment variable NO_SUCH_NAME is not set on the worker"),
   });
   await one.connectors.remove("secretive");
   file.remove();
@@ -359,7 +361,7 @@ test("CN37 with transactions nothing is written twice, whenever a task ends", as
   expect(await one.connectors.validate("Counting", new Map(Object.entries(config)))).toMatchObject({
     value: {
       settings: expect.arrayContaining([
-        expect.objectContaining({ errors: [expect.stringContaining("this worker does not write with transactions")] }),
+        expect.objectContaining({ errors: [expect.stringContaining("this worker does not use transactions")] }),
       ]),
     },
   });

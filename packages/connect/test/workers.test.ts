@@ -1,4 +1,4 @@
-/** Several workers over one cluster: who does what, and what happens when one is gone. */
+/** Several workers on one cluster: task assignment and failover. */
 import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { CallOptions, CallResult, Engine } from "@vitrine/engine";
@@ -127,7 +127,7 @@ test("CN15 connectors of Apache Kafka's workers are run only where the settings 
     log: () => undefined,
     onWork: (hasWork) => void told.push(hasWork),
   });
-  await expect(opened).rejects.toThrow("has the connectors of Apache Kafka's own workers");
+  await expect(opened).rejects.toThrow("contains connectors of Apache Kafka Connect workers");
   // Whoever started it need not try again.
   expect(told).toEqual([false]);
   const meant = await startWorker(another.engine, { "config.storage.topic": "connect-configs" });

@@ -1,4 +1,4 @@
-/** Connectors as Kafka Connect's REST API tells them. */
+/** The response bodies of Kafka Connect's REST API. */
 import type {
   Configured,
   ConnectorInfo,

@@ -1,4 +1,4 @@
-/** Bodies of requests to Connect, read strictly; numbers and booleans are texts in a configuration, as Kafka takes them. */
+/** Strict parsing of Connect request bodies. As in Kafka, numbers and booleans in a configuration become strings. */
 import type { OffsetEdit, Settings, TargetState } from "@vitrine/connect";
 import { JsonRefusal } from "./json-routes.ts";
 
@@ -6,7 +6,7 @@ type Members = Readonly<Record<string, unknown>>;
 
 export function membersOf(body: unknown, what: string): Members {
   if (typeof body === "object" && body !== null && !Array.isArray(body)) return body as Members;
-  throw new JsonRefusal(400, `the body has to be a JSON object: ${what}`);
+  throw new JsonRefusal(400, `expected a JSON object in the request body: ${what}`);
 }
 
 /** null where the caller gives null: it is removed. */
@@ -16,7 +16,7 @@ export function readPatch(body: unknown): Map<string, string | null> {
       if (value === null || typeof value === "string") return [name, value];
       if (typeof value === "number" || typeof value === "bigint" || typeof value === "boolean")
         return [name, String(value)];
-      throw new JsonRefusal(400, `${name} has to be a text, as all settings are`);
+      throw new JsonRefusal(400, `the value of ${name} must be a string`);
     }),
   );
 }
@@ -29,22 +29,22 @@ const STATES: ReadonlySet<unknown> = new Set(["RUNNING", "PAUSED", "STOPPED"] sa
 
 export function readCreation(body: unknown) {
   const { name, config, initial_state: state = null } = membersOf(body, '{"name":"...","config":{...}}');
-  if (typeof name !== "string") throw new JsonRefusal(400, "name has to be a text: the connector's name");
+  if (typeof name !== "string") throw new JsonRefusal(400, "name must be a string with the connector's name");
   const initial = typeof state === "string" ? state.toUpperCase() : state;
   if (initial !== null && !STATES.has(initial))
-    throw new JsonRefusal(400, `initial_state is RUNNING, PAUSED or STOPPED, not ${JSON.stringify(state)}`);
+    throw new JsonRefusal(400, `initial_state must be RUNNING, PAUSED or STOPPED, not ${JSON.stringify(state)}`);
   return { name: name.trim(), config: readConfig(config ?? {}), initialState: initial as TargetState | null };
 }
 
 export function readOffsets(body: unknown): OffsetEdit[] {
   const { offsets } = membersOf(body, '{"offsets":[{"partition":{...},"offset":{...}}]}');
   if (!Array.isArray(offsets))
-    throw new JsonRefusal(400, "offsets has to be a list of partitions, each with its offset");
+    throw new JsonRefusal(400, "offsets must be an array of partitions, each with its offset");
   return offsets.map((row: unknown): OffsetEdit => {
     const { partition, offset = null } = membersOf(row, '{"partition":{...},"offset":{...}}');
     return {
-      partition: membersOf(partition, "partition says where") as OffsetEdit["partition"],
-      offset: offset === null ? null : (membersOf(offset, "offset says how far") as OffsetEdit["offset"]),
+      partition: membersOf(partition, '"partition":{...}') as OffsetEdit["partition"],
+      offset: offset === null ? null : (membersOf(offset, '"offset":{...}') as OffsetEdit["offset"]),
     };
   });
 }

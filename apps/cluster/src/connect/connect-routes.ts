@@ -1,4 +1,4 @@
-/** Kafka Connect's REST API: its 28 operations with their statuses and bodies. */
+/** The 28 operations of Kafka Connect's REST API, with their status codes and bodies. */
 import {
   type Answer,
   ConnectorOffsets,
@@ -33,14 +33,14 @@ export function connectRoutes(worker: ConnectWorker, levels: LogLevels, version:
   const named = ({ names }: JsonRequest) => names[0]!;
   const tracked = () => {
     if (!worker.config["topic.tracking.enable"])
-      throw new JsonRefusal(403, "topics are not tracked: topic.tracking.enable is false");
+      throw new JsonRefusal(403, "topic tracking is disabled: topic.tracking.enable is false");
   };
   return {
     "GET /": () => ok({ version, commit: "vitrine", kafka_cluster_id: worker.engine.clusterId }),
     "GET /health": () =>
       worker.isMember
-        ? ok({ status: "healthy", message: "this worker has its part of the work" })
-        : { status: 503, body: { status: "starting", message: "this worker is joining the others" } },
+        ? ok({ status: "healthy", message: "this worker has received its assignment" })
+        : { status: 503, body: { status: "starting", message: "this worker is joining the worker group" } },
     ...connectorRoutes(connectors, named),
     ...workRoutes(connectors, named),
     "GET /connectors/:name/topics": (request) => {
@@ -51,18 +51,22 @@ export function connectRoutes(worker: ConnectWorker, levels: LogLevels, version:
     "PUT /connectors/:name/topics/reset": async (request) => {
       tracked();
       if (!worker.config["topic.tracking.allow.reset"])
-        throw new JsonRefusal(403, "tracked topics are kept: topic.tracking.allow.reset is false");
+        throw new JsonRefusal(403, "topic tracking reset is disabled: topic.tracking.allow.reset is false");
       valueOf(await connectors.forgetTopics(named(request)));
       return { status: 202 };
     },
     "GET /connectors/:name/offsets": async (request) => ok({ offsets: valueOf(await offsets.of(named(request))) }),
     "PATCH /connectors/:name/offsets": async (request) => {
       valueOf(await offsets.alter(named(request), readOffsets(request.body)));
-      return ok({ message: `the offsets of ${named(request)} are changed; resume it and it goes on there` });
+      return ok({
+        message: `the offsets of ${named(request)} were altered; resume the connector to continue from them`,
+      });
     },
     "DELETE /connectors/:name/offsets": async (request) => {
       valueOf(await offsets.reset(named(request)));
-      return ok({ message: `the offsets of ${named(request)} are forgotten; resume it and it begins anew` });
+      return ok({
+        message: `the offsets of ${named(request)} were reset; resume the connector to start from the beginning`,
+      });
     },
     ...pluginRoutes(connectors, named),
     ...loggerRoutes(levels, named),
@@ -106,7 +110,7 @@ function workRoutes(connectors: Connectors, named: Named): JsonRoutes {
   const taskOf = (request: JsonRequest) => {
     const number = Number(request.names[1]);
     if (!Number.isSafeInteger(number) || number < 0)
-      throw new JsonRefusal(404, `${request.names[1]} is no number of a task`);
+      throw new JsonRefusal(404, `${request.names[1]} is not a valid task number`);
     return number;
   };
   return {
@@ -161,7 +165,10 @@ function pluginRoutes(connectors: Connectors, named: Named): JsonRoutes {
       const { plugin, settings } = valueOf(await connectors.validate(named(request), config));
       const said = config.get("connector.class");
       if (said !== undefined && said !== plugin.name && !plugin.aliases.includes(said))
-        throw new JsonRefusal(400, `the body says connector.class=${said}, and the path ${named(request)}`);
+        throw new JsonRefusal(
+          400,
+          `connector.class=${said} in the request body does not match ${named(request)} in the path`,
+        );
       return ok(validationBody(plugin.name, settings));
     },
   };
@@ -172,14 +179,17 @@ function loggerRoutes(levels: LogLevels, named: Named): JsonRoutes {
     "GET /admin/loggers": () => ok(objectOf(levels.all())),
     "GET /admin/loggers/:logger": (request) => {
       const level = levels.of(named(request));
-      if (level === undefined) throw new JsonRefusal(404, `there is no logger ${named(request)}`);
+      if (level === undefined) throw new JsonRefusal(404, `logger ${named(request)} not found`);
       return ok(level);
     },
     "PUT /admin/loggers/:logger": (request) => {
       const { level } = membersOf(request.body, '{"level":"DEBUG"}');
       const wanted = String(level).toUpperCase();
       if (!LOG_LEVELS.includes(wanted as LogLevel))
-        throw new JsonRefusal(404, `${JSON.stringify(level)} is no level: ${LOG_LEVELS.join(", ")}`);
+        throw new JsonRefusal(
+          404,
+          `${JSON.stringify(level)} is not a valid log level; use one of ${LOG_LEVELS.join(", ")}`,
+        );
       const names = levels.set(named(request), wanted as LogLevel, Date.now());
       return request.query.get("scope") === "cluster" ? { status: 204 } : ok(names);
     },

@@ -1,4 +1,4 @@
-/** Routes of a service that takes and gives JSON: by method and path, with errors in the form `{"error_code":...,"message":...}`. */
+/** A router for JSON services. It matches method and path, and returns errors as `{"error_code":...,"message":...}`. */
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import { type ConnectValue, jsonOf, parseJson } from "@vitrine/connect/plugin";
 import { bodyText } from "../services/body-text.ts";
@@ -24,7 +24,7 @@ export type JsonHandler = (request: JsonRequest) => Promise<JsonReply> | JsonRep
 /** `GET /connectors/:name`. */
 export type JsonRoutes = Readonly<Record<string, JsonHandler>>;
 
-/** Thrown at any depth of a handler: what the caller did wrong. */
+/** A client error. It may be thrown anywhere inside a handler. */
 export class JsonRefusal extends Error {
   readonly status: number;
 
@@ -71,9 +71,9 @@ async function answer(
     const route = fitting.filter((one) => one.method === method).toSorted((a, b) => wildcards(a) - wildcards(b))[0];
     if (route === undefined) {
       request.resume();
-      if (fitting.length === 0) throw new JsonRefusal(404, `there is nothing at ${pathname}`);
+      if (fitting.length === 0) throw new JsonRefusal(404, `path ${pathname} not found`);
       const allow = [...new Set(fitting.map((one) => one.method))].join(", ");
-      return { ...refused(405, `${pathname} takes ${allow}, not ${request.method}`), headers: { allow } };
+      return { ...refused(405, `${pathname} supports ${allow}, not ${request.method}`), headers: { allow } };
     }
     const names = route.parts.flatMap((part, at) => (part.startsWith(":") ? [decoded(parts[at]!)] : []));
     return await route.handle({ names, query: searchParams, body: await bodyOf(request) });
@@ -104,7 +104,7 @@ function decoded(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {
-    throw new JsonRefusal(400, `${part} in the path is no text in UTF-8, percent-encoded`);
+    throw new JsonRefusal(400, `the path segment ${part} is not valid percent-encoded UTF-8`);
   }
 }
 
@@ -115,7 +115,7 @@ async function bodyOf(request: IncomingMessage): Promise<unknown> {
   try {
     return parseJson(text);
   } catch (error) {
-    throw new JsonRefusal(400, `the body is no JSON: ${(error as Error).message}`);
+    throw new JsonRefusal(400, `the body is not valid JSON: ${(error as Error).message}`);
   }
 }
 

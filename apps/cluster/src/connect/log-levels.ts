@@ -1,4 +1,7 @@
-/** Levels of loggers as Kafka's REST API has them. Lines of our workers have no names: the level of `root` holds for all of them. */
+/**
+ * Logger levels, as in Kafka's REST API. Our workers have no named loggers, so the level of `root` applies to every
+ * line.
+ */
 export const LOG_LEVELS = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL", "OFF"] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 

@@ -1,4 +1,4 @@
-/** One worker of Kafka Connect over the cluster's own protocol, with its REST API. */
+/** Opens a Kafka Connect worker and its REST API. The worker reaches the cluster over the Kafka protocol. */
 import type { RequestListener } from "node:http";
 import { hostname } from "node:os";
 import { openConnectWorker } from "@vitrine/connect";

@@ -1,4 +1,4 @@
-/** `vitrine connect`: a worker by itself, beside those that are there. */
+/** `vitrine connect`: runs a worker in its own process, alongside any existing workers. */
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -31,7 +31,8 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
   if (!port.ok) return refuse(port.sentence);
   if (!isLoopback(host) && raw.insecure !== true)
     return refuse(
-      `--host ${host} would let other machines in without encryption or accounts; say --insecure if that is what you want.`,
+      `--host ${host} would accept connections from other hosts without encryption or authentication; ` +
+        "pass --insecure to allow this.",
     );
   const httpAccess = parseHttpAccessOptions(raw);
   if (!httpAccess.ok) return refuse(httpAccess.sentence);
@@ -39,9 +40,11 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
   if (!settings.ok) return refuse(settings.sentence);
   const named = servers ?? settings.value.get("bootstrap.servers");
   if (named === undefined)
-    return refuse("Name the brokers: vitrine connect host:9092, or bootstrap.servers in --config.");
+    return refuse(
+      "No brokers specified. Use vitrine connect host:9092, or set bootstrap.servers in the --config file.",
+    );
   const bootstrap = parseServers(named);
-  if (bootstrap === null) return refuse(`Brokers look like host:9092,host:9093, not ${named}.`);
+  if (bootstrap === null) return refuse(`Invalid broker list ${named}; use the form host:9092,host:9093.`);
   const client = clientPropertiesOf(settings.value);
   if (!client.ok) return refuse(client.sentence);
 
@@ -72,7 +75,7 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
       server.closeAllConnections();
       await connect.close();
     });
-    process.stdout.write(`A worker of Kafka Connect serves at http://${hostPort(reachable(host), served)}\n`);
+    process.stdout.write(`Kafka Connect worker listening at http://${hostPort(reachable(host), served)}\n`);
   } catch (error) {
     server.close();
     refuse(`The worker cannot start: ${(error as Error).message}`);

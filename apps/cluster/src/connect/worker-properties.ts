@@ -1,4 +1,4 @@
-/** Kafka's own file of settings for a worker of Kafka Connect. */
+/** Reads a Kafka Connect worker properties file. */
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseProperties } from "@vitrine/core";
@@ -21,6 +21,6 @@ export function readWorkerProperties(file: string | null): Outcome<ReadonlyMap<s
   try {
     return { ok: true, value: parseProperties(readFileSync(file, "utf8")) };
   } catch (error) {
-    return refused(`The settings of Kafka Connect in ${file} cannot be read: ${(error as Error).message}`);
+    return refused(`Cannot read the Kafka Connect worker settings in ${file}: ${(error as Error).message}`);
   }
 }

@@ -1,4 +1,4 @@
-/** Kafka Connect as a service beside the cluster that its parent names. */
+/** Entry point of the Kafka Connect service process. The parent process specifies the cluster. */
 import { readProperties } from "../attached-specs.ts";
 import { openConnect } from "../connect/open-connect.ts";
 import { readWorkerProperties } from "../connect/worker-properties.ts";

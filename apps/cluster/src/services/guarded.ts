@@ -1,4 +1,4 @@
-/** The door of services that have a port of their own. */
+/** The Host and Origin check for services that have their own port. */
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import {
   checkHostAndOrigin,

@@ -1,4 +1,4 @@
-/** The services beside a cluster, each on the port that its clients expect. Opening them costs a socket each. */
+/** Opens the cluster's services, each on the port that its clients expect. An unused service costs only a socket. */
 import { join } from "node:path";
 import type { KafkaAddress } from "@vitrine/engine-kafka";
 import { childEnv } from "../child-env.ts";
@@ -104,7 +104,7 @@ export async function openServices(request: ServicesRequest): Promise<OpenServic
     const opened = await port.listen(wanted, host);
     if ("error" in opened) {
       const why = portSentence({ name: title, port: wanted }, host, opened.error);
-      request.tell(`${why} Everything else starts without it.`);
+      request.tell(`${why} The cluster starts without this service.`);
       return null;
     }
     ports.set(service, port);

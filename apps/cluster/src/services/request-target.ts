@@ -1,4 +1,7 @@
-/** What a request asks for. An address that ends with a slash and a path that begins with one make `//subjects`, which is no name of a machine here. */
+/**
+ * Parses a request target. A base URL with a trailing slash plus a path with a leading one gives `//subjects`, which
+ * must not be read as a host name.
+ */
 export function readTarget(url: string | undefined): URL {
   return new URL((url ?? "/").replace(/^\/{2,}/, "/"), "http://service");
 }

@@ -1,4 +1,4 @@
-/** A service's own process: it gets its connections from the port that its parent holds, and ends with it. */
+/** The child process of a service. It receives connections from the parent's port, and exits with the parent. */
 import { createServer, type RequestListener } from "node:http";
 import { enableCompileCache } from "node:module";
 import type { Socket } from "node:net";

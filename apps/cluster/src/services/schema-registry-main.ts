@@ -1,4 +1,7 @@
-/** The Schema Registry as a service: Confluent's REST API over the cluster that its parent names. */
+/**
+ * Entry point of the Schema Registry service process, which serves Confluent's REST API. The parent process specifies
+ * the cluster.
+ */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { ContainedErrors, VERSION } from "@vitrine/core";
 import { openKafkaEngine } from "@vitrine/engine-kafka";

@@ -1,4 +1,4 @@
-/** What is said between the port of a service and its process. */
+/** The messages between a service's port and its process. */
 import type { KafkaAddress } from "@vitrine/engine-kafka";
 
 /** Where the cluster is, and who may call. */

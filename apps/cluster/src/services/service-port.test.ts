@@ -78,7 +78,7 @@ test("a service that cannot start says why to those who wait", async () => {
   expect(status).toBe(503);
   expect(JSON.parse(text)).toEqual({
     error_code: 503,
-    message: "Echo: it could not start: there is no cluster at nowhere",
+    message: "Echo: failed to start: there is no cluster at nowhere",
   });
 });
 

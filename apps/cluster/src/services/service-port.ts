@@ -1,6 +1,6 @@
 /**
- * The port of a service that costs nothing until somebody calls. It is open from the start; the service's process begins with the first connection and
- * gets it handed over. Should that process die, the next connection begins another.
+ * The port of a service that starts on demand. The port is open from the start; the first connection starts the
+ * service's process and is passed to it. If the process dies, the next connection starts a new one.
  */
 import { createServer, type Socket } from "node:net";
 import { errorCodeOf } from "../outcome.ts";

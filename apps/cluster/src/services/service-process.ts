@@ -1,4 +1,4 @@
-/** One life of a service's process: connections wait while it loads, then each is handed over with its socket. */
+/** One run of a service's process. Connections are queued while it starts, and their sockets are then passed to it. */
 import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, mkdirSync, openSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -54,7 +54,7 @@ export class ServiceProcess {
       if (child.pid === undefined) end();
     });
     this.#timer = setTimeout(() => {
-      this.#failure = `it is not ready after ${READY_WITHIN_MS / 1_000} s`;
+      this.#failure = `the process was not ready within ${READY_WITHIN_MS / 1_000} s`;
       child.kill("SIGKILL");
     }, READY_WITHIN_MS);
     this.#say({ type: "start", start: { ...plan.start, port } });
@@ -85,7 +85,7 @@ export class ServiceProcess {
   take(socket: Socket): void {
     if (this.#waiting === null) this.#handOver(socket);
     else if (this.#waiting.length < WAITING_MAX) this.#waiting.push(socket);
-    else this.#refuse(socket, "too many callers wait for it to start; come again in a moment");
+    else this.#refuse(socket, "too many connections are waiting for the service to start; retry shortly");
   }
 
   /** Resolves when it is gone; a process that does not go is killed. */
@@ -135,7 +135,7 @@ export class ServiceProcess {
     clearTimeout(this.#timer);
     const log = this.#plan.outputFile === null ? "" : `; see ${this.#plan.outputFile}`;
     for (const socket of this.#waiting ?? [])
-      this.#refuse(socket, `it could not start: ${this.#failure ?? `its process ended${log}`}`);
+      this.#refuse(socket, `failed to start: ${this.#failure ?? `the process exited${log}`}`);
     this.#waiting = [];
   }
 

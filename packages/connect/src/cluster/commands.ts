@@ -1,4 +1,4 @@
-/** What people may do with connectors: each command becomes the records that say it, or a refusal in words. */
+/** Connector commands. Each returns the records to write to the config topic, or an error with a message. */
 import { objectOf } from "@vitrine/core";
 import { nameFault } from "./connector-name.ts";
 import type { ConnectorTable, Settings, TargetState } from "./connector-table.ts";
@@ -17,7 +17,7 @@ export function refusal(kind: Refusal["kind"], message: string): Refusal {
 }
 
 export function unknownConnector(name: string): Refusal {
-  return refusal("unknown", `there is no connector ${name}`);
+  return refusal("unknown", `connector ${name} not found`);
 }
 
 export interface Configure {
@@ -31,10 +31,13 @@ export interface Configure {
 export function configure(table: ConnectorTable, { name, config, mustBeNew, initialState }: Configure): Decision {
   const fault = nameFault(name);
   if (fault !== null) return refusal("invalid", fault);
-  if (mustBeNew && table.row(name) !== undefined) return refusal("exists", `there is a connector ${name} already`);
+  if (mustBeNew && table.row(name) !== undefined) return refusal("exists", `connector ${name} already exists`);
   const named = config.get("name");
   if (named !== undefined && named !== name)
-    return refusal("invalid", `the configuration says name=${named}, and the request is about ${name}`);
+    return refusal(
+      "invalid",
+      `name=${named} in the configuration does not match the connector name ${name} in the request`,
+    );
   const record = { key: `connector-${name}`, value: { properties: propertiesOf(new Map(config).set("name", name)) } };
   const aimed = initialState === null ? [] : [targetRecord(name, initialState)];
   // The state goes first: whoever reads the connector knows it already.

@@ -1,4 +1,4 @@
-/** All connectors, as the config topic says: loading and running are the same `apply`. */
+/** The connectors in the config topic. Loading and normal operation use the same `apply`. */
 import { isObject, textsOf, type StateValue } from "./state-record.ts";
 
 export type TargetState = "RUNNING" | "PAUSED" | "STOPPED";

@@ -1,4 +1,4 @@
-/** How far sources have come, as the offsets topic says: `["NAME",{partition}]` to `{offset}`, in JSON. */
+/** The source offsets in the offsets topic, which maps `["NAME",{partition}]` to `{offset}`, in JSON. */
 import type { Position } from "../plugin/record.ts";
 
 export interface SourceOffset {

@@ -1,4 +1,7 @@
-/** Which partition of the offsets topic stands for a piece of work: whoever has it in the workers' group does the work (CN11). */
+/**
+ * Maps each connector and task to a slot, a partition of the offsets topic. The worker that is assigned the partition
+ * runs the work (CN11).
+ */
 import { murmur2 } from "@vitrine/protocol/types";
 
 const encoder = new TextEncoder();

@@ -1,4 +1,4 @@
-/** One record of a state topic: key and value as Kafka Connect writes them, in JSON without schemas. */
+/** A record of an internal topic, with key and value as Kafka Connect writes them: JSON without schemas. */
 export interface StateRecord {
   readonly key: string;
   /** null: removed. */

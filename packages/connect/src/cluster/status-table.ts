@@ -1,4 +1,4 @@
-/** What workers say of connectors and tasks, as the status topic has it (CN41, CN42). */
+/** The connector and task statuses in the status topic (CN41, CN42). */
 import type { TargetState } from "./connector-table.ts";
 import { isObject, type StateRecord } from "./state-record.ts";
 import type { Unit } from "./units.ts";

@@ -1,4 +1,4 @@
-/** What a worker should run, and the steps from what it runs to there (CN14). */
+/** Computes what a worker should run, and the steps that lead there from what it is running (CN14). */
 import { type ConnectorTable, isPlanned, type TargetState } from "./connector-table.ts";
 import { slotOf } from "./slots.ts";
 import type { StatusTable } from "./status-table.ts";

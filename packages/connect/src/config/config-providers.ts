@@ -1,4 +1,7 @@
-/** Secrets that are named in a configuration and lie elsewhere: `${env:DB_PASSWORD}`, `${file:/run/secrets.properties:db}` (CN26). */
+/**
+ * Config providers resolve references to external secrets, such as `${env:DB_PASSWORD}` or
+ * `${file:/run/secrets.properties:db}` (CN26).
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseProperties } from "@vitrine/core";
@@ -38,17 +41,17 @@ export function resolveSettings(given: Settings, allowed: readonly string[]): Re
 function valueAt(provider: Provider, at: string): string {
   if (provider === "env") {
     const value = new Map(Object.entries(process.env)).get(at);
-    if (value === undefined) throw new Error(`the worker has no ${at} in its environment`);
+    if (value === undefined) throw new Error(`the environment variable ${at} is not set on the worker`);
     return value;
   }
   const between = at.lastIndexOf(":");
   const [path, key] = [at.slice(0, between), at.slice(between + 1)];
-  if (between <= 0 || key === "") throw new Error("it takes a path and a name: PATH:NAME");
+  if (between <= 0 || key === "") throw new Error("expected a path and a name, as PATH:NAME");
   if (provider === "directory") {
-    if (/[/\\]|^\.\.?$/.test(key)) throw new Error(`${key} is no name of a file in ${path}`);
+    if (/[/\\]|^\.\.?$/.test(key)) throw new Error(`${key} is not a valid file name in ${path}`);
     return readFileSync(join(path, key), "utf8").replace(/\r?\n$/, "");
   }
   const value = parseProperties(readFileSync(path, "utf8")).get(key);
-  if (value === undefined) throw new Error(`there is no ${key} in ${path}`);
+  if (value === undefined) throw new Error(`${key} not found in ${path}`);
   return value;
 }

@@ -1,13 +1,21 @@
-/** Settings that every connector has, by Kafka's names; `config/validate`, the form and the manual show them. */
+/**
+ * The settings that every connector has, under Kafka's names. They appear in `config/validate`, the console's form and
+ * the manual.
+ */
 import type { SettingDefs } from "../plugin/setting.ts";
 import { javaPatternError } from "../java/pattern.ts";
 
 export const COMMON = {
   name: { type: "string", doc: "Name of the connector.", importance: "high", group: "Common" },
-  "connector.class": { type: "class", doc: "Which connector it is.", importance: "high", group: "Common" },
+  "connector.class": {
+    type: "class",
+    doc: "The name or alias of the connector class.",
+    importance: "high",
+    group: "Common",
+  },
   "tasks.max": {
     type: "int",
-    doc: "How many tasks may share the work.",
+    doc: "The maximum number of tasks.",
     default: 1,
     min: 1,
     max: 1_000,
@@ -16,39 +24,39 @@ export const COMMON = {
   },
   "key.converter": {
     type: "class",
-    doc: "How keys are bytes; the worker's where it is left out.",
+    doc: "The converter for record keys; by default the worker's.",
     default: null,
     group: "Common",
   },
   "value.converter": {
     type: "class",
-    doc: "How values are bytes; the worker's where it is left out.",
+    doc: "The converter for record values; by default the worker's.",
     default: null,
     group: "Common",
   },
   "header.converter": {
     type: "class",
-    doc: "How headers are bytes; the worker's where it is left out.",
+    doc: "The converter for record headers; by default the worker's.",
     default: null,
     importance: "low",
     group: "Common",
   },
   transforms: {
     type: "list",
-    doc: "Names for transforms, in their order; `transforms.NAME.type` says which one each is.",
+    doc: "Aliases of the transforms (SMTs) to apply, in order; `transforms.NAME.type` sets the class of each.",
     default: [],
     group: "Transforms",
   },
   predicates: {
     type: "list",
-    doc: "Names for conditions of transforms; `predicates.NAME.type` says which one each is.",
+    doc: "Aliases of the predicates that transforms use; `predicates.NAME.type` sets the class of each.",
     default: [],
     importance: "low",
     group: "Transforms",
   },
   "errors.tolerance": {
     type: "string",
-    doc: "None: the task fails at a record that cannot go on; all: it is skipped.",
+    doc: "With none, a record that cannot be processed fails the task; with all, it is skipped.",
     default: "none",
     oneOf: ["none", "all"],
     group: "Error Handling",
@@ -62,14 +70,14 @@ export const COMMON = {
   },
   "errors.retry.delay.max.ms": {
     type: "long",
-    doc: "Longest pause between two tries.",
+    doc: "The maximum backoff between retries, in milliseconds.",
     default: 60_000,
     min: 1,
     group: "Error Handling",
   },
   "errors.log.enable": {
     type: "boolean",
-    doc: "Write each skipped record's place and reason to the worker's log.",
+    doc: "Logs the location and the error of each skipped record in the worker's log.",
     default: false,
     group: "Error Handling",
   },
@@ -78,7 +86,7 @@ export const COMMON = {
 export const SOURCE = {
   "exactly.once.support": {
     type: "string",
-    doc: "Required: it is refused where the worker does not write with transactions.",
+    doc: "With required, the connector is rejected unless the worker has exactly.once.source.support=enabled.",
     default: "requested",
     oneOf: ["requested", "required"],
     importance: "low",
@@ -86,7 +94,7 @@ export const SOURCE = {
   },
   "producer.override.compression.type": {
     type: "string",
-    doc: "How batches are packed on their way and in the log. Only packed, records that are larger than max.message.bytes may be small enough.",
+    doc: "The compression of record batches, in transit and in the log. max.message.bytes applies to the compressed size.",
     default: "none",
     oneOf: ["none", "gzip", "snappy", "lz4", "zstd"],
     importance: "low",
@@ -101,7 +109,7 @@ export const SOURCE = {
   },
   "topic.creation.default.partitions": {
     type: "int",
-    doc: "Partitions of topics that it creates; -1: as the cluster has it.",
+    doc: "The partition count of topics that the connector creates; -1: the cluster default.",
     default: -1,
     min: -1,
     importance: "low",
@@ -109,7 +117,7 @@ export const SOURCE = {
   },
   "topic.creation.default.replication.factor": {
     type: "int",
-    doc: "Replicas of topics that it creates; -1: as the cluster has it.",
+    doc: "The replication factor of topics that the connector creates; -1: the cluster default.",
     default: -1,
     min: -1,
     importance: "low",
@@ -121,7 +129,7 @@ export const SINK = {
   topics: { type: "list", doc: "Topics to read.", default: [], importance: "high", group: "Common" },
   "topics.regex": {
     type: "string",
-    doc: "Or all topics whose whole name fits this pattern.",
+    doc: "A regular expression for the topics to read, instead of topics. It must match the whole name.",
     default: "",
     check: javaPatternError,
     importance: "high",
@@ -129,13 +137,13 @@ export const SINK = {
   },
   "errors.deadletterqueue.topic.name": {
     type: "string",
-    doc: "Topic for records that are skipped; empty: they are gone.",
+    doc: "The dead letter queue topic for skipped records; empty: they are discarded.",
     default: "",
     group: "Error Handling",
   },
   "errors.deadletterqueue.topic.replication.factor": {
     type: "int",
-    doc: "Replicas of that topic; -1: as the cluster has it.",
+    doc: "The replication factor of the dead letter queue topic; -1: the cluster default.",
     default: -1,
     min: -1,
     importance: "low",
@@ -143,13 +151,13 @@ export const SINK = {
   },
   "errors.deadletterqueue.context.headers.enable": {
     type: "boolean",
-    doc: "Say in headers why and where from.",
+    doc: "Adds headers with the error and the record's origin to dead letter queue records.",
     default: false,
     group: "Error Handling",
   },
   "consumer.override.auto.offset.reset": {
     type: "string",
-    doc: "Where a topic is begun.",
+    doc: "Where to start reading a partition that has no committed offset.",
     default: "earliest",
     oneOf: ["earliest", "latest"],
     importance: "low",
@@ -172,7 +180,7 @@ export const SINK = {
   },
   "consumer.override.max.poll.records": {
     type: "int",
-    doc: "The most records that a task gets at once.",
+    doc: "The maximum number of records passed to a task at once.",
     default: 5_000,
     min: 1,
     importance: "low",

@@ -1,4 +1,4 @@
-/** From the texts of a configuration to what a connector's code gets, with everything that is wrong. */
+/** Parses the strings of a configuration into the typed values that a connector receives, and collects all errors. */
 import { type ConfigDef, objectOf, parseConfigValue } from "@vitrine/core";
 import type { ConfigOf, SettingDef, SettingDefs } from "../plugin/setting.ts";
 
@@ -48,7 +48,7 @@ type ParsedSetting = { readonly ok: true; readonly value: Typed } | { readonly o
 function parseSetting(name: string, def: SettingDef, text: string | undefined): ParsedSetting {
   if (text === undefined && def.default !== undefined) return { ok: true, value: def.default };
   if (text === undefined || (def.default === undefined && (def.keepsWhiteSpace ? text : text.trim()) === ""))
-    return { ok: false, message: `${name} must be given: ${def.doc}` };
+    return { ok: false, message: `${name} is required: ${def.doc}` };
   if (def.keepsWhiteSpace) {
     const problem = def.check?.(text) ?? null;
     if (problem === null) return { ok: true, value: text };

@@ -1,4 +1,4 @@
-/** From the texts of a connector's configuration to what a task needs to run: its converters, transforms and rules for errors. */
+/** Reads a task's converters, transforms and error handling policy from its connector's configuration. */
 import type { Settings } from "../cluster/connector-table.ts";
 import type { SettingFault } from "../plugin/connector.ts";
 import type { ConfigOf } from "../plugin/setting.ts";
@@ -42,8 +42,8 @@ export function readFramework(
     const plugin = find(name, kind);
     if (plugin === null && name !== "") {
       const isHalf = find(`${name}$Value`, kind) !== null;
-      const hint = isHalf ? `; say what it changes: ${name}$Value or ${name}$Key` : "";
-      faults.push({ setting, message: `there is no ${kind} ${name} here${hint}` });
+      const hint = isHalf ? `; specify the part to transform: ${name}$Value or ${name}$Key` : "";
+      faults.push({ setting, message: `${kind} ${name} not found${hint}` });
     }
     const within = setting.replace(/\.type$/, "");
     return { plugin: plugin ?? { name, module: null }, settings: below(from, `${within}.`), within };
@@ -58,7 +58,7 @@ export function readFramework(
   };
   const typeOf = (setting: string): string => {
     const name = settings.get(setting);
-    if (name === undefined) faults.push({ setting, message: `${setting} must be given: it says which one this is` });
+    if (name === undefined) faults.push({ setting, message: `${setting} is required: it names the class to use` });
     return name ?? "";
   };
   const predicates = new Map(
@@ -73,7 +73,10 @@ export function readFramework(
     const condition = settings.get(`transforms.${name}.predicate`)?.trim() || undefined;
     const predicate = condition === undefined ? undefined : predicates.get(condition);
     if (condition !== undefined && predicate === undefined)
-      faults.push({ setting: `transforms.${name}.predicate`, message: `predicates names no ${condition}` });
+      faults.push({
+        setting: `transforms.${name}.predicate`,
+        message: `the predicate ${condition} is not listed in predicates`,
+      });
     const negate = settings.get(`transforms.${name}.negate`)?.trim().toLowerCase() === "true";
     return { ...made, predicate: predicate === undefined ? null : { ...predicate, negate } };
   });
@@ -82,7 +85,7 @@ export function readFramework(
     faults.length === 0 &&
     (sink.config.topics.length === 0) === (sink.config["topics.regex"] === "")
   )
-    faults.push({ setting: "topics", message: "a sink reads `topics` or `topics.regex`: one of them must be given" });
+    faults.push({ setting: "topics", message: "a sink connector requires exactly one of `topics` and `topics.regex`" });
   const { "errors.retry.timeout": retryTimeoutMs } = common.config;
   return {
     common: common.config,
@@ -136,7 +139,7 @@ export function endlessFaults({ sink, faults }: FrameworkConfig): readonly Setti
   const { topics, "topics.regex": pattern, [setting]: deadLetters } = sink;
   const isRead = topics.includes(deadLetters) || (pattern !== "" && javaPattern(pattern).matches(deadLetters));
   if (deadLetters === "" || !isRead) return [];
-  const message = `the sink reads ${deadLetters} itself: what it skips would come again without end; name another topic`;
+  const message = `the sink consumes its own dead letter queue ${deadLetters}, so skipped records would loop forever; use another topic`;
   return [{ setting, message }];
 }
 

@@ -1,4 +1,4 @@
-/** Settings that nothing goes by (CN28): most are misspelt, or belong to another connector. */
+/** Warnings for unused settings (CN28). Most are misspelt, or belong to another connector. */
 import { closest, editDistance } from "@vitrine/kafka-client";
 import type { Settings } from "../cluster/connector-table.ts";
 import type { SettingFault } from "../plugin/connector.ts";
@@ -19,12 +19,12 @@ export function unusedSettings(
     if (used.has(setting) || (ofPipeline === null && OF_PIPELINE.test(setting))) return [];
     const converter = workersConverter(given, setting);
     if (converter !== null) {
-      const message = `${setting} changes nothing without ${converter}: the worker's own converter goes by the worker's settings`;
+      const message = `${setting} has no effect without ${converter}: the worker's default converter uses the worker's settings`;
       return [{ setting, message }];
     }
     const near = closest(setting, free);
     const hint = near !== undefined && editDistance(setting, near) <= TYPOS_MAX ? `; did you mean ${near}?` : "";
-    return [{ setting, message: `${setting} changes nothing: nothing here has such a setting${hint}` }];
+    return [{ setting, message: `${setting} has no effect: unknown setting${hint}` }];
   });
 }
 

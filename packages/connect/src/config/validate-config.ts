@@ -1,4 +1,4 @@
-/** What `config/validate` says: each setting with what it means, what was given and what is wrong. */
+/** The result of `config/validate`: each setting with its definition, its value and its errors. */
 import type { Settings } from "../cluster/connector-table.ts";
 import type { SettingFault } from "../plugin/connector.ts";
 import { describeSettings, type SettingDescription } from "../thread/describe-plugin.ts";

@@ -1,4 +1,4 @@
-/** Whether a value is as its schema says already, so that nothing of it has to be changed or copied: so it is with most records. */
+/** Checks whether a value already matches its schema, so that it needs no conversion or copy. Most records do. */
 import type { ConnectValue, Schema } from "../plugin/schema.ts";
 import { isList, isMembers } from "./json-value.ts";
 import { isJsonNumber, shortestFloat32 } from "./numbers.ts";

@@ -51,12 +51,12 @@ export function isList(value: object): value is readonly ConnectValue[] {
   return Array.isArray(value);
 }
 
-/** An object with members: a struct, a map, or a JSON object. */
+/** Whether the value is an object with members: a struct, a map, or a JSON object. */
 export function isMembers(value: ConnectValue): value is Readonly<Record<string, ConnectValue>> {
   return value !== null && typeof value === "object" && !(value instanceof Uint8Array) && !isList(value);
 }
 
-/** Throws SyntaxError as `JSON.parse` does. */
+/** Parses JSON without losing digits. Throws SyntaxError as `JSON.parse` does. */
 export function parseJson(text: string): ConnectValue {
   const parsed = JSON.parse(text) as ConnectValue;
   if (hasOnlySafeNumbers(parsed) && !hasRoundedFraction(text)) return parsed;

@@ -1,4 +1,4 @@
-/** A source partition as one text, whatever the order of its members: equal objects are one key. */
+/** Serializes a source partition independently of member order, so that equal objects give the same key. */
 import { objectOf } from "@vitrine/core";
 import type { Position } from "../plugin/record.ts";
 import type { ConnectValue } from "../plugin/schema.ts";

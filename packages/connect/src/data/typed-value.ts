@@ -11,8 +11,8 @@ import { integerOfType } from "./numbers.ts";
 export type Defaults = "null" | "absent" | "none";
 
 /**
- * The value as its schema has it: absent fields become their default or null, and base64 becomes bytes. Returns the
- * same object if nothing has to change. Throws with the path, such as `a.b[2]`, of a value that does not fit.
+ * Converts a value to match its schema: absent fields become their default or null, and base64 becomes bytes. Returns
+ * the same object if nothing changes. Throws with the path, such as `a.b[2]`, of a value that does not fit.
  */
 export function checked(
   schema: Schema,
@@ -153,7 +153,7 @@ export function kindOf(value: ConnectValue): string {
   return typeof value === "number" || typeof value === "bigint" ? `the number ${value}` : `a ${typeof value}`;
 }
 
-/** The schema of a value that came without one, where a format or a transform needs it. */
+/** Infers a schema for a schemaless value, for formats and transforms that need one. */
 export function schemaOf(value: ConnectValue): Schema {
   if (value === null) return { type: "string", optional: true };
   if (value instanceof Uint8Array) return { type: "bytes" };

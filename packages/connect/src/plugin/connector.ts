@@ -1,8 +1,10 @@
 /**
- * What a connector is: a plain object that a module exports by `default` (or several, as an array). Nothing of it runs outside threads of its own.
+ * The connector API. A connector is a plain object that is the default export of a module; a module may also export an
+ * array of them. Connector code runs only in its own threads.
  *
- * An error that a task throws fails it, in words that people read in its status: say what happened, to what, and what to do. After an error with
- * `retriable: true` the same call is made again until it succeeds or the task stops; a task whose `start` failed is replaced by a new one.
+ * An error thrown by a task fails the task, and its message appears in the task's status: state what failed, the value,
+ * and the fix. After an error with `retriable: true`, the call is retried until it succeeds or the task stops. If
+ * `start` failed that way, the task is replaced by a new one.
  */
 import type {
   ClosedPartition,
@@ -17,10 +19,10 @@ import type {
 import type { Schema } from "./schema.ts";
 import type { ConfigOf, SettingDefs } from "./setting.ts";
 
-/** What one task has to do, as `plan` says; kept in the log, so texts alone. */
+/** One task's share of the work, as returned by `plan`. It is stored in the config topic, so all values are strings. */
 export type TaskConfig = Readonly<Record<string, string>>;
 
-/** What is wrong with one setting, where only a look at the whole, or at the outside world, could say it. */
+/** A validation error of one setting that depends on other settings or on the external system. */
 export interface SettingFault {
   readonly setting: string;
   readonly message: string;
@@ -28,26 +30,34 @@ export interface SettingFault {
 
 export interface PlanContext {
   readonly connector: string;
-  /** The plan depends on what is outside (files, tables, topics): look again after this time. Tasks go on where nothing has changed. */
+  /**
+   * Requests another `plan` call after this delay, for plans that depend on external state such as files, tables or
+   * topics. Tasks keep running if the plan is unchanged.
+   */
   readonly planAgainAfter: (delayMs: number) => void;
-  /** How far the connector has come in each of these partitions; null: it never was there. */
+  /** Returns the stored offset of each source partition, or null for a partition that has none. */
   readonly offsets: (partitions: readonly Position[]) => Promise<readonly (Position | null)[]>;
 }
 
 interface ConnectorBase<Defs extends SettingDefs> {
-  /** What `connector.class` says. */
+  /** The value of `connector.class` that selects this connector. */
   readonly name: string;
-  /** Names that configurations written for Java say: the class with its package, and without. */
+  /** Other accepted values of `connector.class`, such as a Java class name with and without its package. */
   readonly aliases?: readonly string[];
   readonly version: string;
-  /** One sentence for people who choose. */
+  /** A one-sentence description, shown in the list of connectors. */
   readonly doc: string;
   readonly config: Defs;
-  /** Converts keys, values and headers where a configuration names no converter; by default the worker's do. */
+  /** The converter for keys, values and headers if the configuration names none. Default: the worker's converters. */
   readonly converter?: string;
-  /** Looks at settings that are legal each by itself. It may try a connection; it changes nothing. */
+  /**
+   * Validates the configuration as a whole, once each setting is valid. It may test a connection, but must change
+   * nothing.
+   */
   validate?(config: ConfigOf<Defs>): Promise<readonly SettingFault[]> | readonly SettingFault[];
-  /** Deals the work out to at most `maxTasks` tasks. Without it a sink has `maxTasks`, and a source one. */
+  /**
+   * Divides the work among at most `maxTasks` tasks. Without it, a sink runs `maxTasks` tasks and a source runs one.
+   */
   plan?(
     config: ConfigOf<Defs>,
     maxTasks: number,
@@ -62,7 +72,9 @@ export interface SourceConnector<Defs extends SettingDefs = SettingDefs> extends
    * with `schemas.enable=false`). The header, if any, is added to the record.
    */
   readonly schemaHeader?: (schema: Schema, part: "key" | "value") => ConnectHeader | null;
-  /** Called for each record after the transforms, if there are any: to update headers that describe the value. */
+  /**
+   * Called for each record after the transforms, if there are any. Use it to update headers that describe the value.
+   */
   readonly afterTransforms?: (record: ConnectRecord) => ConnectRecord;
   task(config: ConfigOf<Defs>, own: TaskConfig): SourceTask;
 }
@@ -76,25 +88,25 @@ export type Connector = SourceConnector | SinkConnector;
 
 export interface TaskContext {
   readonly connector: string;
-  /** From 0. */
+  /** The task number, starting at 0. */
   readonly task: number;
-  /** Aborted when the task has to end: waits end with it. */
+  /** Aborted when the task must stop. Pass it to every wait. */
   readonly signal: AbortSignal;
-  /** A line in the worker's log. The latest `error` is also the task's `last_error`. */
+  /** Writes a line to the worker's log. The latest `error` line also becomes the task's `last_error`. */
   readonly log: (level: "info" | "warn" | "error", message: string) => void;
   /**
-   * Shows in the task's status why its source or target is unreachable; null clears it. For tasks that reconnect in the
-   * background: a retriable error that a call throws is shown until a call succeeds, without this.
+   * Shows in the task's status why its source or target is unreachable; null clears it. Only tasks that reconnect in
+   * the background need this: a thrown retriable error is shown automatically until a call succeeds.
    */
   readonly reportConnection: (problem: string | null) => void;
 }
 
 export interface SourceContext extends TaskContext {
-  /** How far the connector has come in each of these partitions; null: it never was there. */
+  /** Returns the stored offset of each source partition, or null for a partition that has none. */
   readonly offsets: (partitions: readonly Position[]) => Promise<readonly (Position | null)[]>;
 }
 
-/** Where a record of a source was written. */
+/** A source record with the topic, partition and offset at which it was written. */
 export interface WrittenRecord extends TopicOffset {
   readonly record: SourceRecord;
 }
@@ -104,50 +116,64 @@ export type SourceOffset = Pick<SourceRecord, "sourcePartition" | "sourceOffset"
 
 export interface SourceTask {
   start?(context: SourceContext): Promise<void> | void;
-  /** The next records, in order, or nothing; waits while there are none. `signal` ends the wait: a pause, or the end. */
+  /**
+   * Returns the next records in order, or undefined, and waits while there are none. `signal` aborts the wait when the
+   * task is paused or stopped.
+   */
   poll(signal: AbortSignal): Promise<readonly SourceRecord[] | undefined>;
-  /** Called after a poll without records. A position that has moved anyway is stored like the offset of a record. */
+  /**
+   * Called after a poll without records. If the position has advanced anyway, return it to store it like a record's
+   * offset.
+   */
   checkpoint?(): SourceOffset | null;
-  /** These are in the log, replicated. In the order of the polls. */
+  /** Called once these records are written and replicated, in poll order. */
   written?(records: readonly WrittenRecord[]): Promise<void> | void;
-  /** These offsets are stored, so the source may discard what precedes them. Later records may be written already. */
+  /**
+   * Called once these offsets are stored, so the source may discard earlier data. Later records may already be written.
+   */
   committed?(offsets: readonly SourceOffset[]): Promise<void> | void;
   stop?(): Promise<void> | void;
 }
 
 export interface SinkContext extends TaskContext {
   /**
-   * This record cannot be written, and others can. `errors.tolerance=all` skips it and sends it to the dead-letter topic; otherwise this fails, and the
-   * task with it.
+   * Reports one record that cannot be written. With `errors.tolerance=all`, the record is skipped and sent to the dead
+   * letter queue, if one is configured. Otherwise the promise rejects, which fails the task.
    */
   readonly report: (record: SinkRecord, error: Error) => Promise<void>;
 }
 
 export interface SinkTask {
   start?(context: SinkContext): Promise<void> | void;
-  /** These partitions are this task's from now on. */
+  /** Called when these partitions are assigned to the task. */
   open?(partitions: readonly TopicPartition[]): Promise<void> | void;
-  /** In order within each partition. What comes twice after a failure has the same `original`. */
+  /**
+   * Writes records, which arrive in order within each partition. A record that is redelivered after a failure has the
+   * same `original`.
+   */
   put(records: readonly SinkRecord[]): Promise<void>;
   /**
-   * Called before offsets are committed, with the next offset of each partition. Writes what is held back, or gives smaller offsets: what is committed is
-   * never given again.
+   * Called before offsets are committed, with the next offset of each partition. Flush buffered records, or return
+   * lower offsets: records below a committed offset are not delivered again.
    */
   commit?(offsets: readonly TopicOffset[]): Promise<readonly TopicOffset[] | void> | readonly TopicOffset[] | void;
   /**
-   * They go to another task, or their topic was deleted. `commit` was called before, unless they are lost already. The
-   * partitions of a recreated topic are opened again, and start at offset 0.
+   * Called when these partitions move to another task, or their topic was deleted. `commit` is called first, unless the
+   * partitions are already lost. The partitions of a recreated topic are opened again, and start at offset 0.
    */
   close?(partitions: readonly ClosedPartition[]): Promise<void> | void;
   stop?(): Promise<void> | void;
 }
 
-/** Gives a source the types of its settings. A module without imports exports the object itself. */
+/**
+ * Defines a source connector and infers the types of its settings. It returns its argument, so a module without imports
+ * can export the plain object instead.
+ */
 export function defineSource<const Defs extends SettingDefs>(connector: SourceConnector<Defs>): SourceConnector<Defs> {
   return connector;
 }
 
-/** Gives a sink the types of its settings. */
+/** Defines a sink connector and infers the types of its settings. */
 export function defineSink<const Defs extends SettingDefs>(connector: SinkConnector<Defs>): SinkConnector<Defs> {
   return connector;
 }

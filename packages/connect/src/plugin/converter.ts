@@ -1,10 +1,13 @@
-/** How the bytes of a record become a value, and back. Formats that need a schema registry bring their own. */
+/**
+ * The converter API: converts between a record's bytes and its value. Schema Registry formats have their own
+ * converters.
+ */
 import type { SchemaAndValue } from "./schema.ts";
 
 export interface Converter {
   /**
-   * `null` bytes: the record has no value (a tombstone), or no key. Throws if they are not in this format.
-   * Key and value converters also get the record's headers, which may name the schema.
+   * Deserializes bytes, and throws if they are not in this format. `bytes` is null for a tombstone or a missing key.
+   * Key and value converters also receive the record's headers, which may identify the schema.
    */
   toConnect(
     topic: string,
@@ -16,11 +19,11 @@ export interface Converter {
 
 export interface ConverterPlugin {
   readonly type: "converter";
-  /** What `value.converter` says. */
+  /** The value of `key.converter`, `value.converter` or `header.converter` that selects this converter. */
   readonly name: string;
   readonly aliases?: readonly string[];
   readonly version: string;
   readonly doc: string;
-  /** `settings` are those below `value.converter.`, without that beginning. */
+  /** Creates a converter. `settings` are those with its prefix, such as `value.converter.`, with the prefix removed. */
   create(settings: ReadonlyMap<string, string>, of: "key" | "value" | "header"): Converter;
 }

@@ -1,4 +1,4 @@
-/** What connectors are written against. */
+/** The plugin API for connectors, converters, transforms and predicates. */
 export {
   type Connector,
   type PlanContext,

@@ -1,4 +1,4 @@
-/** Records between a connector and the log. */
+/** The records that connectors exchange with Kafka. */
 import type { ConnectValue, Schema, SchemaAndValue } from "./schema.ts";
 
 export interface ConnectHeader {
@@ -7,24 +7,26 @@ export interface ConnectHeader {
   readonly value: ConnectValue;
 }
 
-/** What transforms get and give. */
+/** The input and output of a transform. */
 export interface ConnectRecord {
   readonly topic: string;
-  /** null: the key decides, or nobody. */
+  /** If null, the partition is chosen by the key, or freely if there is no key. */
   readonly partition: number | null;
   readonly key: SchemaAndValue;
   readonly value: SchemaAndValue;
   readonly headers: readonly ConnectHeader[];
-  /** Milliseconds since 1970; null: now. */
+  /** Milliseconds since the Unix epoch; null means the current time. */
   readonly timestampMs: number | null;
-  /** Where it lies in the log, whatever transforms have made of topic and partition; only on its way to a sink. */
+  /**
+   * The topic, partition and offset that the record was read from, before any transforms. Only sink records have it.
+   */
   readonly original?: TopicOffset;
 }
 
-/** Any object that JSON has: where in the outside world a source reads (`{"file":"a.log"}`), and how far it has come (`{"byte":120}`). */
+/** A JSON object that identifies a source partition (`{"file":"a.log"}`) or an offset within it (`{"byte":120}`). */
 export type Position = { readonly [name: string]: ConnectValue };
 
-/** What a source gives. */
+/** A record that a source task returns from `poll`. */
 export interface SourceRecord {
   readonly topic: string;
   readonly partition?: number | null;
@@ -32,12 +34,14 @@ export interface SourceRecord {
   readonly value: SchemaAndValue;
   readonly headers?: readonly ConnectHeader[];
   readonly timestampMs?: number | null;
-  /** Kept once the record is written: a restarted task reads it with `context.offsets`. */
+  /**
+   * Stored with `sourceOffset` once the record is written. A restarted task reads the offset with `context.offsets`.
+   */
   readonly sourcePartition: Position;
   readonly sourceOffset: Position;
 }
 
-/** What a sink gets. */
+/** A record that a sink task receives in `put`. */
 export interface SinkRecord extends ConnectRecord {
   readonly partition: number;
   readonly original: TopicOffset;
@@ -49,7 +53,7 @@ export interface TopicPartition {
 }
 
 export interface ClosedPartition extends TopicPartition {
-  /** Its topic was deleted, so no task gets these records again: write what is held back. */
+  /** The topic was deleted, so no task will receive these records again. Flush any that are buffered. */
   readonly deleted?: boolean;
 }
 

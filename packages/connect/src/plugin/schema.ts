@@ -1,4 +1,4 @@
-/** What a value is, in Kafka Connect's words. Values without a schema are what JSON has. */
+/** Kafka Connect's data model. A value without a schema is a plain JSON value. */
 
 export type SchemaType =
   | "int8"
@@ -15,9 +15,9 @@ export type SchemaType =
   | "struct";
 
 /**
- * A value as connectors, transforms and converters hand it on. A struct and a map are objects; a whole number beyond 2^53 is a bigint; dates, times and
- * decimals (schemas with a name) are their numbers and bytes. In a map whose keys are not strings, each member's name
- * is the JSON text of its key.
+ * A value as it passes between connectors, transforms and converters. Structs and maps are objects, and an integer
+ * beyond 2^53 is a bigint. Dates, times and decimals (logical types) are their underlying numbers and bytes. In a map
+ * whose keys are not strings, each member's name is the JSON text of its key.
  */
 export type ConnectValue =
   | null
@@ -33,17 +33,17 @@ export interface Schema {
   readonly type: SchemaType;
   /** The value may be null. Default false. */
   readonly optional?: boolean;
-  /** Of a struct, or what a plain type means: `org.apache.kafka.connect.data.Timestamp`. */
+  /** The name of a struct, or of a logical type such as `org.apache.kafka.connect.data.Timestamp`. */
   readonly name?: string;
   readonly version?: number;
   readonly doc?: string;
   readonly default?: ConnectValue;
   readonly parameters?: Readonly<Record<string, string>>;
-  /** Of a struct. */
+  /** The fields of a struct. */
   readonly fields?: readonly SchemaField[];
-  /** Of an array. */
+  /** The schema of an array's items. */
   readonly items?: Schema;
-  /** Of a map. */
+  /** The schema of a map's keys; `values` is the schema of its values. */
   readonly keys?: Schema;
   readonly values?: Schema;
 }
@@ -54,12 +54,12 @@ export interface SchemaField {
 }
 
 export interface SchemaAndValue {
-  /** Absent or null: the value is what JSON has. */
+  /** Absent or null for a schemaless value, which is plain JSON. */
   readonly schema?: Schema | null;
   readonly value: ConnectValue;
 }
 
-/** Names that give a plain type another meaning. */
+/** The schema names of the logical types. */
 export const TIMESTAMP = "org.apache.kafka.connect.data.Timestamp";
 export const DATE = "org.apache.kafka.connect.data.Date";
 export const TIME = "org.apache.kafka.connect.data.Time";

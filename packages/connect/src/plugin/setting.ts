@@ -1,4 +1,7 @@
-/** The settings of a connector, defined once: `config/validate`, the console's form, the manual and the types of its code come from it. */
+/**
+ * Setting definitions. One definition drives `config/validate`, the console's form, the manual and the TypeScript type
+ * of a connector's configuration.
+ */
 
 export type SettingType = "boolean" | "int" | "short" | "long" | "double" | "string" | "list" | "password" | "class";
 
@@ -14,9 +17,9 @@ type TypedValue<Def extends SettingDef> = Def["type"] extends "boolean"
 
 export interface SettingDef {
   readonly type: SettingType;
-  /** One sentence for people. */
+  /** A one-sentence description for users. */
   readonly doc: string;
-  /** Absent: it must be given. null: it may be left out, and is then null. */
+  /** Without a default, the setting is required. With null, it is optional, and null if omitted. */
   readonly default?: boolean | number | string | readonly string[] | null;
   /** Inclusive bounds of a number. */
   readonly min?: number;
@@ -34,20 +37,23 @@ export interface SettingDef {
   readonly namePattern?: RegExp;
   /** Validated like any other setting, but not listed in forms and plugin descriptions. */
   readonly hidden?: boolean;
-  /** What else the value must be: the rest of a sentence that says what is wrong, or null. */
+  /**
+   * An additional validation. Returns null for a valid value, or the reason that follows "Invalid value ... for
+   * configuration ...: ".
+   */
   readonly check?: (value: string) => string | null;
-  /** What the form calls it; its name otherwise. */
+  /** The label in the console's form. Default: the setting's name. */
   readonly label?: string;
-  /** Heading in the form. */
+  /** The heading under which the console's form shows the setting. */
   readonly group?: string;
   /** Default `medium`. */
   readonly importance?: "high" | "medium" | "low";
 }
 
-/** By name, in the order of the form. */
+/** Setting definitions by name, in the order in which the console's form shows them. */
 export type SettingDefs = Readonly<Record<string, SettingDef>>;
 
-/** The settings as a connector's code gets them: parsed, checked, with defaults. */
+/** The configuration that a connector receives: parsed, validated and with defaults applied. */
 export type ConfigOf<Defs extends SettingDefs> = {
   readonly [Name in keyof Defs]: Defs[Name] extends { readonly namePattern: RegExp }
     ? ReadonlyMap<string, TypedValue<Defs[Name]>>

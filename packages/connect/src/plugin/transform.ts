@@ -1,9 +1,9 @@
-/** What changes records on their way, one at a time. */
+/** The API for single message transforms (SMTs) and their predicates. */
 import type { ConnectRecord } from "./record.ts";
 import type { ConfigOf, SettingDefs } from "./setting.ts";
 
 interface StepPlugin<Defs extends SettingDefs> {
-  /** What `transforms.NAME.type` says. */
+  /** The value of `transforms.NAME.type` or `predicates.NAME.type` that selects this plugin. */
   readonly name: string;
   readonly aliases?: readonly string[];
   readonly version: string;
@@ -13,7 +13,7 @@ interface StepPlugin<Defs extends SettingDefs> {
 
 export interface TransformPlugin<Defs extends SettingDefs = SettingDefs> extends StepPlugin<Defs> {
   readonly type: "transformation";
-  /** Gives what makes another record of each; null leaves it out. */
+  /** Returns the function that transforms each record. That function returns null to drop a record. */
   create(config: ConfigOf<Defs>): (record: ConnectRecord) => ConnectRecord | null;
 }
 
@@ -22,12 +22,12 @@ export interface PredicatePlugin<Defs extends SettingDefs = SettingDefs> extends
   create(config: ConfigOf<Defs>): (record: ConnectRecord) => boolean;
 }
 
-/** Gives a transform the types of its settings. */
+/** Defines a transform and infers the types of its settings. */
 export function defineTransform<const Defs extends SettingDefs>(plugin: TransformPlugin<Defs>): TransformPlugin<Defs> {
   return plugin;
 }
 
-/** Gives a predicate the types of its settings. */
+/** Defines a predicate and infers the types of its settings. */
 export function definePredicate<const Defs extends SettingDefs>(plugin: PredicatePlugin<Defs>): PredicatePlugin<Defs> {
   return plugin;
 }

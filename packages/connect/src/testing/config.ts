@@ -1,7 +1,7 @@
 import { parseSettings } from "../config/parse-settings.ts";
 import type { ConfigOf, SettingDefs } from "../plugin/setting.ts";
 
-/** Fails with the sentences that `config/validate` would give. */
+/** Parses settings, and throws with the messages that `config/validate` would return. */
 export function configOf<Defs extends SettingDefs>(
   defs: Defs,
   settings: Readonly<Record<string, string>>,

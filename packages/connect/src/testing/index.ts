@@ -1,3 +1,3 @@
-/** A connector's tasks without a cluster: what a source gives, and what a sink does with records, in the process of the test. */
+/** Runs a connector's source or sink task inside a test's process, without a cluster. */
 export { type TestedSink, startSink } from "./sink.ts";
 export { type TestedSource, startSource } from "./source.ts";

@@ -5,11 +5,11 @@ import type { SettingDefs } from "../plugin/setting.ts";
 import { configOf } from "./config.ts";
 
 export interface SinkTestOptions {
-  /** What `plan` gave for this task. */
+  /** The task configuration, as returned by `plan`. */
   readonly own?: TaskConfig;
 }
 
-/** A record for a sink; what is left out is as in a topic `test` with one partition. */
+/** A record for a sink. It defaults to the next offset in partition 0 of the topic `test`. */
 export interface TestRecord {
   readonly value: SchemaAndValue;
   readonly key?: SchemaAndValue;
@@ -25,18 +25,18 @@ export interface TestRecord {
 
 export interface TestedSink {
   put(records: readonly TestRecord[]): Promise<void>;
-  /** Asks for the offsets to commit, as before a rebalance; gives what the task allows. */
+  /** Calls the task's `commit`, as before a rebalance, and returns the offsets that the task allows. */
   commit(): Promise<readonly TopicOffset[]>;
   /** Closes the partitions of a topic as the worker does when the topic is deleted. */
   deleteTopic(topic: string): Promise<void>;
-  /** Those that the task could not write. */
+  /** The records that the task passed to `context.report`, with their errors. */
   readonly reported: readonly { readonly record: SinkRecord; readonly error: Error }[];
   /** What the task last passed to `reportConnection`. */
   readonly connectionProblem: string | null;
   stop(): Promise<void>;
 }
 
-/** Starts a task with settings as people write them. */
+/** Starts a sink task. `settings` are strings, as in a connector configuration. */
 export async function startSink<Defs extends SettingDefs>(
   connector: SinkConnector<Defs>,
   settings: Readonly<Record<string, string>>,

@@ -5,23 +5,23 @@ import type { SettingDefs } from "../plugin/setting.ts";
 import { configOf } from "./config.ts";
 
 export interface SourceTestOptions {
-  /** What `plan` gave for this task. */
+  /** The task configuration, as returned by `plan`. */
   readonly own?: TaskConfig;
-  /** Where a task before it came to: `tested.offsets` of that one. */
+  /** The stored offsets to resume from, such as the `offsets` of an earlier `TestedSource`. */
   readonly offsets?: ReadonlyMap<string, Position>;
 }
 
 export interface TestedSource {
-  /** Polls until there are so many records, and tells the task that they are written and their offsets kept. */
+  /** Polls until it has at least `count` records, and calls the task's `written` and `committed` after each poll. */
   next(count: number): Promise<SourceRecord[]>;
-  /** How far it has come, by source partition. */
+  /** The stored offsets, by source partition. */
   readonly offsets: ReadonlyMap<string, Position>;
   /** What the task last passed to `reportConnection`. */
   readonly connectionProblem: string | null;
   stop(): Promise<void>;
 }
 
-/** Starts a task with settings as people write them. */
+/** Starts a source task. `settings` are strings, as in a connector configuration. */
 export async function startSource<Defs extends SettingDefs>(
   connector: SourceConnector<Defs>,
   settings: Readonly<Record<string, string>>,

@@ -38,7 +38,7 @@ test("a source is tested without a cluster, and goes on where it was", async () 
 
 test("wrong settings are told in sentences, all of them", async () => {
   await expect(startSource(counter, { step: "0", unit: "plums" })).rejects.toThrow(
-    "topic must be given: where to write; Invalid value 0 for configuration step: must be at least 1; " +
+    "topic is required: where to write; Invalid value 0 for configuration step: must be at least 1; " +
       "Invalid value plums for configuration unit: must be one of apples, pears",
   );
 });

@@ -1,4 +1,7 @@
-/** Calls between a worker and the thread of a connector, both ways, over one port: an answer for each, errors with their words. */
+/**
+ * Two-way calls between a worker and a connector thread over one message port. Every call gets a response, and errors
+ * keep their messages.
+ */
 import type { MessagePort, Transferable, Worker } from "node:worker_threads";
 
 /** Names to functions; what goes in and out is copied by the structured clone. */
@@ -40,7 +43,7 @@ export function isRetriable(error: unknown): boolean {
   return typeof error === "object" && error !== null && "retriable" in error && error.retriable === true;
 }
 
-/** What a handler gives so that its bytes move instead of being copied. */
+/** A handler result whose buffers are transferred instead of copied. */
 export class Moved<Value> {
   readonly value: Value;
   readonly transfer: readonly Transferable[];

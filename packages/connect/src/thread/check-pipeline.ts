@@ -1,4 +1,7 @@
-/** What is wrong with the converters and transforms of a configuration, told before a record meets them, and which settings they go by. */
+/**
+ * Validates a configuration's converters and transforms before any record reaches them, and reports which settings they
+ * use.
+ */
 import { parseSettings } from "../config/parse-settings.ts";
 import type { SettingFault } from "../plugin/connector.ts";
 import { definedNames, describeSettings } from "./describe-plugin.ts";

@@ -1,4 +1,4 @@
-/** A thread in which the code of connectors runs: one task each, or the questions about settings and plans. */
+/** The thread that runs connector code: either one task, or validation and planning requests. */
 import { parentPort } from "node:worker_threads";
 import { objectOf } from "@vitrine/core";
 import { parseSettings } from "../config/parse-settings.ts";
@@ -70,7 +70,7 @@ async function plan(name: string, { plugin, settings }: PluginUse, maxTasks: num
       offsets: (partitions) => worker.call("offsets", [name, partitions]),
     })) ?? Array.from({ length: count }, () => ({}));
   if (tasks.length > maxTasks)
-    throw new Error(`${connector.name} wants ${tasks.length} tasks, and tasks.max allows ${maxTasks}`);
+    throw new Error(`${connector.name} planned ${tasks.length} tasks, but tasks.max allows ${maxTasks}`);
   // The log keeps texts alone, and a number is what most people would write.
   const texts = tasks.map((task) =>
     objectOf(

@@ -1,4 +1,4 @@
-/** A record as a sink gets it, with the bytes that were read: as long as the task holds it, it may still report it. */
+/** A sink record together with its original bytes, which are needed as long as the task may still report the record. */
 import type { ConnectHeader, ConnectRecord, SinkRecord, TopicOffset } from "../plugin/record.ts";
 import type { SchemaAndValue } from "../plugin/schema.ts";
 import type { RawRecord } from "./record-transfer.ts";

@@ -1,4 +1,4 @@
-/** What can be said of a plugin without running it: for the list, for validation and for the console's form. */
+/** Describes a plugin without running it, for the plugin list, validation and the console's form. */
 import { defaultText } from "../config/parse-settings.ts";
 import type { Connector } from "../plugin/connector.ts";
 import type { ConverterPlugin } from "../plugin/converter.ts";

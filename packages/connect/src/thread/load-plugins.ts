@@ -1,4 +1,4 @@
-/** Plugins of a module, looked at before anybody relies on them: what comes from outside may be anything. */
+/** Loads a module's plugins and checks their shape, because a third-party module may export anything. */
 import { CONVERTERS } from "../converters/index.ts";
 import { PREDICATES, TRANSFORMS } from "../transforms/index.ts";
 import { isCalled, type Plugin } from "./describe-plugin.ts";
@@ -14,7 +14,7 @@ export async function pluginsOf(module: string | null): Promise<readonly Plugin[
   const plugins: readonly unknown[] = Array.isArray(exported) ? exported : [exported];
   for (const plugin of plugins) {
     const fault = faultOf(plugin);
-    if (fault !== null) throw new Error(`${module} exports no plugin by default: ${fault}`);
+    if (fault !== null) throw new Error(`the default export of ${module} is not a plugin: ${fault}`);
   }
   return plugins as readonly Plugin[];
 }
@@ -38,6 +38,6 @@ export async function findPlugin<Type extends Plugin["type"]>(
 ): Promise<Plugin & { readonly type: Type }> {
   const plugins = await pluginsOf(module);
   const found = plugins.find((plugin) => isCalled(plugin, name) && (types as readonly string[]).includes(plugin.type));
-  if (found === undefined) throw new Error(`${name} is no ${types.join(" or ")} here`);
+  if (found === undefined) throw new Error(`${types.join(" or ")} ${name} not found`);
   return found as Plugin & { readonly type: Type };
 }

@@ -1,4 +1,4 @@
-/** Converters say nowhere which settings they have. Those that one asks for are: this notes them. */
+/** Converters do not declare their settings, so this records which settings a converter reads. */
 export class NotedSettings extends Map<string, string> {
   readonly asked = new Set<string>();
 

@@ -1,4 +1,7 @@
-/** Records through converters and transforms, in either direction; what cannot go on is skipped or ends the task, as `errors.tolerance` says (CN33). */
+/**
+ * Passes records through converters and transforms, in either direction. `errors.tolerance` decides whether a failed
+ * record is skipped or fails the task (CN33).
+ */
 import type { SourceConnector } from "../plugin/connector.ts";
 import type { Converter } from "../plugin/converter.ts";
 import type { ConnectHeader, ConnectRecord, SinkRecord, SourceRecord } from "../plugin/record.ts";

@@ -1,4 +1,4 @@
-/** The thread of a connector as its worker holds it. What breaks in there breaks that thread alone. */
+/** The worker's handle on a connector thread. A failure in the thread affects only that thread. */
 import { Worker } from "node:worker_threads";
 import { type Calls, CallPort } from "./call-port.ts";
 import type { ThreadCalls, WorkerCalls } from "./thread-calls.ts";
@@ -25,7 +25,7 @@ export function openPluginThread(name: string, ours: WorkerCalls): PluginThread 
   // Thrown where nobody waited for it: a timer, a socket, a promise that was forgotten.
   worker.on("error", (error: Error) => (reason = error));
   worker.once("exit", (code) => {
-    const why = reason ?? new Error(`its thread ended${code === 0 ? "" : ` with exit code ${code}`}`);
+    const why = reason ?? new Error(`the connector thread exited${code === 0 ? "" : ` with exit code ${code}`}`);
     calls.end(why);
     ended.resolve(why);
   });

@@ -1,4 +1,6 @@
-/** Many records as one block of bytes and one of numbers, which move between threads without being copied. */
+/**
+ * Encodes many records as one byte buffer and one number buffer, which are transferred between threads without copying.
+ */
 import type { Transferable } from "node:worker_threads";
 
 export interface RawHeader {

@@ -1,4 +1,4 @@
-/** Trying again what may go better later: first after 300 ms, then after twice as long each time (CN33). */
+/** Retries transient errors with a backoff that starts at 300 ms and doubles (CN33). */
 import { isRetriable } from "./call-port.ts";
 
 const FIRST_DELAY_MS = 300;

@@ -1,4 +1,4 @@
-/** A sink's task in its thread: converts what the log has, and puts it. */
+/** The thread side of a sink task: converts consumed records and passes them to `put`. */
 import { taskSettings } from "../config/parse-settings.ts";
 import type { SinkTask } from "../plugin/connector.ts";
 import type { ClosedPartition, SinkRecord, TopicOffset, TopicPartition } from "../plugin/record.ts";

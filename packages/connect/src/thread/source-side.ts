@@ -1,4 +1,4 @@
-/** A source's task in its thread: polls, converts, and hears where its records are. */
+/** The thread side of a source task: polls, converts records, and tells the task where they were written. */
 import { taskSettings } from "../config/parse-settings.ts";
 import { offsetKey } from "../data/offset-key.ts";
 import type { SourceOffset, SourceTask } from "../plugin/connector.ts";

@@ -1,4 +1,7 @@
-/** What a worker asks of the thread of a connector, and the thread of the worker. Everything here is copied or moved between them. */
+/**
+ * The calls between a worker and a connector thread, in both directions. All arguments and results are copied or
+ * transferred.
+ */
 import type { SettingFault, TaskConfig } from "../plugin/connector.ts";
 import type { ClosedPartition, Position, TopicOffset, TopicPartition } from "../plugin/record.ts";
 import type { PluginDescription } from "./describe-plugin.ts";

@@ -16,7 +16,7 @@ import {
 
 export const extractField = forKeyAndValue({
   name: "ExtractField",
-  doc: "Replaces the whole with one of its fields.",
+  doc: "Replaces a struct or an object with one of its fields.",
   config: {
     field: { type: "string", doc: "The field to extract." },
     "field.syntax.version": {
@@ -48,7 +48,7 @@ function parsePath(path: string): string[] {
 
 export const hoistField = forKeyAndValue({
   name: "HoistField",
-  doc: "Wraps the whole in a struct with one field.",
+  doc: "Wraps the data in a struct with one field.",
   config: { field: { type: "string", doc: "The name of that field." } },
   create({ field }) {
     const schemaFor = derivedSchema((schema) => ({ type: "struct", fields: [{ field, schema }] }));

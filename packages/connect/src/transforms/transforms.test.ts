@@ -121,5 +121,5 @@ test("wrong settings are told before any record", async () => {
   await expect(apply("Cast$Value", { spec: "id:uuid" }, record({ value: 1 }))).rejects.toThrow(
     "id:uuid does not end in one of the types",
   );
-  await expect(apply("Nothing", {}, record({ value: 1 }))).rejects.toThrow("Nothing is no transformation here");
+  await expect(apply("Nothing", {}, record({ value: 1 }))).rejects.toThrow("transformation Nothing not found");
 });

@@ -1,4 +1,7 @@
-/** One worker: it does its part of the work, and answers for all of it. Several share it through the topics and the group (CN11). */
+/**
+ * A Connect worker. It runs its assigned connectors and tasks, and serves requests for all of them. Workers coordinate
+ * through the internal topics and their group (CN11).
+ */
 import { randomBytes } from "node:crypto";
 import { seededRandom } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
@@ -124,7 +127,7 @@ export class ConnectWorker {
   }
 
   get state(): WorkerState {
-    if (this.#state === null) throw new Error("the worker has not begun");
+    if (this.#state === null) throw new Error("the worker has not started");
     return this.#state;
   }
 
@@ -149,7 +152,9 @@ export class ConnectWorker {
     if (this.#state.isOfOthers && !this.#isTopicNamed) {
       this.#onWork(false);
       throw new Error(
-        `the topic ${this.config["config.storage.topic"]} has the connectors of Apache Kafka's own workers, and each would run twice; give this worker topics of its own (config.storage.topic, offset.storage.topic, status.storage.topic), or stop the others and name theirs`,
+        `the topic ${this.config["config.storage.topic"]} contains connectors of Apache Kafka Connect workers, ` +
+          "so each would run twice; give this worker its own topics (config.storage.topic, offset.storage.topic, " +
+          "status.storage.topic), or stop the other workers and set these settings to their topics",
       );
     }
     this.#units = new Units({
@@ -219,9 +224,9 @@ export class ConnectWorker {
     const { connector, target } = unit;
     const task = unit.task ?? 0;
     const own = row?.tasks[task];
-    if (row === undefined || own === undefined) throw new Error("its configuration is gone");
+    if (row === undefined || own === undefined) throw new Error("the task configuration no longer exists");
     const plugin = this.catalog.find(row.config.get("connector.class") ?? "", "source", "sink");
-    if (plugin === null) throw new Error(`there is no connector ${row.config.get("connector.class")} here`);
+    if (plugin === null) throw new Error(`connector class ${row.config.get("connector.class")} not found`);
     const type = plugin.type === "sink" ? "sink" : "source";
     const settings = this.#resolved(row.config);
     const framework = readFramework(type, settings, defaultsFor(plugin, this.converters), (name, kind) =>

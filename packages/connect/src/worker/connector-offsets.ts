@@ -1,4 +1,4 @@
-/** How far a connector has come, looked at and changed from outside: only while it is stopped (CN24). */
+/** Reads, alters and resets a connector's offsets. Changes require a stopped connector (CN24). */
 import { commitFromOutside, committedOffsets, deleteOffsets } from "@vitrine/kafka-client";
 import { objectOf } from "@vitrine/core";
 import { refusal, unknownConnector } from "../cluster/commands.ts";
@@ -39,7 +39,8 @@ export class ConnectorOffsets {
   async alter(name: string, edits: readonly OffsetEdit[]): Promise<Answer<null>> {
     const row = this.#stopped(name);
     if (!row.ok) return row;
-    if (edits.length === 0) return refusal("invalid", "no offset is given: name partitions, each with its offset");
+    if (edits.length === 0)
+      return refusal("invalid", "no offsets specified; list the partitions, each with its offset");
     if (this.#isSink(row.value)) return this.#alterSink(this.#groupOf(row.value), edits);
     await this.#worker.state.writeOffsets(
       name,
@@ -73,7 +74,8 @@ export class ConnectorOffsets {
     if (odd !== -1)
       return refusal(
         "invalid",
-        `offsets of a sink look like {"partition":{"kafka_topic":"orders","kafka_partition":0},"offset":{"kafka_offset":12}}, and number ${odd + 1} does not`,
+        `entry ${odd + 1} is not a valid sink offset; use the form ` +
+          '{"partition":{"kafka_topic":"orders","kafka_partition":0},"offset":{"kafka_offset":12}}',
       );
     const { engine } = this.#worker;
     const forgotten = Map.groupBy(
@@ -98,9 +100,9 @@ export class ConnectorOffsets {
     const row = connectors.row(name);
     if (row === undefined) return unknownConnector(name);
     if (row.target !== "STOPPED")
-      return refusal("state", `connector ${name} has to be stopped first: PUT /connectors/${name}/stop`);
+      return refusal("state", `connector ${name} must be stopped first: PUT /connectors/${name}/stop`);
     const busy = row.tasks.keys().find((task) => statuses.of({ connector: name, task }) !== undefined);
-    if (busy !== undefined) return refusal("state", `task ${busy} of ${name} is ending still; ask again in a moment`);
+    if (busy !== undefined) return refusal("state", `task ${busy} of ${name} is still stopping; retry shortly`);
     return { ok: true, value: row };
   }
 

@@ -1,4 +1,7 @@
-/** A connector itself: it deals the work out whenever its configuration is newer than its tasks, or the world may have changed (CN3). */
+/**
+ * A running connector. It plans its tasks whenever its configuration is newer than theirs, or the external system may
+ * have changed (CN3).
+ */
 import { planRecords } from "../cluster/commands.ts";
 import { type ConnectorRow, isPlanned, type Settings, type TargetState } from "../cluster/connector-table.ts";
 import type { StateRecord } from "../cluster/state-record.ts";
@@ -80,7 +83,9 @@ export class ConnectorRun implements UnitRun {
       const className = row.config.get("connector.class") ?? "";
       const plugin = catalog.ref(className, "source", "sink");
       if (plugin === null)
-        throw new Error(`there is no connector ${className} here; GET /connector-plugins lists those that are`);
+        throw new Error(
+          `connector class ${className} not found; GET /connector-plugins lists the installed connectors`,
+        );
       const settings = resolve(row.config);
       const tasksMax = Number(settings.get("tasks.max") ?? 1);
       const planned = await desk.ask("plan", [row.name, { plugin, settings }, tasksMax]);

@@ -1,4 +1,7 @@
-/** What people ask and tell: connectors, their tasks, states and plugins. Refusals are values with a sentence. */
+/**
+ * The operations behind the REST API, on connectors, tasks, statuses and plugins. Errors are returned as values with a
+ * message.
+ */
 import {
   aim,
   configure,
@@ -100,7 +103,7 @@ export class Connectors {
     const faults = settings.flatMap(({ errors }) => errors);
     // What is missing may be there under a misspelt name.
     if (faults.length > 0)
-      return refusal("invalid", `the configuration of ${name} is not right: ${[...faults, ...warnings].join("; ")}`);
+      return refusal("invalid", `the configuration of ${name} is invalid: ${[...faults, ...warnings].join("; ")}`);
     const created = connectors.row(name) === undefined;
     // Somebody may have been quicker.
     const again = configure(connectors, { name, config, mustBeNew, initialState });
@@ -170,7 +173,7 @@ export class Connectors {
     await this.#worker.catalog.look();
     const types = ["source", "sink", "converter", "transformation", "predicate"] as const;
     const plugin = this.#worker.catalog.find(name, ...types);
-    if (plugin === null) return refusal("unknown", `there is no plugin ${name} here`);
+    if (plugin === null) return refusal("unknown", `plugin ${name} not found`);
     const { type, settings } = plugin;
     const isConnector = type === "source" || type === "sink";
     return { ok: true, value: listedSettings(isConnector ? settingsOf(type, settings) : settings) };
@@ -182,8 +185,8 @@ export class Connectors {
     const plugin = catalog.find(className, "source", "sink");
     if (plugin === null) {
       const known = catalog.plugins.filter(({ type }) => type === "source" || type === "sink").map(({ name }) => name);
-      const list = known.length === 0 ? "none is installed" : `there are ${known.join(", ")}`;
-      return refusal("invalid", `there is no connector ${JSON.stringify(className)} here; ${list}`);
+      const list = known.length === 0 ? "no connectors are installed" : `available connectors: ${known.join(", ")}`;
+      return refusal("invalid", `connector class ${JSON.stringify(className)} not found; ${list}`);
     }
     const type = plugin.type === "sink" ? "sink" : "source";
     const { settings, faults: unread } = resolveSettings(given, config["config.providers"]);
@@ -203,7 +206,7 @@ export class Connectors {
         ...missing,
         {
           setting: "exactly.once.support",
-          message: "this worker does not write with transactions: set exactly.once.source.support=enabled for it",
+          message: "this worker does not use transactions; set exactly.once.source.support=enabled on the worker",
         },
       ];
     let own: readonly SettingFault[];
@@ -217,7 +220,10 @@ export class Connectors {
       ofPipeline = checked;
     } catch (error) {
       own = [
-        { setting: "connector.class", message: `${plugin.name} could not look at it: ${(error as Error).message}` },
+        {
+          setting: "connector.class",
+          message: `${plugin.name} could not validate the configuration: ${(error as Error).message}`,
+        },
       ];
     }
     const defined = settingsOf(type, plugin.settings);

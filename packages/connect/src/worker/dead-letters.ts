@@ -1,4 +1,7 @@
-/** Records that a sink skips, in a topic of their own: as they were read, and why by Kafka's names of headers (CN34). */
+/**
+ * The dead letter queue: records that a sink skips are written unchanged, with the error in Kafka's context headers
+ * (CN34).
+ */
 import type { Engine } from "@vitrine/engine";
 import { ensureTopic, type NewRecord, type Producer } from "@vitrine/kafka-client";
 import { partitionOfKey } from "@vitrine/protocol";
@@ -21,7 +24,7 @@ export async function writeDeadLetter(sender: Sender, letter: DeadLetter): Promi
     await write(sender, letter);
   } catch (error) {
     const name = letter.config["errors.deadletterqueue.topic.name"];
-    const message = `the dead-letter topic ${name} cannot be written: ${(error as Error).message}`;
+    const message = `cannot write to the dead letter queue topic ${name}: ${(error as Error).message}`;
     throw Object.assign(new Error(message, { cause: error }), { retriable: isTransient(error) });
   }
 }

@@ -1,4 +1,4 @@
-/** Records of a source by the partition that each goes to, in their order. */
+/** Groups a source's records by target partition, preserving their order. */
 import type { TopicInfo } from "@vitrine/engine";
 import { type Failure, KafkaError, type NewRecord, recordBytesMax } from "@vitrine/kafka-client";
 import { type Compression, partitionOfKey } from "@vitrine/protocol";
@@ -53,7 +53,7 @@ export async function dealRecords(
     const count = topic.partitions.length;
     const partition = record.partition ?? (record.key === null ? turn % count : partitionOfKey(record.key, count));
     if (partition >= count) {
-      await refused(record, `${topic.name} has ${count} partitions, and the record is for ${partition}`);
+      await refused(record, `${topic.name} has ${count} partitions, but the record specifies partition ${partition}`);
       continue;
     }
     const made = record.timestampMs < 0 ? { ...record, timestampMs: nowMs } : record;

@@ -1,4 +1,6 @@
-/** All plugins that a configuration may name: those given at the start, and what lies in `connect.plugin.path` now. */
+/**
+ * The plugins that a configuration may name: those passed at start-up, and those currently in `connect.plugin.path`.
+ */
 import { CONVERTERS } from "../converters/index.ts";
 import { describePlugin, isCalled, type PluginDescription } from "../thread/describe-plugin.ts";
 import type { PluginRef } from "../thread/thread-calls.ts";

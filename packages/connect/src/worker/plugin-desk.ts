@@ -1,4 +1,4 @@
-/** Answers questions about plugins (what they are, whether settings are right, how to deal work out) in a thread that is there while there are questions. */
+/** Describes plugins, validates settings and plans tasks, in a thread that runs only while there are such requests. */
 import type { Position } from "../plugin/record.ts";
 import { openPluginThread, type PluginThread } from "../thread/plugin-thread.ts";
 import type { ThreadCalls, WorkerCalls } from "../thread/thread-calls.ts";
@@ -34,7 +34,7 @@ export class PluginDesk {
     try {
       const late = new Promise<never>((_resolve, reject) => {
         timer = setTimeout(() => {
-          reject(new Error(`the connector did not answer within ${ANSWER_MS / 1_000} s`));
+          reject(new Error(`the connector did not respond within ${ANSWER_MS / 1_000} s`));
           void thread.end();
         }, ANSWER_MS);
       });
@@ -52,7 +52,7 @@ export class PluginDesk {
 
   #open(): PluginThread {
     const { offsets, log } = this.#options;
-    const thread = openPluginThread("connector questions", {
+    const thread = openPluginThread("connector requests", {
       offsets,
       log,
       count: () => undefined,

@@ -1,4 +1,7 @@
-/** Modules of `connect.plugin.path`: files that are plugins, and packages that name theirs under `connect` in their package.json. */
+/**
+ * Finds the modules in `connect.plugin.path`: plugin files, and packages that list their plugins under `connect` in
+ * package.json.
+ */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -47,5 +50,5 @@ function packageModules(directory: string): readonly string[] | null {
   if (connect === undefined) return null;
   const names: readonly unknown[] = Array.isArray(connect) ? connect : [connect];
   if (names.every((name) => typeof name === "string")) return names;
-  throw new Error('"connect" in its package.json is a file, or a list of files');
+  throw new Error('"connect" in its package.json must be a file name or an array of file names');
 }

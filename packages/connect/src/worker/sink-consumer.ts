@@ -1,6 +1,6 @@
 /**
- * Reads for a sink's task as a member of its consumer group. It has a name of its own in the group: whoever takes the task over takes the member's
- * place at once, and the one before can commit nothing any more.
+ * The consumer of a sink task. It is a static group member, so a worker that takes the task over replaces the member
+ * immediately, and the previous one can no longer commit.
  */
 import type { Position } from "@vitrine/api";
 import { ZERO_UUID } from "@vitrine/core";
@@ -253,7 +253,7 @@ export class SinkConsumer {
   async close(): Promise<void> {
     clearInterval(this.#alive);
     this.#interrupt.abort();
-    await this.#driver.leave("the task ends");
+    await this.#driver.leave("the task is stopping");
   }
 
   async #place(): Promise<void> {

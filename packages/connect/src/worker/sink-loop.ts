@@ -1,4 +1,7 @@
-/** A sink's task: what its member of the group reads goes to the thread, and offsets are committed as far as the task allows (CN32). */
+/**
+ * The loop of a sink task: passes consumed records to the task's thread, and commits the offsets that the task allows
+ * (CN32).
+ */
 import type { DeliveredRecord } from "@vitrine/kafka-client";
 import { sinkGroup } from "../config/task-config.ts";
 import { type JavaPattern, javaPattern } from "../java/pattern.ts";
@@ -149,7 +152,7 @@ class SinkLoop {
   async #read(waitMs: number): Promise<ReadRecords | null> {
     const { ended } = this.#consumer;
     // Another worker has taken the task over, and this one is about to hear of it; else it joins again.
-    if (ended !== null) throw new StartOver(`it is no member of its group any more: ${ended}`, MOVED_MS);
+    if (ended !== null) throw new StartOver(`the task is no longer a member of its consumer group: ${ended}`, MOVED_MS);
     return this.#consumer.read(waitMs);
   }
 

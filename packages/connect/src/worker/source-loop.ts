@@ -1,4 +1,7 @@
-/** A source's task from poll to poll: what comes while others are written goes together, offsets are kept after what they stand for (CN31). */
+/**
+ * The poll loop of a source task. Records polled during a write form the next batch, and offsets are stored after their
+ * records (CN31).
+ */
 import { KafkaError, untilMetadata } from "@vitrine/kafka-client";
 import type { Position } from "../plugin/record.ts";
 import { offsetKey } from "../data/offset-key.ts";
@@ -117,8 +120,8 @@ class SourceLoop {
       await this.#transactional?.begin();
       await host.untilOffsetsRead();
     } catch (error) {
-      const why = `${spec.connector}-${spec.task} does not know yet how far it came: ${(error as Error).message}`;
-      if (this.#transactional === null) host.log("warn", `${why}; some records may come again`);
+      const why = `${spec.connector}-${spec.task} could not read its latest offsets yet: ${(error as Error).message}`;
+      if (this.#transactional === null) host.log("warn", `${why}; some records may be delivered again`);
       else if (error instanceof KafkaError && !isRetriable(error)) throw error;
       else throw new StartOver(why, AGAIN_MS);
     }
@@ -205,7 +208,7 @@ class SourceLoop {
           // The records are written: the next time will do. What came since counts more.
           this.#offsets = new Map([...offsets, ...this.#offsets]);
           counters.retries++;
-          counters.lastError = `offsets could not be kept: ${(error as Error).message}`;
+          counters.lastError = `offsets could not be stored: ${(error as Error).message}`;
         } else this.#failure ??= error as Error;
       }
     });

@@ -1,6 +1,6 @@
 /**
- * Writes what a source gives: in order within each partition, once though a leader is asked again (KIP-98), again until it is there. What no leader will
- * ever take is told record by record.
+ * Writes a source's records in order within each partition, idempotently (KIP-98), and retries until they are written.
+ * Records that a leader rejects permanently are reported one by one.
  */
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { batchRoom, brokerCall, FORGOTTEN, sendBatch } from "@vitrine/kafka-client";
@@ -109,7 +109,7 @@ export class SourceWriter {
       }
       onRetry(failure.message);
     }
-    throw new Error(`the task ended before its records for ${topic.name}-${partition} were written`);
+    throw new Error(`the task stopped before its records for ${topic.name}-${partition} were written`);
   }
 
   #producerId(): Promise<number> {
@@ -123,7 +123,7 @@ export class SourceWriter {
   async #newProducer(): Promise<number> {
     const request = newInitProducerIdRequest({ transactionalId: null, transactionTimeoutMs: 60_000 });
     const { producerId, errorCode } = await brokerCall(this.#options.engine, ApiKey.InitProducerId, request, null);
-    if (errorCode !== 0) throw new Error(`no producer id could be had: error ${errorCode}`);
+    if (errorCode !== 0) throw new Error(`failed to get a producer id: error ${errorCode}`);
     return producerId;
   }
 }

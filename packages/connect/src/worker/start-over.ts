@@ -1,4 +1,6 @@
-/** Nobody knows what became of the last step, or somebody else took it: the task begins again from what counts. */
+/**
+ * Restarts a task from its committed state, because the last step's outcome is unknown or another worker performed it.
+ */
 import type { Failure } from "@vitrine/kafka-client";
 
 export class StartOver extends Error {

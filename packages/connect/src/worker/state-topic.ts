@@ -1,4 +1,7 @@
-/** A compacted topic whose records are the state of all workers: read from its beginning, followed, and written by everybody. */
+/**
+ * A compacted topic with state that all workers share. Every worker reads it from the beginning, follows it and writes
+ * to it.
+ */
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import {
   ensureTopic,
@@ -101,7 +104,7 @@ export class StateTopic {
     // The true end: transactions that are open before it have to end first.
     const ask = { partitions, timestamp: LATEST, isolation: "uncommitted", timeoutMs: ECHO_MS } as const;
     const ends = Array.from(await listOffsets(engine, topic, ask), ([partition, { error, offset }]) => {
-      if (error !== "NONE") throw new Error(`the end of ${spec.name}-${partition} is not known now: ${error}`);
+      if (error !== "NONE") throw new Error(`the end offset of ${spec.name}-${partition} is unavailable: ${error}`);
       return [partition, offset] as const;
     });
     if (!(await this.#isRead(ends)))
@@ -180,7 +183,7 @@ export class StateTopic {
         this.#tail = tail;
         await this.#read(tail, caughtUp);
         if (!closing.aborted)
-          tell(`the topic ${topic.name} is gone; it is created again, and all that it said is forgotten`);
+          tell(`the topic ${topic.name} was deleted; recreating it and discarding the state that it held`);
       } catch (error) {
         tell(`the topic ${topic.name} cannot be read: ${(error as Error).message}`);
       }

@@ -1,4 +1,7 @@
-/** Statuses on their way to the log: of each the newest, one batch at a time. What cannot be written is told, and nothing waits for it. */
+/**
+ * Writes the latest status of each connector and task, one batch at a time. Failed writes are reported and block
+ * nothing.
+ */
 import type { StateRecord } from "../cluster/state-record.ts";
 
 export class StatusWriter {
@@ -34,7 +37,7 @@ export class StatusWriter {
       await this.#write(records);
     } catch (error) {
       this.#tell(
-        `the state of ${records.length} connectors and tasks could not be written: ${(error as Error).message}`,
+        `the status of ${records.length} connectors and tasks could not be written: ${(error as Error).message}`,
       );
     }
     this.#writing = null;

@@ -1,4 +1,4 @@
-/** What a running task needs of its worker. */
+/** The interface through which a running task uses its worker. */
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import type { TopicSpec } from "@vitrine/kafka-client";
 import type { Settings } from "../cluster/connector-table.ts";

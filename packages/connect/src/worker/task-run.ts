@@ -1,4 +1,4 @@
-/** One task from its start to its end: its thread, its loop, its numbers and what is said of it. */
+/** The lifecycle of one task: its thread, loop, counters and status. */
 import type { TargetState } from "../cluster/connector-table.ts";
 import type { Progress, UnitStatus } from "../cluster/status-table.ts";
 import { objectOf } from "@vitrine/core";
@@ -117,13 +117,13 @@ export function startTask(
         return await live();
       } catch (error) {
         if (stopping.signal.aborted) {
-          host.log("warn", `${label} did not end in order: ${(error as Error).message}`);
+          host.log("warn", `${label} did not stop cleanly: ${(error as Error).message}`);
           return;
         }
         if (error instanceof StartOver || isTransient(error) || isRetriable(error)) {
           const { message } = error as Error;
           counters.lastError = message;
-          host.log("warn", `${label} restarts: ${message}`);
+          host.log("warn", `${label} is restarting: ${message}`);
           await pause(error instanceof StartOver ? error.afterMs : RESTART_MS, stopping.signal);
           if (stopping.signal.aborted) return;
           continue;
@@ -160,7 +160,7 @@ export function startTask(
       const timer = setTimeout(() => {
         host.log(
           "warn",
-          `${label} did not end within ${host.graceMs} ms and is ended by force; what it had not finished comes again`,
+          `${label} did not stop within ${host.graceMs} ms and is being terminated; its unfinished records will be delivered again`,
         );
         void thread?.end();
       }, host.graceMs);

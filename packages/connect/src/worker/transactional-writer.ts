@@ -1,4 +1,4 @@
-/** Writes each poll of a source with its offset in one transaction: both count, or neither (CN37). */
+/** Writes each poll of a source and its offsets atomically, in one transaction (CN37). */
 import type { Engine } from "@vitrine/engine";
 import {
   addPartitionsToTransaction,
@@ -74,21 +74,21 @@ export class TransactionalWriter {
       const { failure, batch } = trouble;
       checkTopicIsThere(failure);
       if (FENCED.has(failure.error))
-        throw new StartOver(`another worker writes for this task: ${failure.message}`, FENCED_MS);
+        throw new StartOver(`another worker has taken over this task: ${failure.message}`, FENCED_MS);
       if (failure.retriable || failure.sideEffects !== "none" || batch.length === 0) {
         onRetry(failure.message);
         await pause(PAUSE_MS, signal);
       } else if (batch.length > 1) isSearching = true;
       else {
         const [{ record }] = batch as readonly [Indexed];
-        if (record === null) throw new Error(`the offset cannot be kept: ${failure.message}`);
+        if (record === null) throw new Error(`the offset cannot be stored: ${failure.message}`);
         checkRecordIsAtFault(failure);
         await refused(record, failure.message);
         parts = parts.map((part) => ({ ...part, records: part.records.filter((one) => one.record !== record) }));
         isSearching = false;
       }
     }
-    throw new Error("the task ended before its records were written");
+    throw new Error("the task stopped before its records were written");
   }
 
   /** null: committed. Else what was refused, and nothing counts. */
@@ -132,7 +132,7 @@ export class TransactionalWriter {
       await this.#producers.end(producer, true);
       return null;
     } catch (error) {
-      throw new StartOver(`nobody knows whether the last transaction was committed: ${(error as Error).message}`, 0);
+      throw new StartOver(`the outcome of the last transaction is unknown: ${(error as Error).message}`, 0);
     }
   }
 }

@@ -1,4 +1,4 @@
-/** Carries the steps of the machine out: each connector and task has its own row of acts, so that a slow one holds nobody up. */
+/** Executes the state machine's steps. Each connector and task has its own queue, so a slow one delays no other. */
 import type { ConnectorTable, Restart, TargetState } from "../cluster/connector-table.ts";
 import { nextSteps, type RunningUnit, type Slots, type Step, type Unit, unitId } from "../cluster/units.ts";
 import type { Progress } from "../cluster/status-table.ts";

@@ -1,64 +1,76 @@
-/** Settings of a worker, by Kafka's names. Other defaults than Kafka's are said in the manual. */
+/** Worker settings, under Kafka's names. The manual lists the defaults that differ from Kafka's. */
 import { PROVIDERS } from "../config/config-providers.ts";
 import { parseSettings } from "../config/parse-settings.ts";
 import type { ConfigOf, SettingDefs } from "../plugin/setting.ts";
 
 export const WORKER = {
   "group.id": { type: "string", doc: "Workers of the same group share the work.", default: "vitrine-connect" },
-  "config.storage.topic": { type: "string", doc: "Topic for connectors and their tasks.", default: "connect-configs" },
-  "offset.storage.topic": { type: "string", doc: "Topic for what sources have read.", default: "connect-offsets" },
+  "config.storage.topic": {
+    type: "string",
+    doc: "The topic for connector and task configurations.",
+    default: "connect-configs",
+  },
+  "offset.storage.topic": { type: "string", doc: "The topic for source offsets.", default: "connect-offsets" },
   "offset.storage.partitions": {
     type: "int",
-    doc: "Its partitions, and the slots in which work is dealt out.",
+    doc: "The partition count of the offsets topic, which is also the number of slots for assigning work.",
     default: 25,
     min: 1,
   },
-  "status.storage.topic": { type: "string", doc: "Topic for what workers say of tasks.", default: "connect-status" },
-  "status.storage.partitions": { type: "int", doc: "Its partitions.", default: 5, min: 1 },
+  "status.storage.topic": {
+    type: "string",
+    doc: "The topic for connector and task statuses.",
+    default: "connect-status",
+  },
+  "status.storage.partitions": { type: "int", doc: "The partition count of the status topic.", default: 5, min: 1 },
   "storage.replication.factor": {
     type: "int",
-    doc: "Replicas of the three; -1: as the cluster has it.",
+    doc: "The replication factor of the three internal topics; -1: the cluster default.",
     default: -1,
     min: -1,
   },
   "offset.flush.interval.ms": {
     type: "long",
-    doc: "How often offsets are kept and committed.",
+    doc: "How often offsets are stored and committed.",
     default: 1_000,
     min: 1,
   },
   "task.shutdown.graceful.timeout.ms": {
     type: "long",
-    doc: "Time for a task to end in order.",
+    doc: "How long a task may take to shut down gracefully.",
     default: 5_000,
     min: 1,
   },
   "session.timeout.ms": {
     type: "int",
-    doc: "A worker that is silent for so long loses its work.",
+    doc: "A worker that sends no heartbeat for this long loses its assignment.",
     default: 10_000,
     min: 1_000,
   },
-  "topic.tracking.enable": { type: "boolean", doc: "Remember which topics a connector works with.", default: true },
-  "topic.tracking.allow.reset": { type: "boolean", doc: "Allow to forget them.", default: true },
+  "topic.tracking.enable": { type: "boolean", doc: "Tracks the topics that each connector uses.", default: true },
+  "topic.tracking.allow.reset": {
+    type: "boolean",
+    doc: "Allows resetting a connector's tracked topics.",
+    default: true,
+  },
   "exactly.once.source.support": {
     type: "string",
-    doc: "enabled: sources write each poll with its offset in one transaction.",
+    doc: "With enabled, sources write each poll and its offsets in one transaction.",
     default: "disabled",
     oneOf: ["disabled", "preparing", "enabled"],
   },
   "config.providers": {
     type: "list",
-    doc: "Where configurations may take secrets from.",
+    doc: "The config providers from which configurations may read secrets.",
     default: [],
     oneOf: PROVIDERS,
   },
   "schema.registry.url": {
     type: "string",
-    doc: "For converters that name no registry of their own.",
+    doc: "The Schema Registry for converters that do not specify one.",
     default: null,
   },
-  "plugin.path": { type: "list", doc: "Directories with plugins.", default: [] },
+  "plugin.path": { type: "list", doc: "Directories that contain plugins.", default: [] },
 } as const satisfies SettingDefs;
 
 export type WorkerConfig = ConfigOf<typeof WORKER>;

@@ -1,4 +1,4 @@
-/** The slots of this worker: partitions of the offsets topic, dealt out by the group of all workers (CN11, CN12). */
+/** This worker's slots: the partitions of the offsets topic that the worker group assigns to it (CN11, CN12). */
 import type { Engine } from "@vitrine/engine";
 import { LATEST, listOffsets, MemberDriver } from "@vitrine/kafka-client";
 import type { Slots } from "../cluster/units.ts";
@@ -61,7 +61,7 @@ export class WorkerSlots implements Slots {
   async close(): Promise<void> {
     this.#closed = true;
     clearInterval(this.#alive);
-    await this.#driver.leave("the worker closes");
+    await this.#driver.leave("the worker is shutting down");
   }
 
   /** Every worker holds the whole topic. Without commits the group would seem to fall behind, for whoever looks at groups. */
@@ -118,7 +118,7 @@ export class WorkerSlots implements Slots {
         void changed().then(() => driver.revoked());
       },
       lost: (partitions, reason) => {
-        if (!this.#closed) tell(`this worker has lost its part of the work: ${reason}`);
+        if (!this.#closed) tell(`this worker has lost its assignment: ${reason}`);
         without(partitions);
         void changed();
       },
@@ -127,7 +127,7 @@ export class WorkerSlots implements Slots {
         this.#isMember = false;
         this.#slots = new Set();
         void changed();
-        if (reason !== this.#toldReason) tell(`this worker is no member of the group ${groupId}: ${reason}`);
+        if (reason !== this.#toldReason) tell(`this worker is not a member of the group ${groupId}: ${reason}`);
         this.#toldReason = reason;
         setTimeout(() => {
           if (!this.#closed) this.#driver = this.#join();

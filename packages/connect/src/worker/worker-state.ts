@@ -1,4 +1,4 @@
-/** The three topics of all workers, and what they say. */
+/** The three internal topics that workers share, and the state read from them. */
 import type { Engine } from "@vitrine/engine";
 import type { Producer } from "@vitrine/kafka-client";
 import { ConnectorTable, type Restart } from "../cluster/connector-table.ts";
@@ -87,7 +87,8 @@ export async function openWorkerState(options: WorkerStateOptions): Promise<Work
   const partitions = configTopic.info?.partitions.length ?? 1;
   if (partitions !== 1)
     throw new Error(
-      `the topic ${config["config.storage.topic"]} has ${partitions} partitions, and the order of what connectors are told needs one; name another with config.storage.topic`,
+      `the topic ${config["config.storage.topic"]} has ${partitions} partitions, but the config topic must have ` +
+        "exactly one to keep changes in order; set config.storage.topic to another topic",
     );
   return {
     isOfOthers,

@@ -1,4 +1,7 @@
-/** Records that say what is, not what changes: written twice they say the same, so that an answer that was lost is no reason to fail. */
+/**
+ * Writes records that hold state rather than changes. Duplicates are harmless, so a write whose response was lost is
+ * retried.
+ */
 import { KafkaError, type NewRecord, type Producer } from "@vitrine/kafka-client";
 import { pause } from "../thread/retry.ts";
 
