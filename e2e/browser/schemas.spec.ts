@@ -24,7 +24,7 @@ test("versions stand side by side, the next one is checked before it is register
   await draft.fill(order("id", "more"));
   await page.getByTestId("schema-check").click();
   await expect(page.getByTestId("schema-verdict")).toHaveText("Incompatible");
-  await expect(page.getByTestId("schema-reasons")).toContainText("the reader needs the field more");
+  await expect(page.getByTestId("schema-reasons")).toContainText("the reader's field more is missing from the writer");
   await expect(page.getByTestId("schema-register")).toBeDisabled();
   await draft.fill(order("id").replace('"string"', '"string","doc":"a name"'));
   await page.getByTestId("schema-check").click();

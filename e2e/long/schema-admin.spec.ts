@@ -78,7 +78,7 @@ test("schemas are created, their compatibility is changed, and they are deleted"
   await by(`schema-${SHARED}`).click();
   await by("schema-delete").click();
   await confirmDeletion(SHARED);
-  await expect(page.locator("[data-sonner-toast][data-type=error]")).toContainText("is used by");
+  await expect(page.locator("[data-sonner-toast][data-type=error]")).toContainText("is referenced by");
 
   await ui.open("/schemas/sales-value");
   await by("schema-delete").click();

@@ -130,7 +130,7 @@ test("HTTP writes by a schema what serializers read, and reads what they write",
   const lines = await write("/topics/bills/values?schema=latest", '{"id":8}\n{"no":1}\n{"id":9}\n', {
     "content-type": "application/x-ndjson",
   });
-  expect((await lines.text()).split("\n").filter((line) => line.includes("has no field"))).toHaveLength(1);
+  expect((await lines.text()).split("\n").filter((line) => line.includes("has no such field"))).toHaveLength(1);
 
   const raw = await (await cluster.fetch("/topics/bills/values?raw=1&limit=1")).arrayBuffer();
   expect({ ...((await registry.decode(Buffer.from(raw))) as object) }).toEqual({ id: 7 });

@@ -1,4 +1,4 @@
-/** The three formats behind one function. */
+/** One function that parses a schema in any of the three formats. */
 import { parseAvroSchema } from "./avro/avro-schema.ts";
 import { parseJsonSchema } from "./json-schema/json-schema.ts";
 import { parseProtobufSchema } from "./protobuf/protobuf-schema.ts";

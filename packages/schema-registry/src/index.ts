@@ -1,4 +1,4 @@
-/** A schema registry over a Kafka cluster, with Confluent's words and records, and without HTTP. */
+/** A schema registry on top of a Kafka cluster, with Confluent's terms and record formats. It has no HTTP code. */
 export { answerRegistry } from "./rest/answer.ts";
 export type { RegistryReply, RegistryRequest } from "./rest/exchange.ts";
 export { SchemaRegistry } from "./schema-registry.ts";

@@ -1,4 +1,4 @@
-/** The registry for whoever may never need it: loaded with the first question. */
+/** Loads the registry on first use, for callers that may never need it. */
 import type { Engine } from "@vitrine/engine";
 import type { SchemaValues } from "./schema-values.ts";
 

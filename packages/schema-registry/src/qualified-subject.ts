@@ -40,9 +40,9 @@ export function hasPrefix(subject: string, prefix: string): boolean {
 /** What is wrong with the name, or null. */
 export function checkSubject(subject: string): string | null {
   const name = nameOf(subject);
-  if (name === "") return "a subject needs a name";
+  if (name === "") return "the subject name must not be empty";
   // oxlint-disable-next-line no-control-regex -- that is what they must not have
-  if (/[\u0000-\u001F\u007F]/.test(name)) return "the name of a subject has no control characters";
-  if (name === "__GLOBAL" || name === "__EMPTY") return `${name} means something else and is no name of a subject`;
+  if (/[\u0000-\u001F\u007F]/.test(name)) return "the subject name must not contain control characters";
+  if (name === "__GLOBAL" || name === "__EMPTY") return `${name} is reserved and cannot be a subject name`;
   return null;
 }

@@ -1,4 +1,4 @@
-/** An answer that is no: Confluent's code for it, whose first three digits are the HTTP status, and a sentence. */
+/** An error response: a message and Confluent's error code, whose first three digits are the HTTP status. */
 export class Refusal {
   readonly code: number;
   readonly message: string;
@@ -12,46 +12,55 @@ export class Refusal {
 export const UNKNOWN_SUBJECT = 40401;
 
 export const refusals = {
-  unknownSubject: (subject: string) => new Refusal(UNKNOWN_SUBJECT, `there is no subject ${subject}`),
+  unknownSubject: (subject: string) => new Refusal(UNKNOWN_SUBJECT, `subject ${subject} not found`),
   unknownVersion: (subject: string, version: number | string) =>
     new Refusal(40402, `subject ${subject} has no version ${version}`),
-  unknownSchema: (what: string) => new Refusal(40403, `there is no schema ${what}`),
+  unknownSchema: (what: string) => new Refusal(40403, `no schema found ${what}`),
   subjectIsDeleted: (subject: string) =>
-    new Refusal(40404, `subject ${subject} is deleted already; permanent=true removes it for good`),
+    new Refusal(40404, `subject ${subject} is already soft-deleted; use permanent=true to delete it permanently`),
   subjectIsNotDeleted: (subject: string) =>
-    new Refusal(40405, `subject ${subject} has to be deleted first, without permanent=true, and then for good`),
+    new Refusal(
+      40405,
+      `subject ${subject} must be soft-deleted (without permanent=true) before it can be deleted permanently`,
+    ),
   versionIsDeleted: (subject: string, version: number) =>
-    new Refusal(40406, `version ${version} of ${subject} is deleted already; permanent=true removes it for good`),
+    new Refusal(
+      40406,
+      `version ${version} of ${subject} is already soft-deleted; use permanent=true to delete it permanently`,
+    ),
   versionIsNotDeleted: (subject: string, version: number) =>
     new Refusal(
       40407,
-      `version ${version} of ${subject} has to be deleted first, without permanent=true, and then for good`,
+      `version ${version} of ${subject} must be soft-deleted (without permanent=true) before it can be deleted permanently`,
     ),
   noSettings: (subject: string) =>
     new Refusal(
       40408,
-      `${subject} has no compatibility level of its own; defaultToGlobal=true gives the one in effect`,
+      `${subject} has no compatibility level of its own; use defaultToGlobal=true to get the effective level`,
     ),
   noMode: (subject: string) =>
-    new Refusal(40409, `${subject} has no mode of its own; defaultToGlobal=true gives the one in effect`),
+    new Refusal(40409, `${subject} has no mode of its own; use defaultToGlobal=true to get the effective mode`),
   incompatible: (reasons: readonly string[]) => new Refusal(409, reasons.join("\n")),
   invalidSchema: (why: string) => new Refusal(42201, why),
   invalidVersion: (version: string) =>
-    new Refusal(42202, `${version} is no version: there are whole numbers from 1 on, and latest`),
+    new Refusal(42202, `${version} is not a valid version; use a positive integer or latest`),
   invalidLevel: (why: string) => new Refusal(42203, why),
   invalidMode: (why: string) => new Refusal(42204, why),
   notPermitted: (why: string) => new Refusal(42205, why),
   isReferenced: (subject: string, version: number, by: readonly number[]) =>
     new Refusal(
       42206,
-      `version ${version} of ${subject} is used by the ${by.length === 1 ? "schema" : "schemas"} with id ${by.join(", ")}; delete those first`,
+      `version ${version} of ${subject} is referenced by the ${by.length === 1 ? "schema" : "schemas"} with id ${by.join(", ")}; delete those first`,
     ),
   idDiffers: (why: string) => new Refusal(42207, why),
   invalidSubject: (why: string) => new Refusal(42208, why),
   tooLarge: (why: string) => new Refusal(42209, why),
   invalidRules: (why: string) => new Refusal(42210, why),
   contextNotEmpty: (context: string) =>
-    new Refusal(42211, `context ${context} has subjects, deleted ones included; remove them for good first`),
+    new Refusal(
+      42211,
+      `context ${context} still has subjects, counting soft-deleted ones; delete them permanently first`,
+    ),
   storeFailed: (why: string) => new Refusal(50001, why),
   timedOut: (why: string) => new Refusal(50002, why),
 } as const;

@@ -1,6 +1,6 @@
 /**
- * The topic `_schemas`, read when somebody asks: one Fetch brings what is new, or says that nothing is. So an answer has everything that was committed
- * before its question, through whichever registry it was written, and a registry that nobody calls costs nothing.
+ * Reads the `_schemas` topic on demand, with one Fetch for any new records. A response therefore reflects everything
+ * that any registry committed before the request, and an idle registry costs nothing.
  */
 import { type ErrorName, errorFromCode, type Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
@@ -104,7 +104,7 @@ export class SchemaLog {
     const deadline = performance.now() + GIVE_UP_AFTER_MS;
     // A process that has just started has not heard of any topic.
     if (!(await untilMetadata(engine, () => engine.brokers().length > 0, deadline)))
-      return refusals.storeFailed("no broker of the cluster answers");
+      return refusals.storeFailed("no broker of the cluster responds");
     let why = "";
     while (performance.now() < deadline) {
       const topic = engine.topic(SCHEMAS_TOPIC);
@@ -131,7 +131,7 @@ export class SchemaLog {
     });
     const error = answer === null ? "BROKER_NOT_AVAILABLE" : errorFromCode(answer.topics[0]?.errorCode ?? 0).name;
     if (error === "UNKNOWN_TOPIC_OR_PARTITION") return "at the end";
-    return { why: error === "NONE" ? "its place is not known here yet" : error };
+    return { why: error === "NONE" ? "its metadata is not available yet" : error };
   }
 
   async #readSome(topic: TopicInfo): Promise<Progress> {
@@ -153,7 +153,7 @@ export class SchemaLog {
     });
     if (!outcome.ok) return { why: outcome.reason };
     const [chunk] = outcome.chunks;
-    if (chunk === undefined) return { why: "its leader says nothing of it" };
+    if (chunk === undefined) return { why: "the leader's response does not include it" };
     if (chunk.divergesAt !== null) {
       this.#restart(topic);
       return "more";

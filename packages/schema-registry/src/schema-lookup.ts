@@ -1,4 +1,4 @@
-/** Which registered schema a topic's key or value means. Ids are unique only within a context (SR28). */
+/** Finds the registered schema that a topic's key or value refers to. Ids are unique only within a context (SR28). */
 import { contextOf, DEFAULT_CONTEXT, nameOf, subjectIn } from "./qualified-subject.ts";
 import { type Refusal, refusals } from "./refusal.ts";
 import { versionOf } from "./rest/exchange.ts";

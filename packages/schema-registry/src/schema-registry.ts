@@ -1,4 +1,4 @@
-/** The registry of a cluster: any number of them may run over one, and all say the same. */
+/** A cluster's schema registry. Any number of instances may run on one cluster, and all give the same responses. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Engine } from "@vitrine/engine";
 import { KafkaError, untilSettled, within } from "@vitrine/kafka-client";
@@ -59,7 +59,7 @@ export class SchemaRegistry implements RegistryAccess {
     if (first instanceof Refusal) return first;
     if (first.records.length === 0) return first.reply;
     if (this.#waiting.length >= WAITING_MAX)
-      return refusals.timedOut(`${WAITING_MAX} changes wait for their turn: come again later`);
+      return refusals.timedOut(`${WAITING_MAX} changes are already queued; retry later`);
     const { promise, resolve, reject } = Promise.withResolvers<Reply | Refusal>();
     const isInTime = within(TURN_WITHIN_MS);
     this.#waiting.push({ decide, isInTime, resolve: resolve as Waiting["resolve"], reject });
@@ -71,7 +71,7 @@ export class SchemaRegistry implements RegistryAccess {
     this.#isWriting = true;
     while (this.#waiting.length > 0) {
       if (!this.#waiting[0]!.isInTime()) {
-        const why = `other changes took ${TURN_WITHIN_MS / 1_000} s, and nothing was written: come again later`;
+        const why = `the change waited ${TURN_WITHIN_MS / 1_000} s behind other changes and was not written; retry later`;
         this.#answer(1, () => refusals.timedOut(why));
         continue;
       }
@@ -93,7 +93,7 @@ export class SchemaRegistry implements RegistryAccess {
   /** Answers one change at least. */
   async #writeNext(): Promise<void> {
     const untilMs = performance.now() + CHANGE_WITHIN_MS;
-    let why = "other registries wrote all the time";
+    let why = "other registry instances were writing continuously";
     let together = TOGETHER_MAX;
     let tried = 1;
     for (let waited = 0; performance.now() < untilMs; waited = Math.min(waited * 2 + 1, ATTEMPTS_WAITED_MAX)) {

@@ -37,7 +37,7 @@ test("SR24 what cannot be read says why", async () => {
   const bad = [Buffer.from([0, 0, 0, 0, 9, 14]), Buffer.from([0, 0, 0, 0, 2])];
   expect(await values.decode("orders", bad)).toEqual([
     { fault: expect.stringContaining("schema 9") as string },
-    { fault: expect.stringContaining("no value of its schema 2") as string },
+    { fault: expect.stringContaining("does not match its schema 2") as string },
   ]);
   expect(await values.writerFor("bills", "latest")).toMatchObject({ code: 40401 });
   expect(await values.writerFor("orders", "9")).toMatchObject({ code: 40403 });

@@ -1,4 +1,4 @@
-/** A topic's keys and values with their schemas: written as serializers write them, and read back as JSON. */
+/** Encodes a topic's keys and values with their schemas, as serializers do, and decodes them to JSON. */
 import { type Frame, framed, frameOf, type RecordPart, withHeader } from "./frame.ts";
 import { contextOf } from "./qualified-subject.ts";
 import { Refusal, refusals } from "./refusal.ts";
@@ -191,7 +191,7 @@ export class SchemaValues {
       const indexes = groups.get(id)!.filter((at) => !isChance(at));
       const group = indexes.map((at) => frames[at]!);
       const tried = await Promise.all(found.map((one) => decodeWith(this.#registry.known, one, task, group, toRead)));
-      const unknown = refusal?.message ?? `it names the schema ${id}, which this cluster's registry does not have`;
+      const unknown = refusal?.message ?? `it refers to the schema ${id}, which is not in this cluster's registry`;
       indexes.forEach((index, at) => {
         const only = tried.length === 1 ? tried[0]![at]! : null;
         results[index] =
@@ -295,7 +295,7 @@ function agreed<Read extends { readonly schema: SchemaOfValue }>(
   };
 }
 
-const CANNOT = { decode: "it is no value of its schema", decodeForEdit: "it cannot be edited with schema" };
+const CANNOT = { decode: "it does not match its schema", decodeForEdit: "it cannot be edited with schema" };
 
 /** Schemas that are known to parse. */
 const parseable = new WeakSet<SchemaSource>();

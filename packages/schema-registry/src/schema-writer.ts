@@ -1,7 +1,8 @@
 /**
- * Writes to `_schemas`, one registry at a time over a whole cluster. All use one transactional id: whoever takes it over fences the one before, whose
- * write then does not count. So a decision that was made from all records stays right until its own are committed. Registries that only fenced each other
- * would all begin again and again: so each waits until the others have ended what they write.
+ * Writes to `_schemas`, with one writer at a time in the cluster. All registries use one transactional id, so a new
+ * writer fences the previous one and aborts its write. A decision based on all existing records therefore stays valid
+ * until its own records are committed. To avoid fencing each other endlessly, each registry waits until the others have
+ * finished their writes.
  */
 import { type ErrorName, errorFromCode } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
@@ -102,7 +103,7 @@ export class SchemaWriter {
       const last = outcome.firstOffset + batch.length - 1;
       const counts = await mayCount({ first: outcome.firstOffset, last });
       await this.#end(turn, counts);
-      return counts ? null : "another registry wrote before it";
+      return counts ? null : "another registry instance wrote first";
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       if (error.failure.reason?.kind === "batch-too-large") {
@@ -170,7 +171,7 @@ export class SchemaWriter {
     return fail(
       failureOf(
         "POLICY_VIOLATION",
-        `the topic ${SCHEMAS_TOPIC} has ${CLEANUP_POLICY}=${policy}, so schemas would be deleted with time: set it to ${KEPT}`,
+        `the topic ${SCHEMAS_TOPIC} has ${CLEANUP_POLICY}=${policy}, so retention would delete schemas; set it to ${KEPT}`,
       ),
     );
   }

@@ -1,4 +1,4 @@
-/** The words of a schema registry, as Confluent's has them. */
+/** The types of the schema registry, named as in Confluent's. */
 
 export const SCHEMA_TYPES = ["AVRO", "JSON", "PROTOBUF"] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
@@ -59,7 +59,7 @@ export interface Difference {
   readonly detail: string;
 }
 
-/** Why a value does not fit its schema, or bytes are none of it, with the place: `/items/0/price: ...`. */
+/** A value or bytes that do not match their schema. The message starts with the path: `/items/0/price: ...`. */
 export class ValueFault {
   readonly detail: string;
 

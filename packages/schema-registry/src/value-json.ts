@@ -1,4 +1,4 @@
-/** Values of schemas as JSON: whole numbers keep all their digits, NaN and the infinities are texts. */
+/** Values as JSON. Integers keep all their digits, and NaN and the infinities are strings. */
 import { exactNumber, ownValue } from "@vitrine/core";
 
 export function formatExact(value: unknown): string {
@@ -32,7 +32,7 @@ export function shortJson(value: unknown): string {
   try {
     return formatExact(value).slice(0, 100);
   } catch (error) {
-    if (error instanceof RangeError) return "what is nested so deep";
+    if (error instanceof RangeError) return "a deeply nested value";
     throw error;
   }
 }

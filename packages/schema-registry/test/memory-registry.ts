@@ -1,4 +1,4 @@
-/** A registry whose records go nowhere but through their own text: for tests of decisions and answers. */
+/** An in-memory registry for tests of decisions and responses. Its records are still serialized and parsed again. */
 import { Refusal } from "../src/refusal.ts";
 import { answerRegistry } from "../src/rest/answer.ts";
 import type { RegistryAccess } from "../src/rest/exchange.ts";

@@ -1,4 +1,6 @@
-/** Registries over a real broker, each with what may come late to it: metadata, and what a leader that has just taken over knows of its log. */
+/**
+ * Registries on a real broker, including delayed metadata and a new leader that does not know its high watermark yet.
+ */
 import type { Engine } from "@vitrine/engine";
 import { ensureTopic } from "@vitrine/kafka-client";
 import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";

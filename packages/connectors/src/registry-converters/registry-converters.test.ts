@@ -44,7 +44,7 @@ test.each(converters.map(({ aliases }) => aliases![1]!))(
     const value = { id: 1, note: null };
     const closed = open(name, { "auto.register.schemas": "false" });
     await expect(closed.fromConnect(topic, { schema: ORDER, value })).rejects.toThrow(
-      /there is no subject orders-.*register it/,
+      /subject orders-.* not found; register it/,
     );
     const converter = open(name);
     const before = server.calls.length;

@@ -30,8 +30,8 @@ test("SR30 white space, the order of members and a type around a type make no ot
 
 test.each([
   ["{", /not JSON/],
-  [{ type: "record", name: "a-b", fields: [] }, /no name/],
-  [{ type: "wort" }, /there is no type wort/],
+  [{ type: "record", name: "a-b", fields: [] }, /not a valid name/],
+  [{ type: "wort" }, /unknown type wort/],
   [record({ name: "id", type: "long", default: "x" }), /\/fields\/0: the default of id does not fit/],
   [record({ name: "id", type: "long" }, { name: "id", type: "int" }), /twice/],
   [["int", "int"], /has int twice/],
@@ -159,8 +159,8 @@ test("SR33 longs keep every digit, unions take the branch that fits, and absent 
 
 test.each([
   [{ id: "7" }, '/id: "7" is not long'],
-  [{}, "/id is missing: shop.Order needs it, as long"],
-  [{ id: 1, more: 2 }, "/more: shop.Order has no field of this name"],
+  [{}, "/id is missing: shop.Order requires it, as long"],
+  [{ id: 1, more: 2 }, "/more: shop.Order has no such field"],
 ])("SR33 %j does not fit, with the place", (value, detail) => {
   expect(parse(record(id)).encode(value)).toEqual({ detail });
 });

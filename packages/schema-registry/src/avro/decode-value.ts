@@ -1,4 +1,4 @@
-/** From Avro's binary form to JSON values that encode to the same value again (SR33). */
+/** Decodes Avro's binary form to JSON values that encode to the same value again (SR33). */
 import { isUtf8 } from "node:buffer";
 import { objectOf } from "@vitrine/core";
 import { spend } from "../budget/bounded.ts";
@@ -42,7 +42,7 @@ class Decoder {
 
   end(): void {
     const left = this.#bytes.length - this.#at;
-    if (left > 0) throw new AvroBytesFault(`${left} bytes are left behind the value`);
+    if (left > 0) throw new AvroBytesFault(`${left} bytes remain after the value`);
   }
 
   read(type: AvroType, depth: number): Json {
@@ -138,7 +138,7 @@ class Decoder {
       this.#items += Math.abs(count);
       if (this.#items > this.#bytes.length + EMPTY_ITEMS_MAX)
         throw new AvroBytesFault(
-          `the value says that it has ${this.#items} items, which ${this.#bytes.length} bytes cannot hold`,
+          `the value declares ${this.#items} items, which ${this.#bytes.length} bytes cannot hold`,
         );
       for (let left = Math.abs(count); left > 0; left--) readItem();
     }

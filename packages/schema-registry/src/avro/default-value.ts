@@ -1,4 +1,7 @@
-/** Whether a default fits its type, as Avro writes defaults into schemas: bytes as text, of a union any branch. */
+/**
+ * Checks that a default matches its type. As in Avro schemas, bytes are a string, and a union's default may match any
+ * branch.
+ */
 import { shortJson } from "../value-json.ts";
 import { type AvroType, describeType, type Json } from "./types.ts";
 

@@ -1,4 +1,6 @@
-/** Whether data of one Avro schema can be read with another, by the rules of Apache Avro's own resolution. */
+/**
+ * Checks whether data written with one Avro schema can be read with another, by Apache Avro's schema resolution rules.
+ */
 import type { Difference } from "../types.ts";
 import {
   type AvroEnum,
@@ -58,7 +60,7 @@ class Comparison {
         {
           rule: "TYPE_MISMATCH",
           path,
-          detail: `the reader expects ${describeType(reader)}, and ${describeType(writer)} is written`,
+          detail: `the reader expects ${describeType(reader)}, but the writer has ${describeType(writer)}`,
         },
       ];
     }
@@ -72,7 +74,7 @@ class Comparison {
         {
           rule: "NAME_MISMATCH",
           path,
-          detail: `the reader expects ${reader.name}, and ${writer.name} is written; an alias "${writer.name}" in the reader makes them one`,
+          detail: `the reader expects ${reader.name}, but the writer has ${writer.name}; add the alias "${writer.name}" to the reader`,
         },
       ];
     if (reader.kind === "record" && writer.kind === "record") return this.#records(reader, writer, path);
@@ -82,7 +84,7 @@ class Comparison {
         {
           rule: "FIXED_SIZE_MISMATCH",
           path,
-          detail: `the reader expects ${reader.sizeBytes} bytes of ${reader.name}, and ${writer.sizeBytes} are written`,
+          detail: `the reader expects ${reader.sizeBytes} bytes for ${reader.name}, but the writer has ${writer.sizeBytes}`,
         },
       ];
     return [];
@@ -99,7 +101,7 @@ class Comparison {
     }
     return (
       nearest ?? [
-        { rule: "MISSING_UNION_BRANCH", path, detail: "the reader is a union of nothing, which reads nothing" },
+        { rule: "MISSING_UNION_BRANCH", path, detail: "the reader is an empty union, which cannot read any value" },
       ]
     );
   }
@@ -117,7 +119,7 @@ class Comparison {
         {
           rule: "READER_FIELD_MISSING_DEFAULT_VALUE",
           path: at,
-          detail: `the reader needs the field ${field.name}, which is not written, and has no default for it; give it one`,
+          detail: `the reader's field ${field.name} is missing from the writer and has no default; add a default`,
         },
       ];
     });
@@ -137,7 +139,7 @@ function enums(reader: AvroEnum, writer: AvroEnum, path: string): readonly Diffe
     {
       rule: "MISSING_ENUM_SYMBOLS",
       path: `${path}/symbols`,
-      detail: `the reader does not know ${missing.join(", ")} of ${writer.name}, which may be written, and has no default symbol for it`,
+      detail: `the reader lacks the writer's symbols ${missing.join(", ")} of ${writer.name}, and has no default symbol`,
     },
   ];
 }
@@ -149,6 +151,6 @@ function missingBranch(path: string, writer: AvroType, why: readonly Difference[
   return {
     rule: "MISSING_UNION_BRANCH",
     path,
-    detail: `the reader does not take ${describeType(writer)}, which may be written`,
+    detail: `the reader does not accept ${describeType(writer)}, which the writer allows`,
   };
 }

@@ -1,4 +1,4 @@
-/** From JSON values to Avro's binary form, as Confluent's serializers write it (SR33). */
+/** Encodes JSON values in Avro's binary form, as Confluent's serializers do (SR33). */
 import { ownValue } from "@vitrine/core";
 import { spend } from "../budget/bounded.ts";
 import { type Decimal, twosComplement } from "./decimal.ts";
@@ -144,7 +144,7 @@ class Encoder {
       }
       if (defaultValue === undefined)
         throw new AvroValueFault(
-          `${this.#pathTo(name)} is missing: ${type.name} needs it, as ${describeType(fieldType)}`,
+          `${this.#pathTo(name)} is missing: ${type.name} requires it, as ${describeType(fieldType)}`,
         );
       const wasDefault = this.#isDefault;
       this.#isDefault = true;
@@ -155,7 +155,7 @@ class Encoder {
     if (given === names.length || this.#isDefault) return;
     const known = new Set(type.fields.map(({ name }) => name));
     const unknown = names.find((name) => !known.has(name))!;
-    throw new AvroValueFault(`${this.#pathTo(unknown)}: ${type.name} has no field of this name`);
+    throw new AvroValueFault(`${this.#pathTo(unknown)}: ${type.name} has no such field`);
   }
 
   #union(type: AvroUnion, value: AvroInput, depth: number): void {

@@ -1,4 +1,4 @@
-/** From the JSON of an Avro schema to its types; a sentence says what is wrong, and where. */
+/** Parses the JSON of an Avro schema into types. An error has the path and the reason. */
 import { parseExact } from "@vitrine/core";
 import { shortJson } from "../value-json.ts";
 import { invalidDefault } from "./default-value.ts";
@@ -19,7 +19,7 @@ import {
 /** Types by full name, also those of schemas that were read before. */
 export type AvroNames = Map<string, AvroNamed>;
 
-/** What is wrong with a schema, with the place: `/fields/0/type`. */
+/** A schema error with its path, such as `/fields/0/type`. */
 export class AvroFault extends Error {}
 
 type Members = { readonly [name: string]: Json };
@@ -54,11 +54,11 @@ class AvroReader {
     if (depth > DEPTH_MAX) throw new AvroFault(`${path}: types are nested deeper than ${DEPTH_MAX}`);
     if (typeof json === "string") return this.#byName(json, namespace, path);
     if (Array.isArray(json)) return this.#union(json as readonly Json[], namespace, path, depth);
-    if (!isMembers(json)) throw fault(path, "a type is a name, an object or an array");
+    if (!isMembers(json)) throw fault(path, "a type must be a name, an object or an array");
     const { type } = json;
     if (typeof type !== "string") {
       // {"type": {"type": "string"}}: a type in a type is that type.
-      if (type === undefined) throw fault(path, "it has no type");
+      if (type === undefined) throw fault(path, "the type is missing");
       return this.type(type, namespace, `${path}/type`, depth + 1);
     }
     switch (type) {
@@ -92,7 +92,10 @@ class AvroReader {
     const full = fullName(name, namespace);
     const known = this.#names.get(full) ?? this.#names.get(name);
     if (known === undefined)
-      throw fault(path, `there is no type ${full}: define it before it is used, or refer to the schema that has it`);
+      throw fault(
+        path,
+        `unknown type ${full}; define it before it is used, or add a reference to the schema that defines it`,
+      );
     return known;
   }
 
@@ -100,7 +103,7 @@ class AvroReader {
     const branches = json.map((item, at) => this.type(item, namespace, `${path}/${at}`, depth + 1));
     const kinds = new Set<string>();
     for (const [at, branch] of branches.entries()) {
-      if (branch.kind === "union") throw fault(`${path}/${at}`, "a union has no union directly in it");
+      if (branch.kind === "union") throw fault(`${path}/${at}`, "a union must not directly contain another union");
       const kind = "name" in branch ? branch.name : branch.kind;
       if (kinds.has(kind)) throw fault(`${path}/${at}`, `the union has ${kind} twice`);
       kinds.add(kind);
@@ -129,11 +132,11 @@ class AvroReader {
   }
 
   #field(json: Json, namespace: string, path: string, depth: number): AvroField {
-    if (!isMembers(json)) throw fault(path, "a field is an object with a name and a type");
+    if (!isMembers(json)) throw fault(path, "a field must be an object with a name and a type");
     const { name, order = "ascending", doc } = json;
-    if (typeof name !== "string" || !NAME.test(name)) throw fault(path, `${shown(name)} is no name of a field`);
+    if (typeof name !== "string" || !NAME.test(name)) throw fault(path, `${shown(name)} is not a valid field name`);
     if (order !== "ascending" && order !== "descending" && order !== "ignore")
-      throw fault(path, `the order is ascending, descending or ignore, not ${shown(order)}`);
+      throw fault(path, `the order must be ascending, descending or ignore, not ${shown(order)}`);
     const type = this.type(json["type"], namespace, `${path}/type`, depth + 1);
     const defaultValue = json["default"];
     const wrong = defaultValue === undefined ? null : invalidDefault(type, defaultValue);
@@ -153,7 +156,7 @@ class AvroReader {
     const symbols = textsOf(json["symbols"], `${path}/symbols`);
     const seen = new Set<string>();
     for (const [at, symbol] of symbols.entries()) {
-      if (!NAME.test(symbol)) throw fault(`${path}/symbols/${at}`, `${shown(symbol)} is no name of a symbol`);
+      if (!NAME.test(symbol)) throw fault(`${path}/symbols/${at}`, `${shown(symbol)} is not a valid symbol name`);
       if (seen.has(symbol)) throw fault(`${path}/symbols/${at}`, `the enum has ${symbol} twice`);
       seen.add(symbol);
     }
@@ -173,7 +176,7 @@ class AvroReader {
   #fixed(json: Members, namespace: string, path: string): AvroNamed {
     const { size } = json;
     if (typeof size !== "number" || !Number.isSafeInteger(size) || size < 0)
-      throw fault(path, `the size of a fixed is a number of bytes, not ${shown(size)}`);
+      throw fault(path, `the size of a fixed must be a number of bytes, not ${shown(size)}`);
     const type = { kind: "fixed", sizeBytes: size, ...named(json, namespace, path, ["size"]) } as const;
     this.#define(type, path);
     return type;
@@ -192,8 +195,9 @@ function named(json: Members, namespace: string, path: string, more: readonly st
   if (typeof name !== "string" || name === "") throw fault(path, `this ${shown(json["type"])} has no name`);
   const full = fullName(name, typeof said === "string" ? said : namespace);
   const wrong = full.split(".").find((part) => !NAME.test(part));
-  if (wrong !== undefined) throw fault(path, `${shown(full)} is no name: letters, digits and _ between its dots`);
-  if (isPrimitiveName(full)) throw fault(path, `${full} is a type of Avro itself`);
+  if (wrong !== undefined)
+    throw fault(path, `${shown(full)} is not a valid name; use letters, digits and _, separated by dots`);
+  if (isPrimitiveName(full)) throw fault(path, `${full} is the name of a built-in Avro type`);
   return {
     name: full,
     doc: typeof doc === "string" ? doc : null,
@@ -211,7 +215,7 @@ function fullName(name: string, namespace: string): string {
 function textsOf(json: Json | undefined, path: string): readonly string[] {
   if (json === undefined) return [];
   if (!Array.isArray(json) || !json.every((item) => typeof item === "string"))
-    throw fault(path, "this has to be an array of names");
+    throw fault(path, "expected an array of names");
   return json as readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** Avro schemas as text: one order of members, no white space, names with a namespace only where it changes. */
+/** Prints Avro schemas with a fixed member order and no white space. A namespace is printed only where it changes. */
 import { formatExact } from "../value-json.ts";
 import { stableJson } from "../stable-json.ts";
 import {

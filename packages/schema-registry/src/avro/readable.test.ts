@@ -1,4 +1,6 @@
-/** What the comparison calls readable is read by an Avro that nobody here wrote, and what it refuses is refused there. */
+/**
+ * Checks the compatibility rules against an independent Avro library: it must read compatible data and reject the rest.
+ */
 import { Type } from "avsc";
 import fc from "fast-check";
 import { expect, test } from "vitest";

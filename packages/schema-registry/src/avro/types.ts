@@ -1,4 +1,4 @@
-/** An Avro schema as a graph: where it names a type again, it is the same object. */
+/** An Avro schema as a graph. All references to a named type are the same object. */
 
 export const PRIMITIVES = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"] as const;
 export type PrimitiveName = (typeof PRIMITIVES)[number];

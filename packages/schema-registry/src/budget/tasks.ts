@@ -65,7 +65,7 @@ function encode(schema: ParsedSchema, json: string, toBytes: ParsedSchema["encod
     value = schema.parseJson === undefined ? parseExact(json) : schema.parseJson(json);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    return { fault: "a value with a schema has to come as JSON" };
+    return { fault: "a value with a schema must be sent as JSON" };
   }
   return encoded(toBytes(value));
 }

@@ -1,6 +1,6 @@
 /**
- * What a cell may be. `string`: any text, also the empty one. `container`: a JSON object or array. A type that is
- * written as a string but is never empty, such as a decimal or an enum, needs no kind.
+ * The kinds of value that a cell may hold. `string` is any text, including the empty string, and `container` is a JSON
+ * object or array. A type that is written as a string but is never empty, such as a decimal or an enum, needs no kind.
  */
 export type CellKind = "null" | "boolean" | "number" | "string" | "container";
 

@@ -1,4 +1,4 @@
-/** Arrays: how long they are, what the first items are, and what the others. */
+/** Compatibility of array schemas: length, tuple items and remaining items. */
 import type { Difference } from "../types.ts";
 import { one, type Pair } from "./differences.ts";
 import { isSchema, type JsonSchema, listOf } from "./documents.ts";
@@ -14,7 +14,9 @@ export function arrayDifferences(pair: Pair): readonly Difference[] {
     ...containsDifferences(pair),
   ];
   if (pair.reader["uniqueItems"] === true && pair.writer["uniqueItems"] !== true)
-    found.push(one("UNIQUE_ITEMS_ADDED", pair.path, "the reader takes no item twice, and one may be written twice"));
+    found.push(
+      one("UNIQUE_ITEMS_ADDED", pair.path, "the reader requires unique items, but the writer allows duplicates"),
+    );
   for (let at = 0; at < first; at++)
     found.push(
       ...pair.inside(reader.first[at] ?? reader.rest, writer.first[at] ?? writer.rest, `${pair.path}/items/${at}`),

@@ -1,4 +1,4 @@
-/** What the presence of one property demands: other properties, or that the object is something. */
+/** Compatibility of dependencies: the properties or the schema that the presence of a property requires. */
 import { ownValue } from "@vitrine/core";
 import type { Difference } from "../types.ts";
 import { one, type Pair } from "./differences.ts";
@@ -16,13 +16,13 @@ export function dependencyDifferences(pair: Pair): readonly Difference[] {
     if (isSchema(demand)) {
       const isGiven = given.some((what) => isSchema(what) && pair.inside(demand, what, at).length === 0);
       if (isGiven) return [];
-      const detail = `the reader demands more of an object that has ${name} than the writer does`;
+      const detail = `the reader's dependency schema for ${name} is stricter than the writer's`;
       return [one("DEPENDENCY_SCHEMA_ADDED", at, detail)];
     }
     const there = new Set([name, ...always, ...given.flatMap(namesIn)]);
     const missing = namesIn(demand).filter((required) => !there.has(required));
     if (missing.length === 0) return [];
-    const detail = `the reader requires ${missing.join(", ")} beside ${name}, which may be missing in what is written`;
+    const detail = `the reader requires ${missing.join(", ")} when ${name} is present, but the writer does not`;
     return [one("DEPENDENCY_ARRAY_ADDED", at, detail)];
   });
 }

@@ -1,4 +1,4 @@
-/** Whether everything that one JSON Schema lets through passes another. Where nobody can tell, it does not. */
+/** Checks whether one JSON Schema accepts every value that another accepts. Undecidable cases count as incompatible. */
 import { ownValue } from "@vitrine/core";
 import { stableJson } from "../stable-json.ts";
 import type { Difference, RegistrySettings } from "../types.ts";
@@ -67,7 +67,7 @@ class Comparison {
       return [one("TOO_COMPLEX", path, "the schemas are too deep or too large to be compared")];
     if (this.#isInWriter(toRead, written)) return [];
     if (reader.schema === false)
-      return [one("NOT_ALLOWED", path, "the reader allows no value here, and one may be written")];
+      return [one("NOT_ALLOWED", path, "the reader allows no value here, but the writer does")];
     const known = this.#known.get(reader.schema) ?? new Map<JsonSchema, readonly Difference[]>();
     this.#known.set(reader.schema, known);
     const before = known.get(writer.schema);
@@ -123,7 +123,7 @@ class Comparison {
               one(
                 "SUM_TYPE_NARROWED",
                 path,
-                `none of the ${tried.length} alternatives of the reader takes what may be written (${tried[0]![0]!.detail})`,
+                `none of the reader's ${tried.length} alternatives accepts all of the writer's values (${tried[0]![0]!.detail})`,
               ),
             ]
           : [];
@@ -150,7 +150,7 @@ class Comparison {
         one(
           "TYPE_NARROWED",
           path,
-          `the reader takes ${[...types].join(" or ") || "nothing"}, and ${strange.join(" or ")} may be written`,
+          `the reader accepts ${[...types].join(" or ") || "no type"}, but the writer allows ${strange.join(" or ")}`,
         ),
       ];
     const listed = enumDifferences(pair);
@@ -168,7 +168,7 @@ class Comparison {
         one(
           "KEYWORD_CHANGED",
           path,
-          `"${keyword}" of the reader is not that of the writer, and may refuse what is written`,
+          `the reader's "${keyword}" differs from the writer's, and may reject the writer's values`,
         ),
       ),
     ];
@@ -182,12 +182,14 @@ function enumDifferences({ reader, writer, path }: Pair): readonly Difference[] 
   const written = listedValues(writer);
   if (written === null)
     return [
-      one("ENUM_ARRAY_ADDED", path, `the reader takes only ${taken.join(", ")}, and other values may be written`),
+      one("ENUM_ARRAY_ADDED", path, `the reader accepts only ${taken.join(", ")}, but the writer allows other values`),
     ];
   const known = new Set(taken);
   const missing = written.filter((value) => !known.has(value));
   if (missing.length === 0) return [];
-  return [one("ENUM_ARRAY_NARROWED", path, `the reader does not take ${missing.join(", ")}, which may be written`)];
+  return [
+    one("ENUM_ARRAY_NARROWED", path, `the reader does not accept ${missing.join(", ")}, which the writer allows`),
+  ];
 }
 
 export function one(rule: string, path: string, detail: string): Difference {

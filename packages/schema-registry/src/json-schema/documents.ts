@@ -1,4 +1,4 @@
-/** A JSON Schema with those that it refers to, and where each `$ref` leads. */
+/** A JSON Schema with its referenced schemas, and the target of each `$ref`. */
 
 import { ownValue } from "@vitrine/core";
 

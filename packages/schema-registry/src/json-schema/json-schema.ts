@@ -1,4 +1,4 @@
-/** JSON Schema as one of the registry's formats. Values stay JSON; the schema says which. */
+/** JSON Schema as one of the registry's formats. Values stay JSON, and the schema validates them. */
 import { isUtf8 } from "node:buffer";
 import { parseExact } from "@vitrine/core";
 import { formatExact } from "../value-json.ts";
@@ -101,7 +101,7 @@ export class JsonSchemaText implements ParsedSchema {
       read = readJson(json);
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
-      return new ValueFault("a value with a schema has to come as JSON");
+      return new ValueFault("a value with a schema must be sent as JSON");
     }
     return this.#check(read.value) ?? read;
   }
@@ -122,7 +122,7 @@ export function parseJsonSchema(text: string, references: readonly ResolvedRefer
     if (!(error instanceof SyntaxError)) throw error;
     return `the schema is not JSON: ${error.message}`;
   }
-  if (typeof root !== "boolean" && !isJsonObject(root)) return "a JSON Schema is an object, true or false";
+  if (typeof root !== "boolean" && !isJsonObject(root)) return "a JSON Schema must be an object, true or false";
   const wrong = checkJsonSchema(root);
   if (wrong !== null) return `the schema is not a valid JSON Schema: ${wrong}`;
   return new JsonSchemaText(compactJson(text), root, references);

@@ -1,4 +1,4 @@
-/** One schema for the parts of an `allOf`, as far as what may be written is concerned. */
+/** Merges the parts of an `allOf` into one schema that describes the values a writer may produce. */
 import { objectOf } from "@vitrine/core";
 import { stableJson } from "../stable-json.ts";
 import { isObject, type JsonSchema, listOf } from "./documents.ts";

@@ -1,6 +1,6 @@
 /**
- * Objects. What counts is the content model: open (any other property may be there), closed (none), or in between. A property that the reader knows and
- * the writer does not name may hold anything in what was written with an open model.
+ * Compatibility of object schemas. It depends on the content model: open (any additional property is allowed), closed
+ * (none is), or partially open. With an open writer, a property that only the reader declares may hold any value.
  */
 import { ownValue } from "@vitrine/core";
 import type { Difference } from "../types.ts";
@@ -28,7 +28,8 @@ export function objectDifferences(pair: Pair): readonly Difference[] {
           one(
             "PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL",
             at,
-            `the reader says what ${name} is, and the writer lets it be anything: what is written may not fit. A writer with "additionalProperties": false writes none`,
+            `the reader constrains ${name}, but the writer's open content model allows any value for it; ` +
+              'a writer with "additionalProperties": false never writes it',
           ),
         );
     } else if (taken === false && writer.schemaOf(name) !== false)
@@ -36,7 +37,7 @@ export function objectDifferences(pair: Pair): readonly Difference[] {
         one(
           "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL",
           at,
-          `the reader allows no property ${name}, which may be written; an open reader passes over it`,
+          `the reader does not allow the property ${name}, but the writer does; a reader with an open content model ignores it`,
         ),
       );
     else found.push(...pair.inside(taken, writer.schemaOf(name), at));
@@ -47,7 +48,7 @@ export function objectDifferences(pair: Pair): readonly Difference[] {
       one(
         "REQUIRED_PROPERTY_ADDED",
         `${path}/properties/${name}`,
-        `the reader requires ${name}, which may be missing in what is written; make it optional, or give it a default`,
+        `the reader requires ${name}, but the writer does not; make it optional, or give it a default`,
       ),
     );
   }
@@ -57,11 +58,7 @@ export function objectDifferences(pair: Pair): readonly Difference[] {
     );
   if (reader.others === false && writer.others !== false)
     found.push(
-      one(
-        "ADDITIONAL_PROPERTIES_REMOVED",
-        path,
-        "the reader allows no properties besides those that it names, and others may be written",
-      ),
+      one("ADDITIONAL_PROPERTIES_REMOVED", path, "the reader allows no additional properties, but the writer does"),
     );
   else found.push(...pair.inside(reader.others, writer.others, `${path}/additionalProperties`));
   return found;

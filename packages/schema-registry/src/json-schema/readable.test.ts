@@ -1,4 +1,4 @@
-/** What the comparison calls readable lets everything through that the writer's schema does: both are asked in the words of ajv. */
+/** Checks with Ajv that a compatible reader schema accepts every value that the writer schema accepts. */
 import { Ajv } from "ajv";
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -1,4 +1,7 @@
-/** Whether two schemas are the same, also in what they refer to: then one reads what the other writes, whatever keywords they have. */
+/**
+ * Checks whether two schemas are identical, including their references. If so, they are compatible whatever keywords
+ * they use.
+ */
 import type { Documents, Located } from "./documents.ts";
 
 /** Equal structures have equal numbers. */

@@ -1,4 +1,4 @@
-/** Texts and numbers: bounds may be relaxed, not narrowed. */
+/** Compatibility of string and number schemas: bounds may be relaxed, but not narrowed. */
 import { ownValue } from "@vitrine/core";
 import type { Difference } from "../types.ts";
 import { one, type Pair } from "./differences.ts";
@@ -12,15 +12,9 @@ export function boundDifference(pair: Pair, keyword: string, side: 1 | -1): read
   const written = ownValue(pair.writer, keyword);
   if (typeof bound !== "number" || (side === -1 && bound <= 0)) return [];
   if (typeof written === "number" && (written - bound) * side <= 0) return [];
-  const said = typeof written === "number" ? `up to ${written} is` : "anything may be";
+  const writerLimit = typeof written === "number" ? `${keyword} ${written}` : "no such limit";
   const rule = `${keyword.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}_${written === undefined ? "ADDED" : side === 1 ? "DECREASED" : "INCREASED"}`;
-  return [
-    one(
-      rule,
-      pair.path,
-      `the reader has ${keyword} ${bound}, and ${side === -1 && typeof written === "number" ? `less, from ${written} on, may be` : said} written`,
-    ),
-  ];
+  return [one(rule, pair.path, `the reader has ${keyword} ${bound}, but the writer has ${writerLimit}`)];
 }
 
 export function stringDifferences(pair: Pair): readonly Difference[] {
@@ -35,7 +29,7 @@ export function stringDifferences(pair: Pair): readonly Difference[] {
           one(
             "PATTERN_CHANGED",
             path,
-            `the reader takes only texts like ${JSON.stringify(pattern)}, and others may be written`,
+            `the reader accepts only strings that match ${JSON.stringify(pattern)}, but the writer may allow others`,
           ),
         ]),
   ];
@@ -65,14 +59,20 @@ export function numberDifferences(pair: Pair, mayHaveFraction: boolean): readonl
         one(
           `${name.toUpperCase()}_${written === null ? "ADDED" : side === 1 ? "DECREASED" : "INCREASED"}`,
           path,
-          `the reader takes numbers ${side === 1 ? "up to" : "from"} ${limit.value}${limit.isExclusive ? ", without it" : ""}, and others may be written`,
+          `the reader accepts numbers ${side === 1 ? "up to" : "from"} ${limit.value}${limit.isExclusive ? " (exclusive)" : ""}, but the writer allows others`,
         ),
       );
   }
   const step = reader["multipleOf"];
   const writtenStep = writer["multipleOf"] ?? (mayHaveFraction ? undefined : 1);
   if (typeof step === "number" && !(isFinite(writtenStep) && isFinite(step) && isMultipleOf(writtenStep, step)))
-    found.push(one("MULTIPLE_OF_CHANGED", path, `the reader takes multiples of ${step}, and others may be written`));
+    found.push(
+      one(
+        "MULTIPLE_OF_CHANGED",
+        path,
+        `the reader accepts only multiples of ${step}, but the writer allows other numbers`,
+      ),
+    );
   return found;
 }
 

@@ -1,25 +1,28 @@
-/** Whether messages of one schema can be read with another. Numbers are what counts on the wire; names are for people. */
+/**
+ * Checks whether messages written with one schema can be read with another. The wire format uses field numbers, not
+ * names.
+ */
 import { type DescField, type DescFile, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { FeatureSet_FieldPresence as Presence } from "@bufbuild/protobuf/wkt";
 import type { Difference } from "../types.ts";
 
 /** Types whose bytes mean the same to each other. */
 const ALIKE: ReadonlyMap<ScalarType, string> = new Map([
-  [ScalarType.INT32, "a whole number"],
-  [ScalarType.INT64, "a whole number"],
-  [ScalarType.UINT32, "a whole number"],
-  [ScalarType.UINT64, "a whole number"],
-  [ScalarType.BOOL, "a whole number"],
-  [ScalarType.SINT32, "a zigzag number"],
-  [ScalarType.SINT64, "a zigzag number"],
-  [ScalarType.FIXED32, "four bytes of a number"],
-  [ScalarType.SFIXED32, "four bytes of a number"],
-  [ScalarType.FIXED64, "eight bytes of a number"],
-  [ScalarType.SFIXED64, "eight bytes of a number"],
+  [ScalarType.INT32, "a varint"],
+  [ScalarType.INT64, "a varint"],
+  [ScalarType.UINT32, "a varint"],
+  [ScalarType.UINT64, "a varint"],
+  [ScalarType.BOOL, "a varint"],
+  [ScalarType.SINT32, "a zigzag varint"],
+  [ScalarType.SINT64, "a zigzag varint"],
+  [ScalarType.FIXED32, "a fixed 32-bit integer"],
+  [ScalarType.SFIXED32, "a fixed 32-bit integer"],
+  [ScalarType.FIXED64, "a fixed 64-bit integer"],
+  [ScalarType.SFIXED64, "a fixed 64-bit integer"],
   [ScalarType.FLOAT, "a float"],
   [ScalarType.DOUBLE, "a double"],
-  [ScalarType.STRING, "a text"],
-  [ScalarType.BYTES, "a text"],
+  [ScalarType.STRING, "a string or bytes"],
+  [ScalarType.BYTES, "a string or bytes"],
 ]);
 
 export function protobufDifferences(reader: DescFile, writer: DescFile): readonly Difference[] {
@@ -29,7 +32,7 @@ export function protobufDifferences(reader: DescFile, writer: DescFile): readonl
       {
         rule: "PACKAGE_CHANGED",
         path: "",
-        detail: `the reader's package is ${packages[0] || "none"}, the writer's ${packages[1] || "none"}`,
+        detail: `the reader's package is ${packages[0] || "none"}, but the writer's is ${packages[1] || "none"}`,
       },
     ];
   return new Comparison().scopes(reader.messages, writer.messages);
@@ -46,7 +49,7 @@ class Comparison {
         {
           rule: "MESSAGE_REMOVED",
           path: `/${written.typeName}`,
-          detail: `the reader has no message ${written.name}, which may be written`,
+          detail: `the reader lacks the writer's message ${written.name}`,
         },
       ];
     });
@@ -70,7 +73,7 @@ class Comparison {
           at(
             field,
             "REQUIRED_FIELD_ADDED",
-            `the reader requires ${field.name}, which may be missing in what is written`,
+            `the reader requires ${field.name}, but the writer does not have that field`,
           ),
         );
     return [...found, ...oneofs(reader, written), ...this.scopes(reader.nestedMessages, writer.nestedMessages)];
@@ -79,7 +82,7 @@ class Comparison {
   #fields(reader: DescField, writer: DescField): readonly Difference[] {
     const [read, written] = [kindOf(reader), kindOf(writer)];
     const differ = (rule: string) => [
-      at(reader, rule, `the reader expects ${read} under number ${reader.number}, and ${written} is written`),
+      at(reader, rule, `the reader expects ${read} for field number ${reader.number}, but the writer has ${written}`),
     ];
     if ((reader.fieldKind === "map") !== (writer.fieldKind === "map")) return differ("FIELD_KIND_CHANGED");
     if (
@@ -114,19 +117,19 @@ function nameInPackage({ typeName, file }: DescMessage): string {
 function labels(reader: DescField, writer: DescField): readonly Difference[] {
   const isText = reader.scalar === ScalarType.STRING || reader.scalar === ScalarType.BYTES;
   if ((reader.fieldKind === "list") === (writer.fieldKind === "list") || isText) return [];
-  const [one, many] = reader.fieldKind === "list" ? ["many", "one"] : ["one", "many"];
+  const [read, written] = reader.fieldKind === "list" ? ["repeated", "singular"] : ["singular", "repeated"];
   return [
     at(
       reader,
       "FIELD_NUMERIC_LABEL_CHANGED",
-      `the reader expects ${one} of ${reader.name}, and ${many} may be written`,
+      `the reader's field ${reader.name} is ${read}, but the writer's is ${written}`,
     ),
   ];
 }
 
 function removed(reader: DescMessage, field: DescField): readonly Difference[] {
   if (isRequired(field))
-    return [at(field, "REQUIRED_FIELD_REMOVED", `the reader does not know ${field.name}, which the writer requires`)];
+    return [at(field, "REQUIRED_FIELD_REMOVED", `the reader lacks the writer's required field ${field.name}`)];
   const { oneof } = field;
   if (oneof === undefined) return [];
   // Its name is for people: it is still there where any of its fields are in one.
@@ -139,7 +142,7 @@ function removed(reader: DescMessage, field: DescField): readonly Difference[] {
     at(
       field,
       "ONEOF_FIELD_REMOVED",
-      `the reader does not know ${field.name} of the oneof ${oneof.name}, and would take it for none`,
+      `the reader lacks the field ${field.name} of the oneof ${oneof.name}, and would read the oneof as unset`,
     ),
   ];
 }
@@ -157,7 +160,7 @@ function oneofs(reader: DescMessage, written: ReadonlyMap<number, DescField>): r
       at(
         oneof.fields[0]!,
         rule,
-        `the reader keeps one of the oneof ${oneof.name}, and ${names} may be written together`,
+        `the reader keeps only one field of the oneof ${oneof.name}, but the writer may set ${names} together`,
       ),
     ];
   });
@@ -169,7 +172,7 @@ function isRequired(field: DescField): boolean {
 
 function kindOf(field: DescField): string {
   const of = field.message?.typeName ?? field.enum?.typeName ?? ScalarType[field.scalar ?? 0]?.toLowerCase() ?? "?";
-  return field.fieldKind === "map" ? `a map of ${of}` : field.fieldKind === "list" ? `many ${of}` : of;
+  return field.fieldKind === "map" ? `a map of ${of}` : field.fieldKind === "list" ? `repeated ${of}` : of;
 }
 
 function at(field: DescField, rule: string, detail: string): Difference {

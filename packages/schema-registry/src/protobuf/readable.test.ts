@@ -1,4 +1,6 @@
-/** What the comparison calls readable is read: bytes of the writer's schema are no fault for the reader's, and what both know keeps its value. */
+/**
+ * Checks that a compatible reader decodes the writer's bytes without error, and that shared fields keep their values.
+ */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { parseProtobufSchema, type ProtobufSchema } from "./protobuf-schema.ts";

@@ -140,7 +140,7 @@ test("SR7 each level looks in its direction, and says what hinders", async () =>
   expect(await check("BACKWARD", needs("x", "y"))).toEqual({
     is_compatible: false,
     messages: [
-      "BACKWARD: this schema cannot read all that was written with version 1: /fields/y: the reader needs the field y, which is not written, and has no default for it; give it one (READER_FIELD_MISSING_DEFAULT_VALUE)",
+      "BACKWARD: this schema cannot read all data written with version 1: /fields/y: the reader's field y is missing from the writer and has no default; add a default (READER_FIELD_MISSING_DEFAULT_VALUE)",
     ],
   });
   expect(await check("FORWARD", needs("x", "y"))).toEqual({ is_compatible: true, messages: [] });
@@ -168,7 +168,7 @@ test("SR7 the first version fits, a check that asks for reasons gets them, and f
   expect(await check("/latest", avro("wort"))).toMatchObject([422, { error_code: 42201 }]);
   expect(await check("/latest?verbose=true", avro("wort"))).toEqual([
     200,
-    { is_compatible: false, messages: [expect.stringContaining("there is no type wort")] },
+    { is_compatible: false, messages: [expect.stringContaining("unknown type wort")] },
   ]);
   await registry.call("POST", "/subjects/a/versions", avro("int"));
   expect(await registry.call("POST", "/subjects/a/versions", avro("string"))).toMatchObject([409, {}]);
@@ -245,7 +245,7 @@ test("SR8 a setting that is misspelled is refused, not passed over", async () =>
   const said = { compatibility: "FULL", compatibilityPolicy: "lenient" };
   expect(await registry.call("PUT", "/config", said)).toMatchObject([
     422,
-    { message: 'compatibilityPolicy is STRICT or LENIENT, not "lenient"' },
+    { message: 'compatibilityPolicy must be STRICT or LENIENT, not "lenient"' },
   ]);
   expect(await registry.call("GET", "/config")).toEqual([200, { compatibilityLevel: "BACKWARD" }]);
 });

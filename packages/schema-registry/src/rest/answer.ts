@@ -1,4 +1,4 @@
-/** Confluent's REST API as one function: which path is which question. */
+/** Confluent's REST API as one function that routes a request to its handler. */
 import { VERSION } from "@vitrine/core";
 import { KafkaError } from "@vitrine/kafka-client";
 import { Refusal } from "../refusal.ts";
@@ -70,10 +70,10 @@ export async function answerRegistry(
   const found = ROUTES.map(([path, handlers]) => ({ names: match(path, parts), handlers })).find(
     ({ names }) => names !== null,
   );
-  if (!found) return refused(new Refusal(404, `there is no ${request.path}`));
+  if (!found) return refused(new Refusal(404, `path ${request.path} not found`));
   const route = new Map(Object.entries(found.handlers)).get(request.method === "HEAD" ? "GET" : request.method);
   if (route === undefined)
-    return refused(new Refusal(405, `${request.path} takes ${Object.keys(found.handlers).join(", ")}`));
+    return refused(new Refusal(405, `${request.path} supports only ${Object.keys(found.handlers).join(", ")}`));
   if (request.isReadOnly === true && route !== found.handlers.GET && !READING_POSTS.has(route))
     return refused(
       new Refusal(40301, `${request.method} ${request.path} is not allowed: the cluster is attached with --read-only`),
@@ -96,7 +96,7 @@ export async function answerRegistry(
       : { status: 200, body: answer };
   } catch (error) {
     // The cluster is told in its own words; whatever else is thrown is a fault of ours.
-    const why = error instanceof KafkaError ? error.message : "the registry failed; its log says how";
+    const why = error instanceof KafkaError ? error.message : "internal error in the schema registry; see its log";
     if (!(error instanceof KafkaError))
       process.stderr.write(`${error instanceof Error ? error.stack : String(error)}\n`);
     return refused(new Refusal(50001, why));
@@ -130,7 +130,7 @@ function membersOf(text: string): Readonly<Record<string, unknown>> | Refusal {
   try {
     const json: unknown = JSON.parse(text);
     if (typeof json === "object" && json !== null && !Array.isArray(json)) return { ...json };
-    return new Refusal(400, "the body has to be a JSON object");
+    return new Refusal(400, "the body must be a JSON object");
   } catch (error) {
     return new Refusal(400, `the body is not JSON: ${error instanceof Error ? error.message : String(error)}`);
   }

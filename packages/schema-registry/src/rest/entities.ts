@@ -1,4 +1,4 @@
-/** Schemas as the REST API tells them, and as it takes them. */
+/** Schemas in the requests and responses of the REST API. */
 import { ownValue } from "@vitrine/core";
 import { contextOf } from "../qualified-subject.ts";
 import { Refusal, refusals } from "../refusal.ts";
@@ -58,12 +58,18 @@ export function contentIn(body: Readonly<Record<string, unknown>>): SchemaConten
   const { schema, schemaType, references, metadata, ruleSet } = body;
   const type = SCHEMA_TYPES.find((known) => known === (schemaType ?? "AVRO"));
   if (type === undefined)
-    return refusals.invalidSchema(`schemaType is one of ${SCHEMA_TYPES.join(", ")}, not ${JSON.stringify(schemaType)}`);
+    return refusals.invalidSchema(
+      `schemaType must be one of ${SCHEMA_TYPES.join(", ")}, not ${JSON.stringify(schemaType)}`,
+    );
   if (typeof schema !== "string" || schema.trim() === "")
-    return refusals.invalidSchema('the body needs the schema as a text: {"schema": "{\\"type\\": \\"string\\"}"}');
+    return refusals.invalidSchema(
+      'the body must contain the schema as a string: {"schema": "{\\"type\\": \\"string\\"}"}',
+    );
   const read = parseReferences(references);
   if (read === null)
-    return refusals.invalidSchema('references look like [{"name": "Item", "subject": "item-value", "version": 1}]');
+    return refusals.invalidSchema(
+      'references must have the form [{"name": "Item", "subject": "item-value", "version": 1}]',
+    );
   const rules = annotationOf(ruleSet);
   const wrong = rules === null ? null : wrongRules(rules);
   if (wrong !== null) return refusals.invalidRules(wrong);
@@ -77,15 +83,16 @@ export function numberIn(body: Readonly<Record<string, unknown>>, name: "id" | "
   const value = ownValue(body, name) ?? null;
   if (value === null || (typeof value === "number" && value <= 0)) return null;
   if (typeof value === "number" && Number.isInteger(value) && value <= NUMBER_MAX) return value;
-  return refusals.invalidSchema(`${name} is a whole number up to ${NUMBER_MAX}, not ${JSON.stringify(value)}`);
+  return refusals.invalidSchema(`${name} must be an integer up to ${NUMBER_MAX}, not ${JSON.stringify(value)}`);
 }
 
 /** Clients carry the rules out; here they only have to be some. */
 function wrongRules(ruleSet: Annotation): string | null {
   for (const [kind, rules] of Object.entries(ruleSet)) {
     if (rules === null || rules === undefined) continue;
-    if (!["domainRules", "migrationRules", "encodingRules"].includes(kind)) return `a rule set has no ${kind}`;
-    if (!Array.isArray(rules)) return `${kind} is an array of rules`;
+    if (!["domainRules", "migrationRules", "encodingRules"].includes(kind))
+      return `${kind} is not a valid member of a rule set`;
+    if (!Array.isArray(rules)) return `${kind} must be an array of rules`;
     const names = new Set<unknown>();
     for (const rule of rules) {
       const { name, type }: Record<string, unknown> = { ...rule };

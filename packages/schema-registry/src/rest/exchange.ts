@@ -1,4 +1,4 @@
-/** A request of Confluent's REST API and its answer, without anything of HTTP but the words. */
+/** The request and response types of Confluent's REST API, independent of any HTTP server. */
 import { subjectIn } from "../qualified-subject.ts";
 import { Refusal, refusals } from "../refusal.ts";
 import type { Registry } from "../state/registry.ts";
@@ -50,7 +50,7 @@ export interface Call {
 
 export type Route = (call: Call) => unknown;
 
-/** An answer that is not JSON. */
+/** A response body that is not JSON. */
 export class PlainText {
   readonly text: string;
 

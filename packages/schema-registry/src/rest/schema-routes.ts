@@ -1,4 +1,7 @@
-/** Schemas by their ids, and all of them. An id and its schema never part, so what is known needs no look into the topic. */
+/**
+ * Routes that list schemas and look them up by id. An id's schema never changes, so a known id needs no fetch from the
+ * topic.
+ */
 import { contextOf, hasPrefix, subjectIn } from "../qualified-subject.ts";
 import { Refusal, refusals } from "../refusal.ts";
 import type { Registry } from "../state/registry.ts";

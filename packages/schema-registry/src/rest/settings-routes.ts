@@ -80,18 +80,18 @@ export const writeSettings: Route = async (call) => {
   const { compatibility, compatibilityLevel = compatibility, ...others } = body;
   const strange = NOT_HERE.find((name) => (ownValue(others, name) ?? null) !== null);
   if (strange !== undefined)
-    return refusals.invalidLevel(`this registry does not apply ${strange}; write it into each schema`);
+    return refusals.invalidLevel(`this registry does not support ${strange}; specify it in each schema instead`);
   const level = typeof compatibilityLevel === "string" ? compatibilityLevel.toUpperCase() : compatibilityLevel;
   if (level !== undefined && level !== null && !COMPATIBILITY_LEVELS.some((known) => known === level))
     return refusals.invalidLevel(
-      `compatibility is one of ${COMPATIBILITY_LEVELS.join(", ")}, not ${JSON.stringify(level)}`,
+      `compatibility must be one of ${COMPATIBILITY_LEVELS.join(", ")}, not ${JSON.stringify(level)}`,
     );
   const settings = parseSettings({ ...others, compatibilityLevel: level });
   for (const [name, values] of VALUES)
     if ((ownValue(others, name) ?? null) !== null && !Object.hasOwn(settings, name))
-      return refusals.invalidLevel(`${name} is ${values}, not ${JSON.stringify(ownValue(others, name))}`);
+      return refusals.invalidLevel(`${name} must be ${values}, not ${JSON.stringify(ownValue(others, name))}`);
   if (Object.keys(settings).length === 0)
-    return refusals.invalidLevel('the body says what to set: {"compatibility": "FULL"}');
+    return refusals.invalidLevel('the body must contain a setting, such as {"compatibility": "FULL"}');
   const changed = await call.registry.change((registry) => changeSettings(registry, scopeOf(call), settings));
   return changed instanceof Refusal ? changed : asSent(changed);
 };
@@ -119,7 +119,7 @@ export const writeMode: Route = async (call) => {
   const said = String(body["mode"]).toUpperCase();
   const mode = MODES.find((known) => known === said);
   if (mode === undefined)
-    return refusals.invalidMode(`mode is one of ${MODES.join(", ")}, not ${JSON.stringify(body["mode"])}`);
+    return refusals.invalidMode(`mode must be one of ${MODES.join(", ")}, not ${JSON.stringify(body["mode"])}`);
   const isForced = flag(call.query, "force");
   const changed = await call.registry.change((registry) => changeMode(registry, scopeOf(call), mode, isForced));
   return changed instanceof Refusal ? changed : { mode: changed };

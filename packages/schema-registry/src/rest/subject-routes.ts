@@ -43,7 +43,7 @@ export const findSchema: Route = (call) => {
     if (read instanceof Refusal) return read;
     const row = findVersion(registry, rows, read, "lookup");
     return row === undefined
-      ? refusals.unknownSchema(`like this in subject ${subject}`)
+      ? refusals.unknownSchema(`that matches this one in subject ${subject}`)
       : tellVersion(registry, row, tellingOf(call));
   });
 };

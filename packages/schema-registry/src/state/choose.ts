@@ -1,4 +1,4 @@
-/** Settings and modes: of all subjects (null), of a context, of one subject. */
+/** Changes settings and modes: globally (null), for a context or for a subject. */
 import { contextOf, nameOf } from "../qualified-subject.ts";
 import { type Refusal, refusals } from "../refusal.ts";
 import type { Mode, RegistrySettings } from "../types.ts";
@@ -34,7 +34,7 @@ export function changeMode(
   const inTheWay = mode === "IMPORT" && !isForced ? firstSubject(registry, of) : undefined;
   if (inTheWay !== undefined)
     return refusals.notPermitted(
-      `mode IMPORT is for registries without schemas, and there is ${inTheWay}; delete it, or say force=true`,
+      `IMPORT mode requires that no subjects exist, but found ${inTheWay}; delete it, or use force=true`,
     );
   const value = { ...(of === null ? {} : { subject: of }), mode };
   return { records: [{ key: { keytype: "MODE", subject: of }, value }], reply: mode };

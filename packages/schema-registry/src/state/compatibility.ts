@@ -1,4 +1,7 @@
-/** Whether a schema may become the next version, by the level in effect, with a sentence for each hindrance. */
+/**
+ * Checks a new schema version against the effective compatibility level, and returns a message for each
+ * incompatibility.
+ */
 import type { CompatibilityLevel, Difference, RegistrySettings } from "../types.ts";
 import { DIFFERENCES_MAX } from "../error-size.ts";
 import { contextOf } from "../qualified-subject.ts";
@@ -31,7 +34,7 @@ export function hindrances(
     if (reasons.length >= DIFFERENCES_MAX) break;
     const content = registry.contentOf(row);
     if (content.type !== schema.type) {
-      reasons.push(`${level}: version ${row.version} is ${content.type}, this schema is ${schema.type}`);
+      reasons.push(`${level}: version ${row.version} is ${content.type}, but this schema is ${schema.type}`);
       continue;
     }
     const other = registry.parsed(contextOf(row.subject), content);
@@ -45,13 +48,13 @@ export function hindrances(
       reasons.push(
         ...schema
           .differencesFrom(other, settings)
-          .map(tell(`this schema cannot read all that was written with version ${row.version}`)),
+          .map(tell(`this schema cannot read all data written with version ${row.version}`)),
       );
     if (isRead)
       reasons.push(
         ...other
           .differencesFrom(schema, settings)
-          .map(tell(`version ${row.version} cannot read all that this schema writes`)),
+          .map(tell(`version ${row.version} cannot read all data written with this schema`)),
       );
   }
   return reasons.slice(0, DIFFERENCES_MAX);

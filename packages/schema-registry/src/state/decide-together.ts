@@ -1,4 +1,4 @@
-/** Several changes as one: each is decided as if those before it counted already. */
+/** Decides several changes as one batch. Each is decided as if the earlier ones were already applied. */
 import { Refusal } from "../refusal.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
 import type { Registry } from "./registry.ts";

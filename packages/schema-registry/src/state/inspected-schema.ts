@@ -1,4 +1,4 @@
-/** What the registry's decisions know of a schema. Each question is a task, so that it has a time budget. */
+/** The view of a schema that the registry's decisions use. Each operation is a task, so that it has a time budget. */
 import type { SchemaSource } from "../budget/schema-source.ts";
 import type { Work } from "../budget/schema-work.ts";
 import type { TaskInput, TaskName, TaskOutput } from "../budget/tasks.ts";

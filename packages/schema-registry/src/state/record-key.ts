@@ -1,5 +1,6 @@
 /**
- * The keys of `_schemas`. Compaction compares bytes, and other registries over a copy of the topic write the same keys: so the order of members is Confluent's.
+ * The keys of `_schemas`. Members are in Confluent's order, because compaction compares bytes and another registry that
+ * runs on a copy of the topic must write the same keys.
  */
 export type RegistryKey =
   | { readonly keytype: "SCHEMA"; readonly subject: string; readonly version: number }

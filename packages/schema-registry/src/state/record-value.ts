@@ -1,4 +1,7 @@
-/** The values of `_schemas`, between Confluent's JSON and our words. What does not look like one is null, and means as much as none. */
+/**
+ * Converts the values of `_schemas` between Confluent's JSON and our types. A malformed value is parsed as null, and
+ * treated as absent.
+ */
 import {
   type Annotation,
   COMPATIBILITY_LEVELS,

@@ -1,4 +1,4 @@
-/** A schema becomes a version of a subject, or is one already. */
+/** Registers a schema as a new version of a subject, or finds its existing version. */
 import { checkSubject, contextOf, DEFAULT_CONTEXT, subjectIn } from "../qualified-subject.ts";
 import { Refusal, refusals } from "../refusal.ts";
 import { stableJson } from "../stable-json.ts";
@@ -44,12 +44,12 @@ export function register(registry: Registry, asked: Registration): Decision<Regi
   const mode = registry.modeFor(subject);
   const isImport = asked.id !== null;
   if (isImport && mode !== "IMPORT")
-    return refusals.notPermitted(`${subject} is in mode ${mode}; only mode IMPORT takes schemas with their ids`);
+    return refusals.notPermitted(`${subject} is in ${mode} mode; a schema with an explicit id requires IMPORT mode`);
   if (!isImport && mode !== "READWRITE")
     return refusals.notPermitted(
       mode === "IMPORT"
-        ? `${subject} is in mode IMPORT, which takes only schemas with their ids`
-        : `${subject} is in mode ${mode}, which takes no new schemas`,
+        ? `${subject} is in IMPORT mode, which requires an id with each schema`
+        : `${subject} is in ${mode} mode, which does not allow new schemas`,
     );
   const read = readSchema(registry, subject, asked);
   if (read instanceof Refusal) return read;
@@ -86,7 +86,7 @@ export function readSchema(
     const at = subjectIn(context, reference.subject);
     const version = reference.version === -1 ? registry.liveVersions(at).at(-1)?.version : reference.version;
     if (version === undefined)
-      return refusals.invalidSchema(`it refers to the latest version of ${at}, which has none`);
+      return refusals.invalidSchema(`the schema refers to the latest version of ${at}, which has no versions`);
     references.push({ ...reference, version });
   }
   const schema = registry.parse(context, { ...sent, references });
@@ -143,7 +143,7 @@ function importAs(
   if (known !== undefined && (known.text !== sent.content.text || known.type !== sent.content.type)) {
     const stored = comparableTo(registry, context, known, sent.content);
     if (stored === null || !hasSameText(stored, sent))
-      return refusals.idDiffers(`id ${id} belongs to another schema already`);
+      return refusals.idDiffers(`id ${id} already belongs to another schema`);
   }
   const content = { ...sent.content, text: (known ?? sent.content).text };
   return write(registry, { subject, version: version ?? nextVersion(registry, subject), id, content });

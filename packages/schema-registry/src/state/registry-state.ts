@@ -1,4 +1,4 @@
-/** What the records of `_schemas` say, in their order: loading, following and writing are the same `apply`. */
+/** The state built from the records of `_schemas`, in order. Loading, following and writing use the same `apply`. */
 import { contextOf, DEFAULT_CONTEXT, subjectIn } from "../qualified-subject.ts";
 import { stableJson } from "../stable-json.ts";
 import type { Mode, RegistrySettings, SchemaContent } from "../types.ts";

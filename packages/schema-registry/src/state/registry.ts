@@ -1,4 +1,4 @@
-/** The state with its schemas understood, and the settings in effect: what decisions and answers are made from. */
+/** The registry state with parsed schemas and effective settings, from which decisions and responses are made. */
 import { contextOf, GLOBAL_CONTEXT, subjectIn, wholeContext } from "../qualified-subject.ts";
 import type { Mode, RegistrySettings, ResolvedReference, SchemaContent, SchemaReference } from "../types.ts";
 import { runUnbounded } from "../budget/run-steps.ts";

@@ -1,4 +1,7 @@
-/** Versions and subjects are deleted twice: first they are hidden, and resolve by id; then they are gone. */
+/**
+ * Deletes versions and subjects in two steps. A soft delete hides them, but their ids still resolve; a permanent delete
+ * removes them.
+ */
 import { contextOf, DEFAULT_CONTEXT } from "../qualified-subject.ts";
 import { type Refusal, refusals } from "../refusal.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
@@ -74,7 +77,7 @@ export function deleteContext(registry: Registry, context: string): Decision<nul
 function checkMode(registry: Registry, subject: string): Refusal | null {
   const mode = registry.modeFor(subject);
   return mode === "READONLY" || mode === "READONLY_OVERRIDE"
-    ? refusals.notPermitted(`${subject} is in mode ${mode}, in which nothing is deleted`)
+    ? refusals.notPermitted(`${subject} is in ${mode} mode, which does not allow deletion`)
     : null;
 }
 

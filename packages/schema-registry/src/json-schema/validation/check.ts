@@ -1,4 +1,4 @@
-/** What the keywords of a schema are compiled to. */
+/** The compiled form of a schema's keywords. */
 import type { Pattern } from "../pattern.ts";
 import type { Draft } from "./drafts.ts";
 import type { Failure } from "./failure.ts";
