@@ -1,4 +1,4 @@
-/** What every connector does, whatever it speaks to. Rules by number: SPEC.md. */
+/** The contract tests that every connector must pass. The numbered rules are in SPEC.md. */
 import type { SinkConnector, SourceConnector, SourceRecord } from "@vitrine/connect/plugin";
 import { type TestedSink, type TestedSource, startSink, startSource } from "@vitrine/connect/testing";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -92,7 +92,7 @@ export function describeSourceContract(
       return came;
     }
 
-    test("IO1 stopped and started again, it goes on where it was, and leaves nothing out", async () => {
+    test("IO1 resumes after a restart without skipping records", async () => {
       const settings = await harness.settings();
       const first = await startSource(connector, settings);
       await harness.write([1, 2, 3]);
@@ -106,7 +106,7 @@ export function describeSourceContract(
       await second.stop();
     });
 
-    test("IO1 what was read and not kept comes again", async () => {
+    test("IO1 redelivers records whose offsets were not stored", async () => {
       const settings = await harness.settings();
       const first = await startSource(connector, settings);
       await harness.write([1, 2]);
@@ -122,7 +122,7 @@ export function describeSourceContract(
     });
 
     if (!hasServer) return;
-    test("IO5 it outlives its server: nothing is lost meanwhile", async () => {
+    test("IO5 survives a server outage without losing records", async () => {
       const outage = harness.outage!;
       const source = await startSource(connector, await harness.settings());
       await harness.write([1]);
@@ -153,7 +153,7 @@ export function describeSinkContract(
     const records = (numbers: readonly number[], from = 0) =>
       numbers.map((number, i): TestRecord => ({ ...harness.record(number), offset: from + i }));
 
-    test("IO2 what may be committed is there, and stays when the task ends", async () => {
+    test("IO2 allows a commit only for records that are stored and survive the task", async () => {
       const sink = await startSink(connector, await harness.settings());
       await sink.put(records([1, 2, 3]));
       const [committed] = await sink.commit();
@@ -163,7 +163,7 @@ export function describeSinkContract(
       expect(sink.reported).toEqual([]);
     });
 
-    test("IO3 what comes again after a crash", async () => {
+    test("IO3 handles records that are redelivered after a crash", async () => {
       const settings = await harness.settings();
       const dying = await startSink(connector, settings);
       await dying.put(records([1, 2]));
@@ -177,7 +177,7 @@ export function describeSinkContract(
     });
 
     if (!hasServer) return;
-    test("IO5 it outlives its server", async () => {
+    test("IO5 survives a server outage", async () => {
       const outage = harness.outage!;
       const sink = await startSink(connector, await harness.settings());
       await sink.put(records([1]));

@@ -1,4 +1,4 @@
-/** The connectors that come with Vitrine. Clients of servers and databases are loaded when the first task that needs one starts. */
+/** The built-in connectors. A client library is loaded when the first task that needs it starts. */
 import type { Connector } from "@vitrine/connect/plugin";
 import { datagenSource } from "./datagen/datagen-source.ts";
 import { fileSink, fileSource } from "./files/index.ts";

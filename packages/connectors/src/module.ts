@@ -1,3 +1,3 @@
-/** Where the threads of connectors load these from. */
+/** The module from which connector threads load the built-in plugins. */
 export const CONNECTORS_MODULE = new URL("./index.ts", import.meta.url);
 export const CONVERTERS_MODULE = new URL("./registry-converters/index.ts", import.meta.url);

@@ -1,4 +1,4 @@
-/** Schemas of Connect with values that fit them, for properties. */
+/** Generates Connect schemas with matching values, for property tests. */
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 import { DATE, DECIMAL, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
 import fc from "fast-check";

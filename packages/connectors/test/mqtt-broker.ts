@@ -1,4 +1,4 @@
-/** As much of an MQTT broker as a test needs, on loopback: it takes every connection, and the test says what comes then. */
+/** A minimal MQTT broker on loopback. It accepts every connection, and the test controls what it sends. */
 import { once } from "node:events";
 import { type AddressInfo, type Socket, createServer } from "node:net";
 import { type Packet, generate, parser } from "mqtt-packet";

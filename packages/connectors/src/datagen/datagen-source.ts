@@ -1,4 +1,4 @@
-/** Made-up records at a pace of your choice. The same seed makes the same records, but for their times. */
+/** Generates sample records at a configurable rate. The same seed gives the same records, except for their times. */
 import type { Position, Schema, SourceContext, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
 import { defineSource } from "@vitrine/connect/plugin";
 import { ownValue, randomBelow, seededRandom } from "@vitrine/core";
@@ -80,7 +80,7 @@ export const datagenSource = defineSource({
   aliases: ["Datagen", "DatagenSource", "io.confluent.kafka.connect.datagen.DatagenConnector"],
   version: "1.0",
   type: "source",
-  doc: "Writes made-up orders, users, page views and the like, to try things out.",
+  doc: "Generates sample data such as orders, users and page views.",
   config: {
     "kafka.topic": { type: "string", doc: "The topic to write to.", importance: "high" },
     quickstart: {
@@ -95,20 +95,20 @@ export const datagenSource = defineSource({
     "schema.keyfield": { type: "string", doc: "The field that becomes the record key.", default: null },
     "max.interval": {
       type: "long",
-      doc: "The longest time between two records of a task, in milliseconds; half of it on average; 0: as fast as it goes.",
+      doc: "The maximum interval between two records of a task, in milliseconds; the average is half of it. 0: no delay.",
       default: 500,
       min: 0,
       max: 86_400_000,
     },
     iterations: {
       type: "long",
-      doc: "Records that each task writes before it rests; -1: it does not end.",
+      doc: "The number of records that each task writes; -1: no limit.",
       default: -1,
       min: -1,
     },
     "random.seed": {
       type: "long",
-      doc: "The same number makes the same records.",
+      doc: "The random seed; the same seed generates the same records.",
       default: 0,
       importance: "low",
     },

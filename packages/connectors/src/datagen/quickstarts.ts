@@ -1,4 +1,6 @@
-/** Records that look like those of a shop, a site or an exchange. Names of the sets and of their fields are those of Confluent's Datagen. */
+/**
+ * Sample records of a shop, a website or a stock exchange. Quickstart and field names are those of Confluent's Datagen.
+ */
 import type { ConnectValue, Schema, SchemaType } from "@vitrine/connect/plugin";
 import { type Random, randomBelow } from "@vitrine/core";
 

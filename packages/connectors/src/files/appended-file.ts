@@ -1,4 +1,4 @@
-/** A file that grows, whatever others do with its name: rotated away, a new one is begun. */
+/** Appends to a file by name, and starts a new file when the current one is rotated. */
 import { type FileHandle, open, stat } from "node:fs/promises";
 
 const LF = 0x0a;

@@ -1,4 +1,4 @@
-/** Values as rows of a CSV (RFC 4180) that spreadsheets open without running anything of it. */
+/** Formats values as CSV rows (RFC 4180) in which spreadsheets execute no formulas. */
 import type { SchemaAndValue } from "@vitrine/connect/plugin";
 import { isMembers } from "@vitrine/connect/plugin";
 import { exactValue, memberOf } from "../exact-bytes.ts";
@@ -17,10 +17,14 @@ export function valueRow(
 ): string {
   const { value } = data;
   if (!isMembers(value))
-    throw new Error("only an object becomes a row of a CSV; use format=ndjson, or a converter that reads objects");
+    throw new Error(
+      "a CSV row requires an object as the record value; use format=ndjson, or a converter that reads objects",
+    );
   const odd = Object.keys(value).find((name) => !columns.includes(name));
   if (odd !== undefined)
-    throw new Error(`the field ${odd} is none of the columns ${columns.join(", ")}; name them all with csv.columns`);
+    throw new Error(
+      `the field ${odd} is not one of the columns ${columns.join(", ")}; list all columns in csv.columns`,
+    );
   return columns.map((name) => cell(memberOf(data, name), separator, decimals)).join(separator);
 }
 

@@ -1,4 +1,4 @@
-/** Records as lines, NDJSON or CSV at the end of a file. */
+/** Appends records to a file as lines, NDJSON or CSV. */
 import type { SchemaAndValue, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
 import { defineSink, isMembers } from "@vitrine/connect/plugin";
 import { parse } from "csv-parse/sync";
@@ -112,12 +112,12 @@ export const fileSink = defineSink({
   aliases: ["FileStreamSinkConnector", "org.apache.kafka.connect.file.FileStreamSinkConnector"],
   version: "1.0",
   type: "sink",
-  doc: "Writes records to a file, one to a line.",
+  doc: "Writes records to a file, one per line.",
   config: {
-    file: { type: "string", doc: "The file to write to; what it holds already stays.", importance: "high" },
+    file: { type: "string", doc: "The file to append to; existing content is kept.", importance: "high" },
     format: {
       type: "string",
-      doc: "lines: each value as it is; ndjson: each value as JSON; csv: objects as rows.",
+      doc: "lines: each value unchanged; ndjson: each value as JSON; csv: objects as rows.",
       default: "lines",
       oneOf: ["lines", "ndjson", "csv"],
       importance: "high",
@@ -132,7 +132,7 @@ export const fileSink = defineSink({
     },
     "csv.columns": {
       type: "list",
-      doc: "The columns of a new file; without them those of the first record.",
+      doc: "The columns of a new file; by default the fields of the first record.",
       default: [],
     },
     "decimal.format": DECIMAL_FORMAT,

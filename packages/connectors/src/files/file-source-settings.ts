@@ -203,10 +203,16 @@ export const FILE_SOURCE_SETTINGS = {
     oneOf: ["PROCESS_TIME", "FILE_TIME"],
     importance: "low",
   },
-  "batch.size": { type: "int", doc: "Records that are read at once.", default: 2000, min: 1, max: 100_000 },
+  "batch.size": {
+    type: "int",
+    doc: "The maximum number of records read at once.",
+    default: 2000,
+    min: 1,
+    max: 100_000,
+  },
   "record.max.bytes": {
     type: "int",
-    doc: "The longest line or row.",
+    doc: "The maximum size of a line or row, in bytes.",
     default: 1_048_576,
     min: 1,
     max: 104_857_600,

@@ -1,4 +1,4 @@
-/** The bytes of a record as text, and what is wrong where they are not in the charset that they should be in. */
+/** Decodes a record's bytes as text, and explains the error if they are not valid in the configured character set. */
 import { isUtf8 } from "node:buffer";
 
 export interface FileText {

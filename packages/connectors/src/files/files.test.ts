@@ -152,7 +152,7 @@ test("a file is found however its path is written, and a directory is told", asy
   expect(await values(source, 1)).toEqual(["1"]);
   await source.stop();
   const wrong = await startSource(fileSource, { ...quick, file: directory });
-  await expect(wrong.next(1)).rejects.toThrow("is a directory; to read the files in it, name it in input.path");
+  await expect(wrong.next(1)).rejects.toThrow("is a directory; to read the files in it, set input.path");
   await wrong.stop();
 });
 
@@ -208,7 +208,9 @@ test("IO13 a line that does not end is refused before it fills the memory", asyn
 
 test("IO5 a directory that is missing is told; a file that is missing is waited for", async () => {
   const lost = await startSource(fileSource, { ...quick, file: path("no/a.log") });
-  await expect(lost.next(1)).rejects.toThrow(/the directory .*no cannot be read: it does not exist on this machine/);
+  await expect(lost.next(1)).rejects.toThrow(
+    /the directory .*no cannot be read: it does not exist on the worker's host/,
+  );
   await lost.stop();
   const source = await startSource(fileSource, { ...quick, file: path("later.log") });
   const waiting = values(source, 1);
@@ -228,7 +230,7 @@ test("IO6 cells that a spreadsheet would run stay text, and rows fit their colum
   await sink.put([row({ a: "=1+1", b: -5 }), row({ a: "-5", b: null }), row({ a: 'x,"y"', b: "" }), row({ c: 1 })]);
   await sink.stop();
   expect(readFileSync(path("out.csv"), "utf8")).toBe('a,b\n\'=1+1,-5\n-5,\n"x,""y""",""\n');
-  expect(sink.reported[0]?.error.message).toContain("the field c is none of the columns a, b");
+  expect(sink.reported[0]?.error.message).toContain("the field c is not one of the columns a, b");
   const again = await startSink(fileSink, { file: path("out.csv"), format: "csv" });
   await again.put([row({ b: 2, a: "z" })]);
   await again.stop();

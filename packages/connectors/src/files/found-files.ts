@@ -1,4 +1,4 @@
-/** What a directory holds now, as far as it concerns a source: files by inode, because log files change their names when they are rotated. */
+/** Lists a source's files in a directory. Files are identified by inode, because rotation renames log files. */
 import { readdir, stat } from "node:fs/promises";
 import { basename, dirname, extname, join, resolve } from "node:path";
 
@@ -19,7 +19,8 @@ export async function findFiles(directory: string, accepts: (name: string) => bo
   const names = (await namesIn(directory)).filter(accepts);
   if (names.length > FILES_MAX)
     throw new Error(
-      `${directory} has ${names.length} files that match, and ${FILES_MAX} can be watched; choose fewer with input.file.pattern, or move away what has been read`,
+      `${directory} has ${names.length} matching files, but at most ${FILES_MAX} can be watched; ` +
+        "narrow input.file.pattern, or move finished files away",
     );
   const found = await Promise.all(names.map((name) => seen(join(directory, name))));
   return found
@@ -50,7 +51,7 @@ async function namesIn(directory: string): Promise<string[]> {
     return await readdir(directory);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    const why = code === "ENOENT" ? "it does not exist on this machine; create it, or correct the path" : message;
+    const why = code === "ENOENT" ? "it does not exist on the worker's host; create it, or correct the path" : message;
     throw new Error(`the directory ${directory} cannot be read: ${why}`, { cause: error });
   }
 }
@@ -61,9 +62,8 @@ export async function absence(path: string): Promise<string> {
     (stats) => stats.isDirectory(),
     () => false,
   );
-  if (isDirectory)
-    throw new Error(`${path} is a directory; to read the files in it, name it in input.path, not in file`);
-  return `there is no file ${resolve(path)} on this machine yet; it is read as soon as it is there`;
+  if (isDirectory) throw new Error(`${path} is a directory; to read the files in it, set input.path instead of file`);
+  return `the file ${resolve(path)} does not exist on the worker's host yet; it will be read once it is created`;
 }
 
 /** Keeps microseconds, which a double holds exactly enough to compare. */

@@ -1,3 +1,3 @@
-/** Files: lines, NDJSON and CSV, in and out. */
+/** The file source and sink, for lines, NDJSON and CSV. */
 export { fileSink } from "./file-sink.ts";
 export { fileSource } from "./file-source.ts";

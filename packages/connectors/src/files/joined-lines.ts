@@ -1,4 +1,7 @@
-/** Lines that belong together, such as an error and its stack: a record begins where a line looks like a beginning. */
+/**
+ * Joins lines into multiline records, such as an error with its stack trace. A line that matches the start pattern
+ * begins a new record.
+ */
 import type { FileRecord, RecordCutter } from "./record-cutter.ts";
 
 const LF = Buffer.from("\n");

@@ -1,4 +1,7 @@
-/** Addresses with places for values: `https://shop/orders/${key}`. A value stays one piece of the address, whatever it holds. */
+/**
+ * URL templates with placeholders, such as `https://shop/orders/${key}`. A value is encoded so that it stays one URL
+ * component, whatever it contains.
+ */
 
 export function fillAddress(template: string, value: (name: string) => string | Uint8Array): string {
   const queryAt = template.indexOf("?");
@@ -7,7 +10,7 @@ export function fillAddress(template: string, value: (name: string) => string | 
     const text = typeof given === "string" ? given : Buffer.from(given).toString("latin1");
     // Two dots are a way up even when they are encoded, and nothing is no piece.
     if ((queryAt === -1 || at < queryAt) && /^\.{0,2}$/.test(text))
-      throw new Error(`the ${name} ${JSON.stringify(text)} cannot be a piece of an address`);
+      throw new Error(`the ${name} ${JSON.stringify(text)} is not a valid URL path segment`);
     if (typeof given === "string") return encodeURIComponent(text);
     return text.replaceAll(/[^\w.!~*'()-]/g, (byte) => `%${Buffer.from(byte, "latin1").toString("hex").toUpperCase()}`);
   });

@@ -1,4 +1,4 @@
-/** One call to a server that may be slow, gone or talkative. */
+/** One HTTP request, with a timeout and a limit on the response size. */
 import { RetriableError } from "../retriable-error.ts";
 
 export interface HttpCall {
@@ -49,7 +49,9 @@ export async function httpCall(call: HttpCall): Promise<HttpAnswer> {
     if (error instanceof AnswerTooLong || signal.aborted) throw error;
     const { name, message, cause } = error as Error;
     const why =
-      name === "TimeoutError" ? `no answer within ${timeoutMs} ms` : ((cause as Error | undefined)?.message ?? message);
+      name === "TimeoutError"
+        ? `no response within ${timeoutMs} ms`
+        : ((cause as Error | undefined)?.message ?? message);
     throw new RetriableError(`${place} failed: ${why}`);
   }
   if (!isTransient(answer)) return answer;
@@ -58,13 +60,13 @@ export async function httpCall(call: HttpCall): Promise<HttpAnswer> {
   });
 }
 
-/** `answered 404: no such thing`, as the end of a sentence. */
+/** The end of an error message, such as `responded 404: no such thing`. */
 export function outcome({ status, headers, text }: HttpAnswer): string {
   const target = headers.get("location");
   if (status >= 300 && status < 400 && target !== null)
-    return `answered ${status} and points to ${target}; if you trust that address, use it instead`;
+    return `responded ${status} with a redirect to ${target}; if you trust that URL, use it instead`;
   const said = text.trim().replaceAll(/\s+/g, " ").slice(0, SHOWN_MAX);
-  return `answered ${status}${said === "" ? "" : `: ${said}`}`;
+  return `responded ${status}${said === "" ? "" : `: ${said}`}`;
 }
 
 class AnswerTooLong extends Error {}
@@ -75,7 +77,7 @@ async function bounded(response: Response, { answerBytesMax, truncates }: HttpCa
   for await (const chunk of response.body ?? []) {
     bytes += chunk.length;
     if (bytes > answerBytesMax && truncates === true) break;
-    if (bytes > answerBytesMax) throw new AnswerTooLong(`${place} answers with more than ${answerBytesMax} bytes`);
+    if (bytes > answerBytesMax) throw new AnswerTooLong(`${place} responded with more than ${answerBytesMax} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
@@ -97,13 +99,15 @@ function shownUrl(url: string): string {
 
 export function checkUrl(text: string): string | null {
   const url = URL.parse(text.replaceAll(/\$\{[\w.]+\}/g, "x"));
-  if (url === null || !/^https?:$/.test(url.protocol)) return "must be an address that begins with http:// or https://";
-  return url.username === "" && url.password === "" ? null : "user and password belong into http.headers.authorization";
+  if (url === null || !/^https?:$/.test(url.protocol)) return "must be a URL that begins with http:// or https://";
+  return url.username === "" && url.password === ""
+    ? null
+    : "must not contain a user or password; use http.headers.authorization";
 }
 
 export function checkHeaders(text: string): string | null {
   const odd = text.split(",").find((item) => item !== "" && !/^[\w!#$%&'*+.^`|~-]+:/.test(item.trim()));
-  return odd === undefined ? null : `${odd} is no header; write Name: value, Name: value`;
+  return odd === undefined ? null : `${odd} is not a valid header; use the form Name: value, Name: value`;
 }
 
 /** Of a list `Name: value`. */

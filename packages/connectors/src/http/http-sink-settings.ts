@@ -14,7 +14,7 @@ export const HTTP_SINK_SETTINGS = {
     importance: "high",
     check: (value) => {
       const odd = /\$\{(?!topic\}|key\})[^}]*\}?/.exec(value)?.[0];
-      return odd === undefined ? checkUrl(value) : `${odd} is unknown; there are \${topic} and \${key}`;
+      return odd === undefined ? checkUrl(value) : `${odd} is unknown; use \${topic} or \${key}`;
     },
   },
   "http.method": { type: "string", doc: "The request method.", default: "POST", oneOf: ["POST", "PUT", "PATCH"] },
@@ -57,7 +57,7 @@ export const HTTP_SINK_SETTINGS = {
   },
   "batch.max.size": {
     type: "int",
-    doc: "The most records in one request.",
+    doc: "The maximum number of records in one request.",
     default: 500,
     min: 1,
     max: 100_000,

@@ -1,4 +1,4 @@
-/** Each record, or a batch of them, as an HTTP request: for webhooks and APIs. */
+/** Sends each record, or a batch of records, as an HTTP request to a webhook or an API. */
 import { createHash } from "node:crypto";
 import type { SinkContext, SinkRecord, SinkTask, TopicPartition } from "@vitrine/connect/plugin";
 import { DECIMAL, defineSink } from "@vitrine/connect/plugin";
@@ -177,7 +177,7 @@ export const httpSink = defineSink({
   aliases: ["HttpSinkConnector", "io.aiven.kafka.connect.http.HttpSinkConnector"],
   version: "1.0",
   type: "sink",
-  doc: "Sends records to a server by HTTP, as webhooks or to an API.",
+  doc: "Sends records over HTTP to a webhook or an API.",
   config: HTTP_SINK_SETTINGS,
   validate: httpSinkFaults,
   task: (config) => new HttpSinkTask(config),

@@ -25,7 +25,7 @@ export const HTTP_SOURCE_SETTINGS = {
   "kafka.topic": { type: "string", doc: "The topic to write to.", importance: "high" },
   "http.request.url": {
     type: "string",
-    doc: "The URL to poll; ${offset} stands for how far the list was read.",
+    doc: "The URL to poll; ${offset} is replaced by the current position in the list.",
     importance: "high",
     check: (value) => checkPlaceholders(value) ?? checkUrl(value),
   },
@@ -139,7 +139,7 @@ export const HTTP_SOURCE_SETTINGS = {
   },
   "http.response.max.bytes": {
     type: "int",
-    doc: "The largest response; new items of up to four times this size are held in memory for sorting.",
+    doc: "The maximum response size; new items of up to four times this size are held in memory for sorting.",
     default: 16_777_216,
     min: 1,
     max: 268_435_456,

@@ -152,8 +152,8 @@ test("IO30 the offset goes into the address, and an answer that did not change i
 });
 
 test.each([
-  [{ status: 404, body: "no such list" }, "answered 404: no such list"],
-  [{ status: 302, headers: { location: "http://elsewhere/" } }, "points to http://elsewhere/"],
+  [{ status: 404, body: "no such list" }, "responded 404: no such list"],
+  [{ status: 302, headers: { location: "http://elsewhere/" } }, "redirect to http://elsewhere/"],
   [{ body: "<html>" }, "is not valid JSON"],
   [{ body: `"${"x".repeat(100)}"` }, "more than 100 bytes"],
   [{ body: '{"other":1}' }, "has nothing at /data"],
@@ -188,8 +188,8 @@ test("IO6 keys stay one piece of the address, and those that cannot be one are t
   await sink.put([keyed("a/../b?c#d"), keyed(".."), keyed("")]);
   expect(server.calls.map(({ url }) => url)).toEqual(["/u/a%2F..%2Fb%3Fc%23d/x?k=a%2F..%2Fb%3Fc%23d"]);
   expect(sink.reported.map(({ error }) => error.message)).toEqual([
-    'the key ".." cannot be a piece of an address',
-    'the key "" cannot be a piece of an address',
+    'the key ".." is not a valid URL path segment',
+    'the key "" is not a valid URL path segment',
   ]);
   await sink.stop();
 });
@@ -203,7 +203,7 @@ test("IO32 a refusal is told for its record; what came before a failure is not s
   const sink = await startSink(httpSink, { "http.url": server.url });
   const batch = ["one", "bad", "late"].map((value, offset) => ({ offset, value: { value } }));
   await expect(sink.put(batch)).rejects.toMatchObject({ retriable: true });
-  expect(sink.reported[0]?.error.message).toMatch(/answered 422: total is missing$/);
+  expect(sink.reported[0]?.error.message).toMatch(/responded 422: total is missing$/);
   isBusy = false;
   await sink.put(batch);
   expect(server.calls.map(({ body }) => body)).toEqual(["one", "bad", "late", "late"]);
@@ -219,7 +219,7 @@ test("IO32 whatever is wrong on the other side may pass, but not what it cannot 
   }
   server.answer = () => ({ status: 501 });
   await sink.put([record]);
-  expect(sink.reported.map(({ error }) => error.message)).toEqual([expect.stringContaining("answered 501")]);
+  expect(sink.reported.map(({ error }) => error.message)).toEqual([expect.stringContaining("responded 501")]);
   await sink.stop();
 });
 
@@ -240,6 +240,6 @@ test("IO33 several records go in one call, and a record without a value is a DEL
 test("IO4 what is wrong with an address, a secret or headers is told by setting", async () => {
   const settings = { "http.url": "ftp://x/${user}", "webhook.secret": "short", "http.headers.additional": "a b" };
   await expect(startSink(httpSink, settings)).rejects.toThrow(
-    /http\.url: \$\{user\} is unknown.*additional: a b is no header.*webhook\.secret: must be 24 to 64/,
+    /http\.url: \$\{user\} is unknown.*additional: a b is not a valid header.*webhook\.secret: must be 24 to 64/,
   );
 });

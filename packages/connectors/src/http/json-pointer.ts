@@ -1,4 +1,4 @@
-/** Places in a JSON document (RFC 6901): `/data/items`, and `/` for the whole of it. */
+/** JSON Pointers (RFC 6901), such as `/data/items`. `/` selects the whole document. */
 import type { ConnectValue } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
 

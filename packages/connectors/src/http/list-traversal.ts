@@ -25,7 +25,7 @@ export interface ItemBatch {
   readonly position: ListPosition;
 }
 
-/** Follows next links, and notices when they go nowhere. */
+/** Follows next links, and detects lists that never end. */
 export class PageTrail {
   readonly #visited = new Set<string>();
   #emptyPages = 0;

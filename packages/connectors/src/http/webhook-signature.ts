@@ -1,4 +1,7 @@
-/** Signatures as standardwebhooks.com describes them: who has the secret knows that the call is ours, and that nobody changed it. */
+/**
+ * Signs requests as standardwebhooks.com specifies, so that a receiver with the secret can verify their origin and
+ * integrity.
+ */
 import { createHmac } from "node:crypto";
 
 const PREFIX = "whsec_";
@@ -7,7 +10,7 @@ export function checkSecret(secret: string): string | null {
   const key = Buffer.from(secret.replace(PREFIX, ""), "base64");
   return key.length >= 24 && key.length <= 64
     ? null
-    : "must be 24 to 64 random bytes in base64: whsec_ and what openssl rand -base64 32 prints";
+    : "must be 24 to 64 random bytes in base64, for example whsec_ followed by the output of openssl rand -base64 32";
 }
 
 export function signedHeaders(

@@ -1,4 +1,4 @@
-/** What the sink and the source need of a database. Names are always quoted, and values are always bound. */
+/** The database interface of the sink and the source. Names are always quoted, and values are always bound. */
 import type { ColumnKind } from "./field-type.ts";
 
 export type SqlValue = null | number | bigint | string | Uint8Array;

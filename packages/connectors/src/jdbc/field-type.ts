@@ -1,6 +1,6 @@
 /**
- * What a field of a record means to a database. A type has a short label, such as `Decimal:2` or `Date[]`, so that it
- * can come from a schema or from a type header alike.
+ * The database type of a record's field. A type has a short label, such as `Decimal:2` or `Date[]`, so that it can come
+ * from either a schema or a type header.
  */
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 import { isMembers } from "@vitrine/connect/plugin";

@@ -1,4 +1,4 @@
-/** Both ends of a mirror: their settings, and the way to them. */
+/** The settings of a mirror's source and target clusters, and the connections to them. */
 import { type ConfigOf, type SettingDefs, unsupportedSetting } from "@vitrine/connect/plugin";
 import { ContainedErrors, ownValue } from "@vitrine/core";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
@@ -7,20 +7,28 @@ import { RetriableError } from "../retriable-error.ts";
 const CLIENT = {
   "bootstrap.servers": {
     type: "list",
-    doc: "Its brokers, each as host:port; one is enough to find the others.",
+    doc: "The cluster's bootstrap brokers, each as host:port; one is enough to discover the others.",
     importance: "high",
     check: (value: string) =>
       value !== "" && value.split(",").every((one) => addressOf(one) !== null) ? null : "must be host:port,host:port",
   },
   "security.protocol": {
     type: "string",
-    doc: "How it is spoken to.",
+    doc: "The protocol used to connect to the brokers.",
     default: "PLAINTEXT",
     oneOf: ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"],
   },
   "sasl.mechanism": { type: "string", doc: "PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512.", default: null },
-  "sasl.jaas.config": { type: "password", doc: "User and password, as Kafka's clients take them.", default: null },
-  "ssl.truststore.location": { type: "string", doc: "PEM file with the authority of its certificates.", default: null },
+  "sasl.jaas.config": {
+    type: "password",
+    doc: "The user and password, in the JAAS format of Kafka clients.",
+    default: null,
+  },
+  "ssl.truststore.location": {
+    type: "string",
+    doc: "A PEM file with the CA certificate that verifies the brokers.",
+    default: null,
+  },
 } as const satisfies SettingDefs;
 
 type End = "source" | "target";
@@ -31,7 +39,7 @@ type ClusterSettings<Which extends End> = {
 export function clusterSettings<Which extends End>(end: Which): ClusterSettings<Which> {
   const settings = Object.entries(CLIENT).map(([name, def]) => [
     `${end}.cluster.${name}`,
-    { ...def, group: `The ${end}` },
+    { ...def, group: end === "source" ? "Source cluster" : "Target cluster" },
   ]);
   return Object.fromEntries(settings) as ClusterSettings<Which>;
 }
@@ -40,13 +48,13 @@ export function clusterSettings<Which extends End>(end: Which): ClusterSettings<
 export const MIRROR_SETTINGS = {
   "source.cluster.alias": {
     type: "string",
-    doc: "A short name of the cluster that is copied; it prefixes the names of its topics, unless replication.policy.class is IdentityReplicationPolicy.",
+    doc: "A short name for the source cluster; it prefixes the names of replicated topics, unless replication.policy.class is IdentityReplicationPolicy.",
     importance: "high",
     check: checkAlias,
   },
   "target.cluster.alias": {
     type: "string",
-    doc: "A short name of the cluster that is written to; topics that came from it are not copied back.",
+    doc: "A short name for the target cluster; topics that came from it are not replicated back.",
     default: "target",
     importance: "high",
     check: checkAlias,
@@ -62,9 +70,10 @@ export const MIRROR_SETTINGS = {
   },
   "replication.policy.separator": {
     type: "string",
-    doc: "Between the source's alias and a topic's name.",
+    doc: "The separator between the source alias and the topic name.",
     default: ".",
-    check: (value) => (/^[\w.-]*$/.test(value) ? null : "may have letters, digits, dots, hyphens and underscores"),
+    check: (value) =>
+      /^[\w.-]*$/.test(value) ? null : "may contain only letters, digits, dots, hyphens and underscores",
     importance: "low",
   },
   "replication.policy.internal.topic.separator.enabled": {

@@ -67,7 +67,7 @@ export class MirrorCheckpointTask implements SourceTask {
       return records;
     } catch (error) {
       throw new RetriableError(
-        `the groups of ${this.#config["source.cluster.alias"]} cannot be followed: ${(error as Error).message}`,
+        `cannot checkpoint the consumer groups of ${this.#config["source.cluster.alias"]}: ${(error as Error).message}`,
       );
     }
   }
@@ -145,7 +145,7 @@ export class MirrorCheckpointTask implements SourceTask {
     } catch (error) {
       // Who cannot be asked now may be ahead already.
       if (error instanceof KafkaError && error.failure.retriable) throw error;
-      this.#context!.log("info", `the offsets of ${group} stay as they are: ${(error as Error).message}`);
+      this.#context!.log("info", `the offsets of ${group} were not synced: ${(error as Error).message}`);
     }
   }
 

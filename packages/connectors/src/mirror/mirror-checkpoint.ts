@@ -1,4 +1,7 @@
-/** How far groups have read in the other cluster, in offsets of the copies: they can go on here. */
+/**
+ * Translates the source cluster's consumer group offsets to offsets in the replicated topics, so that groups can fail
+ * over.
+ */
 import type { ConfigOf, SettingDefs } from "@vitrine/connect/plugin";
 import { defineSource } from "@vitrine/connect/plugin";
 import { patternsFault } from "../name-patterns.ts";
@@ -14,7 +17,7 @@ const CONFIG = {
   ...TOPIC_FILTER,
   groups: {
     type: "list",
-    doc: "Regular expressions of the groups to follow.",
+    doc: "Regular expressions of the consumer groups to replicate.",
     default: [".*"],
     check: patternsFault,
     importance: "high",
@@ -35,14 +38,14 @@ const CONFIG = {
   },
   "emit.checkpoints.interval.seconds": {
     type: "long",
-    doc: "Time between two looks at the groups.",
+    doc: "The interval between checkpoints.",
     default: 60,
     min: 1,
     max: 86_400,
   },
   "sync.group.offsets.enabled": {
     type: "boolean",
-    doc: "Sets the offsets of groups that have no members here, so that they go on where they were.",
+    doc: "Commits translated offsets for groups that have no members in the target cluster, so that they can resume there.",
     default: false,
     importance: "high",
   },
@@ -55,7 +58,7 @@ export const mirrorCheckpoint = defineSource({
   aliases: ["org.apache.kafka.connect.mirror.MirrorCheckpointConnector"],
   version: "1.0",
   type: "source",
-  doc: "Brings the offsets of groups from another Kafka cluster, as MirrorMaker does.",
+  doc: "Replicates consumer group offsets from another Kafka cluster, as MirrorMaker does.",
   config: CONFIG,
   converter: BYTES_CONVERTER,
   validate: (config) => mirrorFaults(config),

@@ -1,4 +1,7 @@
-/** A record every second, which is copied like any other: whoever reads it elsewhere sees that the way is open, and how long it takes. */
+/**
+ * Writes a heartbeat record every second. It is replicated like any other record, so it shows in other clusters that
+ * replication works, and its latency.
+ */
 import { defineSource } from "@vitrine/connect/plugin";
 import { pause } from "../pause.ts";
 import { BYTES_CONVERTER, MIRROR_SETTINGS } from "./clusters.ts";
@@ -12,7 +15,7 @@ export const mirrorHeartbeat = defineSource({
   aliases: ["org.apache.kafka.connect.mirror.MirrorHeartbeatConnector"],
   version: "1.0",
   type: "source",
-  doc: "Writes the heartbeats by which one sees that a mirror works.",
+  doc: "Writes heartbeats for monitoring replication between clusters.",
   config: {
     ...MIRROR_SETTINGS,
     "emit.heartbeats.enabled": {

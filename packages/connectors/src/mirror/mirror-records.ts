@@ -1,4 +1,4 @@
-/** What MirrorMaker writes beside the copies, byte for byte: other tools read it. */
+/** MirrorMaker's internal record formats, byte for byte, because other tools read them. */
 
 function text(value: string): Buffer {
   const bytes = Buffer.from(value);

@@ -1,4 +1,7 @@
-/** Reads partitions of another cluster, one call at a time for each of its brokers, and notes which offsets the copies have. */
+/**
+ * Fetches partitions from the source cluster, with one request in flight per broker, and records the offsets of the
+ * copies.
+ */
 import type { Position, SourceContext, SourceRecord, SourceTask, WrittenRecord } from "@vitrine/connect/plugin";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
 import {
@@ -77,7 +80,7 @@ export class MirrorSourceTask implements SourceTask {
       await this.#startNew(this.#engine);
       this.#ask(this.#engine);
       if (this.#asked.size === 0) {
-        await this.#wait(signal, "no broker leads it");
+        await this.#wait(signal, "no partition has a leader");
         continue;
       }
       const first = await firstOf([...this.#asked.values()], signal);
@@ -85,7 +88,7 @@ export class MirrorSourceTask implements SourceTask {
       this.#asked.delete(first.leader);
       const records = await this.#take(this.#engine, first);
       const errors: readonly string[] = first.read?.flatMap(({ chunks }) => chunks.map(({ error }) => error)) ?? [
-        "it does not answer",
+        "no response",
       ];
       if (errors.includes("NONE")) {
         this.#goodMs = performance.now();
@@ -199,9 +202,7 @@ export class MirrorSourceTask implements SourceTask {
   async #wait(signal: AbortSignal, why: string): Promise<void> {
     if (performance.now() - this.#goodMs > RETRY_TIMEOUT_MS) {
       this.#goodMs = performance.now();
-      throw new RetriableError(
-        `the source cluster ${this.#config["source.cluster.alias"]} does not give what is to be copied: ${why}`,
-      );
+      throw new RetriableError(`cannot fetch from the source cluster ${this.#config["source.cluster.alias"]}: ${why}`);
     }
     await pause(PAUSE_MS, signal);
   }

@@ -1,4 +1,4 @@
-/** Copies topics from another cluster, record by record, each into its partition. */
+/** Replicates topics from another cluster. Each record keeps its partition. */
 import type { ConfigOf, SettingDefs } from "@vitrine/connect/plugin";
 import { defineSource, unsupportedSetting } from "@vitrine/connect/plugin";
 import { patternsFault } from "../name-patterns.ts";
@@ -22,7 +22,7 @@ const CONFIG = {
   ...TOPIC_FILTER,
   "replication.factor": {
     type: "int",
-    doc: "Replicas of the copies, at most the number of brokers; -1: the cluster default.",
+    doc: "The replication factor of replicated topics, at most the number of brokers; -1: the cluster default.",
     default: 2,
     min: -1,
     check: (value) => (Number(value) === 0 ? "must not be 0" : null),
@@ -30,21 +30,21 @@ const CONFIG = {
   },
   "refresh.topics.interval.seconds": {
     type: "long",
-    doc: "Time between two looks for new topics and partitions.",
+    doc: "The interval between checks for new topics and partitions.",
     default: 600,
     min: 1,
     max: 86_400,
   },
   "offset.lag.max": {
     type: "long",
-    doc: "Records after which the offsets of original and copy are written down again, for groups that change over.",
+    doc: "The number of records after which a new offset sync is written, for consumer group failover.",
     default: 100,
     min: 0,
     importance: "low",
   },
   "refresh.topics.enabled": {
     type: "boolean",
-    doc: "Looks for new topics and partitions.",
+    doc: "Checks periodically for new topics and partitions.",
     default: true,
     importance: "low",
   },
@@ -56,7 +56,7 @@ const CONFIG = {
   },
   "sync.topic.configs.enabled": {
     type: "boolean",
-    doc: "Creates a copy with the settings of its original.",
+    doc: "Creates each replicated topic with the settings of its source topic.",
     default: true,
     importance: "low",
   },

@@ -1,4 +1,7 @@
-/** Which offset of a copy stands for one of the original. Between two known pairs nobody can say, so it is never beyond what was read. */
+/**
+ * Translates source offsets to target offsets. Offsets between two syncs are unknown, so the result is never past what
+ * was consumed.
+ */
 import type { OffsetSync } from "./mirror-records.ts";
 
 /** Pairs of a partition; older ones are thinned out. */

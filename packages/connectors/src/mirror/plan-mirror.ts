@@ -1,4 +1,4 @@
-/** Which topics are copied, and by which task. */
+/** Selects the topics to replicate, and assigns them to tasks. */
 import type { PlanContext, TaskConfig } from "@vitrine/connect/plugin";
 import type { Engine } from "@vitrine/engine";
 import { matcher } from "../name-patterns.ts";

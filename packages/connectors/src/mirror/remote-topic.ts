@@ -1,4 +1,7 @@
-/** The copy of a topic has its partitions and settings, so that keys stay together and records in their order. */
+/**
+ * A replicated topic has the partitions and settings of its source topic, which preserves key partitioning and record
+ * order.
+ */
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { createPartitions, echo, ensureTopic } from "@vitrine/kafka-client";
 

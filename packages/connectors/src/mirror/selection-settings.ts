@@ -31,7 +31,7 @@ export const TOPIC_FILTER = {
   "topics.blacklist": OLDER_EXCLUDE,
   "heartbeats.replication.enabled": {
     type: "boolean",
-    doc: "Copies the topic heartbeats, whatever topics says.",
+    doc: "Replicates the heartbeats topic, regardless of the topics setting.",
     default: true,
     importance: "low",
   },

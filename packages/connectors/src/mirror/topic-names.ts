@@ -1,4 +1,4 @@
-/** Names in both clusters, by MirrorMaker's rules: `orders` of the cluster `west` is `west.orders` in every other. */
+/** MirrorMaker's topic naming: `orders` of the cluster `west` is `west.orders` in every other cluster. */
 import { matcher } from "../name-patterns.ts";
 import type { TopicFilter } from "./selection-settings.ts";
 

@@ -1,6 +1,6 @@
 /**
- * MQTT 3.1.1 over one connection, with the acknowledgements in the caller's hands: `mqtt.js` gives the next message only after it has acknowledged the
- * one before, so that each would cost a write of its own.
+ * An MQTT 3.1.1 connection on which the caller sends the acknowledgements. `mqtt.js` delivers the next message only
+ * after it has acknowledged the previous one, which would cost one write per message.
  */
 import { type Socket, connect, isIP } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
@@ -30,8 +30,8 @@ const REFUSALS = [
   "it does not support MQTT 3.1.1",
   "it rejected the client id",
   "it is not available",
-  "user or password is wrong",
-  "the user may not connect",
+  "the user name or password is wrong",
+  "the user is not authorized to connect",
 ];
 
 class MqttError extends Error {

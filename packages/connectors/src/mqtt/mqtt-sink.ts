@@ -1,4 +1,4 @@
-/** Records as messages of an MQTT broker. */
+/** Publishes records as messages to an MQTT broker. */
 import type { ConfigOf, SettingDefs, SinkContext, SinkRecord, SinkTask } from "@vitrine/connect/plugin";
 import { defineSink } from "@vitrine/connect/plugin";
 import { exactBytes, textOrBytes } from "../exact-bytes.ts";
@@ -15,10 +15,11 @@ const CONFIG = {
   ...MQTT_CONNECTION,
   "mqtt.topic": {
     type: "string",
-    doc: "Where records are published; ${topic} and ${key} stand for those of the record.",
+    doc: "The MQTT topic to publish to; ${topic} and ${key} are replaced by those of the record.",
     default: "${topic}",
     importance: "high",
-    check: (value) => (/[+#]/.test(value) ? "may not have + or #, which only subscriptions have" : null),
+    check: (value) =>
+      /[+#]/.test(value) ? "must not contain the wildcards + or #, which are only valid in subscriptions" : null,
   },
   "mqtt.qos": {
     type: "int",
@@ -29,7 +30,7 @@ const CONFIG = {
   },
   "mqtt.retained.enabled": {
     type: "boolean",
-    doc: "The broker keeps the last message of each topic for those who subscribe later.",
+    doc: "The broker retains the last message of each topic for later subscribers.",
     default: false,
   },
   "decimal.format": DECIMAL_FORMAT,
@@ -109,7 +110,7 @@ export const mqttSink = defineSink({
   aliases: ["MqttSinkConnector", "io.confluent.connect.mqtt.MqttSinkConnector"],
   version: "1.0",
   type: "sink",
-  doc: "Publishes records on topics of an MQTT broker.",
+  doc: "Publishes records to topics of an MQTT broker.",
   config: CONFIG,
   task: (config) => new MqttSinkTask(config),
 });

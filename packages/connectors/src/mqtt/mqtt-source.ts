@@ -43,7 +43,7 @@ const CONFIG = {
   },
   "max.batch.size": {
     type: "int",
-    doc: "Messages that are read at once.",
+    doc: "The maximum number of messages read at once.",
     default: 1000,
     min: 1,
     max: 100_000,

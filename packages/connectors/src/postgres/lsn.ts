@@ -1,4 +1,4 @@
-/** Places in PostgreSQL's log, as it writes them: `16/B374D848`. */
+/** Log sequence numbers (LSNs) in PostgreSQL's notation: `16/B374D848`. */
 
 export function lsnNumber(lsn: string): bigint {
   const [high = "0", low = "0"] = lsn.split("/");

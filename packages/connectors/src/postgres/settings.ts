@@ -15,7 +15,7 @@ const batchSize = (doc: string) =>
   ({ type: "int", doc, default: 2048, min: 1, max: 100_000, importance: "low" }) as const;
 const renamed = (name: string) => unsupportedSetting(`use ${name}`);
 export const topicPart = (value: string) =>
-  /^[\w.-]+$/.test(value) ? null : "may have letters, digits, dots, hyphens and underscores";
+  /^[\w.-]+$/.test(value) ? null : "may contain only letters, digits, dots, hyphens and underscores";
 
 const CONNECTION = {
   "database.hostname": { type: "string", doc: "Host of the PostgreSQL server.", importance: "high" },
@@ -109,14 +109,15 @@ const REPLICATION = {
     default: null,
     namePattern: /^snapshot\.select\.statement\.overrides\..+$/,
   },
-  "snapshot.fetch.size": batchSize("Rows of a snapshot that are read at once."),
-  "max.batch.size": batchSize("Changes that are read at once."),
+  "snapshot.fetch.size": batchSize("The maximum number of snapshot rows read at once."),
+  "max.batch.size": batchSize("The maximum number of changes read at once."),
   "plugin.name": { type: "string", doc: "The connector always uses pgoutput.", default: "pgoutput", hidden: true },
   "slot.name": {
     type: "string",
     doc: "The replication slot, which is created if it is missing. Each connector needs its own.",
     default: DEFAULT_SLOT,
-    check: (value) => (/^[a-z0-9_]{1,63}$/.test(value) ? null : "may have lower-case letters, digits and underscores"),
+    check: (value) =>
+      /^[a-z0-9_]{1,63}$/.test(value) ? null : "may contain only lower-case letters, digits and underscores",
   },
   "offset.mismatch.strategy": choice(
     "If the slot is ahead of the stored position, trust_offset fails; the others skip the lost changes.",
@@ -129,7 +130,7 @@ const REPLICATION = {
     type: "string",
     doc: "The publication whose changes are read.",
     default: "dbz_publication",
-    check: (value) => (/^\w{1,63}$/.test(value) ? null : "may have letters, digits and underscores"),
+    check: (value) => (/^\w{1,63}$/.test(value) ? null : "may contain only letters, digits and underscores"),
   },
   "publication.autocreate.mode": choice(
     "What a new publication contains: all tables (needs a superuser), the captured tables, or none. With disabled, it must exist.",
@@ -177,8 +178,7 @@ const FORMAT = {
     type: "string",
     doc: "Sent instead of a large value that an update did not change.",
     default: UNAVAILABLE,
-    check: (value) =>
-      /^(?:hex:|$)/.test(value) ? "must be a text that is not empty and does not start with hex:" : null,
+    check: (value) => (/^(?:hex:|$)/.test(value) ? "must not be empty or start with hex:" : null),
   },
   "topic.delimiter": { type: "string", doc: "Separates the parts of a topic name.", default: ".", check: topicPart },
   "schema.name.adjustment.mode": choice("How schema names are made valid for Avro.", ...NAME_MODES),

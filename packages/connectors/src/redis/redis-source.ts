@@ -51,7 +51,7 @@ const CONFIG = {
   },
   "batch.size": {
     type: "int",
-    doc: "Entries that are read at once.",
+    doc: "The maximum number of entries read at once.",
     default: 500,
     min: 1,
     max: 100_000,

@@ -1,4 +1,4 @@
-/** Settings below `value.converter.`, by the names that Confluent's converters have for them. */
+/** The settings under `value.converter.`, named as in Confluent's converters. */
 import { checkUrl } from "../http/http-call.ts";
 
 export interface RegistryAddress {
@@ -56,7 +56,7 @@ export function readConverterSettings(settings: ReadonlyMap<string, string>, of:
 
 export function flagOf(settings: ReadonlyMap<string, string>, name: string, otherwise: boolean): boolean {
   const text = settings.get(name)?.trim().toLowerCase() ?? String(otherwise);
-  if (text !== "true" && text !== "false") throw new Error(`${name} is true or false, not ${text}`);
+  if (text !== "true" && text !== "false") throw new Error(`${name} must be true or false, not ${text}`);
   return text === "true";
 }
 
@@ -85,7 +85,8 @@ function urlsOf(settings: ReadonlyMap<string, string>): readonly string[] {
   const urls = text.split(",").flatMap((url) => (url.trim() === "" ? [] : [url.trim().replace(/\/+$/, "")]));
   if (urls.length === 0)
     throw new Error(
-      "schema.registry.url must be given: this worker belongs to no cluster whose registry it knows, for example http://127.0.0.1:8081",
+      "schema.registry.url is required because this worker has no default registry; " +
+        "set it, for example to http://127.0.0.1:8081",
     );
   for (const url of urls) {
     const wrong = checkUrl(url);
@@ -104,7 +105,8 @@ function accountOf(settings: ReadonlyMap<string, string>): Readonly<Record<strin
 
 function timeoutOf(settings: ReadonlyMap<string, string>): number {
   const text = settings.get("http.read.timeout.ms") ?? String(TIMEOUT_MS);
-  if (!/^[1-9]\d{0,8}$/.test(text)) throw new Error(`http.read.timeout.ms is a number of milliseconds, not ${text}`);
+  if (!/^[1-9]\d{0,8}$/.test(text))
+    throw new Error(`http.read.timeout.ms must be a number of milliseconds, not ${text}`);
   return Number(text);
 }
 
@@ -113,7 +115,7 @@ function strategyOf(settings: ReadonlyMap<string, string>, of: "key" | "value"):
   const strategy = settings.get(setting) ?? "TopicNameStrategy";
   const named = (name: string | null) => {
     if (name !== null) return name;
-    throw new Error(`the schema has no name, and ${setting} makes the subject of it`);
+    throw new Error(`the schema has no name, but ${setting} derives the subject from the schema name`);
   };
   switch (strategy.slice(strategy.lastIndexOf(".") + 1)) {
     case "TopicNameStrategy":
@@ -124,7 +126,7 @@ function strategyOf(settings: ReadonlyMap<string, string>, of: "key" | "value"):
       return (topic, name) => `${topic}-${named(name)}`;
     default:
       throw new Error(
-        `${setting} is TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy, not ${strategy}`,
+        `${setting} must be TopicNameStrategy, RecordNameStrategy or TopicRecordNameStrategy, not ${strategy}`,
       );
   }
 }

@@ -1,4 +1,4 @@
-/** One schema for values that come without: it grows with what they have. */
+/** Infers one schema for schemaless values, and extends it as new fields appear. */
 import { type ConnectValue, isMembers, type Schema, type SchemaField, schemaOf } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
 

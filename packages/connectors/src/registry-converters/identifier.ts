@@ -1,4 +1,4 @@
-/** Names of fields and records, of which Avro and Protobuf take fewer than tables and JSON have. */
+/** Validates field and record names. Avro and Protobuf allow fewer names than tables and JSON do. */
 
 const IDENTIFIER = /^[A-Za-z_][A-Za-z0-9_]*$/;
 
@@ -6,6 +6,7 @@ const IDENTIFIER = /^[A-Za-z_][A-Za-z0-9_]*$/;
 export function identifier(name: string, place: string, format: "Avro" | "Protobuf"): string {
   if (IDENTIFIER.test(name)) return name;
   throw new Error(
-    `${place}: ${JSON.stringify(name)} is no name in ${format}, which has letters from A to Z, digits and _; rename it with the transform ReplaceField$Value, or choose the converter JsonSchema, which takes any`,
+    `${place}: ${JSON.stringify(name)} is not a valid ${format} name, which allows only A to Z, digits and _; ` +
+      "rename it with the transform ReplaceField$Value, or use the JsonSchema converter, which allows any name",
   );
 }

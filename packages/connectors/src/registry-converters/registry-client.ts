@@ -1,4 +1,4 @@
-/** A schema registry as its clients call it. */
+/** An HTTP client for a schema registry. */
 import type { ResolvedReference, SchemaReference, SchemaType } from "@vitrine/schema-registry/formats";
 import { type HttpAnswer, httpCall, outcome } from "../http/http-call.ts";
 import { RetriableError } from "../retriable-error.ts";
@@ -23,7 +23,7 @@ interface SchemaBody {
   readonly references?: readonly SchemaReference[];
 }
 
-/** The registry has answered, and not with what was asked for. */
+/** An error response from the registry. */
 export class Refused extends Error {
   readonly status: number;
 
@@ -50,7 +50,8 @@ export class RegistryClient {
     } catch (error) {
       if (!(error instanceof Refused) || error.status !== 404) throw error;
       throw new Error(
-        `${error.message}; check that this is the registry that the record was written with, or register the schema under that id again, in mode IMPORT`,
+        `${error.message}; check that the record was written with this registry, ` +
+          "or register the schema under that id again in IMPORT mode",
         { cause: error },
       );
     }
@@ -74,7 +75,8 @@ export class RegistryClient {
     } catch (error) {
       if (registers || !(error instanceof Refused) || error.status !== 404) throw error;
       throw new Error(
-        `${error.message}; register it, or let the converter do it with auto.register.schemas=true, or take what is there with use.latest.version=true`,
+        `${error.message}; register the schema, set auto.register.schemas=true to register it automatically, ` +
+          "or set use.latest.version=true to use the subject's latest version",
         { cause: error },
       );
     }

@@ -1,4 +1,6 @@
-/** What the converters of all formats share: which schema a value has, and how its bytes say so. */
+/**
+ * The code that all registry converters share: choosing a value's schema, and identifying it in the serialized bytes.
+ */
 import {
   type ConnectValue,
   type Converter,
@@ -83,7 +85,7 @@ class RegistryConverter implements Converter {
     const { formats } = this.#loaded;
     const frame = formats.frameOf(bytes, header);
     if (frame === null)
-      throw new Error(`a record of ${topic} does not begin with the id of a schema; choose the converter that fits`);
+      throw new Error(`a record of ${topic} does not begin with a schema id; choose the converter for its format`);
     const { schema: id, payload } = frame;
     const read = (reader: ReadsValue) => {
       try {
@@ -135,7 +137,8 @@ class RegistryConverter implements Converter {
     } catch (error) {
       if (!(error instanceof Refused) || error.status !== 409) throw error;
       throw new Error(
-        `${error.message}; the value came without a schema, and this one was made of it: register one that fits all values, and set use.latest.version=true`,
+        `${error.message}; the value has no schema, so this one was inferred from it: ` +
+          "register a schema that fits all values, and set use.latest.version=true",
         { cause: error },
       );
     }
@@ -221,7 +224,9 @@ function prepared<Result>(
   prepare: (parsed: ParsedSchema) => Result,
 ): Result {
   if (type !== format.type)
-    throw new Error(`the schema ${id} is ${type}, and this converter is for ${format.type}; choose the one that fits`);
+    throw new Error(
+      `the schema ${id} is ${type}, but this converter is for ${format.type}; choose the converter for that format`,
+    );
   return formats.timed(() => {
     const schema = formats.parseSchemaText(type, text, references);
     if (typeof schema === "string")

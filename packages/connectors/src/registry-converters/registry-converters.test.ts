@@ -44,7 +44,7 @@ test.each(converters.map(({ aliases }) => aliases![1]!))(
     const value = { id: 1, note: null };
     const closed = open(name, { "auto.register.schemas": "false" });
     await expect(closed.fromConnect(topic, { schema: ORDER, value })).rejects.toThrow(
-      /subject orders-.* not found; register it/,
+      /subject orders-.* not found; register the schema/,
     );
     const converter = open(name);
     const before = server.calls.length;
@@ -79,7 +79,7 @@ test("IO99 values without a schema share one that grows with them, whoever write
   const again = open("Avro");
   for (const value of ORDERS.toReversed()) expect(await write(again, value)).toMatchObject(value);
   expect(await versions()).toEqual([1, 2, 3, 4]);
-  await expect(write(again, { id: "five" })).rejects.toThrow(/fields\/id.*register one that fits all values/);
+  await expect(write(again, { id: "five" })).rejects.toThrow(/fields\/id.*register a schema that fits all values/);
   expect(await write(again, { id: 6 })).toMatchObject({ id: 6, price: null });
 });
 
@@ -98,17 +98,19 @@ test.each(["JsonSchema", "Protobuf"])("IO99 %s: a missing list and later fields 
 test("IO95 what cannot be converted is told with its place", async () => {
   const avro = open("Avro");
   await avro.fromConnect("t", { schema: ORDER, value: { id: 1 } });
-  expect(() => avro.toConnect("t", Buffer.from("hello"))).toThrow("does not begin with the id of a schema");
+  expect(() => avro.toConnect("t", Buffer.from("hello"))).toThrow("does not begin with a schema id");
   expect(() => avro.fromConnect("t", { schema: ORDER, value: { id: "x" } })).toThrow("id is a string, not int64");
-  await expect(avro.toConnect("t", Buffer.from([0, 0, 0, 99, 99]))).rejects.toThrow(/id 25443; .*in mode IMPORT/);
+  await expect(avro.toConnect("t", Buffer.from([0, 0, 0, 99, 99]))).rejects.toThrow(/id 25443; .*in IMPORT mode/);
   const odd: Schema = { type: "struct", fields: [{ field: "a-b", schema: { type: "string" } }] };
   for (const converter of [avro, open("Protobuf")]) {
     const written = async () => converter.fromConnect("t", { schema: odd, value: { "a-b": "" } });
-    await expect(written()).rejects.toThrow(/^\/a-b: "a-b" is no name in .*ReplaceField\$Value/);
+    await expect(written()).rejects.toThrow(/^\/a-b: "a-b" is not a valid \w+ name.*ReplaceField\$Value/);
   }
-  await expect(avro.fromConnect("t", { value: { Straße: "x" } })).rejects.toThrow(/"Straße" is no name in Avro/);
-  expect(() => open("Avro", { "schema.registry.url": "" })).toThrow("schema.registry.url must be given");
-  expect(() => open("Avro", { "use.latest.version": "yes" })).toThrow("use.latest.version is true or false, not yes");
+  await expect(avro.fromConnect("t", { value: { Straße: "x" } })).rejects.toThrow(/"Straße" is not a valid Avro name/);
+  expect(() => open("Avro", { "schema.registry.url": "" })).toThrow("schema.registry.url is required");
+  expect(() => open("Avro", { "use.latest.version": "yes" })).toThrow(
+    "use.latest.version must be true or false, not yes",
+  );
 });
 
 test("IO96 Avro's own unions and enums, and records that have themselves in them, keep what they are", async () => {

@@ -1,4 +1,4 @@
-/** One format of the registry, as converters need it. What cannot be converted is thrown, as a sentence with the place. */
+/** The interface between the registry converter and one format. A conversion error is thrown with the value's path. */
 import type { ConnectValue, Schema, SchemaAndValue } from "@vitrine/connect/plugin";
 import type { ParsedSchema, SchemaType } from "@vitrine/schema-registry/formats";
 

@@ -1,4 +1,4 @@
-/** How records become the bytes of an object. */
+/** Serializes records into the bytes of an object. */
 import { gzipSync } from "node:zlib";
 import type { SchemaAndValue } from "@vitrine/connect/plugin";
 import { exactBytes } from "../exact-bytes.ts";

@@ -90,7 +90,7 @@ export const S3_SETTINGS = {
   },
   "flush.size": {
     type: "int",
-    doc: "Records of a partition that are written together.",
+    doc: "The number of records of a partition that are written together.",
     min: 1,
     max: 10_000_000,
     importance: "high",
@@ -209,7 +209,11 @@ export function s3Faults(config: S3Config): SettingFault[] {
   };
   const { "aws.access.key.id": key, "aws.secret.access.key": secret, "path.format": pattern, locale } = config;
   const missing = key === null ? "aws.access.key.id" : "aws.secret.access.key";
-  need((key === null) === (secret === null), missing, "the key and its secret belong together");
+  need(
+    (key === null) === (secret === null),
+    missing,
+    "aws.access.key.id and aws.secret.access.key must be set together",
+  );
   const partitioner = partitionerName(config["partitioner.class"]);
   if (partitioner === "FieldPartitioner")
     need(

@@ -49,7 +49,9 @@ test("IO80 offsets are committed up to the last object, and a second run writes 
 test("IO80 what could not be written is written at the next try, with nothing twice", async () => {
   const sink = await start(lines);
   server.fail = () => 404;
-  await expect(sink.put([row(1, 0), row(2, 1)])).rejects.toThrow(/the bucket b at http:.* did not take topics\/orders/);
+  await expect(sink.put([row(1, 0), row(2, 1)])).rejects.toThrow(
+    /cannot write topics\/orders.* to the bucket b at http:/,
+  );
   server.fail = () => undefined;
   await sink.put([row(1, 0), row(2, 1), row(3, 2)]);
   expect(bodies().map(String)).toEqual(["1\n2\n"]);

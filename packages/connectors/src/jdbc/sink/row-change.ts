@@ -1,4 +1,4 @@
-/** What a record means for a table: a row to write or delete, with its values decoded. */
+/** Converts a record to a row change: a row to write or delete, with its values decoded. */
 import type { ConnectValue, Schema, SchemaAndValue, SinkRecord } from "@vitrine/connect/plugin";
 import { exactDigits, isMembers, jsonOf, parseJson } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";

@@ -91,7 +91,13 @@ export const SOURCE_SETTINGS = {
     min: 1,
     importance: "low",
   },
-  "batch.max.rows": { type: "int", doc: "The most rows fetched at once.", default: 100, min: 1, max: 1_000_000 },
+  "batch.max.rows": {
+    type: "int",
+    doc: "The maximum number of rows fetched at once.",
+    default: 100,
+    min: 1,
+    max: 1_000_000,
+  },
   "timestamp.delay.interval.ms": {
     type: "long",
     doc: "How old a row's timestamp must be before it is read; set it above the longest transaction.",

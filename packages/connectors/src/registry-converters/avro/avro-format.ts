@@ -1,4 +1,4 @@
-/** Avro as converters need it. */
+/** Avro as a format of the registry converter. */
 import { checked, jsonOf, type Schema } from "@vitrine/connect/plugin";
 import { type AvroSchema, decodeAvro, encodeAvro } from "@vitrine/schema-registry/formats";
 import type { RegistryFormat } from "../registry-format.ts";

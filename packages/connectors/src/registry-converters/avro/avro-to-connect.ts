@@ -1,4 +1,4 @@
-/** Schemas and values of Avro as Connect's. */
+/** Converts Avro schemas and values to Connect's. */
 import {
   type ConnectValue,
   DATE,

@@ -1,4 +1,4 @@
-/** Schemas of Connect as Avro's. */
+/** Converts Connect schemas to Avro schemas. */
 import { isDeepStrictEqual } from "node:util";
 import { checked, type ConnectValue, DATE, DECIMAL, type Schema, TIME, TIMESTAMP } from "@vitrine/connect/plugin";
 import { objectOf, ownValue } from "@vitrine/core";
@@ -67,13 +67,13 @@ class AvroWriter {
         return this.#struct(schema, place);
       case "array":
         if (schema.items === undefined)
-          throw new Error(`${place || "the schema"}: an array has to say what its items are`);
+          throw new Error(`${place || "the schema"}: an array schema must specify its item type`);
         return { type: "array", items: this.type(schema.items, `${place}/items`), ...this.#notes(schema) };
       case "map":
         if (schema.values === undefined)
-          throw new Error(`${place || "the schema"}: a map has to say what its values are`);
+          throw new Error(`${place || "the schema"}: a map schema must specify its value type`);
         if ((schema.keys?.type ?? "string") !== "string")
-          throw new Error(`${place || "the schema"}: keys of a map are text in Avro, not ${schema.keys!.type}`);
+          throw new Error(`${place || "the schema"}: Avro map keys must be strings, not ${schema.keys!.type}`);
         return { type: "map", values: this.type(schema.values, `${place}/values`), ...this.#notes(schema) };
       default:
     }
@@ -131,7 +131,7 @@ class AvroWriter {
     }
     if (known.fields === schema.fields && schema.fields !== undefined) return fullName;
     if (isDeepStrictEqual([known.fields, known.parameters], [schema.fields, schema.parameters])) return fullName;
-    throw new Error(`${place || "the schema"}: ${name} is already the name of another type; each needs its own`);
+    throw new Error(`${place || "the schema"}: ${name} is already the name of another type; type names must be unique`);
   }
 
   #notes(schema: Schema): Notes {

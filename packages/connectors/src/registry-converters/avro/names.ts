@@ -1,4 +1,4 @@
-/** What Confluent's converters write into Avro schemas so that Connect's come back as they were. */
+/** The annotations that Confluent's converters add to Avro schemas, so that the Connect schema can be restored. */
 
 export const UNION = "io.confluent.connect.avro.Union";
 /** A parameter with the name of the enum; below it, one for each symbol. */

@@ -1,4 +1,4 @@
-/** Schemas of Connect as JSON Schemas, with Confluent's notes where JSON has fewer types. */
+/** Converts Connect schemas to JSON Schemas, with Confluent's annotations for the types that JSON lacks. */
 import { DECIMAL, type Schema } from "@vitrine/connect/plugin";
 import { parseJsonExactly } from "@vitrine/schema-registry/formats";
 import type { JsonOptions } from "./json-options.ts";
@@ -51,11 +51,11 @@ function partsOf({ type, fields = [], items, keys, values }: Schema, options: Js
   const odd = (what: string) => new Error(`${place || "the schema"}: ${what}`);
   switch (type) {
     case "array":
-      if (items === undefined) throw odd("an array has to say what its items are");
+      if (items === undefined) throw odd("an array schema must specify its item type");
       return { items: jsonSchemaOf(items, options, `${place}/items`) };
     case "map":
-      if (values === undefined) throw odd("a map has to say what its values are");
-      if ((keys?.type ?? "string") !== "string") throw odd(`keys of a map are text in JSON, not ${keys!.type}`);
+      if (values === undefined) throw odd("a map schema must specify its value type");
+      if ((keys?.type ?? "string") !== "string") throw odd(`JSON map keys must be strings, not ${keys!.type}`);
       return { additionalProperties: jsonSchemaOf(values, options, `${place}/values`) };
     case "struct": {
       const required = fields.flatMap(({ field, schema }) => (schema.optional === true ? [] : [field]));

@@ -1,4 +1,4 @@
-/** JSON with a schema, as converters need it: the value is plain JSON behind the id. */
+/** JSON Schema as a format of the registry converter. The value is plain JSON after the schema id. */
 import { type JsonSchemaText, ValueFault } from "@vitrine/schema-registry/formats";
 import type { RegistryFormat } from "../registry-format.ts";
 import { jsonSchemaTextOf } from "./connect-to-json.ts";

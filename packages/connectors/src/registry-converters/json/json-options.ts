@@ -1,4 +1,4 @@
-/** Settings of the JSON Schema converter alone, by Confluent's names. */
+/** The settings that only Confluent's JSON Schema converter has. */
 import { flagOf } from "../converter-settings.ts";
 
 export interface JsonOptions {

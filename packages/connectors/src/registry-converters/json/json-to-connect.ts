@@ -1,4 +1,7 @@
-/** JSON Schemas as Connect's: those that Connect's converters wrote, and of others what is a plain type, a list or an object. */
+/**
+ * Converts JSON Schemas to Connect schemas: those written by Connect's converters, and the primitive types, arrays and
+ * objects of others.
+ */
 import { type Schema, type SchemaField, type SchemaType } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
 import { type Documents, isJsonObject, type JsonSchema, type Located } from "@vitrine/schema-registry/formats";

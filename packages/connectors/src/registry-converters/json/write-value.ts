@@ -71,7 +71,7 @@ function writeScalar(
   if (isDecimalNumeric && schema?.name === DECIMAL && value instanceof Uint8Array)
     return formatDecimal({ unscaled: unscaledOf(value), scale: scaleOf(schema) });
   if (typeof value !== "number") return jsonOf(value);
-  if (!Number.isFinite(value)) throw new ValueError(`is ${value}, which JSON has no number for`);
+  if (!Number.isFinite(value)) throw new ValueError(`is ${value}, which JSON cannot represent as a number`);
   if (schema?.type.startsWith("int")) return Number.isSafeInteger(value) ? String(value) : String(BigInt(value));
   if (Object.is(value, -0)) return "-0.0";
   // Written out, its trailing zeros would make it another integer to a reader that keeps all digits.
