@@ -26,7 +26,8 @@ export function defineClusterCommands(program: Command): void {
     .option("--brokers <n>", "number of brokers, one process each (default: as in the data directory, or 3)")
     .option(
       "--controllers <n>",
-      "number of dedicated controllers; with 0 the brokers are also controllers (default: as in the data directory, or 0)",
+      "number of dedicated controllers; with 0 the brokers are also controllers (default: as in the data " +
+        "directory, or 0)",
     )
     .option("--data-dir <dir>", 'data directory (default: "data")')
     .option("--ephemeral", "use a temporary data directory without fsync, and delete it on exit")
@@ -100,7 +101,8 @@ export function defineClusterCommands(program: Command): void {
     .usage("[options] -- <command...>")
     .argument(
       "<command...>",
-      "the command to run; it receives KAFKA_BOOTSTRAP_SERVERS, VITRINE_URL, VITRINE_TOKEN, SCHEMA_REGISTRY_URL and CONNECT_URL",
+      "the command to run; it receives KAFKA_BOOTSTRAP_SERVERS, VITRINE_URL, VITRINE_TOKEN, " +
+        "SCHEMA_REGISTRY_URL and CONNECT_URL",
     )
     .option("--brokers <n>", "number of brokers; 1 starts fastest, 3 allow replication", "1")
     .option("--port <p>", PORT, "0")

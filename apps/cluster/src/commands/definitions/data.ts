@@ -38,7 +38,8 @@ function defineTopics(topics: Command): void {
 function defineProduce(program: Command): void {
   const format = new Option(
     "--format <format>",
-    "lines: one value per line (default); envelopes: one JSON record per line, as from `consume --json`; whole: one record",
+    "lines: one value per line (default); envelopes: one JSON record per line, as from `consume --json`; " +
+      "whole: one record",
   ).choices(["lines", "envelopes", "whole"]);
   dataCommand(program, "produce <topic>", "write records from standard input or a file", "print the result as JSON")
     .option("-f, --file <file>", "read this file instead of standard input")

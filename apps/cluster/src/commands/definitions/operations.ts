@@ -19,7 +19,8 @@ export function defineOperationCommands(program: Command): void {
     .command("attach")
     .summary("serve the console and HTTP API for an Apache Kafka cluster")
     .description(
-      "Serve the console, HTTP API and WebSocket API for an existing Apache Kafka cluster. Nothing is installed on its brokers.",
+      "Serve the console, HTTP API and WebSocket API for an existing Apache Kafka cluster. Nothing is " +
+        "installed on its brokers.",
     )
     .argument(
       "<clusters...>",
@@ -92,7 +93,8 @@ export function defineOperationCommands(program: Command): void {
   )
     .addHelpText(
       "after",
-      "\nCtrl-C stops the scenario and restores the cluster.\nExit code 0 means that the scenario completed and all replicas are in sync.",
+      "\nCtrl-C stops the scenario and restores the cluster.\nExit code 0 means that the scenario " +
+        "completed and all replicas are in sync.",
     )
     .action(async (scenario, options) => {
       const { lab } = await import("../../lab.ts");

@@ -96,7 +96,8 @@ export function checkFirstLine(line: Buffer, { format, crlf }: InputOptions): st
   const start = line.toString("utf8", 0, 400);
   if (/^\{"topic":"[^"]+","partition":\d+,"offset":\d+,"timestamp":/.test(start))
     throw new CommandError(
-      "this is output of `consume --json`; pass --format envelopes to copy the records, or --format lines to store the JSON",
+      "this is output of `consume --json`; pass --format envelopes to copy the records, or --format lines " +
+        "to store the JSON",
     );
   return [
     ...(start.startsWith("\ufeff")
