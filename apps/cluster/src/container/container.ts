@@ -1,6 +1,7 @@
 /** `vitrine container`: the container image's entry point. Runs one broker, configured like `apache/kafka`. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { objectOf } from "@vitrine/core";
 import { createProgress } from "../progress.ts";
 import type { RawUpOptions } from "../up-options.ts";
 import { up } from "../up.ts";
@@ -26,8 +27,13 @@ export async function runContainer(raw: RawUpOptions): Promise<void> {
     );
   }
   if (ignored.length > 0) progress.warn(`These settings have no effect in Vitrine: ${ignored.join(", ")}.`);
-  for (const [name, value] of properties)
-    process.env[`VITRINE_SET_${name.replaceAll("-", "__").replaceAll(".", "_").toUpperCase()}`] ??= value;
+  // Variables that are already set take precedence.
+  const variables = objectOf([...properties].map(([name, value]) => [variableOf(name), value] as const));
+  Object.assign(process.env, { ...variables, ...process.env });
   // A container runtime restarts only the supervisor, so the supervisor has to restart a crashed broker.
   await up({ ...raw, dataDir, brokers: "1", restart: "on-crash" }, { clusterId, firstBrokerId: nodeId });
+}
+
+function variableOf(setting: string): string {
+  return `VITRINE_SET_${setting.replaceAll("-", "__").replaceAll(".", "_").toUpperCase()}`;
 }
