@@ -1,10 +1,13 @@
 /** Backups of directories that are being written. Real files, real threads. */
 import { existsSync, mkdirSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { buildBatch } from "@vitrine/protocol";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { makeBatch } from "../test/batches.ts";
+import { compact } from "../test/compact.ts";
 import { descriptor, freshDir, removeDir, type TestOptions, TestStore } from "../test/open-store.ts";
 import { BACKUP_REPLY_FILE, BACKUP_REQUEST_FILE, readBackupMessage, writeBackupMessage } from "./backup-pause.ts";
+import { batchOf } from "./batch-header.ts";
 import { takeConsistentCut } from "./consistent-cut.ts";
 import { DirectorySnapshot, type HeldFile } from "./directory-snapshot.ts";
 
@@ -35,6 +38,12 @@ async function restore(files: readonly HeldFile[], name: string): Promise<TestSt
 const batch = (baseOffset: number) => makeBatch({ baseOffset, sizeBytes: 20_000 });
 const upTo = (count: number) => Array.from({ length: count }, (_, offset) => offset);
 const dataFiles = (name: string) => readdirSync(join(root, name)).filter((file) => /^data-.*\.db$/.test(file));
+/** Otherwise such small files count as mostly dead, and are rewritten at unpredictable times. */
+const NO_REWRITES = { copyForwardBelow: 0 };
+const cutOf = async (name: string) => {
+  const cut = await takeConsistentCut([join(root, name)], { isRunning: true, signal: new AbortController().signal });
+  return cut.files.get(join(root, name))!;
+};
 const WAIT = { timeout: 20_000, interval: 2 };
 
 test("L85 a cut is one instant of all directories, although its files are rotated and deleted before the copy", async () => {
@@ -71,21 +80,39 @@ test("L85 a cut is one instant of all directories, although its files are rotate
   expect([copyOfA.disk.loaded.cleanShutdown, copyOfA.logger]).toEqual([true, []]);
 });
 
+test("L85 compaction before and after a capture does not mix old and new files", async () => {
+  const store = await open("a", NO_REWRITES);
+  const log = descriptor(0, "compact:-1:-1");
+  for (const baseOffset of upTo(35)) {
+    const record = { key: Uint8Array.of(baseOffset % 2), value: new Uint8Array(20_000), timestampMs: 1000 };
+    await store.append(log, batchOf(buildBatch([record], { baseOffset, leaderEpoch: 0 })));
+  }
+  await compact(store, store.store.logs.get(log.key)!, 12, 1);
+  const expected = await store.offsets(log);
+  expect(expected).toEqual(upTo(35).slice(10));
+  const files = await cutOf("a");
+  const sealed = files.filter(({ name, isLive }) => name.startsWith("data-") && !isLive).map(({ name }) => name);
+  expect(sealed).not.toEqual([]);
+  await compact(store, store.store.logs.get(log.key)!, 35, 2);
+  await vi.waitFor(() => expect(dataFiles("a").filter((name) => sealed.includes(name))).toEqual([]), WAIT);
+  const copy = await restore(files, "copy");
+  expect([await copy.offsets(log), copy.logger]).toEqual([expected, []]);
+});
+
 test("L85 a file that was sealed while an earlier backup read it is copied with its write-ahead log", async () => {
-  const store = await open("a");
+  const store = await open("a", NO_REWRITES);
   await store.append(descriptor(), batch(0));
-  const [earlier, snapshot] = [new DirectorySnapshot(join(root, "a")), new DirectorySnapshot(join(root, "a"))];
-  earlier.capture({ isRunning: true });
+  const earlier = await cutOf("a");
   for (const offset of upTo(15).slice(1)) await store.append(descriptor(), batch(offset));
   expect(statSync(join(root, "a", `${dataFiles("a").toSorted()[0]}-wal`)).size).toBeGreaterThan(0);
   expect(dataFiles("a").length).toBeGreaterThan(1);
-  snapshot.capture({ isRunning: true });
-  earlier.release();
-  expect(await (await restore(snapshot.files, "copy")).offsets(descriptor())).toEqual(upTo(15));
+  const files = await cutOf("a");
+  for (const file of earlier) file.release();
+  expect(await (await restore(files, "copy")).offsets(descriptor())).toEqual(upTo(15));
 });
 
 test("L85 a capture is not current after a commit, L86 a pause ends although its requester is gone", async () => {
-  const store = await open("a");
+  const store = await open("a", NO_REWRITES);
   await store.append(descriptor(), batch(0));
   const [request, reply] = [join(root, "a", BACKUP_REQUEST_FILE), join(root, "a", BACKUP_REPLY_FILE)];
   const snapshot = new DirectorySnapshot(join(root, "a"));
