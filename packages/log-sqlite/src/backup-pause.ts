@@ -56,7 +56,7 @@ export class BackupPause {
   #lastId = "";
   #timer: NodeJS.Timeout | null = null;
 
-  /** `prepare` makes the open files ready for a long-running reader. */
+  /** `prepare` makes the open files ready for readers. It is called repeatedly until the pause. */
   constructor(dir: string, prepare: () => void) {
     this.#requestPath = join(dir, BACKUP_REQUEST_FILE);
     this.#replyPath = join(dir, BACKUP_REPLY_FILE);
@@ -70,10 +70,12 @@ export class BackupPause {
     if (request?.step !== "prepare" || request.id === this.#lastId) return;
     const { id } = request;
     this.#lastId = id;
+    this.#prepare();
     if (!writeBackupMessage(this.#replyPath, request)) return;
     const deadlineMs = performance.now() + PREPARED_MS_MAX;
     this.#timer = setInterval(() => {
       const step = this.#requestedStep(id);
+      if (step !== null) this.#prepare();
       if (step === "prepare" && performance.now() < deadlineMs) return;
       if (step === "pause") this.#pause(id);
       this.stop();
@@ -92,7 +94,6 @@ export class BackupPause {
 
   #pause(id: string): void {
     const deadlineMs = performance.now() + PAUSE_MS_MAX;
-    this.#prepare();
     writeBackupMessage(this.#replyPath, { id, step: "pause" });
     while (this.#requestedStep(id) === "pause" && performance.now() < deadlineMs) pause(POLL_MS);
   }

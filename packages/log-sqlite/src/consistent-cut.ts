@@ -54,6 +54,7 @@ export async function takeConsistentCut(dirs: readonly string[], options: CutOpt
       const running = await request(dirs, { id, step: "prepare" }, options.isRunning || attempt > 0 ? PREPARE_MS : 0);
       const lagging = await awaitReplication(running);
       for (const snapshot of snapshots) snapshot.holdSealed();
+      options.signal.throwIfAborted();
       pausedAtMs = performance.now();
       await request(running, { id, step: "pause" }, PAUSE_MS_MAX);
       for (const snapshot of snapshots) snapshot.capture({ isRunning: running.includes(snapshot.dir) });

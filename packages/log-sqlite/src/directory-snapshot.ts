@@ -8,6 +8,7 @@ import { open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import Database from "better-sqlite3";
+import { isBusy, sqliteCode } from "./disk-errors.ts";
 import { CLEAN_SHUTDOWN_FILE, DIRECTORY_FILE, MARKER_FILE, METADATA_FILE, parseDataFileName } from "./file-names.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
@@ -129,7 +130,31 @@ function hasWal(path: string): boolean {
 }
 
 function openReadOnly(path: string): Database.Database {
-  return new Database(path, { readonly: true, fileMustExist: true, timeout: BUSY_MS });
+  try {
+    try {
+      return connect(path, { readonly: true });
+    } catch (error) {
+      if (sqliteCode(error) !== "SQLITE_READONLY_ROLLBACK") throw error;
+      // The node was killed during a commit. A writable connection rolls it back, as the node's next start would.
+      connect(path, { readonly: false }).close();
+      return connect(path, { readonly: true });
+    }
+  } catch (error) {
+    const reason = isBusy(error) ? "it is locked; if its node is frozen, resume it" : String(error);
+    throw new Error(`cannot read ${path} (${reason})`, { cause: error });
+  }
+}
+
+function connect(path: string, { readonly }: { readonly readonly: boolean }): Database.Database {
+  const db = new Database(path, { readonly, fileMustExist: true, timeout: BUSY_MS });
+  try {
+    // SQLite checks locks and the journal at the first read.
+    db.pragma("schema_version");
+    return db;
+  } catch (error) {
+    db.close();
+    throw error;
+  }
 }
 
 function withDatabase<Result>(path: string, use: (db: Database.Database) => Result): Result {

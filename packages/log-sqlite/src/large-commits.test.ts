@@ -1,10 +1,12 @@
 /** Large commits go to a file without a write-ahead log. Tests how other readers and writers behave on that file. */
-import { closeSync, copyFileSync, existsSync, openSync, readdirSync, readSync, statSync } from "node:fs";
+import { closeSync, copyFileSync, existsSync, mkdirSync, openSync, readdirSync, readSync, statSync } from "node:fs";
 import { join } from "node:path";
 import Database from "better-sqlite3";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { makeBatch } from "../test/batches.ts";
 import { descriptor, freshDir, openInFreshDir, removeDir, type TestStore } from "../test/open-store.ts";
+import { BACKUP_REPLY_FILE, BACKUP_REQUEST_FILE, readBackupMessage, writeBackupMessage } from "./backup-pause.ts";
+import { takeConsistentCut } from "./consistent-cut.ts";
 
 let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));
@@ -88,10 +90,8 @@ test("L83: whoever reads such a file for long does not hold up the commits", asy
   expect(await store.offsets(descriptor())).toEqual(offsetsUntil(end + 2));
 });
 
-test("L83: a commit that a crash cut short is undone at the next start", async () => {
-  const { store, end, path } = await openWithLargeCommits();
-  await store.disk.abandon();
-  // As a crash leaves it in the middle of a commit: the journal is whole, and the file is partly written.
+/** Leaves the file as a crash in the middle of a commit does: the journal is whole, and the file is partly written. */
+function tearCommit(path: string): void {
   const torn = new Database(path);
   torn.pragma("journal_mode=PERSIST");
   torn.pragma("cache_size=1");
@@ -101,6 +101,32 @@ test("L83: a commit that a crash cut short is undone at the next start", async (
   torn.exec("ROLLBACK").close();
   for (const suffix of ["", "-journal"]) copyFileSync(join(image, `db${suffix}`), `${path}${suffix}`);
   removeDir(image);
+}
+
+test("L86: a node switches to a write-ahead log before a backup first reads its files", async () => {
+  const { path } = await openWithLargeCommits();
+  writeBackupMessage(join(dir, BACKUP_REQUEST_FILE), { id: "backup", step: "prepare" });
+  const replied = () => expect(readBackupMessage(join(dir, BACKUP_REPLY_FILE))?.step).toBe("prepare");
+  await vi.waitFor(replied, { timeout: 20_000, interval: 2 });
+  expect(hasWal(path)).toBe(true);
+});
+
+test("L85: a node that crashed during a commit is backed up without that commit", async () => {
+  const { store, end, path } = await openWithLargeCommits();
+  await store.disk.abandon();
+  tearCommit(path);
+  const cut = await takeConsistentCut([dir], { isRunning: false, signal: new AbortController().signal });
+  const copy = join(dir, "copy");
+  mkdirSync(copy);
+  for (const file of cut.files.get(dir)!)
+    await file.copyTo(join(copy, file.name), () => {}).finally(() => file.release());
+  expect(await (await open({ dir: copy })).offsets(descriptor())).toEqual(offsetsUntil(end));
+});
+
+test("L83: a commit that a crash cut short is undone at the next start", async () => {
+  const { store, end, path } = await openWithLargeCommits();
+  await store.disk.abandon();
+  tearCommit(path);
   const after = await open();
   expect(after.store.cleanShutdown).toBe(true);
   expect(await after.offsets(descriptor())).toEqual(offsetsUntil(end));

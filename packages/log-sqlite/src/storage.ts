@@ -170,10 +170,17 @@ export class Storage {
     }
   }
 
-  /** Switches the open files to a write-ahead log, so that a backup's read transaction blocks no commit. */
+  /**
+   * Switches the open files, and their successors, to a write-ahead log. With a rollback journal, continuous commits on
+   * a slow disk lock a backup out, and its read transaction blocks commits.
+   */
   prepareForReaders(): void {
+    if (this.#failed) return;
     try {
-      if (!this.#failed) for (const file of this.shards.active) file.beginWal();
+      for (const file of this.shards.active) {
+        file.preferWal();
+        file.beginWal();
+      }
     } catch (error) {
       this.#failUnlessPassing(error);
     }
