@@ -198,13 +198,18 @@ test("one broker with its own controller: schemas and connectors are restored, a
   const args = [await vitrineEntry(), "backup", killed, "--data-dir", cluster.dataDir];
   // The frozen controller never responds, so the command is still waiting when it is killed.
   await cluster.control("/controllers/101/freeze");
-  const child = spawn(process.execPath, args, { stdio: "ignore" });
-  await waitFor(() => existsSync(join(cluster.dataDir, "broker-1", "backup-request")), {
-    what: "a request",
-    everyMs: 2,
-  });
-  child.kill("SIGKILL");
-  await once(child, "exit");
+  const interrupt = async (signal: NodeJS.Signals) => {
+    const child = spawn(process.execPath, args, { stdio: "ignore" });
+    const exited = once(child, "exit");
+    const hasRequest = () => existsSync(join(cluster.dataDir, "broker-1", "backup-request"));
+    await waitFor(hasRequest, { what: "a request", everyMs: 2 });
+    // Repeated, because a package manager forwards the signal that the terminal has already sent.
+    const repeat = setInterval(() => child.kill(signal), 10);
+    await exited.finally(() => clearInterval(repeat));
+  };
+  await interrupt("SIGINT");
+  expect(existsSync(killed)).toBe(false);
+  await interrupt("SIGKILL");
   await cluster.control("/controllers/101/unfreeze");
   await produce(cluster, "orders", "second");
   await expect(startCluster({ dataDir: killed })).rejects.toThrow(/a backup that is still running or was interrupted/);

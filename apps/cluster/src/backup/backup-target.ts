@@ -20,7 +20,7 @@ export class BackupTarget {
   readonly #source: string;
   readonly #clusterFile: string;
   /** The outermost directory that this backup created; null if the target existed. */
-  readonly #created: string | null;
+  readonly #created: string | null = null;
   readonly #nodes = new Set<string>();
 
   /** Creates and claims the directory. Throws if it is not empty. */
@@ -28,7 +28,7 @@ export class BackupTarget {
     this.#path = path;
     this.#source = source;
     this.#clusterFile = join(path, "cluster.json");
-    let isClaimed: boolean;
+    let isClaimed = false;
     try {
       this.#created = makeDirectory(path);
       // The root of an empty ext4 volume contains lost+found.
@@ -36,6 +36,8 @@ export class BackupTarget {
       isClaimed = isEmpty && createWhole(this.#clusterFile, INCOMPLETE_BACKUP);
       if (isClaimed) writeFileSync(join(path, NOTICE_FILE), NOTICE);
     } catch (error) {
+      if (isClaimed) this.discard();
+      else removeEmpty(path, this.#created);
       const code = errorCodeOf(error);
       const reason = code === "EEXIST" || code === "ENOTDIR" ? "not a directory" : code;
       throw new Error(`cannot write to ${path} (${reason}); choose another directory`, { cause: error });

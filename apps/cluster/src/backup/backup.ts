@@ -12,8 +12,9 @@ export async function backup(
   { dataDir, json = false }: { readonly dataDir: string; readonly json?: boolean },
 ): Promise<void> {
   const cancel = new AbortController();
+  // Not `once`: under npx, one Ctrl-C arrives from the terminal and again from the package manager.
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
-    process.once(signal, () => cancel.abort(new Error(`interrupted by ${signal}`)));
+    process.on(signal, () => cancel.abort(new Error(`interrupted by ${signal}`)));
   // A closed pipe must not end the command before it has finished or cleaned up.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
   const isTerminal = !json && process.stderr.isTTY;

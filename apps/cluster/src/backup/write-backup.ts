@@ -1,6 +1,6 @@
 /** Copies a consistent cut of a cluster's data directory, running or stopped, into a new data directory. */
 import { randomBytes } from "node:crypto";
-import { copyFileSync, existsSync, readFileSync, statSync } from "node:fs";
+import { copyFileSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type ConsistentCut, takeConsistentCut } from "@vitrine/log-sqlite/backup";
 import { type ClusterFile, parseClusterFile } from "../cluster-file.ts";
@@ -46,6 +46,7 @@ export async function writeBackup(request: BackupRequest): Promise<BackupResult>
   let cut: ConsistentCut | null = null;
   try {
     const isRunning = readLock(from) !== null && !isAbandoned(from);
+    const wasSeeding = isSeeding(from);
     cut = await takeConsistentCut(dirs, { isRunning, signal });
     if (readCluster(from).brokers.length !== cluster.brokers.length)
       throw new Error("brokers were added to the cluster during the backup; run it again");
@@ -53,6 +54,9 @@ export async function writeBackup(request: BackupRequest): Promise<BackupResult>
     for (const dir of isRunning ? cut.unresponsive : [])
       onWarning(`${basename(dir)} is down or not responding. Its files are copied as they are.`);
     if (cut.lagging.length > 0) onWarning(laggingWarning(cut.lagging));
+    // A progress file (IN6) cannot be captured at the same instant as the records that it counts.
+    if (wasSeeding || isSeeding(from))
+      onWarning("Seed records are not completely written. The copy will not resume a partly seeded topic.");
     const sizeBytes = await copyFiles(cut, target, request);
     if (existsSync(join(from, "charts.ndjson"))) copyFileSync(join(from, "charts.ndjson"), join(to, "charts.ndjson"));
     signal.throwIfAborted();
@@ -63,6 +67,8 @@ export async function writeBackup(request: BackupRequest): Promise<BackupResult>
     return { clusterId: cluster.clusterId, timeMs: cut.timeMs, sizeBytes, pausedMs: cut.pausedMs };
   } catch (error) {
     target.discard();
+    if (["ENOSPC", "EDQUOT", "SQLITE_FULL"].includes(errorCodeOf(error)))
+      throw new Error(`the disk that holds ${to} is full; free some space or choose another disk`, { cause: error });
     throw error;
   } finally {
     for (const files of cut?.files.values() ?? []) for (const file of files) file.release();
@@ -86,6 +92,10 @@ async function copyFiles(cut: ConsistentCut, target: BackupTarget, request: Back
     doneBytes += file.sizeBytes;
   }
   return totalBytes;
+}
+
+function isSeeding(dataDir: string): boolean {
+  return readdirSync(dataDir).some((name) => /^seeding-.*\.json$/.test(name));
 }
 
 function readCluster(dataDir: string): ClusterFile {
