@@ -31,7 +31,8 @@ export const refusals = {
   versionIsNotDeleted: (subject: string, version: number) =>
     new Refusal(
       40407,
-      `version ${version} of ${subject} must be soft-deleted (without permanent=true) before it can be deleted permanently`,
+      `version ${version} of ${subject} must be soft-deleted (without permanent=true) ` +
+        "before it can be deleted permanently",
     ),
   noSettings: (subject: string) =>
     new Refusal(
@@ -50,7 +51,8 @@ export const refusals = {
   isReferenced: (subject: string, version: number, by: readonly number[]) =>
     new Refusal(
       42206,
-      `version ${version} of ${subject} is referenced by the ${by.length === 1 ? "schema" : "schemas"} with id ${by.join(", ")}; delete those first`,
+      `version ${version} of ${subject} is referenced by the ${by.length === 1 ? "schema" : "schemas"} ` +
+        `with id ${by.join(", ")}; delete those first`,
     ),
   idDiffers: (why: string) => new Refusal(42207, why),
   invalidSubject: (why: string) => new Refusal(42208, why),

@@ -71,7 +71,8 @@ export class SchemaRegistry implements RegistryAccess {
     this.#isWriting = true;
     while (this.#waiting.length > 0) {
       if (!this.#waiting[0]!.isInTime()) {
-        const why = `the change waited ${TURN_WITHIN_MS / 1_000} s behind other changes and was not written; retry later`;
+        const why =
+          `the change waited ${TURN_WITHIN_MS / 1_000} s behind other changes ` + "and was not written; retry later";
         this.#answer(1, () => refusals.timedOut(why));
         continue;
       }

@@ -171,7 +171,8 @@ export class SchemaWriter {
     return fail(
       failureOf(
         "POLICY_VIOLATION",
-        `the topic ${SCHEMAS_TOPIC} has ${CLEANUP_POLICY}=${policy}, so retention would delete schemas; set it to ${KEPT}`,
+        `the topic ${SCHEMAS_TOPIC} has ${CLEANUP_POLICY}=${policy}, so retention would delete schemas; ` +
+          `set it to ${KEPT}`,
       ),
     );
   }

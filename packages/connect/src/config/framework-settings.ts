@@ -94,7 +94,9 @@ export const SOURCE = {
   },
   "producer.override.compression.type": {
     type: "string",
-    doc: "The compression of record batches, in transit and in the log. max.message.bytes applies to the compressed size.",
+    doc:
+      "The compression of record batches, in transit and in the log. " +
+      "max.message.bytes applies to the compressed size.",
     default: "none",
     oneOf: ["none", "gzip", "snappy", "lz4", "zstd"],
     importance: "low",

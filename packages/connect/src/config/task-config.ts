@@ -139,7 +139,9 @@ export function endlessFaults({ sink, faults }: FrameworkConfig): readonly Setti
   const { topics, "topics.regex": pattern, [setting]: deadLetters } = sink;
   const isRead = topics.includes(deadLetters) || (pattern !== "" && javaPattern(pattern).matches(deadLetters));
   if (deadLetters === "" || !isRead) return [];
-  const message = `the sink consumes its own dead letter queue ${deadLetters}, so skipped records would loop forever; use another topic`;
+  const message =
+    `the sink consumes its own dead letter queue ${deadLetters}, so skipped records would loop forever; ` +
+    "use another topic";
   return [{ setting, message }];
 }
 

@@ -19,7 +19,8 @@ export function unusedSettings(
     if (used.has(setting) || (ofPipeline === null && OF_PIPELINE.test(setting))) return [];
     const converter = workersConverter(given, setting);
     if (converter !== null) {
-      const message = `${setting} has no effect without ${converter}: the worker's default converter uses the worker's settings`;
+      const message =
+        `${setting} has no effect without ${converter}: ` + "the worker's default converter uses the worker's settings";
       return [{ setting, message }];
     }
     const near = closest(setting, free);

@@ -160,7 +160,8 @@ export function startTask(
       const timer = setTimeout(() => {
         host.log(
           "warn",
-          `${label} did not stop within ${host.graceMs} ms and is being terminated; its unfinished records will be delivered again`,
+          `${label} did not stop within ${host.graceMs} ms and is being terminated; ` +
+            "its unfinished records will be delivered again",
         );
         void thread?.end();
       }, host.graceMs);

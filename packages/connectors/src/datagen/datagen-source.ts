@@ -95,7 +95,9 @@ export const datagenSource = defineSource({
     "schema.keyfield": { type: "string", doc: "The field that becomes the record key.", default: null },
     "max.interval": {
       type: "long",
-      doc: "The maximum interval between two records of a task, in milliseconds; the average is half of it. 0: no delay.",
+      doc:
+        "The maximum interval between two records of a task, in milliseconds; " +
+        "the average is half of it. 0: no delay.",
       default: 500,
       min: 0,
       max: 86_400_000,

@@ -48,7 +48,9 @@ export function clusterSettings<Which extends End>(end: Which): ClusterSettings<
 export const MIRROR_SETTINGS = {
   "source.cluster.alias": {
     type: "string",
-    doc: "A short name for the source cluster; it prefixes the names of replicated topics, unless replication.policy.class is IdentityReplicationPolicy.",
+    doc:
+      "A short name for the source cluster; it prefixes the names of replicated topics, " +
+      "unless replication.policy.class is IdentityReplicationPolicy.",
     importance: "high",
     check: checkAlias,
   },

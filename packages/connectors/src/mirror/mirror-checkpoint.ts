@@ -45,7 +45,9 @@ const CONFIG = {
   },
   "sync.group.offsets.enabled": {
     type: "boolean",
-    doc: "Commits translated offsets for groups that have no members in the target cluster, so that they can resume there.",
+    doc:
+      "Commits translated offsets for groups that have no members in the target cluster, " +
+      "so that they can resume there.",
     default: false,
     importance: "high",
   },

@@ -85,7 +85,9 @@ export async function openStore(config: S3Config, abortSignal: AbortSignal): Pro
   const failed = (key: string) => (error: unknown) => {
     const { name, message } = error as Error;
     const status = statusOf(error);
-    const text = `cannot write ${key} to the bucket ${Bucket}${endpoint === null ? "" : ` at ${endpoint}`}: ${name}: ${message}`;
+    const text =
+      `cannot write ${key} to the bucket ${Bucket}${endpoint === null ? "" : ` at ${endpoint}`}: ` +
+      `${name}: ${message}`;
     const isTransient =
       status === undefined
         ? name !== "CredentialsProviderError"

@@ -74,7 +74,9 @@ class Comparison {
         {
           rule: "NAME_MISMATCH",
           path,
-          detail: `the reader expects ${reader.name}, but the writer has ${writer.name}; add the alias "${writer.name}" to the reader`,
+          detail:
+            `the reader expects ${reader.name}, but the writer has ${writer.name}; ` +
+            `add the alias "${writer.name}" to the reader`,
         },
       ];
     if (reader.kind === "record" && writer.kind === "record") return this.#records(reader, writer, path);
@@ -84,7 +86,9 @@ class Comparison {
         {
           rule: "FIXED_SIZE_MISMATCH",
           path,
-          detail: `the reader expects ${reader.sizeBytes} bytes for ${reader.name}, but the writer has ${writer.sizeBytes}`,
+          detail:
+            `the reader expects ${reader.sizeBytes} bytes for ${reader.name}, ` +
+            `but the writer has ${writer.sizeBytes}`,
         },
       ];
     return [];
@@ -139,7 +143,8 @@ function enums(reader: AvroEnum, writer: AvroEnum, path: string): readonly Diffe
     {
       rule: "MISSING_ENUM_SYMBOLS",
       path: `${path}/symbols`,
-      detail: `the reader lacks the writer's symbols ${missing.join(", ")} of ${writer.name}, and has no default symbol`,
+      detail:
+        `the reader lacks the writer's symbols ${missing.join(", ")} of ${writer.name}, ` + "and has no default symbol",
     },
   ];
 }

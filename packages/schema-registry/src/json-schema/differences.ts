@@ -123,7 +123,8 @@ class Comparison {
               one(
                 "SUM_TYPE_NARROWED",
                 path,
-                `none of the reader's ${tried.length} alternatives accepts all of the writer's values (${tried[0]![0]!.detail})`,
+                `none of the reader's ${tried.length} alternatives accepts all of the writer's values ` +
+                  `(${tried[0]![0]!.detail})`,
               ),
             ]
           : [];

@@ -37,7 +37,8 @@ export function objectDifferences(pair: Pair): readonly Difference[] {
         one(
           "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL",
           at,
-          `the reader does not allow the property ${name}, but the writer does; a reader with an open content model ignores it`,
+          `the reader does not allow the property ${name}, but the writer does; ` +
+            "a reader with an open content model ignores it",
         ),
       );
     else found.push(...pair.inside(taken, writer.schemaOf(name), at));

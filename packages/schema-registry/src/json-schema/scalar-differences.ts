@@ -59,7 +59,8 @@ export function numberDifferences(pair: Pair, mayHaveFraction: boolean): readonl
         one(
           `${name.toUpperCase()}_${written === null ? "ADDED" : side === 1 ? "DECREASED" : "INCREASED"}`,
           path,
-          `the reader accepts numbers ${side === 1 ? "up to" : "from"} ${limit.value}${limit.isExclusive ? " (exclusive)" : ""}, but the writer allows others`,
+          `the reader accepts numbers ${side === 1 ? "up to" : "from"} ${limit.value}` +
+            `${limit.isExclusive ? " (exclusive)" : ""}, but the writer allows others`,
         ),
       );
   }
