@@ -1,6 +1,7 @@
 /**
- * What a rebalance costs the coordinator: members of one consumer group, and a topic that grows by partitions. Prints the processor time of all decisions
- * from the growth to the last member's last heartbeat; what is between heartbeats is the clients'. `node rebalance.ts MEMBERS PARTITIONS`.
+ * Measures the coordinator's CPU time for a rebalance of one consumer group after its topic gains partitions. It counts
+ * all decisions from the change to the last member's last heartbeat, and excludes the clients' time between heartbeats.
+ * Usage: `node rebalance.ts MEMBERS PARTITIONS`.
  */
 import { invariant, Offset, seededRandom } from "@vitrine/core";
 import { newConsumerGroupHeartbeatRequest, type ConsumerGroupHeartbeatResponse } from "@vitrine/protocol/types";
@@ -27,7 +28,7 @@ function beat(said: Parameters<typeof newConsumerGroupHeartbeatRequest>[0]): Con
   written += decided.records.length;
   const answers = [...decided.answers, ...coordinator.advance(Offset(written), at()).answers];
   const reply = answers.find((answer) => answer.token === token)?.body as ConsumerGroupHeartbeatResponse | undefined;
-  invariant(reply?.errorCode === 0, "a heartbeat was refused");
+  invariant(reply?.errorCode === 0, "a heartbeat was rejected");
   return reply;
 }
 

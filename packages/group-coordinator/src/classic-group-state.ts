@@ -1,4 +1,4 @@
-/** The states of a classic group, in Kafka's words, and from where each may be entered (`ClassicGroupState.java`). */
+/** The states of a classic group, with Kafka's names, and the valid transitions (`ClassicGroupState.java`). */
 export type ClassicGroupState = "Empty" | "PreparingRebalance" | "CompletingRebalance" | "Stable" | "Dead";
 
 const MAY_FOLLOW: Readonly<Record<ClassicGroupState, readonly ClassicGroupState[]>> = {

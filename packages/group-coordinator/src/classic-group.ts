@@ -1,8 +1,8 @@
 /**
- * A classic group: members, generation, leader, and in which state it is (`ClassicGroup.java`).
+ * A classic group: its members, generation, leader and state (`ClassicGroup.java`).
  *
- * Invariants: the leader is a member, or there are no members; all members have the group's protocol type and one protocol in common;
- * a group instance id belongs to one member; the generation never decreases.
+ * Invariants: the leader is a member, unless the group is empty; all members have the group's protocol type and at
+ * least one protocol in common; a group instance id belongs to one member; the generation never decreases.
  */
 import { invariant, type ErrorName } from "@vitrine/core";
 import type { GroupMetadataValue } from "@vitrine/protocol/types";
@@ -85,7 +85,7 @@ export class ClassicGroup {
   }
 
   transitionTo(state: ClassicGroupState, wallMs: number): void {
-    invariant(mayFollow(this.#state, state), `group ${this.groupId} cannot go from ${this.#state} to ${state}`);
+    invariant(mayFollow(this.#state, state), `group ${this.groupId} cannot transition from ${this.#state} to ${state}`);
     this.#previous = this.#state;
     this.#state = state;
     this.stateSinceMs = wallMs;
@@ -94,7 +94,10 @@ export class ClassicGroup {
   add(member: ClassicMember): void {
     const { memberId, groupInstanceId } = member;
     if (groupInstanceId !== null) {
-      invariant(!this.staticMembers.has(groupInstanceId), `instance ${groupInstanceId} is in ${this.groupId} already`);
+      invariant(
+        !this.staticMembers.has(groupInstanceId),
+        `instance ${groupInstanceId} is already in group ${this.groupId}`,
+      );
       this.staticMembers.set(groupInstanceId, memberId);
     }
     if (this.members.size === 0) this.protocolType = member.protocolType;
@@ -185,7 +188,7 @@ export class ClassicGroup {
     const votes = new Map<string, number>();
     for (const member of this.members.values()) {
       const vote = voteOf(member, candidates);
-      invariant(vote !== null, `member ${member.memberId} of ${this.groupId} knows none of the common protocols`);
+      invariant(vote !== null, `member ${member.memberId} of ${this.groupId} supports none of the common protocols`);
       votes.set(vote, (votes.get(vote) ?? 0) + 1);
     }
     const [best] = [...votes].toSorted((a, b) => b[1] - a[1]);

@@ -1,4 +1,4 @@
-/** A member of a classic group, as the coordinator knows it. */
+/** The coordinator's state for one member of a classic group. */
 import type { Token } from "./coordinator-types.ts";
 
 export interface MemberProtocol {

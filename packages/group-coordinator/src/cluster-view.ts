@@ -1,4 +1,4 @@
-/** What a coordinator sees of the cluster around it, always as it is at the moment of asking. */
+/** The cluster metadata that a coordinator can query. Every call returns the current state. */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 
 export interface TopicFacts {

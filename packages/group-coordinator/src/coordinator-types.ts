@@ -1,4 +1,4 @@
-/** The words between a group coordinator and its driver. */
+/** The types exchanged between a group coordinator and its driver. */
 import type { ErrorName, Offset, Uuid } from "@vitrine/core";
 import type * as wire from "@vitrine/protocol/types";
 import type { ClassicGroupState } from "./classic-group-state.ts";

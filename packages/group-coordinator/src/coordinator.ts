@@ -1,12 +1,12 @@
 /**
- * The coordinator of the groups of one partition of `__consumer_offsets`: decide/apply, without I/O.
+ * The group coordinator for one partition of `__consumer_offsets`: a decide/apply state machine without I/O.
  *
- * Its life: `replay` every committed record of the partition, `start`, then commands, high watermarks and the passing of time, each of
- * which gives records to append and answers to give out; `stop` when the partition is led elsewhere. Never patched back: after a failed
- * append it is dropped, and a new one replays.
+ * Lifecycle: `replay` every committed record of the partition, then `start`. After that, each command, high watermark
+ * update or tick returns records to append and responses to send. Call `stop` when leadership moves. State is never
+ * rolled back: after a failed append, the coordinator is discarded and a new one replays the log.
  *
- * What the records say (durable-state.ts) is rebuilt by replay. What they do not say (parked requests, rebalances under way, sessions) is
- * soft: members find their way back by joining again.
+ * Replay rebuilds the durable state (durable-state.ts). The rest (parked requests, rebalances in progress, sessions) is
+ * soft state, which members restore by rejoining.
  */
 import { Offset, unreachable, type ErrorName, type Random } from "@vitrine/core";
 import { ClassicGroup } from "./classic-group.ts";
@@ -95,7 +95,10 @@ export class GroupCoordinator {
   readonly #shard: Shard;
 
   constructor(options: GroupCoordinatorOptions) {
-    const compile: CompileTopicRegex = () => ({ ok: false, reason: "this broker reads no regular expressions" });
+    const compile: CompileTopicRegex = () => ({
+      ok: false,
+      reason: "this broker does not support regular expressions",
+    });
     this.#shard = new Shard(options.settings, options.random, {
       cluster: options.cluster ?? EMPTY_CLUSTER,
       regexes: new TopicRegexes(options.compileTopicRegex ?? compile),

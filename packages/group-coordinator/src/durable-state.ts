@@ -1,8 +1,9 @@
 /**
- * What the partition's records say: the last generation written of each group, and its offsets. Loading and running are the same `apply`.
+ * The state stored in the partition's records: each group's last written generation and its offsets. Loading and
+ * running use the same `apply`.
  *
- * Each offset is held twice: `latest`, which includes what was appended a moment ago, and `committed`, which readers see: it moves when the
- * high watermark passes the record. Invariant: without pending records both are the same.
+ * Each offset has two values. `latest` includes records that were just appended. `committed`, which readers see,
+ * advances when the high watermark passes the record. Invariant: both are equal when no records are pending.
  */
 import type { Offset, PartitionIndex } from "@vitrine/core";
 import type { GroupMetadataValue, GroupRecord, OffsetCommitValue } from "@vitrine/protocol/types";

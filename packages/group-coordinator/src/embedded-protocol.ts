@@ -1,6 +1,6 @@
 /**
- * What members of the classic protocol tell each other through the coordinator (`ConsumerProtocolSubscription`, `ConsumerProtocolAssignment`). In a
- * consumer group the coordinator reads and writes it for them. null: the bytes are something else.
+ * Encodes and decodes the embedded consumer protocol (`ConsumerProtocolSubscription`, `ConsumerProtocolAssignment`),
+ * which the coordinator must handle for classic members of a consumer group. Decoding returns null for other bytes.
  */
 import type { PartitionIndex } from "@vitrine/core";
 

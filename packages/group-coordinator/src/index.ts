@@ -1,4 +1,4 @@
-/** Consumer groups: who is in them, who has what, and how far they have read. Pure. */
+/** Consumer groups: membership, assignments and committed offsets. Free of I/O. */
 export type { ClassicGroupState } from "./classic-group-state.ts";
 export { commitRefusal } from "./commands/commit-offsets.ts";
 export { transactionCommitRefusal } from "./commands/commit-transaction-offsets.ts";

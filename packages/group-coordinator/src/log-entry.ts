@@ -1,4 +1,6 @@
-/** What stands in a partition of `__consumer_offsets`: records of groups, offsets that wait for the end of a transaction, and those ends. */
+/**
+ * The entries of a `__consumer_offsets` partition: group records, transactional offset commits and transaction markers.
+ */
 import type { GroupRecord } from "@vitrine/protocol/types";
 
 export type OffsetCommitRecord = Extract<GroupRecord, { readonly type: "OffsetCommit" }>;

@@ -1,4 +1,6 @@
-/** Offsets that open transactions have committed: nobody sees them before the marker comes, and an abort leaves nothing of them. */
+/**
+ * Pending offset commits of open transactions. They are invisible until the commit marker, and an abort discards them.
+ */
 import type { OffsetCommitValue } from "@vitrine/protocol/types";
 import type { OffsetEntry } from "./durable-state.ts";
 

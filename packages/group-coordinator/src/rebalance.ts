@@ -1,9 +1,13 @@
 /**
- * The way from one generation to the next (`GroupMetadataManager`, classic protocol):
+ * The phases of a classic rebalance (`GroupMetadataManager`).
  *
- *   prepare: members are told to join again (REBALANCE_IN_PROGRESS), and their joins are parked
- *   complete: all have joined, or the longest rebalance timeout is over; the joins are answered, the leader gets the members
- *   sync: the leader's assignment is written; when it is committed the parked syncs are answered and the group is stable
+ * Prepare: members are told to rejoin (REBALANCE_IN_PROGRESS), and their JoinGroup requests are parked.
+ *
+ * Complete: when all have joined or the longest rebalance timeout expires, the JoinGroup responses are sent. The
+ * leader's response lists the members.
+ *
+ * Sync: the leader's assignment is written. Once it is committed, the SyncGroup responses are sent and the group is
+ * stable.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {
@@ -60,7 +64,7 @@ export function completeJoin(draft: Draft, group: ClassicGroup): void {
   for (const member of group.members.values()) {
     if (member.awaitingJoin !== null || member.groupInstanceId !== null) continue;
     group.remove(member.memberId);
-    draft.memberLeft(group, member, "did not join again within the rebalance timeout");
+    draft.memberLeft(group, member, "did not rejoin within the rebalance timeout");
   }
   if (group.members.size > 0 && !group.electJoinedLeader()) {
     // Only static members, and none has come back: their sessions decide.
@@ -110,10 +114,10 @@ export function sessionOver(draft: Draft, group: ClassicGroup, memberId: string)
     draft,
     group,
     member,
-    member.isNew ? "its first join took too long" : "no heartbeat within its session timeout",
+    member.isNew ? "its first join timed out" : "no heartbeat within its session timeout",
   );
   if (group.state === "Stable" || group.state === "CompletingRebalance")
-    rebalanceOrComplete(draft, group, `the session of member ${memberId} is over`);
+    rebalanceOrComplete(draft, group, `the session of member ${memberId} expired`);
   else if (group.state === "PreparingRebalance" && group.hasAllMembersJoined) completeJoin(draft, group);
 }
 

@@ -1,4 +1,4 @@
-/** The records of `__consumer_offsets`, in the versions that we write. */
+/** The records of `__consumer_offsets`, in the versions that Vitrine writes. */
 import type { ErrorName, PartitionIndex } from "@vitrine/core";
 import type { GroupMetadataValue, GroupRecord, OffsetCommitValue } from "@vitrine/protocol/types";
 

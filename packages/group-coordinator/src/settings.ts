@@ -1,4 +1,4 @@
-/** What a group coordinator obeys; names of Kafka's settings in the comments, defaults are Kafka's. */
+/** The group coordinator's settings. The comments give Kafka's setting names, and the defaults are Kafka's. */
 export interface GroupCoordinatorSettings {
   /** `group.min.session.timeout.ms` */
   readonly minSessionTimeoutMs: number;

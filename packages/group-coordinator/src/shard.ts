@@ -1,4 +1,4 @@
-/** What a coordinator holds of its partition: groups alive in memory, what the log says of them, deadlines, and writes that are under way. */
+/** A coordinator's state for its partition: in-memory groups, durable state, timers and pending writes. */
 import { invariant, randomUuid, uuidToBytes, type ErrorName, type Offset, type Random } from "@vitrine/core";
 import { ClassicGroup } from "./classic-group.ts";
 import type { ClassicGroupState } from "./classic-group-state.ts";
@@ -128,7 +128,7 @@ export class Shard {
   }
 }
 
-/** A decision in the making. */
+/** Collects the records and responses of one decision. */
 export class Draft {
   readonly shard: Shard;
   readonly at: At;
@@ -185,7 +185,7 @@ export class Draft {
 
   newGroup(groupId: string): ClassicGroup {
     const group = new ClassicGroup(groupId, this.at.wallMs);
-    invariant(!this.shard.groups.has(groupId), `group ${groupId} exists`);
+    invariant(!this.shard.groups.has(groupId), `group ${groupId} already exists`);
     this.shard.groups.set(groupId, group);
     return group;
   }

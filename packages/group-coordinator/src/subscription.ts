@@ -1,6 +1,6 @@
 /**
- * The topics in a member's subscription of the embedded consumer protocol (`ConsumerProtocolSubscription`). Read as version 0, which is the
- * beginning of every version. null: the bytes are something else, as those of Connect or of a client's own protocol may be.
+ * Reads the topics of a `ConsumerProtocolSubscription` as version 0, which is a prefix of every later version. Returns
+ * null for other bytes, such as those of Connect or a custom protocol.
  */
 export function subscribedTopicsOf(metadata: Uint8Array): string[] | null {
   const view = new DataView(metadata.buffer, metadata.byteOffset, metadata.byteLength);

@@ -1,6 +1,6 @@
 /**
- * Deadlines as data: one per key, the earliest found without a look at the others. A later deadline for the same key (a heartbeat) costs
- * nothing until the earlier one comes up; so the heap holds about one entry per key.
+ * A heap of deadlines, one per key. Postponing a deadline (as a heartbeat does) costs nothing until the earlier
+ * deadline is reached, so the heap holds about one entry per key.
  */
 interface Live<Event> {
   deadlineMs: number;

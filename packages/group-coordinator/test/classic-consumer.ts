@@ -1,4 +1,6 @@
-/** A consumer of the classic protocol, as clients' libraries behave: with an assignor that gives everything up first, or only what it must. */
+/**
+ * A test consumer for the classic protocol that behaves like client libraries, with eager or cooperative rebalancing.
+ */
 import { invariant } from "@vitrine/core";
 import type { JoinGroupResponse } from "@vitrine/protocol/types";
 import type { Token } from "../src/coordinator-types.ts";

@@ -1,4 +1,6 @@
-/** Members of consumer groups as their library behaves, on a coordinator with topics that the test changes. */
+/**
+ * Test members of consumer groups that behave like client libraries, and a coordinator whose topics the test controls.
+ */
 import { invariant, Uuid } from "@vitrine/core";
 import {
   newConsumerGroupHeartbeatRequest,
@@ -114,7 +116,7 @@ export class ConsumerTest extends TestGroup {
   }
 }
 
-/** Takes what it is given, gives up what it is to give up, and says so with the next heartbeat. */
+/** Accepts assignments and revocations, and acknowledges them in its next heartbeat. */
 export class Consumer {
   readonly memberId: string;
   readonly said: Partial<ConsumerGroupHeartbeatRequest>;

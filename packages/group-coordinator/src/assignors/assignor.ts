@@ -1,4 +1,4 @@
-/** What an assignor is given, and what it answers (`PartitionAssignor.java`). */
+/** The input and output of a server-side assignor (`PartitionAssignor.java`). */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 import type { TopicPartitions } from "../consumer-group/partitions.ts";
 

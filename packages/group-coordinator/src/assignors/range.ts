@@ -1,6 +1,7 @@
 /**
- * `range` (`RangeAssignor.java`): each topic is cut into as many ranges as it has readers, in the order of instance ids, then member ids. So
- * partitions of the same number in topics of the same size and readers go to the same member, as joins need it. Racks are not looked at, as in Kafka.
+ * The `range` assignor (`RangeAssignor.java`). It splits each topic into one range per subscriber, ordered by instance
+ * id and then member id. Topics with the same partition count and subscribers are therefore co-partitioned, as joins
+ * require. Like Kafka's, it ignores racks.
  */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 import type { TopicPartitions } from "../consumer-group/partitions.ts";

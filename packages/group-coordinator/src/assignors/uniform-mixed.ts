@@ -1,6 +1,7 @@
 /**
- * `uniform` where members read different topics (`UniformHeterogeneousAssignmentBuilder.java`): whoever has a partition and still reads its topic
- * keeps it, new ones go to whoever has the fewest, and then partitions move from those with many to those with few, topic by topic.
+ * The `uniform` assignor for members with different subscriptions (`UniformHeterogeneousAssignmentBuilder.java`).
+ * Members keep their partitions of topics they still subscribe to, and unassigned partitions go to the least loaded
+ * members. Partitions then move from the most to the least loaded members, topic by topic.
  */
 import { invariant, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type { TopicPartitions } from "../consumer-group/partitions.ts";
@@ -65,7 +66,7 @@ function balance({ id, readers }: Topic): number {
     const least = leastLoaded(readers);
     if (!most || most.load - least.load <= 1) return moved;
     const [partition] = most.assigned.get(id)!;
-    invariant(partition !== undefined, "a member has a topic without partitions");
+    invariant(partition !== undefined, "a member's assignment contains a topic without partitions");
     take(most.assigned, id, partition);
     most.load -= 1;
     add(least, id, partition);

@@ -1,7 +1,7 @@
 /**
- * `uniform` (`UniformAssignor.java`), the default: everybody gets as many partitions as the others, or one more, and keeps what it had as far as
- * that goes. What is new to somebody goes to a member in a rack with a replica, where there is one with room: Kafka's assignor did that before 4.0, and
- * does not look at racks since.
+ * The default assignor, `uniform` (`UniformAssignor.java`). Partition counts differ by at most one between members, and
+ * members keep their partitions where possible. A newly assigned partition goes to a member in a replica's rack, if one
+ * has capacity. Kafka's assignor did that before 4.0, and has ignored racks since.
  */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 import type { TopicPartitions } from "../consumer-group/partitions.ts";

@@ -1,6 +1,7 @@
 /**
- * Members of the classic protocol inside a consumer group: their JoinGroup, SyncGroup, Heartbeat and LeaveGroup are answered as if a leader had assigned
- * what the group's target says. The member epoch is their generation; to take a step they join again, when a heartbeat tells them to.
+ * Serves classic-protocol members of a consumer group. Their JoinGroup, SyncGroup, Heartbeat and LeaveGroup requests
+ * are handled as if a group leader had computed the target assignment. The member epoch serves as their generation. To
+ * make progress they rejoin when a heartbeat response tells them to.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {
@@ -80,7 +81,7 @@ export function joinConsumerGroup(draft: Draft, group: ConsumerGroup, command: C
   if (!saidTheSame(before.said, said)) append(draft, groupId, [memberRecord(groupId, { ...before, said })]);
   if (isNew) {
     const { clientId, clientHost } = client;
-    const reason = "joins with the classic protocol";
+    const reason = "joined with the classic protocol";
     draft.note({ type: "memberJoined", groupId, memberId, groupInstanceId, clientId, clientHost, reason });
   }
   const readsOther =
@@ -103,7 +104,7 @@ export function joinConsumerGroup(draft: Draft, group: ConsumerGroup, command: C
   if (classic) {
     response.generationId = classic.generation;
     // Only who was told that it leads looks whether topics change; Kafka leaves the group without one until somebody joins.
-    prepareRebalance(draft, classic, "the group became a classic one, and needs a leader");
+    prepareRebalance(draft, classic, "the group was downgraded to a classic group and needs a leader");
   } else {
     unlimitMember(draft, groupId, memberId, "join", "rebalance");
     limitMember(draft, groupId, after, "session");
@@ -202,7 +203,7 @@ export function leaveConsumerGroup(
     if (member && !isFenced) leaving.set(member.memberId, member);
     return { memberId, groupInstanceId, errorCode: errorCode(error) };
   });
-  removeOrDowngrade(draft, group, [...leaving.values()], "left, or was removed");
+  removeOrDowngrade(draft, group, [...leaving.values()], "left or was removed");
   draft.afterWrites((later, error) => later.answer(token, error ? refuse(error) : newLeaveGroupResponse({ members })));
 }
 

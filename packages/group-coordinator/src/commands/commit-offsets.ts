@@ -1,4 +1,7 @@
-/** OffsetCommit: of a member in its generation, or of somebody outside every group ("simple" consumer, admin tool) while the group is empty. */
+/**
+ * Handles OffsetCommit from a member in its generation, or from a non-member (a simple consumer or an admin tool) while
+ * the group is empty.
+ */
 import { errorCode, type ErrorName, type Uuid } from "@vitrine/core";
 import {
   newOffsetCommitResponse,

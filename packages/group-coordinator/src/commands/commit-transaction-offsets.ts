@@ -1,6 +1,7 @@
 /**
- * TxnOffsetCommit: offsets that count with the producer's transaction (KIP-98, KIP-447). The member and its generation are checked where the producer says
- * them; the state of the group is not, because the transaction may end after the rebalance that it belongs before.
+ * Handles TxnOffsetCommit: offsets that take effect when the producer's transaction commits (KIP-98, KIP-447). The
+ * member and generation are validated if the request has them. The group state is not, because the transaction may end
+ * after a rebalance that started later than it did.
  */
 import { errorCode, ZERO_UUID, type ErrorName } from "@vitrine/core";
 import { newTxnOffsetCommitResponse, type TxnOffsetCommitRequest } from "@vitrine/protocol/types";

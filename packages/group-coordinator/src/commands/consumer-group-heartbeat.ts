@@ -1,6 +1,6 @@
 /**
- * ConsumerGroupHeartbeat (KIP-848): members join, stay, change what they read, say what they have given up, learn what they have, and leave, all
- * with this one request.
+ * Handles ConsumerGroupHeartbeat (KIP-848). Members use this one request to join, keep their session alive, change
+ * subscriptions, acknowledge revocations, receive assignments and leave.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {
@@ -126,7 +126,7 @@ function whatIsSaid(
 function noteJoin(draft: Draft, request: ConsumerGroupHeartbeatRequest, memberId: string, client: Client): void {
   const { groupId, instanceId: groupInstanceId } = request;
   const { clientId, clientHost } = client;
-  const reason = "joins with the consumer protocol";
+  const reason = "joined with the consumer protocol";
   draft.note({ type: "memberJoined", groupId, memberId, groupInstanceId, clientId, clientHost, reason });
 }
 
@@ -168,7 +168,7 @@ function answerWhenCommitted(draft: Draft, token: Token, response: ConsumerGroup
 function leave(draft: Draft, token: Token, request: ConsumerGroupHeartbeatRequest): Refusal | null {
   const { groupId, memberId, instanceId, memberEpoch } = request;
   const group = draft.shard.durable.consumers.get(groupId);
-  if (!group) return refusal("GROUP_ID_NOT_FOUND", `Group ${groupId} is not a consumer group, or there is none.`);
+  if (!group) return refusal("GROUP_ID_NOT_FOUND", `Group ${groupId} is not a consumer group or does not exist.`);
   const member = instanceId === null ? group.members.get(memberId) : group.staticMember(instanceId);
   if (!member) return refusal("UNKNOWN_MEMBER_ID", `Member ${memberId} is not a member of group ${groupId}.`);
   if (member.memberId !== memberId) return refusal("FENCED_INSTANCE_ID", fencedBy(memberId, instanceId, member));

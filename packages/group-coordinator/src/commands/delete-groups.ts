@@ -1,4 +1,4 @@
-/** DeleteGroups, expiry and deleted topics: the ways in which groups and offsets come to their end. */
+/** Removes groups and offsets: on DeleteGroups, on expiry, and when topics are deleted. */
 import { errorCode, ZERO_UUID, type ErrorName } from "@vitrine/core";
 import type { DeleteGroupsResponseDeletableGroupResult, GroupRecord, OffsetCommitValue } from "@vitrine/protocol/types";
 import { ClassicGroup } from "../classic-group.ts";

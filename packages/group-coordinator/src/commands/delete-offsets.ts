@@ -1,4 +1,4 @@
-/** OffsetDelete: single offsets of a group, for topics that nobody in it reads. */
+/** Handles OffsetDelete: removes a group's offsets for topics that no member subscribes to. */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { newOffsetDeleteResponse, type GroupRecord } from "@vitrine/protocol/types";
 import type { ClassicGroup } from "../classic-group.ts";

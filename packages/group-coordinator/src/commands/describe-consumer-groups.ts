@@ -1,4 +1,4 @@
-/** ConsumerGroupDescribe: groups of the consumer protocol, with what each member has and what it is to have. */
+/** Handles ConsumerGroupDescribe: consumer-protocol groups with each member's current and target assignment. */
 import { errorCode } from "@vitrine/core";
 import {
   newConsumerGroupDescribeResponseDescribedGroup as newDescribed,

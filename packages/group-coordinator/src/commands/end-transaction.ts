@@ -1,4 +1,4 @@
-/** WriteTxnMarkers for this partition: the offsets of a producer's transaction count from now on, or never did. */
+/** Handles WriteTxnMarkers for this partition: applies or discards the offsets of a producer's transaction. */
 import type { Command } from "../coordinator-types.ts";
 import type { Draft } from "../shard.ts";
 

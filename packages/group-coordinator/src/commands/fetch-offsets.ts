@@ -1,6 +1,7 @@
 /**
- * OffsetFetch of one group. Without `requireStable` it reads what is committed; with it, the newest, and the answer waits until that is
- * committed; what an open transaction may change is UNSTABLE_OFFSET_COMMIT (KIP-447). A group or an offset that does not exist is offset -1, never an error.
+ * Handles OffsetFetch for one group. Without `requireStable` it returns replicated offsets. With it, it returns the
+ * newest offsets and delays the response until they are replicated; an offset that an open transaction may change
+ * returns UNSTABLE_OFFSET_COMMIT (KIP-447). A missing group or offset returns -1, never an error.
  */
 import { errorCode, ZERO_UUID, type ErrorName, type Uuid } from "@vitrine/core";
 import {

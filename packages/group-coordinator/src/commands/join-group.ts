@@ -1,4 +1,4 @@
-/** JoinGroup: who may come in, under which id, and whether the group must rebalance for it. */
+/** Handles JoinGroup: admits the member, assigns its id and decides whether the group must rebalance. */
 import type { GroupMetadataValue, JoinGroupRequest } from "@vitrine/protocol/types";
 import type { ClassicGroup } from "../classic-group.ts";
 import { NO_ASSIGNMENT, saysTheSame, type ClassicMember, type MemberProtocol } from "../classic-member.ts";
@@ -131,7 +131,7 @@ function joinAgain(draft: Draft, group: ClassicGroup, join: Join): void {
   }
   updateMember(draft, member, join);
   const who = group.leaderId === memberId ? "leader" : "member";
-  rebalanceOrComplete(draft, group, `${who} ${memberId} joined again; client reason: ${join.reason}`);
+  rebalanceOrComplete(draft, group, `${who} ${memberId} rejoined; client reason: ${join.reason}`);
 }
 
 function addMember(draft: Draft, group: ClassicGroup, memberId: string, join: Join): void {
@@ -190,7 +190,7 @@ function replaceStaticMember(
   // Whoever still waits under the old id is another process with the same instance id.
   answerJoin(draft, old, refuseJoin("FENCED_INSTANCE_ID", old.memberId));
   answerSync(draft, old, "FENCED_INSTANCE_ID");
-  draft.memberLeft(group, old, "its group.instance.id joined anew");
+  draft.memberLeft(group, old, "replaced by a new member with the same group.instance.id");
   const member = group.replaceStaticMember(old, newMemberId);
   updateMember(draft, member, join);
   draft.scheduleSession(group, newMemberId, member.sessionTimeoutMs);
@@ -205,7 +205,7 @@ function replaceStaticMember(
     clientHost,
     reason: join.reason,
   });
-  const why = `static member ${groupInstanceId} joined again; client reason: ${join.reason}`;
+  const why = `static member ${groupInstanceId} rejoined; client reason: ${join.reason}`;
   switch (group.state) {
     case "Stable":
       if (group.protocolName !== group.selectProtocol() || (group.leaderId === newMemberId && hasGrown(draft, group)))

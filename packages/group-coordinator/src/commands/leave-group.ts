@@ -1,4 +1,4 @@
-/** LeaveGroup: members go by themselves, or an operator removes them by their instance id (KIP-345). */
+/** Handles LeaveGroup: members leave, or an operator removes them by instance id (KIP-345). */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {
   newLeaveGroupResponse,
@@ -40,7 +40,7 @@ function leave(draft: Draft, group: ClassicGroup, member: LeaveGroupRequestMembe
     const memberId = groupInstanceId === null ? undefined : group.staticMembers.get(groupInstanceId);
     const found = memberId === undefined ? undefined : group.members.get(memberId);
     if (!found) return "UNKNOWN_MEMBER_ID";
-    removeMember(draft, group, found, `removed by its group.instance.id; reason: ${member.reason ?? "not provided"}`);
+    removeMember(draft, group, found, `removed by group.instance.id; reason: ${member.reason ?? "not provided"}`);
     return "NONE";
   }
   if (group.pendingJoins.has(member.memberId)) {

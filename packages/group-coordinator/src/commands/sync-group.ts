@@ -1,4 +1,4 @@
-/** SyncGroup: the leader brings the assignment, everybody fetches theirs. */
+/** Handles SyncGroup: the leader submits the assignment, and each member receives its part. */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { newSyncGroupResponse, type SyncGroupRequest } from "@vitrine/protocol/types";
 import type { ClassicGroup } from "../classic-group.ts";
@@ -70,6 +70,6 @@ function writeAssignment(draft: Draft, group: ClassicGroup, request: SyncGroupRe
     }
     group.isVisible = true;
     spreadAssignment(later, group, assignment);
-    later.transition(group, "Stable", `the leader's assignment of generation ${generation} is committed`);
+    later.transition(group, "Stable", `the leader's assignment for generation ${generation} is committed`);
   });
 }

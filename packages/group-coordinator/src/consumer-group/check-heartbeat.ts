@@ -1,4 +1,7 @@
-/** What a ConsumerGroupHeartbeat must and must not say, whatever the group (`throwIfConsumerGroupHeartbeatRequestIsInvalid`). */
+/**
+ * Validates the fields of a ConsumerGroupHeartbeat request, independently of the group
+ * (`throwIfConsumerGroupHeartbeatRequestIsInvalid`).
+ */
 import type { ConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
 import { AWAY, LEFT } from "./consumer-member.ts";
 import { refusal, type Refusal } from "./refusal.ts";

@@ -1,4 +1,4 @@
-/** Whether a member of a consumer group may commit and fetch offsets with the epoch that it states (KIP-848, KIP-1251). */
+/** Validates the member epoch of offset commits and fetches in a consumer group (KIP-848, KIP-1251). */
 import type { ErrorName, PartitionIndex, Uuid } from "@vitrine/core";
 import type { ConsumerGroup } from "./consumer-group.ts";
 import { classicSide, type ConsumerMember } from "./consumer-member.ts";

@@ -1,8 +1,10 @@
 /**
- * A group of the consumer protocol (KIP-848, `ConsumerGroup.java`). All that lasts comes from records, loading and running alike: `apply`.
+ * A group that uses the consumer protocol (KIP-848, `ConsumerGroup.java`). All durable state changes through `apply`,
+ * both while loading and while running.
  *
- * Three kinds of epoch: the group's grows when members, subscriptions or topics change; the assignment's follows when a target is computed for
- * it; a member's when it has given up what the target takes from it.
+ * There are three epochs. The group epoch increases when members, subscriptions or topics change. The assignment epoch
+ * catches up when a target assignment is computed. A member's epoch catches up when it has revoked the partitions that
+ * the target takes from it.
  */
 import { randomUuid, type PartitionIndex, type Random, type Uuid } from "@vitrine/core";
 import type { ConsumerGroupRecord } from "@vitrine/protocol/types";

@@ -1,4 +1,4 @@
-/** The consumer groups of a partition, as its records say. */
+/** The consumer groups of one offsets partition, built from its records. */
 import type { ConsumerGroupRecord } from "@vitrine/protocol/types";
 import { ConsumerGroup } from "./consumer-group.ts";
 

@@ -1,4 +1,4 @@
-/** A member of a consumer group: what it said of itself, what it has, and how far it has come. Never changed, only replaced. */
+/** A member of a consumer group: its metadata, assignment and reconciliation state. Immutable. */
 import type {
   ConsumerGroupCurrentMemberAssignmentValue,
   ConsumerGroupMemberMetadataValue,

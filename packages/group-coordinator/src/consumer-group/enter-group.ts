@@ -1,4 +1,4 @@
-/** Whether a member may take part with the epoch it states, and as whom: the checks before anything of a heartbeat is written. */
+/** Identifies the member that sent a heartbeat and validates its epoch, before any record is written. */
 import type { ConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
 import type { Draft } from "../shard.ts";
 import { ConsumerGroup } from "./consumer-group.ts";

@@ -1,4 +1,7 @@
-/** When a member is to send its next heartbeat: members hear of everything with heartbeats alone, so the answer decides how soon a change is heard of. */
+/**
+ * Chooses a member's next heartbeat interval. Members learn of changes only from heartbeat responses, so the interval
+ * determines how quickly a change reaches them.
+ */
 import type { ConsumerGroupConfig } from "../cluster-view.ts";
 
 /** Who waits for something is asked to be back so soon, whatever is set. */

@@ -1,4 +1,4 @@
-/** Consumer groups as time passes: what begins when a coordinator starts, and what ends when a member's time is over. */
+/** Timers of consumer groups: schedules them when a coordinator starts, and removes members whose timeouts expire. */
 import type { Draft } from "../shard.ts";
 import { classicSide, UNREVOKED_PARTITIONS } from "./consumer-member.ts";
 import { limitMember, retryLimit, type MemberLimit, type MemberLimitEvent } from "./limits.ts";
@@ -21,8 +21,8 @@ export function startConsumers(draft: Draft): void {
 
 const REASONS: Readonly<Record<MemberLimit, string>> = {
   session: "no heartbeat within its session timeout",
-  rebalance: "did not give up its partitions within the rebalance timeout",
-  join: "did not join again within the rebalance timeout",
+  rebalance: "did not revoke its partitions within the rebalance timeout",
+  join: "did not rejoin within the rebalance timeout",
   sync: "did not send SyncGroup within the rebalance timeout",
 };
 

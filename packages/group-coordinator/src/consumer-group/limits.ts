@@ -1,4 +1,4 @@
-/** Time limits of members of consumer groups. */
+/** The timeouts of consumer group members. */
 import type { Draft, TimerEvent } from "../shard.ts";
 import { classicSide, type ConsumerMember } from "./consumer-member.ts";
 

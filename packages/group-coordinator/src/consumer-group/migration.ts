@@ -1,6 +1,6 @@
 /**
- * Groups change between the protocols while their members run (`group.consumer.migration.policy`): the first member of the consumer protocol makes a
- * classic group one of consumers, and when the last one of them is gone it is a classic group again.
+ * Online migration between the group protocols (`group.consumer.migration.policy`). The first consumer-protocol member
+ * upgrades a classic group to a consumer group. When the last one leaves, the group is downgraded.
  */
 import { invariant, type Uuid } from "@vitrine/core";
 import type { ConsumerGroupRecord, GroupMetadataValue } from "@vitrine/protocol/types";
@@ -149,7 +149,7 @@ export function removeOrDowngrade(
   removeConsumers(draft, group, members, reason);
   // Without a new epoch: members of the classic protocol give up partitions in an orderly way only as long as their generation is the present one.
   const classic = hadConsumers && mayDowngrade(draft, staying) ? downgrade(draft, group) : null;
-  if (classic) prepareRebalance(draft, classic, "the last member with the consumer protocol is gone");
+  if (classic) prepareRebalance(draft, classic, "the last member using the consumer protocol left");
   else rebalanceWithout(draft, group, reason);
 }
 
@@ -208,7 +208,7 @@ export function downgrade(draft: Draft, group: ConsumerGroup): ClassicGroup | nu
     member.protocols = said.classicMemberMetadata!.supportedProtocols;
     draft.scheduleSession(classic, memberId, member.sessionTimeoutMs);
   }
-  draft.noteState(classic, "Empty", "only members of the classic protocol are left");
+  draft.noteState(classic, "Empty", "only members using the classic protocol remain");
   return classic;
 }
 

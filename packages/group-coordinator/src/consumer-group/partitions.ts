@@ -1,4 +1,4 @@
-/** Partitions by topic, as members of consumer groups have them. */
+/** Sets of partitions by topic, as used in consumer group assignments. */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 
 export type TopicPartitions = ReadonlyMap<Uuid, ReadonlySet<PartitionIndex>>;

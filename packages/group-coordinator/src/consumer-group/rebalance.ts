@@ -1,6 +1,7 @@
 /**
- * How a consumer group comes from a change to a new balance: the group's epoch grows, a target is computed for it, and each member goes there step
- * by step with its own heartbeats. Every function here writes at once what it decides; the partition must take writes.
+ * Rebalances a consumer group after a change: the group epoch increases, a target assignment is computed, and each
+ * member converges on it through its heartbeats. Every function here writes its records immediately, so the partition
+ * must be writable.
  */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 import type { ConsumerGroupRecord, GroupRecord } from "@vitrine/protocol/types";

@@ -1,6 +1,7 @@
 /**
- * One step of a member towards its target (`CurrentAssignmentBuilder.java`): first it gives up what it is not to have, in its old epoch; when it
- * says that it did, it goes to the target's epoch and gets what is free; what others still have follows when they gave it up.
+ * One reconciliation step towards a member's target assignment (`CurrentAssignmentBuilder.java`). The member first
+ * revokes partitions in its old epoch. Once it acknowledges that, it moves to the target epoch and receives the
+ * partitions that are free. It receives the rest when their owners have revoked them.
  */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 import { STABLE, UNRELEASED_PARTITIONS, UNREVOKED_PARTITIONS, type ConsumerMember } from "./consumer-member.ts";

@@ -1,4 +1,4 @@
-/** How often each name occurs; names that do not occur are not held. */
+/** Counts occurrences of names. Names with a count of zero are removed. */
 export class Tally {
   readonly #counts = new Map<string, number>();
 

@@ -1,6 +1,6 @@
 /**
- * Which topics a regular expression of a subscription matches. The expressions are RE2's, which take linear time; reading them is a port, because
- * the library for it takes longer to load than a broker to start.
+ * Matches topics against subscription regular expressions. They use RE2 syntax and run in linear time. The regex
+ * compiler is injected, because its library takes longer to load than a broker takes to start.
  */
 
 /** Says of a topic's whole name whether it matches. */

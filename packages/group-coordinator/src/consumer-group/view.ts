@@ -1,4 +1,7 @@
-/** A group of consumers as the live views show groups: subscriptions and assignments in the bytes that members of the classic protocol have. */
+/**
+ * Converts a consumer group to the form that live views use, with subscriptions and assignments encoded as in the
+ * classic protocol.
+ */
 import type { OffsetEntry } from "../durable-state.ts";
 import { writeEmbeddedAssignment, writeEmbeddedSubscription } from "../embedded-protocol.ts";
 import { committedOffsets, type CoordinatedGroup } from "../group-view.ts";

@@ -206,7 +206,7 @@ describe("the rebalances of a group", () => {
       { ...joined, e: { ...joined.e, reason: "not provided" } },
       { ...preparing, e: { ...preparing.e, reason } },
       { ...completing, e: { ...completing.e, reason: "generation 2" } },
-      { ...stable, e: { ...stable.e, reason: "the leader's assignment of generation 2 is committed" } },
+      { ...stable, e: { ...stable.e, reason: "the leader's assignment for generation 2 is committed" } },
     ];
     expect(rebalancesOf(why("new member m3; client reason: not provided"))[0]?.reasons).toEqual(["new member m3"]);
     expect(rebalancesOf(why("not provided"))[0]?.reasons).toEqual([]);
