@@ -1,4 +1,4 @@
-/** Transactions that are open for longer than their timeout are aborted, and their producers fenced. */
+/** Aborts transactions that exceed their timeout, and fences their producers. */
 import { NONE, endOf, fenced } from "./transaction-metadata.ts";
 import type { Draft, Entry } from "./shard.ts";
 
@@ -21,7 +21,7 @@ function abort(draft: Draft, entry: Entry, newProducerId: number | null): void {
   const { shard, at } = draft;
   const known = entry.committed!;
   const end = endOf(known, { commits: false, transactionVersion: shard.transactionVersion() }, newProducerId);
-  if (end) return draft.change(entry, fenced(known, end, at.wallMs), "open for longer than its timeout", null);
+  if (end) return draft.change(entry, fenced(known, end, at.wallMs), "the transaction timed out", null);
   entry.isFencing = true;
   draft.wantProducerId(
     --shard.lastOwnToken,

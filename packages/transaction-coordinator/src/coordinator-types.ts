@@ -1,4 +1,4 @@
-/** The words between a transaction coordinator and its driver. */
+/** The types exchanged between a transaction coordinator and its driver. */
 import type { ErrorName, Offset } from "@vitrine/core";
 import type * as wire from "@vitrine/protocol/types";
 import type { TransactionRecord } from "@vitrine/protocol/types";

@@ -1,12 +1,12 @@
 /**
- * The coordinator of the transactions of one partition of `__transaction_state`: decide/apply, without I/O.
+ * The transaction coordinator for one partition of `__transaction_state`: a decide/apply state machine without I/O.
  *
- * Its life: `replay` every committed record of the partition, `start`, then commands, high watermarks and the passing of time, each of which
- * gives records to append, answers to give out and effects to carry out; `stop` when the partition is led elsewhere. Never patched back: after
- * a failed append it is dropped, and a new one replays.
+ * Lifecycle: `replay` every committed record of the partition, then `start`. After that, each command, high watermark
+ * update or tick returns records to append, responses to send and effects to run. Call `stop` when leadership moves.
+ * State is never rolled back: after a failed append, the coordinator is discarded and a new one replays the log.
  *
- * A change takes effect when its record is committed, and until then there is no other for the same transactional id. So whatever dies, the
- * next coordinator finds each transaction either open or decided, and what is decided is carried out.
+ * A change takes effect when its record is committed, and a transactional id has at most one pending change. After any
+ * crash, the next coordinator therefore finds each transaction either open or decided, and completes the decided ones.
  */
 import type { ErrorName, Offset } from "@vitrine/core";
 import type { TransactionRecord } from "@vitrine/protocol/types";

@@ -1,4 +1,4 @@
-/** Transactional ids that nobody used for `transactional.id.expiration.ms` are forgotten. */
+/** Removes transactional ids that have been unused for `transactional.id.expiration.ms`. */
 import type { Draft } from "./shard.ts";
 
 /** Every `transaction.remove.expired.transaction.cleanup.interval.ms`; never with a transaction that is open or on its way to its end. */

@@ -1,4 +1,4 @@
-/** Transactions: who may write under a transactional id, what takes part, and whether it counts. Pure. */
+/** Transactions: the producer that owns each transactional id, its partitions, and commit or abort. Free of I/O. */
 export * from "./coordinator-types.ts";
 export { TransactionCoordinator, type TransactionCoordinatorOptions } from "./coordinator.ts";
 export type { TopicPartition } from "./partition-set.ts";

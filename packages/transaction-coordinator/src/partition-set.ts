@@ -1,4 +1,4 @@
-/** Partitions of topics, as values that are shared and never changed. */
+/** Immutable sets of topic partitions. */
 import type { PartitionIndex } from "@vitrine/core";
 
 export interface TopicPartition {

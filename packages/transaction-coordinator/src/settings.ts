@@ -1,4 +1,4 @@
-/** What a transaction coordinator obeys; names of Kafka's settings in the comments, defaults are Kafka's. */
+/** The transaction coordinator's settings. The comments give Kafka's setting names, and the defaults are Kafka's. */
 export interface TransactionCoordinatorSettings {
   /** `transaction.max.timeout.ms`: the longest timeout that a producer may ask for. */
   readonly maxTimeoutMs: number;

@@ -1,4 +1,4 @@
-/** What a coordinator holds of its partition: the transactional ids, writes that are under way, and what waits for the driver. */
+/** A coordinator's state for its partition: transactional ids, pending writes and work that waits for the driver. */
 import { invariant, type ErrorName, type Offset } from "@vitrine/core";
 import type { TransactionRecord } from "@vitrine/protocol/types";
 import type { Answer, At, Token, TransactionEffect, TransactionEvent } from "./coordinator-types.ts";
@@ -114,7 +114,7 @@ export function partitionsOf({ committed, unmarked }: Entry): PartitionSet {
   return isPrepared(committed.state) ? unmarked : committed.partitions;
 }
 
-/** A decision in the making. */
+/** Collects the records, responses and effects of one decision. */
 export class Draft {
   readonly shard: Shard;
   readonly at: At;
@@ -136,7 +136,7 @@ export class Draft {
   change(entry: Entry, to: TransactionMetadata | null, reason: string, settle: Settle | null): void {
     const { writeError, nextOffset, nowMs } = this.at;
     if (writeError !== null) return settle?.(this, writeError);
-    invariant(!entry.pending, `transactional id ${entry.transactionalId} is changing already`);
+    invariant(!entry.pending, `transactional id ${entry.transactionalId} already has a pending change`);
     this.records.push(transactionRecord(entry.transactionalId, to, this.shard.transactionVersion()));
     entry.pending = { to };
     this.shard.entries.set(entry.transactionalId, entry);
@@ -211,8 +211,8 @@ export class Draft {
       return;
     }
     shard.uncompleted.delete(entry);
-    invariant(entry.committed, "only a transaction that is known can be complete");
-    this.change(entry, completed(entry.committed, at.wallMs), "every partition has its marker", null);
+    invariant(entry.committed, "cannot complete an unknown transaction");
+    this.change(entry, completed(entry.committed, at.wallMs), "all markers were written", null);
   }
 
   /** Goes on when the driver has a new producer id. `refuse` is called instead where this coordinator stops before. */

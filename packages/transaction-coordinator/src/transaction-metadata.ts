@@ -1,4 +1,4 @@
-/** What the coordinator knows of one transactional id, and every way in which that changes. Values, never changed in place. */
+/** The immutable metadata of one transactional id, and all its transitions. */
 import { invariant } from "@vitrine/core";
 import { NO_PARTITIONS, withPartitions, type PartitionSet } from "./partition-set.ts";
 import { mayFollow, type TransactionState } from "./transaction-state.ts";
@@ -148,6 +148,6 @@ function changed(
   wallMs: number,
   to: Partial<TransactionMetadata> & Pick<TransactionMetadata, "state">,
 ): TransactionMetadata {
-  invariant(mayFollow(from.state, to.state), `a transaction cannot go from ${from.state} to ${to.state}`);
+  invariant(mayFollow(from.state, to.state), `a transaction cannot transition from ${from.state} to ${to.state}`);
   return { ...from, previousProducerId: from.producerId, updatedMs: wallMs, ...to };
 }

@@ -1,7 +1,7 @@
 /**
- * The states of a transaction that the log can say, in Kafka's words, with their numbers in records and from where each may be entered
- * (`TransactionState.java`). Kafka has two more, which are never written: `Dead` (the id expires) and `PrepareEpochFence` (an open transaction
- * is about to be aborted with a new epoch). Both are over within one decision here.
+ * The transaction states that the log can store, with Kafka's names, their numeric ids and the valid transitions
+ * (`TransactionState.java`). Kafka has two more that are never written: `Dead` (the id is expiring) and
+ * `PrepareEpochFence` (an open transaction is about to be aborted with a new epoch). Here, neither outlasts a decision.
  */
 export type TransactionState =
   | "Empty"

@@ -1,4 +1,6 @@
-/** A partition of transactions as its log sees it: who may write, and what markers mean (Kafka's ProducerAppendInfo). */
+/**
+ * A test model of a data partition: validates transactional writes and applies markers (Kafka's ProducerAppendInfo).
+ */
 import { expect } from "vitest";
 import type { Delivery, Producer } from "./test-transactions.ts";
 

@@ -1,4 +1,6 @@
-/** A coordinator with a log, for tests: every record is kept, and after every step a second coordinator that replays them must know the same. */
+/**
+ * A test coordinator with a log. After every step, a second coordinator replays the log and must reach the same state.
+ */
 import { errorFromCode, invariant, Offset, type ErrorName } from "@vitrine/core";
 import { decodeTransactionRecord, encodeTransactionRecord } from "@vitrine/protocol";
 import {

@@ -1,6 +1,7 @@
 /**
- * AddPartitionsToTxn and AddOffsetsToTxn: which partitions need a marker at the end. Clients say it before they write (versions 0 to 3); since
- * transactions v2 the partitions' leaders say it for them, or only ask whether it is so (KIP-890).
+ * Handles AddPartitionsToTxn and AddOffsetsToTxn, which register the partitions that need a marker. Clients send them
+ * before writing (versions 0 to 3). With transactions v2, partition leaders add partitions on the client's behalf, or
+ * only verify that they were added (KIP-890).
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {
@@ -125,7 +126,7 @@ function add(draft: Draft, addition: Addition, reply: (draft: Draft, error: Erro
   )
     return reply(draft, "NONE");
   const to = withAdded(known, partitions, transactionVersion, draft.at.wallMs);
-  draft.change(entry, to, "its first partition", (later, failed) => reply(later, failed ?? "NONE"));
+  draft.change(entry, to, "the first partition was added", (later, failed) => reply(later, failed ?? "NONE"));
 }
 
 /** The partitions of the transaction, or why there is none. What is about to change is not looked at: the partition's log has the last word. */

@@ -1,4 +1,6 @@
-/** EndTxn: commit or abort. Answered when the decision is committed; the markers follow. */
+/**
+ * Handles EndTxn (commit or abort). The response is sent once the decision is committed; the markers are written later.
+ */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { newEndTxnResponse } from "@vitrine/protocol/types";
 import type { Command } from "../coordinator-types.ts";

@@ -1,4 +1,7 @@
-/** InitProducerId: a producer begins, or begins again after an error. Whoever had the transactional id before is fenced. */
+/**
+ * Handles InitProducerId, sent when a producer starts or recovers from an error. It fences the previous producer with
+ * that transactional id.
+ */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { newInitProducerIdResponse, type InitProducerIdRequest } from "@vitrine/protocol/types";
 import type { Command } from "../coordinator-types.ts";
@@ -42,7 +45,7 @@ export function initProducerId(draft: Draft, command: Init, newProducerId: numbe
     const end = endOf(known, { commits: false, transactionVersion }, newProducerId);
     if (!end) return awaitProducerId(draft, command);
     // The client asks again, and then gets an epoch beyond the one that fenced the old transaction.
-    return draft.change(entry, fenced(known, end, wallMs), "a producer begins anew", (later, failed) =>
+    return draft.change(entry, fenced(known, end, wallMs), "a producer was reinitialized", (later, failed) =>
       refuse(later, command, failed ?? "CONCURRENT_TRANSACTIONS"),
     );
   }
@@ -99,7 +102,7 @@ function awaitProducerId(draft: Draft, command: Init): void {
 
 function write(draft: Draft, command: Init, entry: Entry, to: TransactionMetadata): void {
   const { producerId, producerEpoch } = to;
-  draft.change(entry, to, "a producer begins", (later, failed) => {
+  draft.change(entry, to, "a producer was initialized", (later, failed) => {
     if (failed) refuse(later, command, failed);
     else later.answer(command.token, newInitProducerIdResponse({ producerId, producerEpoch }));
   });
