@@ -1,4 +1,7 @@
-/** The offsets of a group over HTTP: its lag, resets and changes with If-Match; members that are gone or elsewhere; the live view of all that. */
+/**
+ * Group offsets over HTTP: consumer lag, resets, updates with If-Match, members that left or are on another server, and
+ * the live view.
+ */
 import { groupPartitionColumns, type GroupViewInfo } from "@vitrine/api";
 import type { GroupLagReply, MemberRecordsReply, MemberReply, ResetOffsetsReply, Row } from "@vitrine/api";
 import { LiveSocket, watchView } from "@vitrine/live-client";
@@ -187,7 +190,7 @@ describe("lag, commits and resets", () => {
       status: 404,
       body: {
         kafka_error: "UNKNOWN_MEMBER_ID",
-        detail: expect.stringContaining("nobody polled for it"),
+        detail: expect.stringContaining("the client did not poll for"),
         side_effects: "none",
       },
     });

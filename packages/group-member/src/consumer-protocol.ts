@@ -1,6 +1,7 @@
 /**
- * Kafka's embedded consumer protocol: what members tell each other through the coordinator, which does not read it. Two bytes of version, then
- * the message. Newer versions than ours are read as ours, as KIP-429 asks; what cannot be read is null, for it came from a program we do not know.
+ * Kafka's embedded consumer protocol, which members exchange through the coordinator as opaque bytes: a two-byte
+ * version, then the message. Newer versions are read as the newest known one, as KIP-429 requires. Bytes that cannot be
+ * decoded come from an unknown client and yield null.
  */
 import {
   type ConsumerProtocolAssignment,

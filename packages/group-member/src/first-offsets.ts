@@ -1,4 +1,4 @@
-/** A topic as it was when a member subscribed to it. */
+/** A snapshot of a topic at the time a member subscribed to it. */
 export interface TopicAtJoin {
   readonly topicId: string;
   /** How many partitions it had. */
@@ -11,8 +11,8 @@ export interface TopicAtJoin {
 export type FirstOffset = { readonly offset: number } | "log start" | "end unknown";
 
 /**
- * Where a member that reads from `latest` begins in partitions for which its group has committed nothing (GM41 to GM43): at the moment when it joined,
- * however much later it gets them.
+ * Resolves `latest` for partitions without a committed offset (GM41 to GM43): the log end offset when the member
+ * joined, no matter how much later the partition is assigned to it.
  */
 export class FirstOffsets {
   readonly #topics = new Map<string, TopicAtJoin>();

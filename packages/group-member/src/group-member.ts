@@ -1,9 +1,11 @@
 /**
- * One member of a classic consumer group (Kafka's consumer side of KIP-62, 345, 394, 429): finds the coordinator, joins, assigns where it leads,
- * syncs, heartbeats, gives up and takes partitions, leaves. A step machine: events in, effects out, no clock and no socket.
+ * A member of a classic consumer group (the consumer side of KIP-62, 345, 394 and 429). It finds the coordinator,
+ * joins, computes the assignment if it is the leader, syncs, sends heartbeats, revokes and accepts partitions, and
+ * leaves. It is a state machine that turns events into effects, without a clock or sockets.
  *
- * idle -> finding -> joining -> syncing -> stable -> revoking -> joining ...; from everywhere to ended. `finding` also follows a lost coordinator.
- * Eager members give up everything before they join again, cooperative ones what the new assignment takes, after it, and join once more.
+ * States: idle -> finding -> joining -> syncing -> stable -> revoking -> joining ...; any state can go to ended. Losing
+ * the coordinator also leads to `finding`. Eager members revoke all partitions before they rejoin. Cooperative members
+ * revoke only what the new assignment removes, and then rejoin once more.
  */
 import { errorFromCode, errorInfo, type ErrorName, type NodeId, unreachable } from "@vitrine/core";
 import type { FindCoordinatorResponse, JoinGroupResponse, SyncGroupResponse } from "@vitrine/protocol/types";
@@ -119,11 +121,11 @@ export class GroupMember {
         return;
       case "metadata":
         if (this.#state === "stable" && this.#plan?.isStale(context.partitionsOf) === true)
-          this.#rejoin("the topics have changed", context);
+          this.#rejoin("topic metadata changed", context);
         return;
       case "subscribe":
         this.#settings = { ...this.#settings, topics: event.topics };
-        if (this.#state === "stable") this.#rejoin("subscribes to other topics", context);
+        if (this.#state === "stable") this.#rejoin("the subscription changed", context);
         return;
       case "answer":
         this.#onAnswer(event.call, event.answer, context);
@@ -240,7 +242,7 @@ export class GroupMember {
       case "find later":
         return this.#retry(context, "find");
       case "rebalance":
-        if (this.#state === "stable") this.#rejoin("the group rebalances", context);
+        if (this.#state === "stable") this.#rejoin("the group is rebalancing", context);
         return;
       case "look for the coordinator":
         return this.#lookAgain(context);
@@ -288,10 +290,10 @@ export class GroupMember {
     this.#deadlineMs = null;
     const { added, going } = this.#held.take(assigned);
     this.#emit({ type: "assigned", partitions: assigned, added, generation: this.#generation });
-    if (going.length > 0) this.#revoke(going, "gives up partitions", context);
+    if (going.length > 0) this.#revoke(going, "revoking partitions", context);
     // What came while the group was joining could not be heard then, and may not come again.
-    else if (this.#settings.topics !== this.#subscribed) this.#rejoin("subscribes to other topics", context);
-    else if (this.#plan?.isStale(context.partitionsOf) === true) this.#rejoin("the topics have changed", context);
+    else if (this.#settings.topics !== this.#subscribed) this.#rejoin("the subscription changed", context);
+    else if (this.#plan?.isStale(context.partitionsOf) === true) this.#rejoin("topic metadata changed", context);
   }
 
   #rejoin(reason: string, context: MemberContext): void {
@@ -318,7 +320,7 @@ export class GroupMember {
   #forget(error: ErrorName): void {
     if (error === "UNKNOWN_MEMBER_ID") this.#memberId = "";
     this.#generation = -1;
-    this.#reason = "joins again";
+    this.#reason = "rejoining";
     if (this.owned.length > 0) {
       const reason = `${error}: ${errorInfo(error).message}`;
       this.#emit({ type: "lost", partitions: this.owned, reason });
@@ -345,7 +347,7 @@ export class GroupMember {
     const { maxPollIntervalMs } = this.#settings;
     if (nowMs - this.#lastPollMs >= maxPollIntervalMs) {
       const seconds = Math.round(maxPollIntervalMs / 1_000);
-      this.#leave(`nobody polled for it for ${seconds} s (max_poll_interval_ms)`);
+      this.#leave(`the client did not poll for ${seconds} s (max_poll_interval_ms)`);
       return;
     }
     if (this.#deadlineMs !== null && nowMs >= this.#deadlineMs) {

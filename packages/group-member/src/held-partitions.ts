@@ -1,6 +1,6 @@
 import { partitionId, type TopicPartition } from "./assignors/assignor.ts";
 
-/** The partitions of one member, and those of them that it is giving up. */
+/** The partitions that a member owns, and those it is revoking. */
 export class HeldPartitions {
   #owned: readonly TopicPartition[] = [];
   #going: readonly TopicPartition[] = [];

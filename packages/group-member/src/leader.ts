@@ -1,4 +1,4 @@
-/** The work of the member that leads a group: read everybody's subscription, assign, and notice when topics change afterwards. */
+/** The group leader's work: decodes all subscriptions, computes the assignment and detects later topic changes. */
 import type { JoinGroupResponse, SyncGroupRequest } from "@vitrine/protocol/types";
 import type { AssignorMember, PartitionRacks } from "./assignors/assignor.ts";
 import { assignBy } from "./assignors/by-name.ts";

@@ -1,4 +1,4 @@
-/** The requests of a member, from what it is set to and where it stands; in the form of the newest versions (KIP-699, KIP-345). */
+/** Builds a member's requests from its settings and state, in the shape of the newest versions (KIP-699, KIP-345). */
 import {
   type JoinGroupResponse,
   newFindCoordinatorRequest,

@@ -1,4 +1,4 @@
-/** What a member is told and what it wants done: the words between the machine and its edge. */
+/** The events and effects exchanged between the member state machine and its driver. */
 import type { ErrorName, NodeId } from "@vitrine/core";
 import type {
   FindCoordinatorRequest,

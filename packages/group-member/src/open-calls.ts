@@ -1,9 +1,12 @@
 /**
- * `state`: what the member's state waits for. `heartbeat`: beside it. `search`: for the coordinator that was lost while the membership lives on.
+ * The purpose of a request. `state`: the current state waits for it. `heartbeat`: sent alongside. `search`: finds a
+ * lost coordinator while the membership continues.
  */
 export type CallPurpose = "state" | "heartbeat" | "search";
 
-/** The calls whose answers still mean something: one of each purpose, and a later one puts the earlier out of mind (GM13). */
+/**
+ * Tracks the requests whose responses still matter: one per purpose. A new request supersedes the previous one (GM13).
+ */
 export class OpenCalls {
   #last = 0;
   readonly #open = new Map<CallPurpose, number>();

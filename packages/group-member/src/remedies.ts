@@ -1,4 +1,4 @@
-/** What a member does about an error, by the request that it answers (GM3 to GM5, GM10, GM11). */
+/** Maps an error in each kind of response to the member's recovery action (GM3 to GM5, GM10, GM11). */
 import type { ErrorName } from "@vitrine/core";
 
 /**

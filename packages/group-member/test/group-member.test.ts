@@ -195,7 +195,10 @@ describe("losing", () => {
     }
     script.pass(1_000);
     const leave = script.call("leave").message.request.members[0]!;
-    expect(leave).toMatchObject({ memberId: "me", reason: expect.stringContaining("nobody polled for it for 10 s") });
+    expect(leave).toMatchObject({
+      memberId: "me",
+      reason: expect.stringContaining("the client did not poll for 10 s"),
+    });
     expect(script.take("ended")).toMatchObject({ error: null });
   });
 

@@ -1,4 +1,4 @@
-/** Drives a member by hand: what the coordinator would answer is said line by line. */
+/** Drives a member in tests with scripted coordinator responses. */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {
   newFindCoordinatorResponse,

@@ -1,4 +1,7 @@
-/** What assignors are given and give: members with what they subscribe to and own, topics with their number of partitions. */
+/**
+ * The input and output of assignors: members with their subscriptions and owned partitions, and topics' partition
+ * counts.
+ */
 
 export interface TopicPartition {
   readonly topic: string;

@@ -1,4 +1,4 @@
-/** Assignors by the names that clients give them in JoinGroup: a group can only be shared under a name that all its members offer. */
+/** Maps the protocol names in JoinGroup to assignors. A group can only use a name that all its members offer. */
 import type { AssignorName } from "../member-types.ts";
 import type { Assignor } from "./assignor.ts";
 import { assignRange } from "./range.ts";

@@ -1,6 +1,6 @@
 /**
- * Moves that a balancing run has made, so that a partition is not passed on through a member that gave up another one of the same topic for
- * it: instead of A to B and then one from B to A, the one that came from A goes back.
+ * Tracks the partition moves of a balancing run to avoid swaps within a topic. If a partition moved from A to B and
+ * another of the same topic would move from B to A, the first one moves back instead.
  */
 import { partitionId, type TopicPartition } from "./assignor.ts";
 

@@ -1,4 +1,4 @@
-/** Who owned what before, as far as it can be believed: the ground on which sticky assignment stands. */
+/** Determines each partition's previous owner from the members' claims, as the basis for sticky assignment. */
 import { type AssignorMember, partitionId, type PartitionCounts, type TopicPartition } from "./assignor.ts";
 
 export interface PreviousOwners {

@@ -1,10 +1,12 @@
 /**
- * Kafka's `range`: topic by topic, the members that subscribe to it in order get neighbouring partitions, the first ones one more where it does not
- * divide. Topics with as many partitions and the same members are therefore cut alike.
+ * Kafka's `range` assignor. For each topic, the sorted subscribers get consecutive partitions, and the first ones get
+ * one more if the count does not divide evenly. Topics with the same partition count and subscribers are therefore
+ * co-partitioned.
  *
- * With racks (KIP-881): where members and replicas have racks in common, and not every partition has a replica in each of them, members first get
- * partitions with a replica in their rack, as many as their share. Topics that are cut alike stay so: a member gets a number of all of them or of
- * none. What is left over is shared out as without racks.
+ * Rack awareness (KIP-881) applies when members and replicas share racks and some partition lacks a replica in one of
+ * them. Members then first get partitions with a replica in their rack, up to their quota. Co-partitioning is
+ * preserved: a member gets a partition number in all of those topics or in none. The remaining partitions are assigned
+ * as without racks.
  */
 import {
   type AssignorMember,

@@ -1,4 +1,7 @@
-/** Kafka's `roundrobin`: all partitions in order are dealt to the members in order; who does not subscribe to a topic is passed over. */
+/**
+ * Kafka's `roundrobin` assignor. It assigns the sorted partitions to the sorted members in turn, skipping members that
+ * do not subscribe to the topic.
+ */
 import {
   type AssignorMember,
   type Assignor,

@@ -1,7 +1,7 @@
 /**
- * Sticky assignment where members subscribe to different topics (KIP-54): everybody keeps what it may keep, what is free goes to whoever has
- * least, and then partitions move from members with more to members with at least two fewer, back to an earlier owner where possible, until
- * nobody can be better off. What makes the whole no more balanced is taken back.
+ * Sticky assignment for members with different subscriptions (KIP-54). Members keep their valid partitions, and
+ * unassigned ones go to the least loaded members. Partitions then move to members that have at least two fewer,
+ * preferably to a previous owner, until no move helps. The moves are reverted if they do not improve the balance.
  */
 import {
   type Assignment,

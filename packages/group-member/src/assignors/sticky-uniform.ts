@@ -1,6 +1,6 @@
 /**
- * Sticky assignment where all members subscribe to the same topics (KIP-54, KAFKA-9987): each keeps what it owns up to its share, those with
- * less are filled in turn. Shares differ by one at most, and nothing moves that need not.
+ * Sticky assignment for members with identical subscriptions (KIP-54, KAFKA-9987). Each member keeps its partitions up
+ * to its quota, and members below quota are filled in turn. Quotas differ by at most one, and movement is minimal.
  */
 import {
   type Assignment,

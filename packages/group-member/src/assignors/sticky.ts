@@ -1,4 +1,4 @@
-/** Kafka's `sticky` (KIP-54) and `cooperative-sticky` (KIP-429): as balanced as can be, moving as little as can be. */
+/** Kafka's `sticky` (KIP-54) and `cooperative-sticky` (KIP-429) assignors: the best balance with the fewest moves. */
 import {
   type Assignment,
   type Assignor,
