@@ -17,13 +17,13 @@ export interface Arguments {
 
 export const USAGE = `pnpm sim [--seed N | --seeds A..B] [--profile P] [--threads N] [--within S] [--json] [--planted]
 
-  --seed N       one run, with its whole trace (profile swarm unless said)
-  --seeds A..B   these seeds, shared among the profiles; default 1..2000
+  --seed N       run one seed and print its full trace (default profile: swarm)
+  --seeds A..B   run a range of seeds, spread over the profiles (default: 1..2000)
   --profile P    ${PROFILES.join(", ")}
-  --threads N    worker threads; default: as many as there are processors
-  --within S     begins no further seed after so many seconds
-  --json         one line of JSON at the end
-  --planted      checks instead that every planted bug is caught within its budget`;
+  --threads N    number of worker threads (default: one per CPU)
+  --within S     stop starting new seeds after S seconds
+  --json         print the summary as one line of JSON
+  --planted      check instead that every planted bug is caught within its seed budget`;
 
 /** Reads the arguments; throws an Error with one sentence when they make no sense. */
 export function readArguments(argv: readonly string[], processors: number): Arguments {
@@ -59,7 +59,7 @@ export function readArguments(argv: readonly string[], processors: number): Argu
 
 function readProfile(name: string): Profile {
   const profile = PROFILES.find((known) => known === name);
-  if (!profile) throw new Error(`${name} is not a profile; there are ${PROFILES.join(", ")}`);
+  if (!profile) throw new Error(`${name} is not a profile; use one of ${PROFILES.join(", ")}`);
   return profile;
 }
 
@@ -70,6 +70,6 @@ function readRange(text: string): [number, number] {
 }
 
 function readNumber(text: string): number {
-  if (!/^\d+$/.test(text)) throw new Error(`${text} is not a whole number`);
+  if (!/^\d+$/.test(text)) throw new Error(`${text} is not a non-negative integer`);
   return Number(text);
 }

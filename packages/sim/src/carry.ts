@@ -1,4 +1,4 @@
-/** How a message gets from one memory to another: copied deeply, or through the real codec. Never by reference: nodes share nothing. */
+/** Transfers a message between nodes by deep copy or through the real codec. Nodes never share references. */
 import {
   decodeRequest,
   decodeResponse,

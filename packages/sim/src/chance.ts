@@ -1,6 +1,6 @@
 import { randomBelow, seededRandom, type Random } from "@vitrine/core";
 
-/** Draws from one seed. Each part of a run has a stream of its own, so that a change in one does not shift all the others. */
+/** Seeded random numbers. Each part of a run has its own stream, so that a change in one does not affect the others. */
 export class Chance {
   readonly random: Random;
   readonly #seed: number;

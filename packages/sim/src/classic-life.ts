@@ -1,4 +1,7 @@
-/** A member that speaks the classic protocol: the machine that HTTP callers are members through, in virtual time. */
+/**
+ * A simulated classic-protocol member. It runs the `GroupMember` state machine, which HTTP clients use, in virtual
+ * time.
+ */
 import {
   GroupMember,
   type AssignorName,

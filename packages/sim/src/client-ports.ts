@@ -1,4 +1,4 @@
-/** What the simulated clients need of the run they belong to. */
+/** The interface through which simulated clients use their run. */
 import type { Chance } from "./chance.ts";
 import type { Cluster } from "./cluster.ts";
 import type { HistoryOp } from "./history.ts";

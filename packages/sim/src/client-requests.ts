@@ -1,4 +1,4 @@
-/** The few requests that simulated clients make, and what they want to know of the answers. */
+/** Builds the requests of simulated clients and extracts the relevant fields of the responses. */
 import type { ApiRequest } from "@vitrine/broker";
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import {

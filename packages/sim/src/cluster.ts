@@ -1,4 +1,4 @@
-/** N real brokers on simulated ports, and what can be done to them. */
+/** A cluster of real brokers on simulated I/O, and the operations on it. */
 import type { ApiRequest, PeerEndpoint, Reply } from "@vitrine/broker";
 import { ANONYMOUS, randomUuid, type NodeId } from "@vitrine/core";
 import { COPYING, ENCODING } from "./carry.ts";

@@ -1,6 +1,6 @@
 /**
- * Clients that commit offsets to a group and ask for them: each has a group of its own and commits ever larger offsets, one at a time.
- * What was acknowledged must never be missing nor go back, wherever the coordinator goes (GC43, GC44).
+ * Clients that commit and fetch offsets. Each has its own group and commits increasing offsets, one at a time. An
+ * acknowledged offset must never disappear or decrease, even when the coordinator moves (GC43, GC44).
  */
 import { invariant } from "@vitrine/core";
 import type { World } from "./checkers/world.ts";
@@ -111,9 +111,12 @@ export class Committer {
         // Nothing committed is told as -1.
         invariant(
           Math.max(offset, 0) >= acknowledged,
-          `GC43 ${this.groupId} was told that ${acknowledged} is committed, and then that ${offset} is`,
+          `GC43 ${this.groupId}: the commit of ${acknowledged} was acknowledged, but a later fetch returned ${offset}`,
         );
-        invariant(offset <= this.#sent, `GC44 ${this.groupId} was told ${offset}, and has sent ${this.#sent}`);
+        invariant(
+          offset <= this.#sent,
+          `GC44 ${this.groupId} fetched ${offset}, but has only sent offsets up to ${this.#sent}`,
+        );
       } catch (broken) {
         return this.#ports.broken(broken);
       }

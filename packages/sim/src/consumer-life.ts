@@ -1,4 +1,4 @@
-/** A member that speaks the consumer protocol (KIP-848), from joining to leaving or dying, as the Java client behaves. */
+/** A simulated consumer-protocol member (KIP-848) that behaves like the Java client, from join to leave or crash. */
 import { randomUuid, type Uuid } from "@vitrine/core";
 import type { ConsumerGroupHeartbeatRequest } from "@vitrine/protocol";
 import { coordinatorOutcome, findCoordinator } from "./client-requests.ts";
@@ -118,7 +118,7 @@ export class ConsumerLife implements MemberLife {
       this.#memberId = randomUuid(this.#ports.chance.random);
       this.#epoch = 0;
     } else if (PASSING.has(error)) this.#coordinator = -1;
-    else return this.#ports.broken(new Error(`S62 a member of ${this.#options.groupId} was told ${error}`));
+    else return this.#ports.broken(new Error(`S62 a member of ${this.#options.groupId} received ${error}`));
     this.#saysEverything = true;
     this.#again(this.#ports.chance.between(5, 80));
   }

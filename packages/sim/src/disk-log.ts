@@ -1,4 +1,4 @@
-/** What is on disk of one log, and what an operation makes of it. */
+/** The on-disk state of one log, and how each operation changes it. */
 import { invariant, Offset } from "@vitrine/core";
 import {
   abortedAfter,

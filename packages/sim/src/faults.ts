@@ -1,4 +1,4 @@
-/** Does to the cluster what the plan says, until it is healed. */
+/** Injects the planned faults into the cluster until the run heals it. */
 import { randomUuid } from "@vitrine/core";
 import type { Chance } from "./chance.ts";
 import type { World } from "./checkers/world.ts";
@@ -111,7 +111,7 @@ export class Faults {
       case "one-way": {
         const other = chance.pick(nodes.filter((candidate) => candidate !== node));
         if (!other) return;
-        this.#note(`${node.id} is not heard by ${other.id}`);
+        this.#note(`messages from ${node.id} to ${other.id} are dropped`);
         this.#cluster.net.cut(node.id, other.id);
         return this.#untilHealed(shortly, () => this.#cluster.net.heal(node.id, other.id));
       }
@@ -166,18 +166,20 @@ export class Faults {
     const count = chance.pick(brokers.map((_, at) => at + 1).filter((size) => size >= this.#plan.minInsyncReplicas));
     while (wanted.length < count) wanted.push(chance.pick(brokers.filter((id) => !wanted.includes(id))));
     const replicas = chance.percent(20) ? null : wanted;
-    this.#note(`${name}-${index} is to have ${replicas ? `replicas ${replicas.join(",")}` : "its old replicas again"}`);
+    this.#note(
+      `${name}-${index} is reassigned to ${replicas ? `replicas ${replicas.join(",")}` : "its original replicas"}`,
+    );
     this.#cluster.call(node.id, reassign(name, index, replicas), 1_000, () => {});
   }
 
   /** Orderly: leaders move away first. */
   #stop(node: SimNode): void {
     if (!node.broker || node.isPaused) return;
-    this.#note(`${node.id} is told to stop`);
+    this.#note(`${node.id} begins a controlled shutdown`);
     const { life } = node;
     node.broker.stop(1500, () => {
       if (node.life !== life || !node.isUp) return;
-      this.#note(`${node.id} stopped in order`);
+      this.#note(`${node.id} shut down cleanly`);
       this.#time.after(1, () => {
         if (node.life === life) this.crash(node, this.#chance.between(20, 800));
       });

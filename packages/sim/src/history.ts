@@ -1,9 +1,10 @@
 /**
- * Judges what clients saw: lost, duplicated, reordered, contradictory, going back. Works on any history, simulated or of real processes;
- * linear in its length. Anomalies and their computation follow Jepsen's test for Kafka.
+ * Checks a client history for lost, duplicated, reordered, inconsistent and non-monotonic records. It works on
+ * histories from the simulator and from real processes, in linear time. The anomalies and their detection follow
+ * Jepsen's Kafka test.
  *
- * Record on the client's side, in the order in which operations end. A process does one thing at a time; one whose operation ended "info"
- * takes a new name. Values are unique within their key (a partition).
+ * Record operations on the client, in completion order. A process runs one operation at a time, and must take a new
+ * name after an operation ends with "info". Values must be unique within their key (a partition).
  */
 
 /** One record sent. */
@@ -195,7 +196,7 @@ function checkOffsets(key: string, facts: KeyFacts, anomalies: Anomaly[]): void 
 function checkReads(key: string, facts: KeyFacts, anomalies: Anomaly[]): void {
   for (const value of facts.readValues) {
     const send = facts.sends.get(value);
-    if (!send) anomalies.push({ type: "unsent-read", key, detail: `${value} was read, and nobody sent it` });
+    if (!send) anomalies.push({ type: "unsent-read", key, detail: `${value} was read but never sent` });
     else if (send.outcome === "fail")
       anomalies.push({ type: "failed-read", key, detail: `${value} was read, though its send had failed` });
   }
@@ -210,10 +211,10 @@ function checkLost(key: string, facts: KeyFacts, anomalies: Anomaly[], finalRead
       anomalies.push({
         type: "lost-write",
         key,
-        detail: `${send.value} was acknowledged${at}; readers got ${facts.lastReadOffset} and never it`,
+        detail: `${send.value} was acknowledged${at}, but readers reached ${facts.lastReadOffset} without reading it`,
       });
     else if (finalReads)
-      anomalies.push({ type: "unseen", key, detail: `${send.value} was acknowledged${at}, and nobody ever read it` });
+      anomalies.push({ type: "unseen", key, detail: `${send.value} was acknowledged${at} but never read` });
   }
 }
 
@@ -247,7 +248,7 @@ function checkPolls(
         anomalies.push({
           type: "poll-skip",
           key,
-          detail: `${op.process} went from ${before.offset} to ${offset} past ${index - before.index - 1} records`,
+          detail: `${op.process} skipped ${index - before.index - 1} records between ${before.offset} and ${offset}`,
         });
       positions.set(name, { offset, index });
     }

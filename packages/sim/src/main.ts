@@ -1,4 +1,4 @@
-/** `pnpm sim`: runs seeds, replays one, or checks that planted bugs are caught. Exit code 1 when anything failed. */
+/** `pnpm sim`: runs seeds, replays one, or checks that planted bugs are caught. Exits with 1 if anything failed. */
 import { availableParallelism } from "node:os";
 import { readArguments, USAGE, type Arguments } from "./arguments.ts";
 import { PLANTED_BUGS } from "./planted-bugs.ts";

@@ -1,6 +1,6 @@
 /**
- * What a member of a group does with its partitions: it asks what is committed, and commits the next number. Who is alone with a partition never
- * commits a number that was acknowledged before (S60).
+ * The workload of a group member: for each assigned partition, it fetches the committed offset and commits the next
+ * number. A partition's sole owner never commits a number that was already acknowledged (S60).
  */
 import { invariant } from "@vitrine/core";
 import type { Chance } from "./chance.ts";

@@ -1,6 +1,6 @@
 /**
- * Which coordinator of a group is in office. Only that one is held to what clients were told: one that is deposed and has not heard of it may tell
- * what was true before, in Kafka too.
+ * Tracks the current coordinator of a group. Only its responses are checked against earlier acknowledgements: as in
+ * Kafka, a deposed coordinator may return stale data until it learns of the change.
  */
 import { groupPartition } from "@vitrine/group-coordinator";
 import type { World } from "./checkers/world.ts";

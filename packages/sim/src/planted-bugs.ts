@@ -1,7 +1,7 @@
 /**
- * Deliberate mistakes that only the simulator can make: they are put between the machines and their ports (disk, log, wire), so that no
- * switch for them exists in the product. Each must be caught within its budget of seeds, or a green simulation proves nothing (S7).
- * The quorum's own list is in packages/raft/test.
+ * Deliberate bugs that test the simulator. They are injected between the state machines and their I/O (disk, log,
+ * network), so the product has no switch for them. Each must be caught within its seed budget; otherwise a passing
+ * simulation proves nothing (S7). The quorum's planted bugs are in packages/raft/test.
  */
 import type { ApiRequest } from "@vitrine/broker";
 import { METADATA_LOG, type LogKey, type LogStore, type PartitionLog, type Ticket } from "@vitrine/log";
@@ -22,43 +22,48 @@ export const PLANTED_BUGS = [
   { bug: "vote-not-persisted", is: "epoch and vote never reach the disk", profile: "leader", seeds: 40 },
   {
     bug: "counts-before-commit",
-    is: "leaders and followers count memory for disk (KAFKA-10533, 13884)",
+    is: "leaders and followers treat unflushed data as durable (KAFKA-10533, 13884)",
     profile: "disk",
     seeds: 10,
   },
   { bug: "disk-lies", is: "the disk reports a commit and loses it in a crash", profile: "crash", seeds: 20 },
   {
     bug: "no-divergence-check",
-    is: "logs are taken for equal whatever their epochs (KIP-101)",
+    is: "logs are considered equal regardless of their epochs (KIP-101)",
     profile: "leader",
     seeds: 40,
   },
   {
     bug: "restart-truncates-to-high-watermark",
-    is: "a replica that starts cuts its log to the high watermark it knows (before KIP-101)",
+    is: "a starting replica truncates its log to its high watermark (before KIP-101)",
     profile: "crash",
     seeds: 10,
   },
-  { bug: "no-duplicate-check", is: "a batch that is sent again is appended again", profile: "network", seeds: 20 },
-  { bug: "high-watermark-is-log-end", is: "what is appended counts as committed", profile: "crash", seeds: 10 },
-  { bug: "loses-batches", is: "one append in thirty is forgotten", profile: "no-fault", seeds: 10 },
+  { bug: "no-duplicate-check", is: "a retried batch is appended twice", profile: "network", seeds: 20 },
+  { bug: "high-watermark-is-log-end", is: "appended records are treated as committed", profile: "crash", seeds: 10 },
+  { bug: "loses-batches", is: "one append in thirty is dropped", profile: "no-fault", seeds: 10 },
   { bug: "skips-on-read", is: "one read in twenty begins one batch late", profile: "no-fault", seeds: 10 },
-  { bug: "acknowledges-early", is: "acks=all is answered as acks=1", profile: "crash", seeds: 10 },
+  { bug: "acknowledges-early", is: "acks=all is treated as acks=1", profile: "crash", seeds: 10 },
   {
     bug: "fetch-position-counts-as-durable",
-    is: "a follower's fetch ahead of its disk counts for the high watermark",
+    is: "a follower's unflushed fetch offset advances the high watermark",
     profile: "disk",
     seeds: 20,
   },
-  { bug: "reads-above-high-watermark", is: "a reader gets what is not committed", profile: "crash", seeds: 60 },
+  { bug: "reads-above-high-watermark", is: "a consumer receives uncommitted records", profile: "crash", seeds: 60 },
   {
     bug: "compaction-drops-newest",
-    is: "one piece of a compaction in three loses its last batch",
+    is: "one compaction chunk in three loses its last batch",
     profile: "compact",
     seeds: 10,
   },
-  { bug: "timeouts-by-wall-clock", is: "whoever sets a clock moves every timeout", profile: "clocks", seeds: 20 },
-  { bug: "packed-are-overtaken", is: "a batch under check holds up nobody", profile: "no-fault", seeds: 10 },
+  { bug: "timeouts-by-wall-clock", is: "a wall clock change shifts every timeout", profile: "clocks", seeds: 20 },
+  {
+    bug: "packed-are-overtaken",
+    is: "later batches overtake a batch that is being validated",
+    profile: "no-fault",
+    seeds: 10,
+  },
   ...PLANTED_TRANSACTION_BUGS,
   ...PLANTED_GROUP_BUGS,
 ] as const satisfies readonly { bug: string; is: string; profile: string; seeds: number }[];

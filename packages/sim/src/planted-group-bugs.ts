@@ -1,11 +1,11 @@
-/** Deliberate mistakes of consumer groups, planted like the others: in the log, and in what a broker takes from its clients. */
+/** Planted consumer group bugs, injected into the log and into the client requests that a broker receives. */
 import type { ApiRequest } from "@vitrine/broker";
 import type { Batch, PartitionLog } from "@vitrine/log";
 import { ApiKey, type ConsumerGroupHeartbeatRequest, type OffsetCommitRequest } from "@vitrine/protocol";
 
 export const PLANTED_GROUP_BUGS = [
-  { bug: "commits-count-for-others", is: "a commit is taken whoever sends it", profile: "groups", seeds: 20 },
-  { bug: "groups-forget", is: "one record of __consumer_offsets in ten reaches no log", profile: "groups", seeds: 10 },
+  { bug: "commits-count-for-others", is: "an offset commit is accepted from any sender", profile: "groups", seeds: 20 },
+  { bug: "groups-forget", is: "one __consumer_offsets record in ten is dropped", profile: "groups", seeds: 10 },
 ] as const satisfies readonly { bug: string; is: string; profile: string; seeds: number }[];
 
 type Bugs = ReadonlySet<string>;

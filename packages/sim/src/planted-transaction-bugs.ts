@@ -1,4 +1,7 @@
-/** Deliberate mistakes of transactions, planted like the others: in the log, between brokers, and in what a broker takes from its clients. */
+/**
+ * Planted transaction bugs, injected into the log, inter-broker requests and the client requests that a broker
+ * receives.
+ */
 import type { ApiRequest } from "@vitrine/broker";
 import { errorCode } from "@vitrine/core";
 import type { Batch, PartitionLog, ProducerCheck, ReadSpec } from "@vitrine/log";
@@ -21,16 +24,16 @@ export const PLANTED_TRANSACTION_BUGS = [
     profile: "transactions",
     seeds: 10,
   },
-  { bug: "aborted-list-is-empty", is: "readers are not told what was aborted", profile: "transactions", seeds: 10 },
+  { bug: "aborted-list-is-empty", is: "fetch responses omit aborted transactions", profile: "transactions", seeds: 10 },
   {
     bug: "isolation-is-forgotten",
-    is: "a fetch of what is committed is answered like any other",
+    is: "a read_committed fetch is treated as read_uncommitted",
     profile: "transactions",
     seeds: 10,
   },
   {
     bug: "marker-says-the-opposite",
-    is: "another broker is told to abort what was committed, and the reverse",
+    is: "markers sent to another broker swap commit and abort",
     profile: "transactions",
     seeds: 10,
   },
@@ -42,19 +45,19 @@ export const PLANTED_TRANSACTION_BUGS = [
   },
   {
     bug: "abort-commits",
-    is: "the coordinator takes every end of a transaction for a commit",
+    is: "the coordinator treats every EndTxn as a commit",
     profile: "transactions",
     seeds: 10,
   },
   {
     bug: "decision-is-not-written",
-    is: "one record of __transaction_state in five reaches no log",
+    is: "one __transaction_state record in five is dropped",
     profile: "transactions",
     seeds: 20,
   },
   {
     bug: "offsets-count-at-once",
-    is: "offsets of a transaction are committed before it is",
+    is: "a transaction's offsets are committed before the transaction",
     profile: "transactions",
     seeds: 20,
   },
@@ -66,7 +69,7 @@ export const PLANTED_TRANSACTION_BUGS = [
   },
   {
     bug: "fences-nobody",
-    is: "a producer that was replaced goes on writing",
+    is: "a fenced producer can still write",
     profile: "transactions",
     seeds: 40,
   },

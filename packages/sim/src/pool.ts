@@ -1,4 +1,4 @@
-/** Spreads runs over threads. Each thread has one job at a time; results come in the order they are done. */
+/** Distributes runs over threads. Each thread runs one job at a time, and results arrive in completion order. */
 import { Worker } from "node:worker_threads";
 import type { RunReport } from "./run.ts";
 import type { Job } from "./worker.ts";

@@ -1,4 +1,4 @@
-/** Which faults a run has, drawn from its seed: a profile names the theme, swarm picks two or three kinds within it. */
+/** Chooses a run's faults from its seed. A profile sets the theme; swarm picks two or three fault kinds within it. */
 import type { Chance } from "./chance.ts";
 import type { DiskFaults } from "./sim-disk.ts";
 import type { NetFaults } from "./sim-net.ts";

@@ -1,7 +1,7 @@
 import { fetch, fetchOutcome } from "./client-requests.ts";
 import type { ClientPorts, Target } from "./client-ports.ts";
 
-/** One consumer of one partition from its start. */
+/** A simulated consumer that reads one partition from the beginning. */
 export class Reader {
   readonly #ports: ClientPorts;
   readonly #name: string;

@@ -1,4 +1,7 @@
-/** One seed, one run: plan, faults under load, heal, and the last look. The same seed gives the same run to the last event. */
+/**
+ * Runs one seed: plans the faults, injects them under load, heals the cluster and runs the final checks. The same seed
+ * always produces the same events.
+ */
 import { invariant } from "@vitrine/core";
 import { Chance } from "./chance.ts";
 import { Checkers } from "./checkers/index.ts";
@@ -139,7 +142,7 @@ class Run {
     const moving = [...this.#checkers.world.partitions()].filter(({ partition }) => isMoving(partition));
     invariant(
       moving.length === 0,
-      `liveness: ${moving.map(({ name }) => name).join(", ")} moved without end after healing`,
+      `liveness: the reassignment of ${moving.map(({ name }) => name).join(", ")} did not finish after healing`,
     );
     invariant(this.#workload.acknowledgedSince > 0, "liveness: nothing was acknowledged after healing");
     this.#checkers.atTheEnd();
@@ -182,7 +185,7 @@ class Run {
       next = this.#time.nowMs + 10;
       return done();
     });
-    if (this.#time.events > EVENTS_MAX) throw new Error("liveness: the cluster is busy without end");
+    if (this.#time.events > EVENTS_MAX) throw new Error("liveness: the cluster never becomes idle");
   }
 
   #afterTurn(node: SimNode): void {

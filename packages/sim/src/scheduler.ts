@@ -1,4 +1,4 @@
-/** Virtual time: a heap of what will happen, ordered by time and then by when it was asked for. Nothing here ever waits. */
+/** Virtual time: a heap of future events, ordered by time and then by scheduling order. It never waits in real time. */
 
 export interface Timer {
   readonly atMs: number;

@@ -1,6 +1,7 @@
 /**
- * Consumer groups whose members come, leave and die while their topic grows: some speak the classic protocol, some the consumer protocol, some groups have
- * both kinds and change over and back. Whatever happens, a partition has one owner, and its commits go on where they were (S60 to S64).
+ * Consumer groups whose members join, leave and crash while their topic gains partitions. Groups use the classic
+ * protocol, the consumer protocol, or both with upgrades and downgrades. A partition must always have at most one
+ * owner, and its commits must continue from the previous one (S60 to S64).
  */
 import { invariant } from "@vitrine/core";
 import { ApiKey, newConsumerGroupDescribeRequest, type ConsumerGroupDescribeResponse } from "@vitrine/protocol";
@@ -174,7 +175,8 @@ class SharingGroup {
       if (result.ok && memberCommitOutcome(result.body) === "NONE")
         this.#ports.broken(
           new Error(
-            `S62 ${this.#groupId}: ${identity.memberId} is dead, partition ${partition} is somebody else's, and its commit was taken`,
+            `S62 ${this.#groupId}: a commit from dead member ${identity.memberId} was accepted for partition ${partition}, ` +
+              "which another member owns",
           ),
         );
     });
@@ -233,7 +235,9 @@ class SharingGroup {
     if (time.nowMs < deadlineMs) return void time.after(50, () => this.#untilShared(deadlineMs));
     const told = shares.map((partitions) => `[${partitions.join()}]`).join(" ");
     this.#ports.broken(
-      new Error(`S63 ${this.#groupId}: partitions ${wanted} are not shared out ${SETTLE_MS} ms after healing: ${told}`),
+      new Error(
+        `S63 ${this.#groupId}: partitions ${wanted} are not all assigned ${SETTLE_MS} ms after healing: ${told}`,
+      ),
     );
   }
 
@@ -253,7 +257,7 @@ class SharingGroup {
         try {
           invariant(
             offset >= newest || (newest === 0 && offset === -1),
-            `S64 ${this.#groupId}: ${newest} was committed for partition ${partition}, and ${offset} is there`,
+            `S64 ${this.#groupId}: ${newest} was committed for partition ${partition}, but the stored offset is ${offset}`,
           );
         } catch (broken) {
           return this.#ports.broken(broken);

@@ -1,6 +1,6 @@
 /**
- * A disk that obeys the seed: hand-overs reach it late, a crash keeps all that was reported and some of what was not, a sync may fail, and
- * it can be full. The LogStore on top of it is the real one (QueuedStore).
+ * A seeded simulated disk. Writes are delayed, a crash keeps all reported writes and some unreported ones, a sync can
+ * fail, and the disk can fill up. The LogStore on top of it is the real one (QueuedStore).
  */
 import { invariant, type Uuid } from "@vitrine/core";
 import {

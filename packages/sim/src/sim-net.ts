@@ -1,7 +1,8 @@
 /**
- * The network between nodes, as TCP shows itself to them: connections per lane that are opened on demand, deliver in order, and break;
- * replies in the order of their requests; silence where a link is cut; refusal where no process listens. A connection that breaks loses
- * what is in flight, in either direction: a request may have been carried out although its sender hears "disconnected".
+ * Simulates TCP between nodes. Each lane has a connection that opens on demand, delivers in order and can break.
+ * Responses arrive in request order. A cut link drops messages silently, and a connection is refused if no process
+ * listens. A broken connection loses in-flight messages in both directions, so a request may have been processed
+ * although its sender sees "disconnected".
  */
 import type { NodeId } from "@vitrine/core";
 import type { ApiRequest, Lane, PeerEndpoint, PeerEvent, PeerNetwork, PeerResult, Reply } from "@vitrine/broker";
@@ -326,7 +327,7 @@ export class SimNetwork {
   }
 }
 
-/** One node's way to its peers, for one life of its process. */
+/** One node's connections to its peers, for one lifetime of its process. */
 export class SimPeerNetwork implements PeerNetwork {
   readonly life: number;
   readonly #net: SimNetwork;

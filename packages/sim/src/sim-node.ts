@@ -1,4 +1,4 @@
-/** One node of the simulated cluster: a real Broker on simulated ports, through its lives. */
+/** One node of the simulated cluster: a real Broker on simulated I/O, across restarts. */
 import {
   Broker,
   checksInThisThread,
@@ -37,7 +37,7 @@ export interface SimNodeOptions {
   readonly note: (line: string) => void;
 }
 
-/** A process of the life of a node. What it scheduled dies with it; while it is paused everything waits. */
+/** One process lifetime of a node. Its scheduled work is cancelled when it dies and delayed while it is paused. */
 export class SimNode {
   readonly id: NodeId;
   readonly options: SimNodeOptions;

@@ -1,4 +1,7 @@
-/** The requests of a transactional producer and of a reader that wants only what is committed, and what they want to know of the answers. */
+/**
+ * Builds the requests of transactional producers and read_committed consumers, and extracts the relevant fields of the
+ * responses.
+ */
 import type { ApiRequest } from "@vitrine/broker";
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import {

@@ -1,4 +1,7 @@
-/** One transactional producer: a transaction after the other, with records in one partition or two, sometimes an offset of a group. */
+/**
+ * A simulated transactional producer. Its sequential transactions write to one or two partitions and sometimes commit a
+ * group offset.
+ */
 import { invariant, type ErrorName } from "@vitrine/core";
 import type { ApiRequest } from "@vitrine/broker";
 import type { Chance } from "./chance.ts";
@@ -112,14 +115,14 @@ export class Transactor {
         const isWhole = at >= 0 && of.every((value, index) => all[at + index] === value);
         invariant(
           isWhole || !of.some((value) => all.includes(value)),
-          `S50 a part of ${this.id}-${number} is in ${TOPIC}-${partition}`,
+          `S50 only part of ${this.id}-${number} is in ${TOPIC}-${partition}`,
         );
         return isWhole;
       });
       const isThere = found.every(Boolean);
       invariant(isThere || !found.some(Boolean), `S50 ${this.id}-${number} is in one partition and not in the other`);
-      invariant(outcome !== "committed" || isThere, `S50 ${this.id}-${number} was committed, and is not there`);
-      invariant(outcome !== "aborted" || !isThere, `S50 ${this.id}-${number} was aborted, and is there`);
+      invariant(outcome !== "committed" || isThere, `S50 ${this.id}-${number} was committed but is missing`);
+      invariant(outcome !== "aborted" || !isThere, `S50 ${this.id}-${number} was aborted but is visible`);
       if (isThere && hasOffset) last = number;
     }
     invariant(
@@ -216,7 +219,7 @@ export class Transactor {
       (error, body) => {
         // Nobody else has the transactional id.
         if (error === "PRODUCER_FENCED")
-          return this.#ports.broken(new Error(`S55 ${this.id} was fenced though nobody took its place`));
+          return this.#ports.broken(new Error(`S55 ${this.id} was fenced although no producer replaced it`));
         if (error !== "NONE") return this.#init();
         this.#become(endOutcome(body));
         this.next();

@@ -1,6 +1,7 @@
 /**
- * Transactional producers, one transaction after the other: records in two partitions, sometimes an offset of a group, then a commit or an abort. Whoever dies
- * meanwhile, a transaction is whole or nowhere (S50 to S54). Half of them speak the older flow.
+ * Simulated transactional producers. Each transaction writes to two partitions, sometimes commits a group offset, and
+ * then commits or aborts. It must be atomic whichever process crashes (S50 to S54). Half of the producers use the
+ * protocol from before transactions v2.
  */
 import { invariant } from "@vitrine/core";
 import { createTopic, createTopicError } from "./client-requests.ts";
@@ -73,7 +74,7 @@ export class Transactors {
       if (left > 0) return;
       try {
         const fenced = [...values.values()].flat().find((value) => value.startsWith(REPLACED));
-        invariant(fenced === undefined, `S54 ${fenced} is read, though its producer was fenced`);
+        invariant(fenced === undefined, `S54 ${fenced} was read although its producer was fenced`);
         for (const transactor of this.#all) transactor.check(values, offsets.get(transactor.id) ?? -1);
         onDone();
       } catch (error) {
@@ -98,7 +99,7 @@ export class Transactors {
         const before = this.#seen.get(`${partition} ${offset}`);
         if (before !== undefined && before !== value)
           return this.#ports.broken(
-            new Error(`S51 ${partition}:${offset} was ${before} for a reader, and is ${value}`),
+            new Error(`S51 a consumer read ${before} at ${partition}:${offset}, which now holds ${value}`),
           );
         this.#seen.delete(`${partition} ${offset}`);
         values.push(value);
@@ -109,7 +110,7 @@ export class Transactors {
       const [gone] = [...this.#seen.keys()].filter((key) => key.startsWith(`${partition} `));
       if (gone)
         return this.#ports.broken(
-          new Error(`S51 a reader was shown ${this.#seen.get(gone)} at ${gone}; it is not committed`),
+          new Error(`S51 a consumer read ${this.#seen.get(gone)} at ${gone}, which is not committed`),
         );
       onDone();
     });

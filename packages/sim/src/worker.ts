@@ -1,4 +1,4 @@
-/** Runs the seeds it is given, one after the other, in a thread of its own. */
+/** A worker thread that runs the seeds it receives, one at a time. */
 import { parentPort } from "node:worker_threads";
 import type { PlantedBug } from "./planted-bugs.ts";
 import type { Profile } from "./profiles.ts";

@@ -1,6 +1,6 @@
 /**
- * Clients: topics are created, producers write (acks=all and acks=1, idempotent or not), readers follow partitions. They believe whatever a
- * node they ask believes, go wrong, and try again, as clients do. What they were told goes into the history.
+ * The simulated clients: they create topics, produce (acks=all and acks=1, idempotent or not) and consume. Like real
+ * clients, they trust the possibly stale metadata of any node and retry on errors. Their results form the history.
  */
 import type { Checkers } from "./checkers/index.ts";
 import type { Chance } from "./chance.ts";

@@ -1,6 +1,7 @@
 /**
- * How long writes wait for each other where processors cost nothing: an open loop of small acks=all writes to three brokers, in virtual time, with a
- * network and disks that always take the same time. What is longer than their sum is waiting that the protocol makes.
+ * Measures the write latency that the protocol itself adds. It sends small acks=all writes to three brokers in an open
+ * loop, in virtual time, with no CPU cost and constant network and disk delays. Latency above the sum of those delays
+ * is time that writes spend waiting for each other.
  */
 import { ANONYMOUS, invariant, type NodeId } from "@vitrine/core";
 import { Chance } from "./chance.ts";
@@ -47,7 +48,7 @@ export function measureWrites({ writesPerSecond, commitMs }: LatencySpec): Write
       compacts: false,
       bugs: new Set(),
       onTurn: () => {},
-      onFatal: ({ id }, reason) => invariant(false, `broker ${id} ended: ${reason}`),
+      onFatal: ({ id }, reason) => invariant(false, `broker ${id} stopped: ${reason}`),
       note: () => {},
     },
     time,
@@ -89,7 +90,7 @@ function makeTopic(cluster: Cluster, time: VirtualTime): void {
     });
   ask();
   time.runUntil(20_000, () => isMade);
-  invariant(isMade, "the topic was made");
+  invariant(isMade, "the topic was not created");
 }
 
 /** Returns how long each took, from arrival to acknowledgement, sorted. */
@@ -123,12 +124,12 @@ function write(
     const from = { listener: "client", connectionId: "c", remote: "c", principal: ANONYMOUS } as const;
     cluster.node(leaders[partition]!)!.accept(request, from, (body) => {
       const { error } = produceOutcome(body);
-      invariant(error === "NONE", `a write is answered with ${error}`);
+      invariant(error === "NONE", `a write failed with ${error}`);
       waitsMs.push(time.nowMs - sentMs);
     });
   };
   next();
   time.runUntil(endMs + RUN_MS, () => time.nowMs >= endMs && waitsMs.length === sent);
-  invariant(waitsMs.length === sent, "every write is answered");
+  invariant(waitsMs.length === sent, "some writes received no response");
   return waitsMs.toSorted((a, b) => a - b);
 }

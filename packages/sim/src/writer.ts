@@ -16,7 +16,7 @@ const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   "LEADER_NOT_AVAILABLE",
 ]);
 
-/** One producer on one partition: a batch at a time, or two that follow each other. */
+/** A simulated producer for one partition. It sends one batch at a time, or two back to back. */
 export class Writer {
   readonly #ports: ClientPorts;
   readonly #name: string;
@@ -89,7 +89,7 @@ export class Writer {
       if (isOutOfOrder && this.#ports.isTrueLeader(this.#target, leader))
         return this.#ports.broken(
           new Error(
-            `S43 ${this.#name} was told ${error} for sequence ${this.#sequence}, though it sends its batches in order`,
+            `S43 ${this.#name} received ${error} for sequence ${this.#sequence}, although it sends its batches in order`,
           ),
         );
       // The leader may have appended it and lost its office: with sequences it is safe to try again, without nobody knows.

@@ -1,4 +1,4 @@
-/** What clients were told, at the moment they are told it: an acks=all answer names an offset that is committed, on enough disks. */
+/** Checks each acks=all response as the client receives it: its offset must be committed and stored on enough disks. */
 import { invariant } from "@vitrine/core";
 import { readRecords } from "@vitrine/protocol";
 import type { World } from "./world.ts";
@@ -21,7 +21,7 @@ export function checkAcknowledged(world: World, acknowledged: Acknowledged): voi
   const entry = ledger.at(baseOffset);
   invariant(
     entry,
-    `S41 ${ledger.name}:${baseOffset} was acknowledged, and no replica shows it as committed (up to ${ledger.end})`,
+    `S41 ${ledger.name}:${baseOffset} was acknowledged, but no replica shows it as committed (up to ${ledger.end})`,
   );
   const stored = readRecords(entry.bytes).map((record) => decoder.decode(record.value ?? new Uint8Array(0)));
   invariant(

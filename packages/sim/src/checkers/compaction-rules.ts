@@ -1,4 +1,4 @@
-/** S48: what compaction leaves on a disk, looked at each time it has got further there, and once more at the end. */
+/** S48: checks the result of compaction on each disk, whenever compaction advances there and at the end of the run. */
 import { invariant, type NodeId } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";
 import { readRecords } from "@vitrine/protocol";
@@ -37,7 +37,10 @@ export class CompactionRules {
     const ledger = this.#world.ledger(key);
     const found = new Set(log?.batches.flatMap(({ bytes }) => readRecords(bytes).map(({ offset }) => offset)));
     for (const [text, offset] of newestBelow(ledger, Infinity))
-      invariant(found.has(offset), `S48 node ${node.id} lacks ${ledger.name}:${offset}, the newest of key ${text}`);
+      invariant(
+        found.has(offset),
+        `S48 node ${node.id} lacks ${ledger.name}:${offset}, the newest record of key ${text}`,
+      );
   }
 
   /** Below the end each key is there once: the newest that was committed there, unless a replica it was fetched from had been compacted further. */
@@ -61,7 +64,7 @@ export class CompactionRules {
     for (const [text, offset] of newestBelow(ledger, log.cleanedTo))
       invariant(
         found.get(text) === offset || offset < log.logStartOffset || newestCompacted.get(text) !== offset,
-        `S48 node ${node.id} lost ${ledger.name}:${offset}, the newest of key ${text} below ${log.cleanedTo}`,
+        `S48 node ${node.id} lost ${ledger.name}:${offset}, the newest record of key ${text} below ${log.cleanedTo}`,
       );
   }
 }

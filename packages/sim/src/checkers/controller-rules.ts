@@ -1,4 +1,4 @@
-/** S29: what every committed image must be, however it came about. */
+/** S29: invariants of every committed metadata image. */
 import { invariant } from "@vitrine/core";
 import type { Image, World } from "./world.ts";
 
@@ -6,10 +6,10 @@ export function checkImage(world: World, image: Image): void {
   for (const { name, index, partition } of world.partitions()) {
     const where = `S29 ${name}-${index} at metadata offset ${image.offset}`;
     const { replicas, isr, elr, leader } = partition;
-    invariant(new Set(isr).size === isr.length, `${where}: the ISR [${isr.join(", ")}] names somebody twice`);
+    invariant(new Set(isr).size === isr.length, `${where}: the ISR [${isr.join(", ")}] contains a duplicate`);
     invariant(
       isr.every((id) => replicas.includes(id)),
-      `${where}: the ISR [${isr.join(", ")}] is no subset of [${replicas.join(", ")}]`,
+      `${where}: the ISR [${isr.join(", ")}] is not a subset of [${replicas.join(", ")}]`,
     );
     invariant(
       elr.every((id) => replicas.includes(id) && !isr.includes(id)),
@@ -20,7 +20,7 @@ export function checkImage(world: World, image: Image): void {
       `${where}: leader ${leader} is not in the ISR [${isr.join(", ")}]`,
     );
     if (isr.length >= world.minInsyncReplicas)
-      invariant(elr.length === 0, `${where}: ELR [${elr.join(", ")}] beside a full ISR`);
+      invariant(elr.length === 0, `${where}: ELR [${elr.join(", ")}] is not empty although the ISR is large enough`);
     const fenced = isr.filter((id) => image.brokers.get(id)?.fenced !== false);
     // Without eligible leader replicas the last one stays in the ISR when it is fenced, and leads nothing.
     const lastOne = isr.length === 1 && leader === -1;

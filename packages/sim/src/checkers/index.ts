@@ -1,4 +1,4 @@
-/** All checkers together: after every turn, at every acknowledgement, and once more at the end. */
+/** Runs all checkers: after every turn, at every acknowledgement and at the end of the run. */
 import { invariant } from "@vitrine/core";
 import { METADATA_LOG } from "@vitrine/log";
 import type { Cluster } from "../cluster.ts";
@@ -36,7 +36,7 @@ export class Checkers {
   /** After a turn of a node. Throws InvariantViolation with the rule's number. */
   afterTurn(node: SimNode): void {
     // In production an error in an answer or a listener ends nothing (B54 to B56); here it is a bug like any other.
-    invariant(!node.broker?.errors.counts.size, `node ${node.id} contained an error: its journal has it`);
+    invariant(!node.broker?.errors.counts.size, `node ${node.id} caught an unexpected error; see its log in the trace`);
     this.#quorum.check(node);
     this.#partitions.check(node);
     this.#compaction.check(node);
@@ -58,7 +58,7 @@ export class Checkers {
     invariant(newest, "no metadata was ever committed");
     for (const node of cluster.brokers) {
       const registered = newest.brokers.get(node.id);
-      invariant(registered && !registered.fenced, `liveness: broker ${node.id} is not back after healing`);
+      invariant(registered && !registered.fenced, `liveness: broker ${node.id} did not recover after healing`);
     }
     for (const { name, index, key, partition } of this.world.partitions()) {
       const missing = partition.replicas.filter((id) => !partition.isr.includes(id));

@@ -1,4 +1,6 @@
-/** What was committed of one log, once and for all: every replica is compared with it below its high watermark. */
+/**
+ * The permanent record of everything committed to one log. Each replica is compared with it below its high watermark.
+ */
 import { invariant, Offset } from "@vitrine/core";
 import type { Batch, LogKey, LogStore, PartitionLog } from "@vitrine/log";
 import { readRecords, type StoredRecord } from "@vitrine/protocol";
@@ -37,18 +39,19 @@ export class Ledger {
       const same = this.isSame(known, batch);
       invariant(
         same,
-        `S23 ${where} has a batch of epoch ${leaderEpoch} at ${this.name}:${baseOffset}, committed was another of epoch ${known.epoch}`,
+        `S23 ${where} has a batch of epoch ${leaderEpoch} at ${this.name}:${baseOffset}, ` +
+          `but the committed batch has epoch ${known.epoch}`,
       );
       return false;
     }
     invariant(
       baseOffset >= this.end,
-      `S25 ${where} shows ${this.name}:${baseOffset} as committed; what was committed there was different`,
+      `S25 ${where} shows ${this.name}:${baseOffset} as committed, but a different batch was committed there`,
     );
     const before = this.entries.at(-1);
     invariant(
       !before || leaderEpoch >= before.epoch,
-      `S33 ${where}: the epoch falls from ${before?.epoch} to ${leaderEpoch} at ${this.name}:${baseOffset}`,
+      `S33 ${where}: the epoch decreases from ${before?.epoch} to ${leaderEpoch} at ${this.name}:${baseOffset}`,
     );
     const entry: Entry = { baseOffset, end: lastOffset + 1, epoch: leaderEpoch, crc, bytes: batch.bytes };
     this.entries.push(entry);

@@ -1,4 +1,4 @@
-/** S21 to S35, after every turn, for what that turn changed. */
+/** Checks S21 to S35 after every turn, for the partitions that the turn changed. */
 import { invariant, type NodeId } from "@vitrine/core";
 import { METADATA_LOG, type LogKey, type PartitionLog } from "@vitrine/log";
 import type { SimNode } from "../sim-node.ts";
@@ -100,7 +100,8 @@ export class PartitionRules {
     const size = Math.max(ledIsrSize, own?.isr.length ?? 0, was?.isr.length ?? 0, newest?.isr.length ?? 0);
     invariant(
       size >= this.#world.minInsyncReplicas,
-      `S30 leader ${node.id} of ${name} moved its high watermark with ${size} in-sync replicas of at least ${this.#world.minInsyncReplicas}`,
+      `S30 leader ${node.id} of ${name} advanced its high watermark with ${size} in-sync replicas; ` +
+        `min.insync.replicas is ${this.#world.minInsyncReplicas}`,
     );
   }
 
@@ -112,14 +113,14 @@ export class PartitionRules {
       const durable = this.#world.durableEnd(id, key);
       invariant(
         durable >= ledger.end,
-        `S22 node ${id} may lead ${ledger.name}, but its disk ends at ${durable} and ${ledger.end} was committed`,
+        `S22 node ${id} is eligible to lead ${ledger.name}, but its disk ends at ${durable} and ${ledger.end} was committed`,
       );
       const node = this.#world.cluster.node(id);
       const log = node?.store?.logs.get(key);
       if (log)
         invariant(
           log.logEndOffset >= ledger.end,
-          `S21 node ${id} may lead ${ledger.name}, but its log ends at ${log.logEndOffset} of ${ledger.end}`,
+          `S21 node ${id} is eligible to lead ${ledger.name}, but its log ends at ${log.logEndOffset} of ${ledger.end}`,
         );
     }
   }

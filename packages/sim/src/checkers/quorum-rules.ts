@@ -1,4 +1,4 @@
-/** S11 to S19, after every turn. */
+/** Checks S11 to S19 after every turn. */
 import { invariant, type NodeId, type Uuid } from "@vitrine/core";
 import { METADATA_LOG } from "@vitrine/log";
 import type { SimNode } from "../sim-node.ts";
@@ -32,9 +32,10 @@ export class QuorumRules {
     const saved = store.quorumState;
     if (saved && saved.leaderId >= 0) this.#oneLeader(saved.leaderEpoch, saved.leaderId, node.id);
     this.#epochs(node, view.epoch, saved?.leaderEpoch ?? 0);
-    if (!view.voter) invariant(view.role === "observer", `S19 node ${node.id} is no voter and is ${view.role}`);
+    if (!view.voter)
+      invariant(view.role === "observer", `S19 node ${node.id} is not a voter but has the role ${view.role}`);
     if (view.role === "unattached")
-      invariant(view.leader === -1, `S19 node ${node.id} is unattached and names leader ${view.leader}`);
+      invariant(view.leader === -1, `S19 node ${node.id} is unattached but reports leader ${view.leader}`);
     invariant(
       log.highWatermark <= log.logEndOffset,
       `S19 node ${node.id}: high watermark ${log.highWatermark} above the end ${log.logEndOffset}`,
@@ -42,7 +43,10 @@ export class QuorumRules {
     if (log.logStartOffset > 0) {
       const snapshot = store.latestSnapshot();
       const has = snapshot !== null && snapshot.endOffset >= log.logStartOffset;
-      invariant(has, `S16 node ${node.id} begins at ${log.logStartOffset} without a snapshot that reaches there`);
+      invariant(
+        has,
+        `S16 the log of node ${node.id} starts at ${log.logStartOffset}, but no snapshot reaches that offset`,
+      );
     }
     this.#leaderHighWatermark(node, view);
   }
@@ -55,15 +59,15 @@ export class QuorumRules {
     } else
       invariant(
         known === leaderId,
-        `S11 node ${saidBy} names ${leaderId} leader of epoch ${epoch}, others named ${known}`,
+        `S11 node ${saidBy} reports ${leaderId} as the leader of epoch ${epoch}, but others reported ${known}`,
       );
   }
 
   #epochs(node: SimNode, epoch: number, saved: number): void {
-    invariant(saved === epoch, `S12 node ${node.id} is in epoch ${epoch} and wrote ${saved}`);
+    invariant(saved === epoch, `S12 node ${node.id} is in epoch ${epoch} but persisted epoch ${saved}`);
     const { directoryId } = node.options.disk;
     const before = this.#durableEpoch.get(directoryId) ?? 0;
-    invariant(epoch >= before, `S12 the epoch of node ${node.id} fell from ${before} to ${epoch}`);
+    invariant(epoch >= before, `S12 the epoch of node ${node.id} decreased from ${before} to ${epoch}`);
     if (node.options.disk.pending === 0) this.#durableEpoch.set(directoryId, epoch);
   }
 
@@ -76,7 +80,7 @@ export class QuorumRules {
     if (before && before.life === node.life && before.epoch === view.epoch)
       invariant(
         view.highWatermark >= before.highWatermark,
-        `S13 the high watermark of leader ${node.id} fell to ${view.highWatermark}`,
+        `S13 the high watermark of leader ${node.id} decreased to ${view.highWatermark}`,
       );
     this.#leading.set(node.id, { life: node.life, epoch: view.epoch, highWatermark: view.highWatermark });
   }

@@ -1,4 +1,4 @@
-/** What all checkers see: the nodes, the newest committed metadata, and the ledgers. */
+/** The state that all checkers share: the nodes, the newest committed metadata and the ledgers. */
 import type { Broker } from "@vitrine/broker";
 import type { NodeId } from "@vitrine/core";
 import { METADATA_LOG, type LogKey } from "@vitrine/log";
