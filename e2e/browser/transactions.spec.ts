@@ -22,7 +22,7 @@ test("a transaction left open shows whom it holds back; aborted, it lets readers
   await expect(page.getByTestId("holders-drawer")).toContainText("till-1");
   await page.keyboard.press("Escape");
   await page.getByTestId("transaction-till-1-abort").click();
-  await expect(page.getByTestId("abort-verdict")).toContainText("never counts");
+  await expect(page.getByTestId("abort-verdict")).toContainText("are aborted");
   await page.getByTestId("abort-typed").fill("till-1");
   await page.keyboard.press("Enter");
   await expect(page.getByTestId("abort-dialog")).toBeHidden();

@@ -1,4 +1,7 @@
-/** The break: brokers die, freeze and are cut off while producers write with acks=all; nothing that was acknowledged is lost, moved or doubled. */
+/**
+ * Brokers are killed, frozen and isolated while producers write with acks=all. No acknowledged record is lost, moved or
+ * duplicated.
+ */
 import { afterEach, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
 import { judge, readAll, WriteLoad } from "../fixtures/write-load.ts";
@@ -151,7 +154,7 @@ test("with two of three dead the quorum is gone: writes end in words, reads belo
   const write = await cluster.fetch("/topics/orders/values?partition=0&timeout=2s", { method: "POST", body: "9" });
   const problem = (await write.json()) as { detail: string };
   expect([503, 504]).toContain(write.status);
-  expect(problem.detail).toMatch(/quorum|do not answer|does not answer/);
+  expect(problem.detail).toMatch(/quorum|are not responding|is not responding/);
   expect(await readAll(cluster, "orders", 0)).toEqual([{ offset: 0, value: 0 }]);
   await waitFor(async () => (await cluster!.json<{ quorum: boolean }>("/cluster")).quorum === false, {
     what: "the loss of the quorum to be told",

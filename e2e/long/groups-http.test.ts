@@ -1,4 +1,6 @@
-/** One group, three ways in: a curl loop, a WebSocket and kafkajs share a topic; members die, come back and commit wherever they are. */
+/**
+ * A curl loop, a WebSocket and kafkajs share a topic in one group. Members die, rejoin and commit through any server.
+ */
 import type { GroupLagReply, MemberRecordsReply, MemberReply, ResetOffsetsReply } from "@vitrine/api";
 import { LiveSocket } from "@vitrine/live-client";
 import kafkajs from "kafkajs";
@@ -179,7 +181,7 @@ describe("a shared group", () => {
       });
       expect(refused).toMatchObject({ status: 409, body: { kafka_error: "INCONSISTENT_GROUP_PROTOCOL" } });
       expect(refused.body.detail).toContain(
-        'share partitions by RoundRobinAssigner, and this one offers range: join with "assignor":"roundrobin"',
+        'uses the assignor RoundRobinAssigner, but this member offers range; join with "assignor":"roundrobin"',
       );
       await consumer.disconnect();
       await loop.leave();

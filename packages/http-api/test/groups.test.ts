@@ -35,16 +35,16 @@ describe("a group that does not take a member says what to set on either side", 
   const nothing = { topics: [], assigned: {}, target: {}, revoking: {} };
   const member = { member_id: "m", instance_id: null, client_id: "billing-app", host: "/1", ...nothing };
   const group = { protocol_type: "consumer", protocol: "RoundRobinAssigner", members: [member, member] };
-  const change = "let billing-app offer range (partition.assignment.strategy, in kafkajs partitionAssigners)";
+  const change = "configure billing-app with range (partition.assignment.strategy; partitionAssigners in kafkajs)";
 
   test.each([
     [
       {},
-      `its members share partitions by RoundRobinAssigner, and this one offers range: join with "assignor":"roundrobin", or ${change}`,
+      `the group uses the assignor RoundRobinAssigner, but this member offers range; join with "assignor":"roundrobin", or ${change}`,
     ],
-    [{ protocol: "Mine" }, `its members share partitions by Mine, which is not known here: ${change}`],
-    [{ protocol: null }, `its members offer no assignor that this one offers: ${change}`],
-    [{ protocol_type: "connect" }, 'it is a group of "connect", not of consumers: choose another group id'],
+    [{ protocol: "Mine" }, `the group uses the assignor Mine, which this server does not support; ${change}`],
+    [{ protocol: null }, `the group's members support none of this member's assignors; ${change}`],
+    [{ protocol_type: "connect" }, `the group's protocol type is "connect", not "consumer"; use another group id`],
   ])("%j", (fields, sentence) => {
     expect(inconsistency({ ...group, ...fields }, ["range"])).toBe(sentence);
   });

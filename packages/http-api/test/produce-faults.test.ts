@@ -37,7 +37,7 @@ const FAULTS: readonly [string, (engine: MemoryEngine) => void, number, object][
       retriable: true,
       side_effects: "possible",
       detail: expect.stringMatching(
-        /^too few in-sync replicas confirmed within 300 ms: .*; min\.insync\.replicas is 4\. /,
+        /^too few in-sync replicas acknowledged the write within 300 ms: .*; min\.insync\.replicas is 4\. /,
       ),
     },
   ],

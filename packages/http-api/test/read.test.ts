@@ -94,7 +94,7 @@ test("a batch that unpacks to more than is read, or holds no records, is said to
   const [tooLarge, none] = [await read("/topics/odd/records?offset=1"), await read("/topics/odd/records?offset=2")];
   expect([tooLarge.status, none.status]).toEqual([500, 500]);
   expect(tooLarge.json).toMatchObject({ kafka_error: "MESSAGE_TOO_LARGE", retriable: false, offset: 1 });
-  expect(tooLarge.json["detail"]).toMatch(/unpacks to more than 134217728 bytes/);
+  expect(tooLarge.json["detail"]).toMatch(/decompresses to more than this server's limit of 134217728 bytes/);
   expect(none.json).toMatchObject({ kafka_error: "INVALID_RECORD", retriable: false, offset: 2 });
   expect((await read("/topics/odd/records?offset=3")).places).toEqual(["0:3"]);
 });
@@ -187,7 +187,7 @@ test.each([
 const LATEST = { topics: [{ name: "elected", partitions: [{ timestamp: -1 }] }] };
 
 test.each([
-  ["/topics/nope/records", 404, "there is no topic nope"],
+  ["/topics/nope/records", 404, "topic nope does not exist"],
   ["/topics/t/partitions/2/records", 404, "t has no partition 2"],
   ["/topics/a%20b/records", 422, "Topic name is invalid"],
   ["/topics/t/records?offset=soon", 422, "?offset must be a number"],

@@ -47,7 +47,7 @@ const metadataOf = (error: number) =>
 test("a topic that the user may not see is 403, whoever asks for it; one that is not there stays 404", async () => {
   const h = await attached([metadataOf(FORBIDDEN)]);
   h.engine.create("greed", 1);
-  const detail = "the user that asks here may see no topic green, whether there is one or not";
+  const detail = "this server's Kafka user is not authorized to describe topic green, which may or may not exist";
   for (const [method, url, body] of [
     ["GET", "/topics/green", undefined],
     ["GET", "/topics/green/records", undefined],
@@ -69,7 +69,7 @@ test("a topic that may not be seen any more was not deleted, for those who follo
     if (h.engine.byName.delete("green")) h.engine.changed();
     text += piece;
   }
-  expect(text).toMatch(/event: error\ndata: .*"status":403,.*may see no topic green/);
+  expect(text).toMatch(/event: error\ndata: .*"status":403,.*not authorized to describe topic green/);
 });
 
 test("it was not deleted either in the events of the cluster, and not created when it may be seen again", () => {
@@ -136,7 +136,7 @@ test("who may not create a topic, or write to it, is told which of both", async 
   };
   expect((await h.ask("POST", "/topics/read-only/values", "hello")).json).toMatchObject({
     ...ofTopic,
-    detail: "the user that writes here is not allowed to write to read-only",
+    detail: "this server's Kafka user is not authorized to write to read-only",
   });
 });
 

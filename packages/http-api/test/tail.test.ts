@@ -63,7 +63,7 @@ test("a batch that holds no records is an event that says so", async () => {
   h.engine.store("odd", noRecords());
   const text = await until("/topics/odd/records?offset=0", sse, (seen) => /event: error\ndata: .*\n/.test(seen));
   expect(text).toContain('"before"');
-  expect(text).toMatch(/event: error\ndata: .*the batch at offset 1 of odd-0 holds no records/);
+  expect(text).toMatch(/event: error\ndata: .*the batch at offset 1 of odd-0 contains no valid records/);
 });
 
 test.each([

@@ -166,7 +166,7 @@ test("transactions are listed with their partitions, and described with how far 
 test("an abort says first what it would do, then fences the producer once the transaction is over", async () => {
   const { ask, held } = await withTransactions();
   const verdict =
-    "what it wrote to 2 partitions never counts; producer 7 (epoch 3) is fenced: its next write is refused, and the program has to begin anew";
+    "its writes to 2 partitions are aborted; producer 7 (epoch 3) is fenced: its next write is rejected, and the application must create a new producer";
   expect((await ask("POST", "/transactions/till%201%2Fa/abort?dry_run=1")).json).toMatchObject({ verdict });
   expect(held[0]!.state).toBe("Ongoing");
   expect((await ask("POST", "/transactions/till%201%2Fa/abort")).json).toMatchObject({ verdict, state: "Ongoing" });

@@ -68,7 +68,7 @@ test("a topic that may not be read is 403 for every reader", async () => {
   const { body } = await fetch(`${base}/topics/secret/records`, { headers: { accept: "text/event-stream" } });
   let text = "";
   for await (const piece of body!.pipeThrough(new TextDecoderStream())) text += piece;
-  expect(text).toMatch(/event: error\ndata: .*is not allowed to read secret/);
+  expect(text).toMatch(/event: error\ndata: .*is not authorized to read secret/);
 });
 
 test("a member is told of a damaged batch once there is nothing else for it", async () => {

@@ -15,6 +15,6 @@ test("who is silent is said where all are heard each second: in the gateway, not
     [new QuietEngine(1), false],
   ] as const) {
     engine.create("orders", 1);
-    expect(partitionState(engine, "orders", 0).includes("broker 3 does not answer")).toBe(silent);
+    expect(partitionState(engine, "orders", 0).includes("broker 3 is not responding")).toBe(silent);
   }
 });

@@ -1,4 +1,7 @@
-/** Requests to the controller and to brokers that change or describe metadata; failures become values. */
+/**
+ * Sends admin requests, which change or describe metadata, to the controller or a broker. Errors become `Failure`
+ * values.
+ */
 import { errorFromCode } from "@vitrine/core";
 import type { ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine, Target } from "@vitrine/engine";
@@ -57,10 +60,10 @@ function noController(engine: Engine, reason: CallFailure | null): Failure {
   const why =
     engine.outage?.()?.reason ??
     (lost
-      ? "the controller quorum is lost: a majority of the controllers must be back before anything can be changed"
+      ? "the controller quorum is lost; metadata cannot be changed until a majority of the controllers is available"
       : engine.controllerId() === -1
         ? "no controller is active yet"
-        : `the active controller ${engine.controllerId()} does not answer`);
+        : `the active controller ${engine.controllerId()} is not responding`);
   const harmless = reason === null || isHarmless(reason);
   return failureOf(harmless ? "NOT_CONTROLLER" : "REQUEST_TIMED_OUT", why, {
     controller: engine.controllerId(),
@@ -112,5 +115,7 @@ export async function brokerCall<K extends ApiKeyNumber>(
     if (next === undefined) break;
     target = { node: next.id };
   }
-  return fail(failureOf("BROKER_NOT_AVAILABLE", engine.outage?.()?.reason ?? "no broker answers", { retriable: true }));
+  return fail(
+    failureOf("BROKER_NOT_AVAILABLE", engine.outage?.()?.reason ?? "no broker is responding", { retriable: true }),
+  );
 }

@@ -1,6 +1,6 @@
 /**
- * What the attempts of one operation say about its outcome. A retry that fails says nothing about the attempt before
- * it, so once any attempt has an unknown outcome, every failure of the operation has one.
+ * Tracks the outcome of one operation across its attempts. A failed retry does not show whether an earlier attempt was
+ * applied, so once any attempt has an unknown outcome, every failure of the operation has an unknown outcome too.
  */
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import type { CallFailure } from "@vitrine/engine";

@@ -1,4 +1,4 @@
-/** Settings of the brokers that decide what HTTP answers, asked of one of them. */
+/** Fetches from a broker the broker settings that affect HTTP responses. */
 import type { Engine } from "@vitrine/engine";
 import { newDescribeConfigsRequest } from "@vitrine/protocol/types";
 

@@ -29,7 +29,7 @@ export async function createPartitions(
   // This is also the error for a retry of a request that was applied.
   const mayBeRepeat = attempts.mayBeApplied && errorFromCode(errorCode).name === "INVALID_PARTITIONS";
   if (mayBeRepeat && (await echo(engine, () => seenCount() >= count)) && seenCount() === count) return;
-  const about = `${name} cannot get ${count} partitions`;
+  const about = `cannot increase the partition count of ${name} to ${count}`;
   attempts.checkResponse(response, about);
   check(errorCode, errorMessage, about, { topic: name });
   if (!validateOnly) await echo(engine, () => seenCount() >= count);

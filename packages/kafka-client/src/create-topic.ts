@@ -53,8 +53,8 @@ export async function createTopic(engine: Engine, spec: TopicSpec, validateOnly 
     if (isSeen || !attempts.mayBeApplied) return false;
     fail(attempts.failure(failureOf("TOPIC_ALREADY_EXISTS", `topic ${name} already exists`, { topic: name })));
   }
-  attempts.checkResponse(answer, `the topic ${name} cannot be created`);
-  check(errorCode, errorMessage, `the topic ${name} cannot be created`, { topic: name });
+  attempts.checkResponse(answer, `cannot create topic ${name}`);
+  check(errorCode, errorMessage, `cannot create topic ${name}`, { topic: name });
   if (!validateOnly)
     await echo(engine, () => engine.topic(name)?.partitions.every(({ leader }) => leader !== -1) === true);
   return true;

@@ -1,4 +1,4 @@
-/** Deletes a topic, and waits until this process sees that it is gone. */
+/** Deletes a topic and waits until this process's metadata reflects the deletion. */
 import { errorFromCode, ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { ApiKey, newDeleteTopicsRequest } from "@vitrine/protocol/types";
@@ -23,8 +23,8 @@ export async function deleteTopic(engine: Engine, name: string): Promise<boolean
   );
   const [result] = answer.responses;
   if (errorFromCode(result?.errorCode ?? -1).name !== "UNKNOWN_TOPIC_OR_PARTITION") {
-    attempts.checkResponse(answer, `${name} cannot be deleted`);
-    check(result?.errorCode ?? -1, result?.errorMessage ?? null, `${name} cannot be deleted`, { topic: name });
+    attempts.checkResponse(answer, `cannot delete topic ${name}`);
+    check(result?.errorCode ?? -1, result?.errorMessage ?? null, `cannot delete topic ${name}`, { topic: name });
   } else if (!attempts.mayBeApplied) return false;
   if (known !== undefined) await echo(engine, () => engine.topic(name)?.topicId !== known.topicId);
   return true;

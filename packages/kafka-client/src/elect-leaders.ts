@@ -1,4 +1,4 @@
-/** Gives partitions back to their preferred leaders: the first of their replicas (ElectLeaders, KIP-460). */
+/** Elects the preferred leader (the first replica) of partitions (ElectLeaders, KIP-460). */
 import type { ElectionReply } from "@vitrine/api";
 import { errorFromCode } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
@@ -48,7 +48,8 @@ export async function electPreferred(engine: Engine, found: ElectionReply): Prom
       attempts.failure(
         failureOf(
           "PREFERRED_LEADER_NOT_AVAILABLE",
-          `broker ${first.to} cannot lead ${first.topic}-${first.partition} now: it is out of sync or does not serve${unavailable.length === 1 ? "" : `; so it is with ${unavailable.length} partitions`}`,
+          `broker ${first.to} cannot become the leader of ${first.topic}-${first.partition}: it is out of sync or unavailable` +
+            `${unavailable.length === 1 ? "" : `; ${unavailable.length} partitions are affected`}`,
           { ...first },
         ),
       ),
@@ -67,7 +68,7 @@ async function elect(engine: Engine, wanted: readonly Change[], attempts: Attemp
   }));
   const request = newElectLeadersRequest({ electionType: PREFERRED, topicPartitions, timeoutMs: ADMIN_MS });
   const answer = await controllerCall(engine, ELECT_LEADERS, request, (r) => passing(r.errorCode), attempts);
-  check(answer.errorCode, null, "leaders cannot be elected");
+  check(answer.errorCode, null, "leader election failed");
   const refused = new Set<Change>();
   const isAnyElected = answer.replicaElectionResults.some(({ partitionResult }) =>
     partitionResult.some(({ errorCode }) => errorCode === 0),
@@ -80,7 +81,7 @@ async function elect(engine: Engine, wanted: readonly Change[], attempts: Attemp
       const change = wanted.find((one) => one.topic === topic && one.partition === partitionId);
       if (name === "PREFERRED_LEADER_NOT_AVAILABLE" && change !== undefined) refused.add(change);
       else
-        check(errorCode, errorMessage, `no leader can be elected for ${topic}-${partitionId}`, {
+        check(errorCode, errorMessage, `leader election failed for ${topic}-${partitionId}`, {
           topic,
           ...(isAnyElected && { sideEffects: "applied" }),
         });

@@ -1,6 +1,6 @@
 /**
- * What went wrong, as a value: Kafka's name of it, a sentence for a log, whether a repeat is safe, and the facts. Who asked decides what becomes of it; how
- * HTTP tells it (status, hints with paths, names of fields) is for http-api.
+ * An error as a value: the Kafka error name, a log message, whether a retry is safe, and details. The caller decides
+ * how to handle it. Its HTTP form (status, hints with paths, field names) is defined in http-api.
  */
 import { type SideEffects, sideEffectsOf } from "@vitrine/api";
 import { apiName } from "@vitrine/protocol";
@@ -93,11 +93,11 @@ export function failureOf(error: ErrorName, message: string, details: FailureDet
 export function unserved(apiKey: number): Failure {
   return failureOf(
     "UNSUPPORTED_VERSION",
-    `the brokers do not serve ${apiName(apiKey)}: they are of an earlier release`,
+    `the brokers do not support ${apiName(apiKey)} because they run an older release`,
   );
 }
 
-/** Thrown where there is no result to carry the failure. */
+/** Thrown by operations whose result cannot carry a `Failure`. */
 export class KafkaError extends Error {
   override readonly name = "KafkaError";
   readonly failure: Failure;

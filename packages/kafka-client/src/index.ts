@@ -1,4 +1,7 @@
-/** A Kafka client over the engine port: producing, reading, groups, transactions and what administrators ask. Fails with values. */
+/**
+ * A Kafka client built on the `Engine` interface: produce, fetch, groups, transactions and admin requests. Errors are
+ * `Failure` values.
+ */
 export { ADMIN_MS, brokerCall, check, controllerCall, echo, passing } from "./admin-call.ts";
 export { Attempts } from "./attempts.ts";
 export { anyBroker, brokerSettings } from "./broker-settings.ts";

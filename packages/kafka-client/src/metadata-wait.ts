@@ -1,4 +1,7 @@
-/** Waiting for metadata to say something, with a deadline: how a face reads its own writes, and how a retry finds the new leader. */
+/**
+ * Waits, with a deadline, until the metadata meets a condition. APIs use it to read their own writes, and retries use
+ * it to find the new leader.
+ */
 import type { Engine } from "@vitrine/engine";
 
 /** Resolves true once `holds()` does, false at the deadline (milliseconds of performance.now()). */

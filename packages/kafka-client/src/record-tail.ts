@@ -1,7 +1,7 @@
 /**
- * A reader of one topic that costs a cursor, never a queue: it asks the leaders with long-poll Fetch calls and hands over one batch at a time.
- * Shared by SSE, NDJSON and the WebSocket. Back-pressure: a leader is asked again only when all it gave has been taken, so memory stays at
- * one fetch (`fetchBytes`) per leader beside what the reader works on.
+ * Reads one topic with long-poll Fetch requests and delivers one batch at a time. It keeps a cursor and no queue. SSE,
+ * NDJSON and WebSocket readers all use it. For backpressure, a leader is fetched from again only after its previous
+ * response is consumed, so memory is limited to one fetch (`fetchBytes`) per leader plus the batch being processed.
  */
 import type { NodeId, Uuid } from "@vitrine/core";
 import type { Position } from "@vitrine/api";

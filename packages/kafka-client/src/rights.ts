@@ -1,4 +1,7 @@
-/** What the user may not do that a cluster knows us as. Ours have no users yet; an Apache Kafka that we are attached to may. */
+/**
+ * Authorization errors for the Kafka user that this process connects as. Vitrine clusters have no users yet, but an
+ * attached Apache Kafka cluster may.
+ */
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { ApiKey, newMetadataRequest, newMetadataRequestMetadataRequestTopic } from "@vitrine/protocol/types";
@@ -17,9 +20,13 @@ export async function hiddenTopic(engine: Engine, name: string): Promise<Failure
   const answer = await engine.call(ApiKey.Metadata, request, { to: "controller", timeoutMs: ASK_MS });
   const error = answer.ok ? errorFromCode(answer.body.topics[0]?.errorCode ?? 0).name : "NONE";
   if (error !== "TOPIC_AUTHORIZATION_FAILED") return null;
-  return failureOf(error, `the user that asks here may see no topic ${name}, whether there is one or not`, {
-    topic: name,
-  });
+  return failureOf(
+    error,
+    `this server's Kafka user is not authorized to describe topic ${name}, which may or may not exist`,
+    {
+      topic: name,
+    },
+  );
 }
 
 /** The controller's own words, or null where others say more: about rights they tell no more than the error, or quote objects of its program. */

@@ -1,7 +1,8 @@
 /**
- * Partitions for records without a key: one partition stays chosen until a batch of it leaves, then another is drawn (KIP-480), with more weight
- * for partitions that have less queued (KIP-794). Where many writers send small records at the same time, it stays for a full batch: what comes while
- * one is under way then makes the next, instead of a few records for each partition. Partitions without a leader are not drawn while others have one.
+ * Chooses partitions for records without a key. It sticks to one partition until a batch is sent to it, then picks
+ * another at random (KIP-480), favouring partitions with shorter queues (KIP-794). When many clients send small records
+ * concurrently, it sticks for a full batch, so that records arriving during a request form the next batch instead of
+ * being spread over all partitions. Leaderless partitions are skipped while any other has a leader.
  */
 import type { Random } from "@vitrine/core";
 import { randomBelow } from "@vitrine/core";

@@ -1,4 +1,4 @@
-/** A topic by name, as this process knows it; unknown and illegal names fail with a value. */
+/** Looks up a topic by name in this process's metadata. Unknown and invalid names produce a `Failure`. */
 import { checkTopicName } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { closest } from "./did-you-mean.ts";
@@ -19,7 +19,7 @@ export async function findTopic(engine: Engine, name: string): Promise<TopicInfo
   if (known !== undefined) return known;
   const hasHeard = () => engine.brokers().length > 0;
   if (!(await untilMetadata(engine, hasHeard, performance.now() + FIRST_METADATA_MS)))
-    fail(failureOf("BROKER_NOT_AVAILABLE", "this server has not heard of any broker yet; ask again in a moment"));
+    fail(failureOf("BROKER_NOT_AVAILABLE", "this server has not received metadata from any broker yet; retry shortly"));
   await untilMetadata(engine, () => engine.topic(name) !== undefined, performance.now() + FRESHNESS_MS);
   return engine.topic(name) ?? (await missingTopic(engine, name));
 }
@@ -51,5 +51,7 @@ export function unknownTopic(engine: Engine, name: string): never {
   for (const topic of engine.topics()) if (names.push(topic.name) >= COMPARED_MAX) break;
   const near = closest(name, names);
   const reason = { kind: "unknown-topic", near: near ?? null } as const;
-  fail(failureOf("UNKNOWN_TOPIC_OR_PARTITION", `there is no topic ${name}`, { topic: name, retriable: false, reason }));
+  fail(
+    failureOf("UNKNOWN_TOPIC_OR_PARTITION", `topic ${name} does not exist`, { topic: name, retriable: false, reason }),
+  );
 }

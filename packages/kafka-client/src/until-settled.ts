@@ -1,4 +1,7 @@
-/** What a transaction writes counts when its end has reached every partition, some milliseconds after the coordinator has answered. */
+/**
+ * Waits for a transaction's writes to become visible. Its markers reach the partitions a few milliseconds after the
+ * coordinator responds.
+ */
 import type { Engine } from "@vitrine/engine";
 import { nextMetadata } from "./metadata-wait.ts";
 

@@ -223,9 +223,9 @@ describe("groups", () => {
     target.rejectedGroups.add("billing");
     await expectMoved();
     await source.commit("billing", "t", 0, 8);
-    await expectRejected(/live members/);
+    await expectRejected(/active members/);
     await target.commit("billing", "t", 0, 5);
-    await expectRejected(/live members/);
+    await expectRejected(/active members/);
     await target.commit("billing", "t", 0, 8);
     await expectMoved();
   });

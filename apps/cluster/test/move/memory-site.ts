@@ -105,7 +105,7 @@ export class MemorySite implements Site {
       groups: async () => [...this.groups.keys()],
       offsets: async (group) => this.groups.get(group) ?? [],
       commit: async (group, offsets) => {
-        if (this.rejectedGroups.has(group)) throw new Error(`group ${group} has live members`);
+        if (this.rejectedGroups.has(group)) throw new Error(`group ${group} has active members`);
         for (const row of offsets) this.store(group, row);
       },
     };

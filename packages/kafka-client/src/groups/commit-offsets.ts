@@ -1,4 +1,6 @@
-/** Writing and deleting offsets of a group from outside: only possible while it has no members, as with Kafka's own tools. */
+/**
+ * Commits and deletes a group's offsets from outside the group. As with Kafka's tools, the group must have no members.
+ */
 import type { OffsetsByTopic } from "@vitrine/api";
 import { errorFromCode, objectOf } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
@@ -59,7 +61,7 @@ export async function commitFromOutside(
   const { error, topic, partition } = failed;
   // A commit of nobody in a group with members is answered like one of a member that is not known.
   if (error === "UNKNOWN_MEMBER_ID" || error === "ILLEGAL_GENERATION" || error === "REBALANCE_IN_PROGRESS") {
-    const detail = `group ${groupId} has live members, which commit by themselves: its offsets cannot be set from outside now`;
+    const detail = `group ${groupId} has active members; its offsets can be changed only while it is empty`;
     fail(attempts.failure(groupFailure("NON_EMPTY_GROUP", groupId, detail)));
   }
   const detail = `${topic}-${partition} of group ${groupId}: ${errorFromCode(failed.code).message}`;

@@ -1,7 +1,8 @@
 /**
- * The time of the record at a committed offset: what waits longest in a partition. Read once per offset, for an offset's record never changes;
- * kept for the offsets last asked for. Where the record is gone (compacted, a marker), the next one that is there counts.
- * The same read shows when only transaction markers follow the offset, so that no record is waiting.
+ * Looks up the timestamp of the record at a committed offset, which is the oldest unconsumed record of the partition.
+ * Records are immutable, so each offset is read once and the most recently requested offsets are cached. If the offset
+ * has no record (compacted, or a marker), the next record is used. The same read detects when only transaction markers
+ * follow the offset, so that no record is waiting.
  */
 import { type Ends, firstWaiting, lagOf } from "@vitrine/api";
 import { LAG_PROBE_RACK_ID, type NodeId } from "@vitrine/core";

@@ -1,4 +1,6 @@
-/** Groups of the consumer protocol (KIP-848): DescribeGroups does not know them, ConsumerGroupDescribe does. */
+/**
+ * Describes groups that use the consumer protocol (KIP-848). They need ConsumerGroupDescribe instead of DescribeGroups.
+ */
 import type { GroupDetail, GroupMember } from "@vitrine/api";
 import { errorFromCode, objectOf } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";

@@ -1,4 +1,4 @@
-/** Requests to the coordinator of a group, found anew each time; failures become values. */
+/** Sends requests to a group's coordinator, which is looked up for each request. Errors become `Failure` values. */
 import { errorFromCode, errorInfo, type ErrorName, type NodeId } from "@vitrine/core";
 import type { CallFailure, Engine } from "@vitrine/engine";
 import {
@@ -165,8 +165,8 @@ async function findCoordinator(engine: Engine, subject: Subject, deadline: numbe
 function noCoordinator({ label, facts }: Subject, coordinator: NodeId, failure: ErrorName | CallFailure) {
   const who =
     coordinator < 0
-      ? `no broker says who coordinates ${label} (${failure})`
-      : `broker ${coordinator}, which coordinates ${label}, does not answer it (${failure})`;
+      ? `cannot find the coordinator of ${label} (${failure})`
+      : `broker ${coordinator}, the coordinator of ${label}, did not serve the request (${failure})`;
   return failureOf("COORDINATOR_NOT_AVAILABLE", who, {
     ...facts,
     coordinator,

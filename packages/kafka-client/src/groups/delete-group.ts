@@ -21,7 +21,7 @@ export async function deleteGroup(engine: Engine, group: string, missingOk: bool
     error === "NON_EMPTY_GROUP"
       ? `group ${group} has members: it can be deleted only when it is empty`
       : error === "GROUP_ID_NOT_FOUND"
-        ? `there is no group ${group}`
+        ? `group ${group} does not exist`
         : undefined;
   return fail(attempts.failure(groupFailure(error, group, detail)));
 }

@@ -1,4 +1,4 @@
-/** How far a group is behind: in records, and in seconds by the time of the record at the committed offset. */
+/** Computes consumer lag in records, and in seconds from the timestamp of the record at the committed offset. */
 import { type Ends, firstWaiting, type GroupDetail, type GroupLagReply, type PartitionLag } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { EARLIEST, LATEST, listOffsets } from "../read/list-offsets.ts";

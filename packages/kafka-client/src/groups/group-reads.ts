@@ -1,4 +1,4 @@
-/** Reading groups: the list from all brokers, one group with its members, committed offsets. */
+/** Lists the groups of all brokers, describes one group with its members, and fetches committed offsets. */
 import type { GroupDetail, GroupMember, GroupSummary } from "@vitrine/api";
 import { errorFromCode, objectOf, type NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
@@ -116,7 +116,7 @@ function chunk<Item>(items: readonly Item[], size: number): Item[][] {
 /** One group; fails where there is none. */
 export async function describeGroup(engine: Engine, groupId: string): Promise<Omit<GroupDetail, "lag">> {
   const found = await findGroup(engine, groupId);
-  return found ?? fail(groupFailure("GROUP_ID_NOT_FOUND", groupId, `there is no group ${groupId}`));
+  return found ?? fail(groupFailure("GROUP_ID_NOT_FOUND", groupId, `group ${groupId} does not exist`));
 }
 
 /** One group; null where there is none (Kafka says Dead, or GROUP_ID_NOT_FOUND from version 6 on). */
@@ -190,7 +190,7 @@ export function stableOffsets(
 /** All of them, for a caller that waits some seconds; then it fails. */
 export async function offsetsOnceStable(engine: Engine, groupId: string): Promise<Committed[]> {
   const committed = await stableOffsets(engine, groupId, { only: null, isWanted: within(STABLE_MS) });
-  const detail = `a transaction that is open holds newer offsets of group ${groupId}`;
+  const detail = `an open transaction has pending offset commits for group ${groupId}`;
   return committed ?? fail(groupFailure("UNSTABLE_OFFSET_COMMIT", groupId, detail));
 }
 

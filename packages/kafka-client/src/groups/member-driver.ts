@@ -1,6 +1,6 @@
 /**
- * Carries out what a group member decides: its calls go out through the engine, its deadlines become one timer, metadata wakes it. Whoever
- * holds it (a REST session, a WebSocket subscription) hears of partitions that come and go.
+ * Runs a `GroupMember` state machine: sends its requests through the engine, keeps one timer for its deadlines and
+ * wakes it on metadata changes. Notifies its owner (a REST session or a WebSocket subscription) of assignment changes.
  */
 import type { ErrorName } from "@vitrine/core";
 import type { SideEffects } from "@vitrine/api";

@@ -1,4 +1,7 @@
-/** In whose name the offsets of a transaction are committed (KIP-447): the coordinator refuses who is no member, or of an earlier generation. */
+/**
+ * The member on whose behalf a transaction commits offsets (KIP-447). The coordinator rejects unknown members and stale
+ * generations.
+ */
 import type { SideEffects } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
 import { errorInfo } from "@vitrine/core";

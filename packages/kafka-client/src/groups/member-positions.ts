@@ -1,4 +1,6 @@
-/** Where a member reads: one position per partition it has, begun at what its group has committed, else where `from` says. */
+/**
+ * A member's read position in each assigned partition. It starts at the group's committed offset, or else at `from`.
+ */
 import { isInTopic, type Position } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
@@ -47,7 +49,7 @@ const NO_TOPIC: TopicAtJoin = { topicId: "", partitions: 0, ends: new Map() };
 const START_MS = 10_000;
 const ENDS_MS = 2_000;
 
-/** One per member: it remembers the moment of joining. */
+/** Use one instance per member, because it records the log end offsets at join time. */
 export class MemberBeginning {
   readonly #engine: Engine;
   readonly #options: BeginningOptions;
@@ -141,7 +143,7 @@ export class MemberBeginning {
     if (REBALANCING.has(result.error)) return false;
     const where = `${result.topic}-${result.partition}`;
     return fail(
-      groupFailure(result.error, groupId, `where group ${groupId} begins in ${where} could not be committed`),
+      groupFailure(result.error, groupId, `cannot commit the starting offset of group ${groupId} for ${where}`),
     );
   }
 }

@@ -1,4 +1,4 @@
-/** One read for a member: the next records of its partitions, over all topics, waiting for the first of them. */
+/** Reads the next records from a member's partitions in all its topics, and waits until the first record arrives. */
 import { isInTopic, lagOf, type Position } from "@vitrine/api";
 import type { ErrorName, NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";

@@ -1,6 +1,7 @@
 /**
- * A REST caller that is a member of a group: this process joins for it and keeps the membership alive while it polls. It holds positions and no
- * records: what a poll gives is read for that poll. Partitions are given up when the next poll shows that the records before were dealt with.
+ * The group membership of a REST client. This process joins on the client's behalf and keeps the membership alive while
+ * the client polls. It stores positions but buffers no records: each poll fetches its own. Partitions are revoked at
+ * the next poll, which shows that the previous records were processed.
  */
 import { type JoinGroupBody, type MemberReply, type OffsetsByTopic } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
@@ -383,14 +384,15 @@ export class MemberSession {
     if (this.#ended === null) return;
     const { group, member } = this.names;
     const { error, reason } = this.#ended;
-    if (error !== null) fail(groupFailure(error, group, `member ${member} cannot be in group ${group}: ${reason}`));
-    fail(memberGone(group, member, `it left: ${reason}`));
+    if (error !== null)
+      fail(groupFailure(error, group, `member ${member} cannot join or stay in group ${group}: ${reason}`));
+    fail(memberGone(group, member, `it left the group: ${reason}`));
   }
 }
 
 /** For a member that this process does not hold. */
 export function memberGone(group: string, member: string, why: string) {
-  return failureOf("UNKNOWN_MEMBER_ID", `member ${member} of group ${group} is not here: ${why}`, {
+  return failureOf("UNKNOWN_MEMBER_ID", `member ${member} of group ${group} has no session on this server: ${why}`, {
     group,
     member,
     reason: { kind: "member-gone" },

@@ -1,4 +1,4 @@
-/** A place where any number wait until something changed, each for its own time at most. */
+/** Lets any number of callers wait for a change, each with its own timeout. */
 export class WakeUp {
   readonly #waiting = new Set<() => void>();
 

@@ -1,4 +1,7 @@
-/** Why a group does not take a member that offers these assignors, and what to set on either side: Kafka's error has no word for it. */
+/**
+ * Explains why a group rejects a member's assignors, and what to configure on either side. Kafka's
+ * INCONSISTENT_GROUP_PROTOCOL error gives no details.
+ */
 import type { GroupDetail } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { assignorOf, type AssignorName } from "@vitrine/group-member";
@@ -14,7 +17,7 @@ export async function whyInconsistent(
   offered: readonly AssignorName[],
 ): Promise<string> {
   const group = await findGroup(engine, groupId);
-  return group === null ? "the group is gone meanwhile: join again" : inconsistency(group, offered);
+  return group === null ? "the group no longer exists; join again" : inconsistency(group, offered);
 }
 
 /** The sentence. */
@@ -23,16 +26,16 @@ export function inconsistency(
   offered: readonly AssignorName[],
 ): string {
   if (group.protocol_type !== "" && group.protocol_type !== "consumer")
-    return `it is a group of "${group.protocol_type}", not of consumers: choose another group id`;
+    return `the group's protocol type is "${group.protocol_type}", not "consumer"; use another group id`;
   const clients = [...new Set(group.members.map((member) => member.client_id.slice(0, CLIENT_ID_CHARS)))];
   const shown = clients.slice(0, CLIENTS_SHOWN);
-  if (shown.length < clients.length || shown.length === 0) shown.push("the others");
+  if (shown.length < clients.length || shown.length === 0) shown.push("the other clients");
   const others = shown.join(", ");
-  const change = `let ${others} offer ${offered.join(" or ")} (partition.assignment.strategy, in kafkajs partitionAssigners)`;
+  const change = `configure ${others} with ${offered.join(" or ")} (partition.assignment.strategy; partitionAssigners in kafkajs)`;
   // While it rebalances it has none.
-  if (group.protocol === null) return `its members offer no assignor that this one offers: ${change}`;
+  if (group.protocol === null) return `the group's members support none of this member's assignors; ${change}`;
   const known = assignorOf(group.protocol);
-  const shares = `its members share partitions by ${group.protocol}`;
-  if (known === null) return `${shares}, which is not known here: ${change}`;
-  return `${shares}, and this one offers ${offered.join(", ")}: join with "assignor":"${known}", or ${change}`;
+  const shares = `the group uses the assignor ${group.protocol}`;
+  if (known === null) return `${shares}, which this server does not support; ${change}`;
+  return `${shares}, but this member offers ${offered.join(", ")}; join with "assignor":"${known}", or ${change}`;
 }

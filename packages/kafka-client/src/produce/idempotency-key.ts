@@ -36,7 +36,7 @@ export async function sendWithKey(
     position = positionFor(state, records, usual);
   }
   const { topic, partition } = delivery;
-  const message = `${topic.name}-${partition} has other records under the key ${name}; nothing was written`;
+  const message = `the key ${name} was already used for different records in ${topic.name}-${partition}; nothing was written`;
   const details = { topic: topic.name, partition, reason: { kind: "identity-reused", name } } as const;
   return { ok: false, failure: failureOf("OUT_OF_ORDER_SEQUENCE_NUMBER", message, details) };
 }

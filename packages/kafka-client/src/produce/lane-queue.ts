@@ -1,6 +1,7 @@
 /**
- * Records on their way to one partition, in order: which of them make the next batch, and what goes again when a leader refused a batch for its
- * content. Nothing of such a batch was appended, so its good records are sent again without the bad ones, exactly once and in their place.
+ * The ordered queue of records for one partition. It selects the records of the next batch, and what to resend when the
+ * leader rejects a batch for its content. Nothing from a rejected batch is appended, so its valid records are resent
+ * without the invalid ones, exactly once and in their original order.
  */
 import type { NewRecord } from "./new-record.ts";
 import { recordBytesMax } from "./new-record.ts";

@@ -1,7 +1,8 @@
 /**
- * Carries records to the leaders. One Produce call per lane (topic, partition, acks, timeout) is in flight; what arrives meanwhile leaves together
- * as the next batch, so small requests share batches and the order of a lane is the order of arrival. Only in a crowd they wait for each other.
- * Bound: `queueBytesMax` over all lanes; at it `room` waits.
+ * Sends records to partition leaders. Each lane (topic, partition, acks, timeout) has one Produce request in flight.
+ * Records that arrive meanwhile form the next batch, so small requests share batches and a lane preserves arrival
+ * order. Batches linger only when many requests are concurrent. `queueBytesMax` limits the bytes queued in all lanes;
+ * at the limit, `room` waits.
  */
 import type { Random } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";

@@ -1,6 +1,7 @@
 /**
- * What a topic's own settings say about single records, looked at before a record is sent: a leader refuses the whole batch around one that is
- * wrong. What only the leader knows (its defaults, its clock) it says itself, and `LaneQueue` sends the rest again.
+ * Validates each record against the topic's configuration before it is sent, because a leader rejects the whole batch
+ * for one invalid record. Checks that depend on the leader's defaults or clock are left to the leader; `LaneQueue` then
+ * resends the valid records.
  */
 import type { TopicInfo } from "@vitrine/engine";
 import { type Failure, failureOf } from "../failure.ts";
@@ -12,7 +13,7 @@ export function recordCheck({ name, config }: TopicInfo): (record: NewRecord) =>
   const bytesMax = Number(config.get("max.message.bytes") ?? Infinity);
   return ({ key, value }) => {
     if (needsKey && key === null)
-      return failureOf("INVALID_RECORD", `${name} is compacted: it takes no record without a key`, {
+      return failureOf("INVALID_RECORD", `${name} is a compacted topic, so every record needs a key`, {
         topic: name,
         reason: { kind: "no-key" },
       });
@@ -20,7 +21,7 @@ export function recordCheck({ name, config }: TopicInfo): (record: NewRecord) =>
     if (bytes <= bytesMax) return null;
     return failureOf(
       "MESSAGE_TOO_LARGE",
-      `a record of ${bytes} bytes: max.message.bytes of ${name} allows batches of ${bytesMax}`,
+      `the record has ${bytes} bytes, but max.message.bytes of ${name} limits a batch to ${bytesMax}`,
       { topic: name, maxMessageBytes: bytesMax },
     );
   };

@@ -1,6 +1,7 @@
 /**
- * One batch to one leader. Tries again what certainly had no effect (no leader yet, refused, not sent, not the leader before the append), until the
- * deadline; an answer that was lost is told, never repeated. Where the writer says who it is, the leader knows a repeat, and everything is tried again.
+ * Sends one batch to its leader. Attempts that certainly had no effect (no leader yet, connection refused, not sent,
+ * not the leader before the append) are retried until the deadline. A lost response is reported and not retried, unless
+ * the batch has a producer id: the leader then detects duplicates, so every attempt can be retried.
  */
 import { errorFromCode } from "@vitrine/core";
 import type { ErrorName } from "@vitrine/core";
@@ -102,7 +103,7 @@ export async function sendBatch(
         ok: false,
         failure: refusedByLeader(engine, delivery, {
           error: "UNKNOWN_TOPIC_OR_PARTITION",
-          message: `the topic ${delivery.topic.name} is gone`,
+          message: `topic ${delivery.topic.name} no longer exists`,
           bytes: 0,
           minIsr: null,
         }),

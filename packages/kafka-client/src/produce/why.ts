@@ -1,4 +1,4 @@
-/** Why a write did not go through, in words: who leads, who is in sync, who is silent, and whether the quorum is there. */
+/** Builds the messages for failed writes: the leader, the ISR, unresponsive brokers and the state of the quorum. */
 import type { ErrorName } from "@vitrine/core";
 import type { Engine, PartitionInfo } from "@vitrine/engine";
 import { type Failure, type FailureDetails, type FailureFacts, failureOf } from "../failure.ts";
@@ -13,17 +13,18 @@ export function partitionState(engine: Engine, topic: string, partition: number)
   // What is known of leaders is of before, and says nothing about the cluster.
   if (outage !== null) return outage.reason;
   const info = engine.topic(topic)?.partitions[partition];
-  if (info === undefined) return "its leader is not known here";
+  if (info === undefined) return "the partition's leader is unknown";
   const silent = silentOf(engine, info);
   const sentences = [
     info.leader === -1
-      ? `${topic}-${partition} has no leader; its in-sync set is [${info.isr.join(",")}]`
+      ? `${topic}-${partition} has no leader; its ISR is [${info.isr.join(",")}]`
       : `${topic}-${partition} is led by broker ${info.leader} at epoch ${info.leaderEpoch}, ISR [${info.isr.join(",")}]`,
   ];
-  if (silent.length > 0) sentences.push(`${brokers(silent)} ${silent.length === 1 ? "does" : "do"} not answer`);
+  if (silent.length > 0) sentences.push(`${brokers(silent)} ${silent.length === 1 ? "is" : "are"} not responding`);
   if (!engine.hasQuorum())
     sentences.push(
-      "the controller quorum is lost, so no leader can be elected and no in-sync set shrunk until a majority of the controllers is back",
+      "the controller quorum is lost, so no leader can be elected and no ISR can shrink " +
+        "until a majority of the controllers is available",
     );
   return sentences.join("; ");
 }
@@ -84,7 +85,8 @@ export function notSentInTime(engine: Engine, delivery: Delivery): Failure {
 /** The leader has the records, or may have them, and did not confirm in time. */
 export function notConfirmedInTime(engine: Engine, delivery: Delivery): Failure {
   const { topic, partition, timeoutMs, acks } = delivery;
-  const whom = acks === "all" ? "too few in-sync replicas confirmed" : "the leader did not confirm";
+  const whom =
+    acks === "all" ? "too few in-sync replicas acknowledged the write" : "the leader did not acknowledge the write";
   const info = engine.topic(topic.name);
   const minIsr = info?.minInsyncReplicas ?? 1;
   const isTooSmall = acks === "all" && (info?.partitions[partition]?.isr.length ?? minIsr) < minIsr;
@@ -104,7 +106,8 @@ export function answerLost(engine: Engine, delivery: Delivery, node: number): Fa
     engine,
     delivery,
     "NETWORK_EXCEPTION",
-    `broker ${node} went away before it answered: ${partitionState(engine, topic.name, partition)}. The records may have been written`,
+    `broker ${node} disconnected or lost leadership before it responded: ` +
+      `${partitionState(engine, topic.name, partition)}. The records may have been written`,
     { leader: engine.topic(topic.name)?.partitions[partition]?.leader ?? -1 },
   );
 }
@@ -137,8 +140,8 @@ export function refusedByLeader(engine: Engine, delivery: Delivery, refusal: Ref
     case "NOT_ENOUGH_REPLICAS":
     case "NOT_ENOUGH_REPLICAS_AFTER_APPEND": {
       const written =
-        error === "NOT_ENOUGH_REPLICAS" ? "nothing was written" : "the records are written, and too few have them now";
-      const wanted = minIsr === null ? "more are needed" : `min.insync.replicas is ${minIsr}`;
+        error === "NOT_ENOUGH_REPLICAS" ? "nothing was written" : "the records were written, but to too few replicas";
+      const wanted = minIsr === null ? "more in-sync replicas are required" : `min.insync.replicas is ${minIsr}`;
       const extra = minIsr === null ? {} : { minInsyncReplicas: minIsr };
       return about(
         engine,
@@ -161,14 +164,14 @@ export function refusedByLeader(engine: Engine, delivery: Delivery, refusal: Ref
         },
       );
     case "TOPIC_AUTHORIZATION_FAILED":
-      return about(engine, delivery, error, `the user that writes here is not allowed to write to ${topic.name}`);
+      return about(engine, delivery, error, `this server's Kafka user is not authorized to write to ${topic.name}`);
     case "KAFKA_STORAGE_ERROR": {
       // Kafka has one code for a broken disk and a full one; a broker that refuses for lack of room says so in words.
       const full = message?.includes("full") === true;
       const extra: FailureDetails = full
         ? { retriable: false, sideEffects: "none", reason: { kind: "disk-full" } }
         : {};
-      return about(engine, delivery, error, message ?? `${place}: its leader's disk failed`, extra);
+      return about(engine, delivery, error, message ?? `${place}: disk error on the leader`, extra);
     }
     default:
       return about(

@@ -1,9 +1,12 @@
 /**
- * Writing once, though the request comes again: the caller says who it is, and the partitions' leaders know what they have taken (KIP-98). Their memory
- * is that of idempotent producers: replicated, kept over restarts, for `producer.id.expiration.ms` (a day), the newest 100,000 per partition.
+ * Deduplicates retried requests. The caller supplies a producer identity, and the partition leaders detect duplicates
+ * as they do for idempotent producers (KIP-98). That state is replicated, survives restarts, lasts for
+ * `producer.id.expiration.ms` (one day) and covers the newest 100,000 producers per partition.
  *
- * - `Idempotency-Key`: for people and for programs that repeat a request as it was. The key names the request.
- * - `Producer-Id`, `Producer-Epoch`, `Producer-Seq`: for programs that write a row of requests to one partition. Gaps and older epochs are refused.
+ * `Idempotency-Key` identifies one request, for users and programs that retry it unchanged.
+ *
+ * `Producer-Id`, `Producer-Epoch` and `Producer-Seq` are for programs that send a sequence of requests to one
+ * partition. Sequence gaps and older epochs are rejected.
  */
 import { createHash } from "node:crypto";
 import type { Engine } from "@vitrine/engine";

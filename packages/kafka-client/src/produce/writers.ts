@@ -1,7 +1,8 @@
 /**
- * Who this process is to the leaders it writes to, so that a batch whose answer was lost can be sent again and counts once (KIP-98), as Kafka's own
- * producers do it. A leader takes the batches of a writer in their order only, so each lane has one to itself for as long as it has something to send;
- * then the next lane of the partition goes on with it, and leaders have few to remember.
+ * The pool of this process's idempotent producer identities (KIP-98). As with Kafka's producers, they let a batch be
+ * resent without duplicates after a lost response. A leader accepts a producer's batches only in sequence, so a lane
+ * holds a writer exclusively while it has records to send. The partition's next lane then reuses that writer, which
+ * keeps the leaders' producer state small.
  */
 import { randomUUID } from "node:crypto";
 import type { ProduceOutcome } from "./producer.ts";
@@ -20,7 +21,7 @@ export const FORGOTTEN: ReadonlySet<string> = new Set([
 /** Before Apache Kafka 3.0 a user needed a right of its own for this (`IDEMPOTENT_WRITE`, KIP-679). */
 const NOT_ALLOWED = "CLUSTER_AUTHORIZATION_FAILED";
 
-/** One writer and what it has sent to one partition. */
+/** One producer identity and its sequence state for one partition. */
 export class Writer {
   readonly #writers: Writers;
   #producerId: number;

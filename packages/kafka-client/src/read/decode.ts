@@ -1,4 +1,7 @@
-/** From the bytes of a Fetch answer to records for readers: below the asked offset, control batches and aborted transactions left out. */
+/**
+ * Decodes a Fetch response into records. Skips records below the requested offset, control batches and aborted
+ * transactions.
+ */
 import type { Position } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
 import { compressionOf, ProtocolError, readControlBatch, readRecords, splitBatches } from "@vitrine/protocol";

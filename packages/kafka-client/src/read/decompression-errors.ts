@@ -5,15 +5,18 @@ import { MAX_DECOMPRESSED_BYTES } from "@vitrine/protocol";
 export const DECOMPRESSION_ERRORS: ReadonlyMap<string, string> = new Map<ErrorName, string>([
   [
     "MESSAGE_TOO_LARGE",
-    `unpacks to more than ${MAX_DECOMPRESSED_BYTES} bytes, which is the most that is read here; Kafka's clients may read it`,
+    `decompresses to more than this server's limit of ${MAX_DECOMPRESSED_BYTES} bytes; Kafka clients may be able to read it`,
   ],
-  ["INVALID_RECORD", "holds no records, although its checksum is right: its producer wrote it so"],
+  [
+    "INVALID_RECORD",
+    "contains no valid records although its checksum is correct; its producer wrote a malformed batch",
+  ],
   [
     "UNSUPPORTED_FOR_MESSAGE_FORMAT",
-    "is in the record format of before Kafka 0.11, which is not read here; Kafka's clients read it",
+    "uses the record format from before Kafka 0.11, which this server does not support; Kafka clients can read it",
   ],
   [
     "INVALID_TIMESTAMP",
-    "has a number beyond 2^53, mostly a time that its producer did not give in milliseconds; Kafka's clients read it",
+    "contains a number above 2^53, usually a timestamp that is not in milliseconds; Kafka clients can read it",
   ],
 ]);

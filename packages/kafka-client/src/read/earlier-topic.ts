@@ -1,6 +1,6 @@
 /**
- * Cursors that were taken in an earlier topic of the same name. Their offsets mean nothing in the topic that has the name now, so reading begins at
- * its first record, and the reader is told.
+ * Handles cursors from a deleted topic of the same name. Their offsets do not apply to the current topic, so reading
+ * starts at its first record and the reader is notified.
  */
 import { isInTopic } from "@vitrine/api";
 import type { Position } from "@vitrine/api";

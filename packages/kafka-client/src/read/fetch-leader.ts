@@ -1,4 +1,4 @@
-/** One Fetch to one leader for some partitions, decoded: the only place where HTTP reads the log. */
+/** Sends one Fetch request to a leader and decodes the response. Every HTTP read of the log goes through here. */
 import { errorCode, errorFromCode } from "@vitrine/core";
 import type { ErrorName, NodeId } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";

@@ -1,12 +1,13 @@
-/** How far a window may grow over the one before it, where that held too little. */
+/** The factor by which a window may grow when the previous one contained too few records. */
 const GROWTH = 16;
 /** Looks at one partition. Beyond it what is missing is counted in offsets, so that fewer records come. */
 const LOOKS_MAX = 32;
 
 /**
- * Finds where the last `count` records of a partition begin. Offsets do not tell: compaction leaves holes, transactions leave markers. So it looks at
- * the log, window by window from the end backwards, each read forwards; the wider the holes, the wider the next window. No I/O: it says where
- * the next look begins, and is told what was seen there.
+ * Finds the offset at which the last `count` records of a partition start. Subtracting offsets does not work, because
+ * compaction leaves gaps and transactions leave markers. The search reads windows from the end of the log backwards,
+ * each one forwards, and widens the next window when the gaps are large. It does no I/O: it returns where the next read
+ * starts, and the caller reports what that read found.
  */
 export class LastRecords {
   readonly #count: number;

@@ -1,4 +1,4 @@
-/** Where the last N records of each partition begin: looks at the logs through their leaders, for as long as `LastRecords` wants any. */
+/** Finds where the last N records of each partition start, by fetching the windows that `LastRecords` requests. */
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { fetchFromLeader } from "./fetch-leader.ts";
 import { LastRecords } from "./last-records.ts";

@@ -1,4 +1,7 @@
-/** In which leader epochs the records of partitions were written: their leaders are asked where an epoch ends (KIP-101), from the newest back. */
+/**
+ * Finds the leader epochs in which records were written, by requesting each epoch's end offset from the partition
+ * leader (KIP-101), newest epoch first.
+ */
 import type { LeaderEpochs } from "@vitrine/api";
 import type { Engine, PartitionInfo, TopicInfo } from "@vitrine/engine";
 import { ApiKey, newOffsetForLeaderEpochRequest } from "@vitrine/protocol/types";

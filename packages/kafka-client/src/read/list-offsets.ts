@@ -1,4 +1,4 @@
-/** Offsets by name or time, asked of the leaders in parallel. */
+/** Looks up offsets by name or timestamp, querying the leaders in parallel. */
 import { partitionKey } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { type LeaderQuestion, type ListedOffset, offsetsOfLeader } from "./offsets-of-leader.ts";

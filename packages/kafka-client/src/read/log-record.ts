@@ -1,2 +1,2 @@
-/** A record as it lies in the log, decoded once: bytes stay bytes. */
+/** A record decoded from the log. Its key, value and headers remain bytes. */
 export type { RecordHeader, StoredRecord as LogRecord } from "@vitrine/protocol";

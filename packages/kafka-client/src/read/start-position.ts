@@ -1,4 +1,6 @@
-/** Turns "earliest", "the last ten", "since 15m" or a cursor into one offset per partition, asking leaders where it must. */
+/**
+ * Resolves "earliest", "the last ten", "since 15m" or a cursor to one offset per partition, querying leaders if needed.
+ */
 import type { Position } from "@vitrine/api";
 import { errorInfo } from "@vitrine/core";
 import type { ErrorName } from "@vitrine/core";
@@ -171,7 +173,7 @@ export function unreadable(
   if (name === "CORRUPT_MESSAGE") return damaged(engine, topic, partition, offset ?? -1);
   if (isFaultOfBatch(name)) return decompressionError(engine, topic, partition, name, offset ?? -1);
   if (name === "TOPIC_AUTHORIZATION_FAILED")
-    return failureOf(name, `the user that reads here is not allowed to read ${topic}`, { topic, partition });
+    return failureOf(name, `this server's Kafka user is not authorized to read ${topic}`, { topic, partition });
   return failureOf(name, `${topic}-${partition} cannot be read now: ${partitionState(engine, topic, partition)}`, {
     ...partitionFacts(engine, topic, partition),
     sideEffects: "none",

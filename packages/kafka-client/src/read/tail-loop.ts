@@ -1,4 +1,7 @@
-/** The engine of a RecordTail: one long poll per leader in flight, its result held until it is taken, then the next. */
+/**
+ * The fetch loop of a RecordTail. It keeps one long poll in flight per leader, and holds each result until it is
+ * consumed before it fetches again.
+ */
 import type { Position } from "@vitrine/api";
 import type { Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
@@ -361,7 +364,7 @@ function outsideLog(
   topic: string,
   at: { readonly partition: number; readonly offset: number; readonly logStart: number; readonly end: number },
 ): Failure {
-  const message = `offset ${at.offset} of ${topic}-${at.partition} lies outside the log, which goes from ${at.logStart} to ${at.end}`;
+  const message = `offset ${at.offset} of ${topic}-${at.partition} is out of range; the log spans offsets ${at.logStart} to ${at.end}`;
   return failureOf("OFFSET_OUT_OF_RANGE", message, { topic, ...at, reason: { kind: "outside-log" } });
 }
 

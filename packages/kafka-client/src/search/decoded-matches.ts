@@ -6,7 +6,7 @@ import { RecordTexts, type ValueDecoder } from "./record-texts.ts";
 /** Few enough that their JSON is garbage before it survives a collection. */
 const DECODED_AT_ONCE = 250;
 
-/** Of one partition. */
+/** The matches in one partition. */
 export class DecodedMatches {
   /** Offsets of records whose decoding did not finish, so that the filter saw only the stored bytes. */
   readonly undecoded: number[] = [];

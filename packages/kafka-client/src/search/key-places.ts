@@ -1,4 +1,4 @@
-/** Asks the leaders where the records with a key may lie, so that a search reads nothing else. */
+/** Asks the leaders which offset ranges may contain a key, so that a search reads only those ranges. */
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { type KeyAnswer, keyAnswerOf, keyQuestionTag, newListOffsetsRequest } from "@vitrine/protocol/types";

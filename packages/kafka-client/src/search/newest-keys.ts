@@ -4,7 +4,7 @@ import type { LogRecord } from "../read/log-record.ts";
 const KEYS_MAX = 500_000;
 const BYTES_MAX = 64 * 1024 * 1024;
 
-/** Of each key in each partition the newest record, for a search from the newest back. */
+/** Keeps only the newest record per key and partition, for newest-first searches. */
 export class NewestKeys {
   readonly #offsets = new Map<string, number>();
   #bytes = 0;

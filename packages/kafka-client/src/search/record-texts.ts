@@ -1,4 +1,4 @@
-/** A stored record as the texts that a filter sees. */
+/** Converts a stored record to the strings that a filter matches against. */
 import type { FilterSource } from "@vitrine/api";
 import type { LogRecord } from "../read/log-record.ts";
 

@@ -1,4 +1,7 @@
-/** One partition of a search: reads go forward, so a search from the newest back takes window after window from the end. */
+/**
+ * The search state of one partition. Fetches only read forwards, so a newest-first search reads successive windows from
+ * the end of the log.
+ */
 import type { KeyAnswer } from "@vitrine/protocol/types";
 
 export interface OffsetRange {

@@ -1,4 +1,6 @@
-/** Looks through a topic for records that pass a filter, window by window; what is read and does not pass goes no further than this process. */
+/**
+ * Scans a topic, window by window, for records that match a filter. Records that do not match never leave this process.
+ */
 import { FilteredRecord, type Position, type RecordFilter, type RecordPlaces } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";

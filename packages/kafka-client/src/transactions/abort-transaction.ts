@@ -1,6 +1,6 @@
 /**
- * Ends the transaction of somebody else: a new producer is begun under its transactional id, as Kafka's `fenceProducers` does. The coordinator aborts what is
- * open, and whoever had the id is refused from then on.
+ * Aborts another producer's transaction by initializing a new producer with its transactional id, like Kafka's
+ * `fenceProducers`. The coordinator aborts the open transaction and fences the previous producer.
  */
 import type { AbortTransactionReply, Transaction } from "@vitrine/api";
 import { errorFromCode } from "@vitrine/core";
@@ -52,11 +52,11 @@ async function fence(engine: Engine, transactionalId: string, transactionTimeout
 
 function verdictOf({ state, producer_id: id, producer_epoch: epoch, partitions }: Transaction): string {
   const producer = `producer ${id} (epoch ${epoch ?? "unknown"})`;
-  const fenced = `${producer} is fenced: its next write is refused, and the program has to begin anew`;
+  const fenced = `${producer} is fenced: its next write is rejected, and the application must create a new producer`;
   const count = Object.values(partitions).reduce((sum, of) => sum + of.length, 0);
   const where = count === 1 ? "a partition" : `${count} partitions`;
-  if (state === "Ongoing") return `what it wrote to ${where} never counts; ${fenced}`;
-  if (state === "PrepareCommit") return `its commit is decided and will be carried out; ${fenced}`;
-  if (state === "PrepareAbort") return `it is being aborted already; ${fenced}`;
+  if (state === "Ongoing") return `its writes to ${where} are aborted; ${fenced}`;
+  if (state === "PrepareCommit") return `it is already being committed, and the commit will complete; ${fenced}`;
+  if (state === "PrepareAbort") return `it is already being aborted; ${fenced}`;
   return `no transaction is open; ${fenced}`;
 }

@@ -32,7 +32,7 @@ export async function addOffsetsToTransaction(
   });
   const { name, message } = errorFromCode(answer.body.errorCode);
   if (name !== "NONE")
-    fail(failureOf(name, `offsets of group ${groupId} cannot take part in the transaction: ${message}`));
+    fail(failureOf(name, `cannot add the offsets of group ${groupId} to the transaction: ${message}`));
 }
 
 /**
@@ -60,5 +60,5 @@ export async function addPartitionsToTransaction(
       ?.partitionErrorCode ?? 0;
   const answer = await transactionCall(engine, transactionalId, { apiKey: ApiKey.AddPartitionsToTxn, body, errorOf });
   const { name, message } = errorFromCode(errorOf(answer.body));
-  if (name !== "NONE") fail(failureOf(name, `the partitions cannot take part in the transaction: ${message}`));
+  if (name !== "NONE") fail(failureOf(name, `cannot add the partitions to the transaction: ${message}`));
 }

@@ -1,6 +1,7 @@
 /**
- * Transactions that hang: open in a partition, and known to no coordinator (KIP-664). Nobody will ever end them, and until somebody does, readers of
- * committed records stop in front of them. They are ended by hand, one partition at a time, with the marker that their coordinator would have written.
+ * Finds and aborts hanging transactions, which are open in a partition but unknown to every coordinator (KIP-664). They
+ * never complete, and they block read_committed consumers. An operator aborts them one partition at a time, with the
+ * marker that the coordinator would have written.
  */
 import { type AbortHangingReply, partitionKey, type PartitionProducer } from "@vitrine/api";
 import { errorFromCode, ownValue } from "@vitrine/core";
@@ -70,7 +71,9 @@ export async function abortHanging(
     producer_epoch: before.producerEpoch,
     first_offset: before.currentTxnStartOffset,
     dry_run: dryRun,
-    verdict: `what producer ${producerId} wrote to ${place} from offset ${before.currentTxnStartOffset} on never counts; readers of committed records go on behind it`,
+    verdict:
+      `the writes of producer ${producerId} to ${place} from offset ${before.currentTxnStartOffset} are aborted; ` +
+      "read_committed consumers can continue past them",
   };
 }
 
@@ -104,7 +107,8 @@ async function ownersOf(
     fail(
       failureOf(
         "COORDINATOR_NOT_AVAILABLE",
-        `whether a coordinator knows the transaction cannot be said while these brokers do not answer: ${unavailable.join(", ")}`,
+        `cannot check whether a coordinator knows the transaction, because these brokers are not responding: ` +
+          unavailable.join(", "),
         { topic: topic.name, partition, unavailable },
       ),
     );
@@ -164,20 +168,20 @@ async function writeAbortMarker(engine: Engine, { topic, partition }: Place, pro
 }
 
 function noProducer(place: string, producerId: number): Failure {
-  return failureOf("UNKNOWN_PRODUCER_ID", `the leader of ${place} remembers no producer ${producerId}`, {
+  return failureOf("UNKNOWN_PRODUCER_ID", `the leader of ${place} has no state for producer ${producerId}`, {
     retriable: false,
     reason: { kind: "unknown-producer" },
   });
 }
 
 function nothingOpen(place: string, producerId: number): Failure {
-  return failureOf("INVALID_TXN_STATE", `producer ${producerId} has no transaction open in ${place}`);
+  return failureOf("INVALID_TXN_STATE", `producer ${producerId} has no open transaction in ${place}`);
 }
 
 function isCoordinated(place: string, producerId: number, transactionalId: string): Failure {
   return failureOf(
     "INVALID_TXN_STATE",
-    `the transaction of producer ${producerId} in ${place} does not hang: its coordinator knows it as ${transactionalId}`,
+    `the transaction of producer ${producerId} in ${place} is not hanging: its coordinator tracks it as ${transactionalId}`,
     { transactionalId, reason: { kind: "coordinated-transaction" } },
   );
 }

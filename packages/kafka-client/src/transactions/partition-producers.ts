@@ -1,4 +1,6 @@
-/** What the leaders of partitions remember of producers: where open transactions began, and how far the high watermark is beyond. */
+/**
+ * Reads producer state from partition leaders: where open transactions start, and how far the high watermark is ahead.
+ */
 import { partitionKey, type Transaction, type TransactionPosition } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";

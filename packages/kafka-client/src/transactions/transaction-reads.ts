@@ -1,4 +1,4 @@
-/** Reading transactions: the list from all brokers, and what coordinators say of each (KIP-664). */
+/** Lists the transactions of all brokers and describes them through their coordinators (KIP-664). */
 import { OPEN_TRANSACTION_STATES, type Transaction } from "@vitrine/api";
 import { errorFromCode, type NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
@@ -114,7 +114,7 @@ export async function findTransaction(engine: Engine, transactionalId: string): 
     failureOf(
       error.name,
       isUnknown
-        ? `no producer has the transactional id ${transactionalId}, or it was forgotten (transactional.id.expiration.ms)`
+        ? `transactional id ${transactionalId} does not exist or has expired (transactional.id.expiration.ms)`
         : `transaction ${transactionalId}: ${error.message}`,
       { transactionalId },
     ),

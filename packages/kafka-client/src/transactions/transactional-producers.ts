@@ -1,6 +1,7 @@
 /**
- * Producers with a transactional id that this process keeps for its callers. An id has one transaction at a time, so each is lent to one request; who comes
- * when all are out waits. They are few and used again, because the cluster remembers every transactional id for days.
+ * A pool of transactional producers. A transactional id runs one transaction at a time, so each producer is lent to one
+ * request, and further requests wait. The pool is small and its ids are reused, because the cluster retains every
+ * transactional id for days.
  */
 import { randomUUID } from "node:crypto";
 import { errorFromCode, errorInfo } from "@vitrine/core";
@@ -59,7 +60,7 @@ export class TransactionalProducers {
       errorOf: ({ errorCode }) => errorCode,
     });
     const error = errorFromCode(body.errorCode).name;
-    if (error !== "NONE") fail(failureOf(error, `the transaction could not be ended: ${errorInfo(error).message}`));
+    if (error !== "NONE") fail(failureOf(error, `cannot end the transaction: ${errorInfo(error).message}`));
     // The epoch of the next transaction (KIP-890); a coordinator that does not say it is asked anew.
     producer.producerId = body.producerId;
     producer.producerEpoch = body.producerEpoch;
@@ -74,7 +75,7 @@ export class TransactionalProducers {
     }
     if (this.#waiting.length >= WAITING_MAX)
       fail(
-        failureOf("COORDINATOR_NOT_AVAILABLE", `${WAITING_MAX} transactions wait for their turn: come again later`, {
+        failureOf("COORDINATOR_NOT_AVAILABLE", `${WAITING_MAX} transactions are already queued; retry later`, {
           retriable: true,
         }),
       );
@@ -89,7 +90,7 @@ export class TransactionalProducers {
       errorOf: ({ errorCode }) => errorCode,
     });
     const error = errorFromCode(body.errorCode).name;
-    if (error !== "NONE") fail(failureOf(error, `no transaction could be begun: ${errorInfo(error).message}`));
+    if (error !== "NONE") fail(failureOf(error, `cannot begin a transaction: ${errorInfo(error).message}`));
     producer.producerId = body.producerId;
     producer.producerEpoch = body.producerEpoch;
   }
