@@ -1,4 +1,4 @@
-/** `pnpm e2e`: the browser tests alone; further words go to Playwright. */
+/** `pnpm e2e`: runs only the browser tests. Further arguments are passed to Playwright. */
 import { runCommand } from "./run-command.ts";
 
 const result = await runCommand(

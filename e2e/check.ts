@@ -1,11 +1,11 @@
-/** `pnpm check`: types (three programs), lint, format, dead code. Exit code 1 when one of them complains. */
+/** `pnpm check`: checks types (three projects), lint, formatting and dead code. Exits with 1 if any check fails. */
 import { pathToFileURL } from "node:url";
 import { runCommand } from "./run-command.ts";
 import type { TestResult } from "./runner/test-result.ts";
 
 const CHECKS: readonly (readonly [name: string, program: string, args: readonly string[]])[] = [
   ["types: Node", "tsc", ["-p", "tsconfig.json"]],
-  ["types: machines, without Node", "tsc", ["-p", "tsconfig.pure.json"]],
+  ["types: state machines, without Node", "tsc", ["-p", "tsconfig.pure.json"]],
   ["types: console", "tsc", ["--noEmit", "-p", "apps/console/tsconfig.json"]],
   ["lint", "oxlint", ["--type-aware", "--quiet", "."]],
   ["format", "oxfmt", ["--check", "."]],

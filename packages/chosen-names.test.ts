@@ -1,7 +1,8 @@
 /**
- * What users name is never looked up in an ordinary object: a topic may be called `constructor`. An access by a computed name, where the name may be
- * any text, goes through a Map, or through `objectOf` and `ownValue` of core. The compiler is asked for the types, so only such accesses are found
- * (its API is called unstable: a new version may need a change here).
+ * Checks that user-chosen names are never looked up in a plain object, because a topic may be called `constructor`. A
+ * computed access with an arbitrary string key must use a Map, or `objectOf` and `ownValue` from core. The test gets
+ * the key types from the compiler, so it reports only such accesses. The compiler API is unstable, so a new version may
+ * require changes here.
  */
 import { relative } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,4 +1,7 @@
-/** The layout's law: who may import whom, what a machine may not touch, what no file may contain. Architecture is checked, not wished. */
+/**
+ * Enforces the architecture: allowed imports between packages, APIs that state machines must not use, and content that
+ * no file may contain.
+ */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";

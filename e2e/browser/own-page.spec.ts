@@ -1,4 +1,4 @@
-/** Pages on an origin of their own: the examples of the manual, and one with React. */
+/** Tests pages served from another origin: the manual's examples and a React page. */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

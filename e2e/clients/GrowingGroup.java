@@ -7,9 +7,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * How long a consumer group takes to share new partitions out: GrowingGroup SERVERS MEMBERS BEFORE NEW ROUNDS. Each round has a topic and a
- * group of its own. Prints for each the milliseconds from the order for new partitions to its answer, and to the moment when all
- * partitions belong to members who know it.
+ * Measures how long a consumer group takes to assign new partitions: GrowingGroup SERVERS MEMBERS BEFORE NEW ROUNDS.
+ * Each round uses its own topic and group. It prints the milliseconds from the CreatePartitions request to its
+ * response, and to the moment when members have received all partitions.
  */
 public class GrowingGroup {
   static final long PATIENCE_S = 200;

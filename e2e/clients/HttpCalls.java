@@ -5,7 +5,10 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 
-/** Java's standard HTTP client as it comes: it prefers HTTP/2 and offers it with every request. Prints status, version and body of each call. */
+/**
+ * Java's standard HTTP client with default settings, which offers an HTTP/2 upgrade with every request. Prints the
+ * status, version and body of each response.
+ */
 public class HttpCalls {
     public static void main(String[] args) throws Exception {
         String topic = args[0];

@@ -7,9 +7,10 @@ import java.util.*;
 import org.apache.kafka.common.utils.Exit;
 
 /**
- * Apache Kafka's command line tools, one after the other in one JVM, because each start of Java costs seconds: java -cp lib/*:classes KafkaTools.
- * A line {id, tool, args, input} names a class with a main method; {id, exitCode, output, errors} comes back. What a tool asks Kafka's Exit to do
- * when its process ends is done when it has come back.
+ * Runs Apache Kafka's command line tools one at a time in one JVM, because each JVM start takes seconds: java -cp
+ * lib/*:classes KafkaTools. An input line {id, tool, args, input} names a class with a main method; the response is
+ * {id, exitCode, output, errors}. Shutdown hooks that a tool registers with Kafka's Exit class run when the tool
+ * returns.
  */
 public class KafkaTools {
   static final ObjectMapper JSON = new ObjectMapper();

@@ -4,9 +4,10 @@ import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * The load of a benchmark: one producer writes transactions, one after the other. java -cp lib/*:classes TransactionLoad BOOTSTRAP_SERVERS TOPIC
- * PARTITIONS TRANSACTIONS RECORDS RECORD_BYTES WARM_UP. Prints {elapsedMs, latenciesUs}: from beginTransaction to the end of commitTransaction.
- * The transactions to warm up are not among them, and are written to the same topic.
+ * A benchmark load in which one producer runs sequential transactions: java -cp lib/*:classes TransactionLoad
+ * BOOTSTRAP_SERVERS TOPIC PARTITIONS TRANSACTIONS RECORDS RECORD_BYTES WARM_UP. Prints {elapsedMs, latenciesUs},
+ * measured from beginTransaction to the end of commitTransaction. Warm-up transactions are written to the same topic
+ * but are not measured.
  */
 public class TransactionLoad {
   public static void main(String[] args) throws Exception {

@@ -1,4 +1,4 @@
-/** The agent's side of agent.ts, for clients that live in Node: lines in, lines out. */
+/** The agent side of the line protocol in agent.ts, for Node clients. */
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AgentEvent } from "./agent.ts";

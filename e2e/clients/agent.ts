@@ -1,7 +1,8 @@
 /**
- * One language for every client under test. A client that nobody here wrote runs in a process of its own, driven by a small program (an
- * agent) that takes one JSON object a line (`{id, op, args}`), answers each with `{id, result}` or `{id, error}`, and tells between them
- * what it lives through as a group member (`{event, ...}`). So a scenario is written once, and a member dies as members die: by its pid.
+ * A common interface to every client library under test. Each library runs in its own process, driven by a small
+ * program (an agent). The agent reads one JSON object per line (`{id, op, args}`), responds with `{id, result}` or
+ * `{id, error}`, and also reports group membership events (`{event, ...}`). Each scenario is therefore written once,
+ * and a member can be killed by its pid.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
@@ -127,7 +128,7 @@ const SEQUENCE_TIMEOUT_MS = 150_000;
 /** Lines of an agent's own noise that are kept for the message of a failure. */
 const NOISE_LINES_MAX = 40;
 
-/** An agent in a process of its own. */
+/** A handle to an agent process. */
 export class AgentProcess implements ClientAgent {
   readonly name: string;
   readonly events: AgentEvent[] = [];

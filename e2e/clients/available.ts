@@ -1,4 +1,7 @@
-/** The clients that can run on this machine, and why the others cannot. What has to be fetched comes through package registries and stays in `.cache/`. */
+/**
+ * Lists the clients that can run on this machine, and why the others cannot. Dependencies are downloaded from package
+ * registries into `.cache/`.
+ */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * A transactional producer by hand: each of its steps is one call, answered with the name of Kafka's error, so that a test can stop in the middle
- * of a transaction and say what a proper client would never say.
+ * A low-level transactional producer. Each step is one request and returns the Kafka error name, so a test can stop in
+ * the middle of a transaction or send requests that a real client never would.
  */
 import { errorFromCode } from "@vitrine/core";
 import {

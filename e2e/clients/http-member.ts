@@ -1,4 +1,4 @@
-/** A group member that speaks HTTP (a loop of curl would do the same), in the words of agent.ts. */
+/** A group member that uses the HTTP API, as a curl loop would, behind the interface of agent.ts. */
 import type { AgentEvent, ClientAgent, Operation, Operations } from "./agent.ts";
 
 interface Reply {

@@ -1,4 +1,7 @@
-/** `@confluentinc/kafka-javascript`, librdkafka in Node, as an agent (agent.ts): `node kafka-javascript-agent.ts BOOTSTRAP_SERVERS`. */
+/**
+ * The agent (agent.ts) for `@confluentinc/kafka-javascript`, librdkafka's Node binding: `node kafka-javascript-agent.ts
+ * BOOTSTRAP_SERVERS`.
+ */
 import { randomUUID } from "node:crypto";
 import kafkaJavascript from "@confluentinc/kafka-javascript";
 import type { Codec, RecordRead, RecordToSend } from "./agent.ts";

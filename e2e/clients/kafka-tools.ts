@@ -1,4 +1,4 @@
-/** Apache Kafka's command line tools, by the names of their scripts: most of them in one JVM that lives as long as this (KafkaTools.java). */
+/** Runs Apache Kafka's command line tools by script name. Most share one long-lived JVM (KafkaTools.java). */
 import { spawn, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { JAVA_FLAGS } from "./available.ts";
@@ -128,7 +128,7 @@ type ConsumerEvent =
       readonly partitions: readonly (Partition & { readonly minOffset: number; readonly maxOffset: number })[];
     };
 
-/** A kafka-verifiable-consumer in a process of its own, so that it can be killed. */
+/** A kafka-verifiable-consumer in its own process, so that it can be killed. */
 export class VerifiableConsumer {
   readonly events: ConsumerEvent[] = [];
   readonly #child: ChildProcess;

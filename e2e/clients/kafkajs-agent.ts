@@ -1,4 +1,7 @@
-/** kafkajs as an agent (agent.ts): `node kafkajs-agent.ts BOOTSTRAP_SERVERS`. It ships gzip only; the other codecs are registered the way its manual says. */
+/**
+ * The agent (agent.ts) for kafkajs: `node kafkajs-agent.ts BOOTSTRAP_SERVERS`. kafkajs includes only gzip; the other
+ * codecs are registered as its documentation describes.
+ */
 import { randomUUID } from "node:crypto";
 import { zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import kafkajs, { type Consumer, type KafkaMessage, type RecordMetadata } from "kafkajs";

@@ -1,4 +1,7 @@
-/** kcat, the command line of an old librdkafka (2.0.2 in Debian 12), in the words of agent.ts: it produces, reads and joins groups. */
+/**
+ * kcat, built on an old librdkafka (2.0.2 in Debian 12), behind the interface of agent.ts. It produces, consumes and
+ * joins groups.
+ */
 import { spawn, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Writable } from "node:stream";

@@ -1,4 +1,6 @@
-/** What a partition's leader and a group's coordinator say, asked by hand: ends, aborted transactions, committed offsets. */
+/**
+ * Raw requests to partition leaders and group coordinators for end offsets, aborted transactions and committed offsets.
+ */
 import { errorFromCode } from "@vitrine/core";
 import {
   ApiKey,

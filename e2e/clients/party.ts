@@ -1,4 +1,4 @@
-/** A cluster and every client that can run here: what the tests of clients start with. */
+/** The shared setup of the client tests: a cluster and every client that can run on this machine. */
 import { reportSkipped } from "../fixtures/prerequisite.ts";
 import type { ClientAgent, Operations } from "./agent.ts";
 import { untilKnown } from "./ask.ts";

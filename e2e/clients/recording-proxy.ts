@@ -1,6 +1,7 @@
 /**
- * Stands between clients and brokers and writes down which requests, in which versions, were sent and answered. Bytes pass as they are;
- * only where an answer names a broker's address, the proxy's is put there, so that a client finds every broker through it.
+ * A proxy between clients and brokers that records which requests and versions were sent and got a response. It
+ * forwards bytes unchanged, except that it replaces broker addresses in responses with its own, so that clients reach
+ * every broker through it.
  */
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { ApiKey, decodeRequest, decodeResponse, encodeResponse, Reader, readRequestHeader } from "@vitrine/protocol";

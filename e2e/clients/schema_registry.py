@@ -1,4 +1,4 @@
-"""Writes and reads one value of each type with Confluent's serializers; each reads with a client that knows nothing yet."""
+"""Writes and reads one value of each type with Confluent's serializers; each read uses a new registry client."""
 
 import json
 import sys

@@ -1,6 +1,7 @@
 /**
- * What each client really sent to Vitrine and got answers to, written down in `docs/sent-requests.json`: the compatibility page takes its
- * "tested with" from there. Every run of the client tests compares; `CLIENTS_RECORD=1` writes down what the run saw instead.
+ * The requests that each client sent to Vitrine and got responses to, stored in `docs/sent-requests.json`. The
+ * compatibility page's "tested with" data comes from that file. Every client test run is compared with it;
+ * `CLIENTS_RECORD=1` updates it instead.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,7 @@
-/** The cluster that clients are let loose on: Vitrine, or, with `CLIENTS_TARGET=kafka`, Apache Kafka, where every scenario has to pass as well. */
+/**
+ * The cluster that the client tests run against: Vitrine, or Apache Kafka with `CLIENTS_TARGET=kafka`. Every scenario
+ * must pass on both.
+ */
 import { startCluster } from "../fixtures/cluster.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { startKafka } from "../fixtures/kafka-peer.ts";

@@ -1,4 +1,4 @@
-/** What the tests of Apache Kafka's tools say to them again and again. */
+/** Commands that the tests of Apache Kafka's tools share. */
 import { waitFor } from "../fixtures/cluster.ts";
 import type { KafkaTools } from "./kafka-tools.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { KafkaTools } from "./kafka-tools.ts";
 import { Party } from "./party.ts";
 
-/** A cluster, Apache Kafka's tools turned on it, and a folder for the files that they want to be given. */
+/** A cluster, Apache Kafka's tools configured for it, and a directory for their input files. */
 export class ToolsSession {
   readonly party: Party;
   readonly tools: KafkaTools;

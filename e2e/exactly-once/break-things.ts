@@ -1,4 +1,4 @@
-/** Lets the faults happen: to our own workers by their pid, to the cluster's brokers through the target. */
+/** Injects faults: into workers by pid, and into brokers through the target. */
 import { coordinatorOf, partitionsKnownAt } from "../clients/ask.ts";
 import { untilInSync } from "../clients/log-questions.ts";
 import type { Target } from "../clients/target.ts";

@@ -1,4 +1,4 @@
-/** What goes wrong, in which order: a seed gives the same sequence again. Pure. */
+/** Generates the sequence of faults from a seed. Deterministic and free of I/O. */
 import { type Random, randomBelow } from "@vitrine/core";
 
 export const WORKER_FAULTS = ["kill worker", "freeze worker", "replace worker"] as const;

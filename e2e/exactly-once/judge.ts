@@ -1,4 +1,4 @@
-/** What a reader found in the output, held against the input. Pure. */
+/** Compares the records read from the output topic with the input. Free of I/O. */
 
 export interface Findings {
   /** Places (`partition:offset`) of input records that have no record in the output. */
@@ -37,9 +37,9 @@ const SHOWN_MAX = 5;
 export function problemsIn(findings: Findings): string[] {
   const kinds = [
     ["are lost", findings.missing],
-    ["are there twice", findings.doubled],
-    ["are out of an aborted transaction", findings.aborted],
-    ["were written by nobody", findings.strange],
+    ["are duplicated", findings.doubled],
+    ["are from an aborted transaction", findings.aborted],
+    ["are not in the input", findings.strange],
   ] as const;
   return kinds.flatMap(([what, places]) => {
     if (places.length === 0) return [];

@@ -1,6 +1,7 @@
 /**
- * `pnpm exactly-once`: clients that nobody here wrote copy records in transactions while workers and brokers are killed, for as long as asked.
- * Rounds of half a minute, each judged at its end. Exit code 1 when a record is lost, doubled or out of an aborted transaction.
+ * `pnpm exactly-once`: third-party clients copy records in transactions while workers and brokers are killed. It runs
+ * 30-second rounds for the requested time and checks each at its end. Exits with 1 if a record is lost, duplicated or
+ * read from an aborted transaction.
  */
 import { parseArgs } from "node:util";
 import { seededRandom } from "@vitrine/core";
@@ -11,12 +12,12 @@ import { canWork, type RoundResult, runRound } from "./round.ts";
 
 const ROUND_MS = 30_000;
 const USAGE = `pnpm exactly-once [--seconds N] [--seed N] [--clients java,librdkafka,kafkajs] [--protocol classic|consumer] [--peer kafka] [--json]
---seconds   how long things go wrong (default 60); each round of ${ROUND_MS / 1000} s is judged by itself
---seed      which faults, in which order (default: another one each time; it is printed)
---clients   only these (default: all that can run here)
---protocol  how the workers form their groups (default classic)
---peer      kafka: against Apache Kafka instead of Vitrine
---json      one JSON object for each round on standard output, and nothing else there`;
+--seconds   how long to inject faults (default: 60); each round of ${ROUND_MS / 1000} s is checked separately
+--seed      seed for the fault sequence (default: a new one for each run, which is printed)
+--clients   clients to test (default: all that can run on this machine)
+--protocol  group protocol of the workers (default: classic)
+--peer      use "kafka" to run against Apache Kafka instead of Vitrine
+--json      print only one JSON object per round on standard output`;
 
 const { values } = parseArgs({
   options: {
@@ -45,7 +46,7 @@ const found = await findClients();
 for (const { name, reason } of found.missing) say(`skipped ${name}: ${reason}`);
 const clients = found.clients.filter(canWork).filter(({ name }) => wanted?.includes(name) ?? true);
 if (clients.length === 0) {
-  say("none of these clients can run here");
+  say("none of the selected clients can run on this machine");
   process.exit(2);
 }
 // What was started is ended on the way out.
@@ -85,7 +86,9 @@ function report(seed: number, result: RoundResult): void {
   for (const client of result.clients) {
     copied += client.records;
     problems.push(...client.problems);
-    const trouble = `${client.aborts} aborted by the way, ${client.failures} workers gave up, ${client.abortedSeen} aborted records for read_uncommitted alone`;
+    const trouble =
+      `${client.aborts} aborts, ${client.failures} worker failures, ` +
+      `${client.abortedSeen} aborted records visible only to read_uncommitted`;
     say(`  ${client.client}: ${client.records} records in ${client.transactions} transactions; ${trouble}`);
     for (const problem of client.problems) say(`  PROBLEM ${client.client}: ${problem}`);
   }

@@ -1,6 +1,6 @@
 /**
- * One round: every client's workers copy an input topic into an output topic, record by record, in transactions, while workers and brokers are
- * killed. Then another client reads the output, and every input record has to be there exactly once.
+ * One round: each client's workers copy an input topic to an output topic in transactions, while workers and brokers
+ * are killed. Another client then reads the output, which must contain every input record exactly once.
  */
 import type { Client, ClientName } from "../clients/available.ts";
 import { createAssignedTopic, untilKnown } from "../clients/ask.ts";
@@ -90,7 +90,7 @@ export async function runRound(options: RoundOptions): Promise<RoundResult> {
     const late = await Promise.all(
       clients.map((client, at) => untilCommitted(target, slots.get(client)!, ends[at]!).catch((error: Error) => error)),
     );
-    say("reading what they wrote");
+    say("reading the output topics");
     await Promise.all(all.map((slot) => slot.stop()));
     for (const client of clients)
       for (const partition of PARTITIONS) await write(target, topicsOf(client).output, partition, ["end"]);
@@ -196,6 +196,6 @@ async function readAll(reader: WorkingClient, bootstrapServers: string, job: Rea
   clearTimeout(timer);
   if (said === null) return values;
   throw new Error(
-    `${reader.name} did not come to the end of ${job.topic} (${job.isolation}), it read ${values.length}; ${said}`,
+    `${reader.name} did not reach the end of ${job.topic} (${job.isolation}) after ${values.length} records; ${said}`,
   );
 }

@@ -4,7 +4,7 @@ const FINISH_TIMEOUT_MS = 15_000;
 /** A worker that ends by itself is not started again at once: what it stumbled over may take a moment. */
 const RESTART_AFTER_MS = 200;
 
-/** A place for one worker: whoever ends there has a successor under the same transactional id. */
+/** Runs one worker at a time. When it exits, a successor starts with the same transactional id. */
 export class Slot {
   readonly name: string;
   readonly job: TransformJob;

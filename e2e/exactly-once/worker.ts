@@ -1,6 +1,7 @@
 /**
- * A worker reads records, writes one for each, and commits how far it has read, all in one transaction (`clients/*worker*`, one program for each
- * client). It is told its job once, says what it does, one JSON object a line, and ends when its input ends.
+ * A worker consumes records, produces one for each and commits its offsets, all in one transaction. Each client has its
+ * own worker program (`clients/*worker*`). A worker receives its job once, prints its progress as one JSON object per
+ * line, and exits when its input closes.
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";

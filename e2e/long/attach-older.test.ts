@@ -1,4 +1,7 @@
-/** Attached to earlier releases of Apache Kafka, back to the last with ZooKeeper alone: what newer versions of requests do, done with the older ones. */
+/**
+ * Attaches to older Apache Kafka releases, back to the last ZooKeeper-only one, and tests the fallbacks to older
+ * request versions.
+ */
 import { rmSync } from "node:fs";
 import kafkajs from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";

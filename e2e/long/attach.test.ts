@@ -1,4 +1,7 @@
-/** The same HTTP over an Apache Kafka that runs elsewhere, and asks with TLS and SCRAM who is there: the lines of the manual's curl tour, and the death of a broker. */
+/**
+ * The HTTP API attached to an external Apache Kafka cluster with TLS and SCRAM: the manual's curl tour, and a broker
+ * failure.
+ */
 import { rmSync } from "node:fs";
 import { foldFrame, groupColumns, newClusterView, type ViewFrame } from "@vitrine/api";
 import { CompressionTypes, Kafka, logLevel } from "kafkajs";

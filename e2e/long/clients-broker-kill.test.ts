@@ -1,6 +1,7 @@
 /**
- * A broker is killed that leads what every client writes and coordinates every client's group, while they write and read. Idempotent
- * producers lose, double and reorder nothing; members go on with another coordinator. `CLIENTS_TARGET=kafka` does it to Apache Kafka.
+ * While all clients produce and consume, the broker that leads their partitions and coordinates their groups is killed.
+ * Idempotent producers lose, duplicate and reorder nothing, and members continue with another coordinator.
+ * `CLIENTS_TARGET=kafka` runs this against Apache Kafka.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type ClientAgent, recordsOf, untilShared } from "../clients/agent.ts";

@@ -1,6 +1,6 @@
 /**
- * Clients that nobody here wrote write and read: every codec, keys, headers, tombstones, large messages, times, and administration. The same
- * scenarios for all of them; `CLIENTS_TARGET=kafka` runs them against Apache Kafka.
+ * Third-party clients produce and consume: every codec, keys, headers, tombstones, large messages, timestamps and admin
+ * requests. All clients run the same scenarios; `CLIENTS_TARGET=kafka` runs them against Apache Kafka.
  */
 import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";

@@ -1,6 +1,6 @@
 /**
- * Groups as clients live them: members come, share, die by their pid, come back under a fixed name; topics grow below them. The same
- * scenarios for every client; `CLIENTS_TARGET=kafka` runs them against Apache Kafka.
+ * Consumer groups with real clients: members join, share partitions, are killed and rejoin as static members, and
+ * topics gain partitions. All clients run the same scenarios; `CLIENTS_TARGET=kafka` runs them against Apache Kafka.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { assignedTo, type ClientAgent, recordsOf, untilShared } from "../clients/agent.ts";

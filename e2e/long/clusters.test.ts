@@ -1,4 +1,6 @@
-/** One gateway over several clusters: one of its own, and one that it is attached to. Ours speak Kafka's protocol, so no Java is needed. */
+/**
+ * One gateway serving its own cluster and an attached one. The attached cluster is also Vitrine, so no Java is needed.
+ */
 import type { ServedCluster } from "@vitrine/api";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { attachTo } from "../fixtures/attached.ts";

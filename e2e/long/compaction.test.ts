@@ -1,4 +1,4 @@
-/** Compaction with an unmodified client and real files, as a user of kafkajs sees it, on every replica, also after a kill. */
+/** Compaction with real files, observed through unmodified kafkajs, on every replica and after a kill. */
 import { Kafka, logLevel, type Admin, type Producer } from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";

@@ -1,4 +1,4 @@
-/** Connectors that run while a worker, brokers or the database are gone for a minute: nothing is lost, and what comes twice is counted. */
+/** Connectors lose no records when a worker, brokers or the database are down for a minute. Duplicates are counted. */
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

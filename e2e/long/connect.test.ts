@@ -1,4 +1,4 @@
-/** Kafka Connect as its clients meet it: the REST API on the port beside a cluster, over real connectors and processes. */
+/** The Kafka Connect REST API of a cluster, with real connectors and processes. */
 import { spawn } from "node:child_process";
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-/** PostgreSQL as a source of changes and as a table to write to: what every connector has to do, and what only this one has. */
+/** PostgreSQL as a CDC source and as a sink: the common connector requirements and PostgreSQL-specific behaviour. */
 import { randomBytes } from "node:crypto";
 import { describeSinkContract, describeSourceContract } from "@vitrine/connectors/contract";
 import { documented } from "@vitrine/connectors/documented";

@@ -1,6 +1,7 @@
 /**
- * The connectors over the servers that they are made for, with what every connector has to do: go on where they were, lose nothing while the server is
- * gone. A server that is not here and cannot be fetched is skipped, with the reason.
+ * Tests connectors against real servers for the common requirements: they resume from their last position and lose
+ * nothing while the server is down. If a server is not installed and cannot be downloaded, its tests are skipped with
+ * the reason.
  */
 import { describeSinkContract, describeSourceContract } from "@vitrine/connectors/contract";
 import { documented } from "@vitrine/connectors/documented";

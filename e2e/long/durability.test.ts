@@ -1,4 +1,7 @@
-/** What was acknowledged survives: SIGKILL of everything at once, damaged bytes, a shortened WAL. Files are judged with SQLite alone. */
+/**
+ * Acknowledged records survive SIGKILL of all processes, corrupted bytes and a truncated WAL. The files are verified
+ * with SQLite alone.
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

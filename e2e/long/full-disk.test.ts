@@ -1,4 +1,7 @@
-/** A file system that really fills up, under load: writes are refused in words, reads go on, no process ends, nothing acknowledged is lost, and room heals it. */
+/**
+ * Fills a real file system under load. Writes are rejected with a clear message, reads continue, no process exits, no
+ * acknowledged record is lost, and the cluster recovers when space is freed.
+ */
 import { execFileSync } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, rmSync, statfsSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,7 @@
-/** Consumer groups with an unmodified client: kafkajs members share a topic out, lose a member, lose their coordinator, and forget nothing they were promised. */
+/**
+ * Consumer groups with unmodified kafkajs: members share a topic, lose a member and lose their coordinator, without
+ * losing an acknowledged commit.
+ */
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";

@@ -1,4 +1,7 @@
-/** Idempotent producers while leaders die: every record once, in order, and a batch sent again is known by whoever leads then. */
+/**
+ * Idempotent producers during leader failures: every record is written once and in order, and the new leader detects
+ * resent batches.
+ */
 import { Kafka, logLevel } from "kafkajs";
 import { afterEach, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";

@@ -1,4 +1,4 @@
-/** Apache Kafka's own command line tools, unmodified, for who looks after a cluster; `CLIENTS_TARGET=kafka` turns them on Apache Kafka itself. */
+/** Apache Kafka's unmodified cluster administration tools. `CLIENTS_TARGET=kafka` runs them against Apache Kafka. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { coordinatorOf } from "../clients/ask.ts";
 import { javaProgram } from "../clients/available.ts";

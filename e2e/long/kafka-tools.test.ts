@@ -1,4 +1,7 @@
-/** Apache Kafka's own command line tools, unmodified, for topics, records and groups; `CLIENTS_TARGET=kafka` turns them on Apache Kafka itself. */
+/**
+ * Apache Kafka's unmodified tools for topics, records and groups. `CLIENTS_TARGET=kafka` runs them against Apache
+ * Kafka.
+ */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { javaProgram } from "../clients/available.ts";
 import { type KafkaTools, VerifiableConsumer } from "../clients/kafka-tools.ts";

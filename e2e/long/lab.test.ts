@@ -1,4 +1,7 @@
-/** Every scenario of the lab once, from the command line, on one cluster; what it counted is compared with the log as a Kafka client reads it. */
+/**
+ * Runs every lab scenario once from the command line on one cluster, and compares its counts with the log as a Kafka
+ * client reads it.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";

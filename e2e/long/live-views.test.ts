@@ -1,4 +1,4 @@
-/** Live views over WebSocket and SSE, and what a reader that never reads costs. */
+/** Live views over WebSocket and SSE, and the resource cost of a client that never reads. */
 import { foldFrame, newClusterView, type ClusterView, type ViewFrame } from "@vitrine/api";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";

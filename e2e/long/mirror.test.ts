@@ -1,4 +1,4 @@
-/** Two clusters: the connectors of a mirror run in one and copy the other, as the manual shows it. */
+/** Mirror connectors run in one cluster and copy another, as the manual describes. */
 import { documentedConfigurations } from "@vitrine/connectors/documented";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";

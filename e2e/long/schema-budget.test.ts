@@ -1,4 +1,4 @@
-/** Schema work that never ends, through a one-broker cluster, whose broker and HTTP API share an event loop. */
+/** Non-terminating schema work on a one-broker cluster, whose broker and HTTP API share an event loop. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import converters from "../../packages/connectors/src/registry-converters/index.ts";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";

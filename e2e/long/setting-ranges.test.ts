@@ -1,4 +1,4 @@
-/** The ends of the settings' ranges on real brokers, where values also meet SQLite and Node's timers. */
+/** The minimum and maximum of each setting on real brokers, where the values also reach SQLite and Node's timers. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** What `pnpm start` promises of its processes: they start together, stop together, and nothing outlives the supervisor. */
+/** The processes of `pnpm start` start together and stop together, and none outlives the supervisor. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";

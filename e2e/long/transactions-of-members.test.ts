@@ -1,4 +1,7 @@
-/** Read, work, write, once each, by members of groups over HTTP: who lost a partition cannot commit what it read there. */
+/**
+ * Exactly-once consume-transform-produce by HTTP group members. A member that lost a partition cannot commit its
+ * offsets.
+ */
 import type { MemberRecordsReply, MemberReply } from "@vitrine/api";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Kafka, logLevel } from "kafkajs";

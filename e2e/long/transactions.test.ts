@@ -1,6 +1,6 @@
 /**
- * Transactions: what readers see of them, who may go on under a transactional id, and that a commit is whole whatever dies meanwhile. By hand, step
- * by step; then with real clients. `CLIENTS_TARGET=kafka` runs it all against Apache Kafka.
+ * Transactions: visibility to consumers, producer fencing, and atomic commits during failures. The tests use raw
+ * requests first, then real clients. `CLIENTS_TARGET=kafka` runs them against Apache Kafka.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { coordinatedBy, createAssignedTopic, untilKnown } from "../clients/ask.ts";

@@ -1,6 +1,7 @@
 /**
- * A smoke of librdkafka's own test suite against a cluster of three brokers: each of its tests is one here. All of it, and Apache Kafka's own result:
- * `pnpm conformance`, apps/docs/conformance.md. Skipped where there is no C compiler.
+ * Runs a subset of librdkafka's test suite against three brokers, with one test here for each of its tests. For the
+ * full suite and Apache Kafka's results, see `pnpm conformance` and apps/docs/conformance.md. Skipped without a C
+ * compiler.
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

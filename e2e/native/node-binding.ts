@@ -1,6 +1,7 @@
 /**
- * The Node binding of librdkafka, compiled from the sources in the npm package @confluentinc/kafka-javascript (its install script, which would
- * download a binary, is not run) against the librdkafka that the conformance runner is made of. Built once into `.cache/`.
+ * Compiles librdkafka's Node binding from the sources in the npm package @confluentinc/kafka-javascript, against the
+ * conformance runner's librdkafka. The package's install script, which would download a binary, is not run. The binding
+ * is built once into `.cache/`.
  */
 import { spawnSync } from "node:child_process";
 import {

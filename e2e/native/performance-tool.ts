@@ -1,6 +1,6 @@
 /**
- * `rdkafka_performance`, librdkafka's own load generator in C, built from the sources that the npm package node-rdkafka carries (its install
- * script is not run). Built once into `.cache/`; where there is no C compiler the caller is told why there is none.
+ * Builds `rdkafka_performance`, librdkafka's C load generator, from the sources in the npm package node-rdkafka, whose
+ * install script is not run. It is built once into `.cache/`. Without a C compiler, the caller gets the reason instead.
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";

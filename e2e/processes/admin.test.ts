@@ -1,4 +1,4 @@
-/** An administrator's work on a real cluster: kafkajs where it can, Kafka's requests by themselves where it cannot. */
+/** Admin operations on a real cluster, through kafkajs where it supports them and through raw requests otherwise. */
 import { ClientConnection } from "@vitrine/kafka-connections";
 import {
   ApiKey,

@@ -1,4 +1,4 @@
-/** Bodies that cannot be taken: each gets a clear answer, and nothing of it is in the log. */
+/** Invalid request bodies: each gets a clear error, and none of it reaches the log. */
 import { spawnSync } from "node:child_process";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -1,4 +1,4 @@
-/** Streams and connections that go wrong: the receipts say what was taken, what came whole is there, nothing else is. */
+/** Broken streams and connections: receipts report what was accepted, and only complete records are written. */
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startCluster, type RunningCluster } from "../fixtures/cluster.ts";

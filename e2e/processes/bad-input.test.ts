@@ -1,4 +1,4 @@
-/** Bad input over HTTP, on a real cluster: each gets a clear answer, and nothing is lost or half done. */
+/** Bad HTTP input on a real cluster: each request gets a clear error, and nothing is lost or partially applied. */
 import { isDeepStrictEqual } from "node:util";
 import type { GroupLagReply, MemberRecordsReply, MemberReply } from "@vitrine/api";
 import { LiveSocket } from "@vitrine/live-client";

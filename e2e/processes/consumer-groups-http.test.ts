@@ -1,4 +1,7 @@
-/** Groups of the consumer protocol as HTTP and live views tell of them: who has what, is to have what, and still has to give up what. */
+/**
+ * Consumer-protocol groups in the HTTP API and live views: current assignments, target assignments and pending
+ * revocations.
+ */
 import type { GroupDetail, GroupViewInfo, ServerFrame } from "@vitrine/api";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";

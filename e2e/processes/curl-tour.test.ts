@@ -1,4 +1,4 @@
-/** Runs the lines of apps/docs/curl.md as they are printed there, in order, against a real cluster. */
+/** Runs the commands of apps/docs/curl.md as printed, in order, against a real cluster. */
 import { readFileSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -1,6 +1,7 @@
 /**
- * Data directories written by earlier releases open whole. Each release has two with the same content and one broker:
- * one after a clean shutdown, one after `kill -9`. 2026-11-26 is commit fb089a0; 2026-12-25 is commit 4804077c.
+ * Data directories written by earlier releases open without data loss. Each release has two one-broker directories with
+ * the same content: one after a clean shutdown and one after `kill -9`. 2026-11-26 is commit fb089a0; 2026-12-25 is
+ * commit 4804077c.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-/** `up --ephemeral`: a cluster for a test or a try, which leaves nothing. */
+/** `up --ephemeral`: a temporary cluster that leaves no files behind. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";

@@ -1,4 +1,7 @@
-/** The examples that are scripts, run as the manual says it. Those with a page are opened in `browser/own-page.spec.ts`, the one with PostgreSQL in `long/example-search-table.test.ts`. */
+/**
+ * Runs the example scripts as the manual describes. Examples with a page are tested in `browser/own-page.spec.ts`, and
+ * the PostgreSQL example in `long/example-search-table.test.ts`.
+ */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

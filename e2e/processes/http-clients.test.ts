@@ -1,4 +1,4 @@
-/** HTTP clients and proxies that nobody here wrote, against one cluster. */
+/** Third-party HTTP clients and proxies against one cluster. */
 import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Description, type OpenApi } from "../../packages/http-api/test/description.ts";

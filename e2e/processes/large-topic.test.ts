@@ -1,4 +1,4 @@
-/** A topic of thousands of partitions is made beside a load of small writes, and nobody suffers from it. */
+/** Creating a topic with thousands of partitions does not disrupt concurrent small writes. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

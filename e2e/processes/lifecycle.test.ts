@@ -1,4 +1,4 @@
-/** A cluster that runs in the background, and one that lives as long as a command. */
+/** A cluster that runs in the background, and one that runs for the duration of a command. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

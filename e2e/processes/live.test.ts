@@ -1,4 +1,4 @@
-/** `/v1/ws`: record subscriptions on a real cluster: their messages, credits, and what a resumed one gets. */
+/** Record subscriptions over `/v1/ws` on a real cluster: messages, credits and resuming. */
 import { mergeCursor, parseCursor, formatCursor, type Cursor } from "@vitrine/api";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startCluster, type RunningCluster } from "../fixtures/cluster.ts";

@@ -1,4 +1,7 @@
-/** Log files go in as lines and come back byte for byte; as keyed NDJSON the same key always lands in the same partition. */
+/**
+ * Log files are produced as lines and read back byte for byte. With keyed NDJSON, a key always goes to the same
+ * partition.
+ */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startCluster, type RunningCluster } from "../fixtures/cluster.ts";
 

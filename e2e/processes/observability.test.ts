@@ -1,4 +1,4 @@
-/** What a machine or a person can ask a running cluster about itself: health, metrics, OpenAPI, AsyncAPI, the manual. */
+/** The endpoints that describe a running cluster: health, metrics, OpenAPI, AsyncAPI and the manual. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { SERVER_FRAMES } from "@vitrine/api";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";

@@ -1,4 +1,4 @@
-/** Partitions move between the brokers of a real cluster, over HTTP and under writes; leaders go home. */
+/** Partition reassignment over HTTP on a real cluster under write load, and preferred leader election. */
 import type {
   CancelledReassignments,
   ElectionReply,

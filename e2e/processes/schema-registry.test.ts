@@ -1,4 +1,4 @@
-/** The Schema Registry as its own clients use it, unmodified, over real processes: also two registries over one cluster. */
+/** The Schema Registry with unmodified clients and real processes, including two registries on one cluster. */
 import { createServer } from "node:net";
 import { create } from "@bufbuild/protobuf";
 import { type Timestamp, TimestampSchema } from "@bufbuild/protobuf/wkt";

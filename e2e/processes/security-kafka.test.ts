@@ -1,4 +1,4 @@
-/** Hostile frames on the Kafka listeners. After each of them a proper request is still answered. */
+/** Malicious frames on the Kafka listeners. After each one, the broker still serves a valid request. */
 import {
   buildBatch,
   BATCH_AT,

@@ -1,4 +1,7 @@
-/** The endpoint of HTTP, WebSocket and SSE: who may come in, who may control processes, and which bodies, paths and names are refused. */
+/**
+ * Security of the HTTP, WebSocket and SSE endpoint: access checks, authorization of process control, and rejected
+ * bodies, paths and names.
+ */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,7 @@
-/** What a process still holds when its garbage is gone, by Node's inspector. It listens on one port for all processes, so they are asked one after the other. */
+/**
+ * Measures a process's retained memory after garbage collection, through Node's inspector. All processes use the same
+ * inspector port, so they are measured one at a time.
+ */
 import { waitFor } from "../fixtures/cluster.ts";
 
 const INSPECTOR = "http://127.0.0.1:9229/json/list";
@@ -19,7 +22,7 @@ export async function keptBytes(pid: number): Promise<number> {
   const owner = await evaluate(socket, "process.pid");
   if (owner !== pid) {
     socket.close();
-    throw new Error(`the inspector's port 9229 belongs to process ${owner}, not to ${pid}: end that inspector`);
+    throw new Error(`inspector port 9229 is used by process ${owner} instead of ${pid}; close that inspector`);
   }
   await ask(socket, "HeapProfiler.collectGarbage");
   const bytes = await evaluate(socket, KEPT);

@@ -1,4 +1,7 @@
-/** A light load of everything at once, as a cluster has it for months: writes over both faces, reads, groups that come and go, tails that reconnect. */
+/**
+ * A light mixed workload like that of a long-running cluster: Kafka and HTTP writes, reads, short-lived groups and
+ * reconnecting tails.
+ */
 import { Kafka, logLevel } from "kafkajs";
 import { Pool, request } from "undici";
 import { type RunningCluster, waitFor } from "../fixtures/cluster.ts";
@@ -109,7 +112,7 @@ export class MixedLoad {
   async #call(method: "GET" | "POST", path: string, body?: string): Promise<void> {
     const reply = await this.#http.request({ method, path, ...(body === undefined ? {} : { body }) });
     const text = await reply.body.text();
-    if (reply.statusCode >= 300) throw new Error(`${method} ${path} was answered with ${reply.statusCode}: ${text}`);
+    if (reply.statusCode >= 300) throw new Error(`${method} ${path} returned ${reply.statusCode}: ${text}`);
   }
 
   /** One after the other in this place; the places take turns. */
@@ -161,7 +164,7 @@ export class MixedLoad {
       `/groups/${group}/members`,
       json("POST", { topics: [`${WORDS}-http`], member: "m" }),
     );
-    if (!joined.ok) throw new Error(`nobody could join ${group}: ${joined.status} ${await joined.text()}`);
+    if (!joined.ok) throw new Error(`cannot join ${group}: ${joined.status} ${await joined.text()}`);
     await this.#cluster.fetch(`${member}/records?wait=1s`).then((reply) => reply.text());
     await this.#cluster.fetch(`${member}/commit`, json("POST", {})).then((reply) => reply.text());
     return async () => void (await this.#cluster.fetch(member, { method: "DELETE" }).then((reply) => reply.text()));

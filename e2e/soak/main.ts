@@ -1,6 +1,6 @@
 /**
- * `pnpm soak`: a cluster under a light load of everything, for as long as asked. Says how memory, open files and timers of each process grow once the
- * first minutes are over. Exit code 1 when something grows, 3 when the time was too short to tell.
+ * `pnpm soak`: runs a cluster under a light mixed workload, and reports how each process's memory, open files and
+ * timers grow after the warm-up. Exits with 1 if something grows, and with 3 if the run was too short to decide.
  */
 import { parseArgs } from "node:util";
 import { startCluster } from "../fixtures/cluster.ts";
@@ -24,10 +24,10 @@ const TOLD_EVERY_MS = MINUTE_MS;
 /** A short run looks at its second half. */
 const WARM_UP_MS = 10 * MINUTE_MS;
 const USAGE = `pnpm soak [--minutes N] [--pace N] [--kept] [--json]
---minutes  how long (default 60). Memory moves by itself by some MiB: about an hour tells whether it grows by 1 MiB an hour
---pace     so many times as many groups and tails come and go (default 1): what each of them leaves behind shows so much sooner
---kept     garbage is collected twice a minute, and what is left is judged in place of the whole memory: a leak shows in a quarter of the time
---json     one JSON object on standard output, and nothing else there`;
+--minutes  duration (default: 60). Memory fluctuates by a few MiB, so detecting 1 MiB per hour takes about an hour
+--pace     multiplies the turnover of groups and tails (default: 1), so that their leaks show sooner
+--kept     collect garbage twice a minute and check retained instead of total memory; finds leaks four times faster
+--json     print only one JSON object on standard output`;
 
 const { values } = parseArgs({
   options: {
@@ -44,7 +44,7 @@ if (values.help || !(minutes > 0) || !(pace > 0)) {
   process.exit(values.help ? 0 : 2);
 }
 if (process.platform !== "linux") {
-  console.error("pnpm soak reads the memory of processes from /proc, which only Linux has");
+  console.error("pnpm soak requires Linux, because it reads process memory from /proc");
   process.exit(2);
 }
 
@@ -69,7 +69,9 @@ const load = await MixedLoad.start({ cluster, pace });
 const startedAtMs = performance.now();
 const endsAtMs = startedAtMs + minutes * MINUTE_MS;
 const countsFromMs = startedAtMs + Math.min(WARM_UP_MS, (minutes * MINUTE_MS) / 2);
-say(`${minutes} minutes; what counts begins after ${((countsFromMs - startedAtMs) / MINUTE_MS).toFixed(1)}`);
+say(
+  `running for ${minutes} minutes, including ${((countsFromMs - startedAtMs) / MINUTE_MS).toFixed(1)} minutes of warm-up`,
+);
 try {
   for (let toldAtMs = startedAtMs, nowMs = startedAtMs; nowMs < endsAtMs; nowMs = performance.now()) {
     for (const [one, taken] of samples) taken.push({ atMs: performance.now(), sample: await sample(one, values.kept) });
@@ -94,7 +96,7 @@ const verdict: Verdict = verdicts.includes("grows")
     : "levels off";
 if (values.json) console.log(JSON.stringify({ minutes, pace, verdict, counts: load.counts, figures: told }));
 else for (const line of told) console.log(lineOf(line));
-say(`${verdict}, looked at for ${(lookedMs / MINUTE_MS).toFixed(0)} minutes. ${whatWasDone()}`);
+say(`${verdict} (measured for ${(lookedMs / MINUTE_MS).toFixed(0)} minutes). ${whatWasDone()}`);
 process.exit(verdict === "levels off" ? 0 : verdict === "grows" ? 1 : 3);
 
 function judge(one: Watched, { name, perHourMax }: FigureFacts): Told {
@@ -113,10 +115,10 @@ function judge(one: Watched, { name, perHourMax }: FigureFacts): Told {
 
 function lineOf({ process: name, figure, last, slope, verdict: judged }: Told): string {
   const { unit, perHourMax } = figures.find((each) => each.name === figure)!;
-  const grows = slope === null ? "?" : `${signed(slope.perHour)} ± ${slope.plusMinus.toFixed(1)} an hour`;
+  const grows = slope === null ? "?" : `${signed(slope.perHour)} ± ${slope.plusMinus.toFixed(1)} per hour`;
   const needed =
     judged === "cannot be told yet" && slope !== null && perHourMax !== null
-      ? `; with this noise it takes ${Math.ceil((WARM_UP_MS + timeForMs(lookedMs, slope, perHourMax / 2)) / MINUTE_MS)} minutes`
+      ? `; at this noise level, a result needs ${Math.ceil((WARM_UP_MS + timeForMs(lookedMs, slope, perHourMax / 2)) / MINUTE_MS)} minutes`
       : "";
   const end = judged === null ? "" : `  ${judged}${needed}`;
   return `${name.padEnd(9)} ${figure.padEnd(8)} ${last.toFixed(0).padStart(5)} ${unit.padEnd(4)} ${grows.padEnd(28)}${end}`;

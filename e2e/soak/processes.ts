@@ -1,4 +1,4 @@
-/** What each process of a cluster holds: memory from /proc, the rest from its own metrics. */
+/** Samples the resource usage of each cluster process: memory from /proc, and the rest from its metrics. */
 import { readdirSync } from "node:fs";
 import type { RunningCluster } from "../fixtures/cluster.ts";
 import { gatewayPid, ownMemoryBytes } from "../fixtures/process-memory.ts";
@@ -48,7 +48,7 @@ export async function sample({ pid, metrics }: Watched, looksAtKept: boolean): P
   const text = await (await fetch(new URL("/metrics", metrics))).text();
   const metric = (name: string) => {
     const line = text.split("\n").find((each) => each.startsWith(`${name} `));
-    if (line === undefined) throw new Error(`${metrics}/metrics does not say ${name}`);
+    if (line === undefined) throw new Error(`${metrics}/metrics does not include ${name}`);
     return Number(line.slice(name.length));
   };
   return {

@@ -1,4 +1,4 @@
-/** How fast a figure grows, and how sure that is. */
+/** Estimates a measurement's growth rate and its uncertainty. */
 export interface Point {
   readonly atMs: number;
   readonly value: number;

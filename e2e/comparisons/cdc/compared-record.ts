@@ -1,4 +1,4 @@
-/** One form for our records and Debezium's, without what differs between any two runs. */
+/** Normalizes our records and Debezium's to one form, without the fields that differ between runs. */
 import type { ConnectValue, Schema, SchemaAndValue, SourceRecord } from "@vitrine/connect/plugin";
 import type { Printed, PrintedRecord } from "./debezium.ts";
 

@@ -1,4 +1,4 @@
-/** Compares what the registry makes of .proto files with what protoc makes of them. */
+/** Compares the registry's and protoc's results for the same .proto files. */
 import { isDeepStrictEqual } from "node:util";
 import { toBinary } from "@bufbuild/protobuf";
 import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";

@@ -1,4 +1,4 @@
-/** The files that every compared file may import, and compared files for the rules that chance rarely meets. */
+/** The files that every compared file may import, and fixed cases for rules that random generation rarely reaches. */
 
 const OPTION_KINDS = "File Message Field Oneof Enum EnumValue Service Method ExtensionRange".split(" ");
 
