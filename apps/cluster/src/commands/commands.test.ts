@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { parseIsoTime } from "./iso-time.ts";
 import { locateCluster } from "./locate-cluster.ts";
 import { checkFirstLine, type InputOptions, toEnvelope } from "./produce/input-record.ts";
 import { LineSplitter } from "./produce/line-splitter.ts";
@@ -66,4 +67,16 @@ test("names and values cannot control the terminal", () => {
     ]),
   ).toBe("GROUP      N\na\\u001b\\n  -");
   expect(escapeBytes(Buffer.from([0x61, 0x9b, 0x1b]))).toBe("a\\x9b\\x1b");
+});
+
+test.each([
+  ["2028-02-29", Date.UTC(2028, 1, 29)],
+  ["2026-03-01T00:30:00+02:00", Date.UTC(2026, 1, 28, 22, 30)],
+  ["2026-11-20 09:00", new Date(2026, 10, 20, 9).getTime()],
+  ["2026-02-29", null],
+  ["2026-13-01", null],
+  ["2026-11-20T25:00", null],
+  ["1969-01-01", null],
+])("the time %s is %s", (text, ms) => {
+  expect(parseIsoTime(text)).toBe(ms);
 });

@@ -3,6 +3,7 @@ import type { GroupDetail, GroupLagReply, GroupSummary, ResetOffsetsBody, ResetO
 import { objectOf } from "@vitrine/core";
 import { type ClusterApi, groupPath } from "./cluster-api.ts";
 import { CommandError, EXIT } from "./command-error.ts";
+import { parseIsoTime } from "./iso-time.ts";
 import { type CommonOptions, print, warn } from "./run-command.ts";
 import { table } from "./terminal-text.ts";
 
@@ -64,7 +65,7 @@ export async function resetGroup(api: ClusterApi, name: string, options: ResetOp
   if (to === undefined && shiftBy === undefined)
     throw new CommandError("Specify the new position with --to or --shift-by.");
   const reply = await api.json<ResetOffsetsReply>("POST", `${groupPath(name)}/offsets/reset`, {
-    json: { to, shift: shiftBy, ...resetScope(topic) },
+    json: { to: to && withZone(to), shift: shiftBy, ...resetScope(topic) },
     query: { dry_run: dryRun },
   });
   if (reply.partitions.length === 0)
@@ -74,6 +75,14 @@ export async function resetGroup(api: ClusterApi, name: string, options: ResetOp
   if (reply.partitions.some(({ clamped }) => clamped))
     warn("Offsets outside a partition's log were limited to its start or end.");
   if (dryRun && !options.json) warn("Dry run: no offsets were changed.");
+}
+
+/** The server would read a time without a zone in its own zone, which may not be the user's. */
+function withZone(to: string): string {
+  if (!/^\d{4}-/.test(to)) return to;
+  const timeMs = parseIsoTime(to);
+  if (timeMs === null) throw new CommandError(`--to ${to} is not a valid time, such as 2026-11-20T09:00:00Z.`);
+  return new Date(timeMs).toISOString();
 }
 
 function resetScope(specs: readonly string[]): Pick<ResetOffsetsBody, "topics" | "partitions"> {

@@ -37,6 +37,7 @@ test.each([
   ["topics: [{name: a, records: [{value: {zip: 007}}]}]", "records[0].value.zip is 007, which is not a JSON number"],
   ["topics: [{name: a, records: [{value_b64: '*'}]}]", "is not valid base64"],
   ["topics: [{name: a, records: [{value: !!binary YQ==}]}]", "value must be a string"],
+  ["topics: [{name: a, records: [{value: v, timestamp: 2026-02-30T00:00:00Z}]}]", "not 2026-02-30T00:00:00Z"],
   ["topics: [{name: a, records: [{key: k}]}]", "records[0] needs value"],
   ["topics: [{name: a, partitions: 2, records: [{value: v, partition: 2}]}]", "from 0 to 1, not 2"],
   ["topics: [{name: a, records: [{value: &loop [*loop]}]}]", "too large or too deeply nested"],

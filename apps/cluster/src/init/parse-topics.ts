@@ -1,6 +1,7 @@
 /** Validates declared topics and their seed records. Pure. */
 import { checkConfigValue, checkTopicName, isInternalTopic } from "@vitrine/core";
 import { topicConfigDef } from "@vitrine/metadata";
+import { parseIsoTime } from "../commands/iso-time.ts";
 import type { DeclaredTopic, Encoding, Payload, SeedRecord } from "./declared-state.ts";
 import { PARTITIONS_MAX, REPLICATION_MAX } from "./topic-flag.ts";
 import type { YamlValue } from "./yaml-value.ts";
@@ -102,7 +103,7 @@ function parseTimestamp(field: YamlValue | undefined): number | null {
   const ms = /^\d+$/.test(text)
     ? Number(text)
     : /^\d{4}-\d\d-\d\dT.*(?:Z|[-+]\d\d:\d\d)$/.test(text)
-      ? Date.parse(text)
+      ? (parseIsoTime(text) ?? -1)
       : -1;
   if (!Number.isSafeInteger(ms) || ms < 0)
     field.fail(`must be milliseconds since 1970 or a time with a zone, such as 2026-11-20T09:00:00Z, not ${text}`);

@@ -2,6 +2,7 @@
 import { type Cursor, parseCursor, type ReadReply } from "@vitrine/api";
 import { type ClusterApi, topicPath } from "../cluster-api.ts";
 import { CommandError } from "../command-error.ts";
+import { parseIsoTime } from "../iso-time.ts";
 import { type CommonOptions, interruption, warn } from "../run-command.ts";
 import { readAsMember } from "./read-as-member.ts";
 import { readPartitions } from "./read-partitions.ts";
@@ -34,7 +35,8 @@ export async function consume(api: ClusterApi, topic: string, options: ConsumeOp
 
 function startAt(since: string): { readonly since: string } | { readonly timestamp: string } {
   if (/^\d+(?:ms|s|m|h|d)$/.test(since)) return { since };
-  if (/^\d{4}-\d\d-\d\d/.test(since) && Date.parse(since) >= 0) return { timestamp: String(Date.parse(since)) };
+  const timeMs = parseIsoTime(since);
+  if (timeMs !== null) return { timestamp: String(timeMs) };
   throw new CommandError(
     `--since must be a duration such as 15m or a time such as 2026-11-20T09:00:00Z, not ${since}.`,
   );
