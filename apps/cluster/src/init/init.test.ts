@@ -31,6 +31,7 @@ test.each([
   ["topic: []", "f:1:1: topic is not a known field"],
   ["topics: [a]", "f:1:10: topics[0] must be a mapping"],
   ["topics:\n  - name: a\n    name: b", "f:3:5: Map keys must be unique"],
+  ["topics: [{name: a, records: [{value: {1: a, '1': b}}]}]", "value.1 is given twice"],
   ["topics: [{name: a b}]", "f:1:11: topics[0].name: Topic name is invalid"],
   ["topics: [{name: a, config: {retention: 1}}]", "topics[0].config.retention is not a topic config"],
   ["topics: [{name: a, config: {retention.ms: 7d}}]", "Invalid value 7d"],

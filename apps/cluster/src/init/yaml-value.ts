@@ -121,6 +121,7 @@ export class YamlValue {
       if (!this.isNull) this.fail("must be a mapping");
       return entries;
     }
+    const own = new Set<string>();
     for (const { key, value } of this.#node.items) {
       if (isScalar(key) && key.type === "PLAIN" && key.source === "<<") {
         const merged = this.#child(value, this.#path, key);
@@ -128,7 +129,11 @@ export class YamlValue {
           for (const [name, child] of one.entries()) if (!entries.has(name)) entries.set(name, child);
       } else {
         const name = this.#child(key, `a key in ${this.#path || "the document"}`, key).text();
-        entries.set(name, this.#child(value, this.#path === "" ? name : `${this.#path}.${name}`, key));
+        const child = this.#child(value, this.#path === "" ? name : `${this.#path}.${name}`, key);
+        // The parser sees 1 and "1" as different keys.
+        if (own.has(name)) child.fail("is given twice");
+        own.add(name);
+        entries.set(name, child);
       }
     }
     return entries;
