@@ -82,7 +82,7 @@ describe("produce", () => {
     await Promise.all(["ours", "theirs"].map((name) => createTopic(name, { partitions: 7 })));
     const keys = [...Array.from({ length: 30 }, (_, n) => `key-${n}`), "Zoë", "顧客"];
     const input = keys.map((key, n) => `${key}\t${n % 5 === 0 ? "" : `a\tb${n}`}\n`).join("");
-    expect(await run(["produce", "ours", "-K", "\t", "-Z", "-H", "a=1=2", "-H", "b:x"], input)).toMatchObject({
+    expect(await run(["produce", "ours", "-K", "\\t", "-Z", "-H", "a=1=2", "-H", "b:x"], input)).toMatchObject({
       code: 0,
       stdout: "Produced 32 records to ours.\n",
     });

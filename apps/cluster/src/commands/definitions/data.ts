@@ -45,7 +45,11 @@ function defineProduce(program: Command): void {
     .option("-f, --file <file>", "read this file instead of standard input")
     .addOption(format)
     .addOption(new Option("-k, --key <key>", "key of every record that has none").conflicts("keySeparator"))
-    .option("-K, --key-separator <text>", "split each line into key and value at the first occurrence of this text")
+    .option(
+      "-K, --key-separator <text>",
+      "split each line into key and value at the first occurrence of this text; \\t is a tab",
+      separator,
+    )
     .option("-H, --header <name=value>", "header to add to every record; repeatable", pairs(/[=:]/))
     .option("-p, --partition <n>", "write to this partition (default: by key, as the Java client does)", integer(0))
     .option("-Z, --tombstone", "write empty values as tombstones (null)")
@@ -83,7 +87,13 @@ function defineConsume(program: Command): void {
     .option("-e, --exit-at-end", "exit at the current end of the topic; starts at the beginning by default")
     .option("--filter <filter>", "print only matching records, such as 'value.total > 100 and headers.region = EU'")
     .option("-d, --decode", "decode Avro, Protobuf and JSON Schema records with the schema registry")
-    .addOption(option("-K, --key-separator <text>", "print the key and this text before each value", "json"))
+    .addOption(
+      option(
+        "-K, --key-separator <text>",
+        "print the key and this text before each value; \\t is a tab",
+        "json",
+      ).argParser(separator),
+    )
     .addOption(option("-v, --verbose", "also print partition, offset, time, key and headers", "json", "keySeparator"))
     .addOption(option("--raw", "print no newline after each value", "json", "verbose"))
     .action((topic, options) =>
@@ -128,12 +138,20 @@ function integer(min: number): (text: string) => number {
   };
 }
 
-function pairs(separator: RegExp) {
+function pairs(delimiter: RegExp) {
   return (text: string, before: readonly [string, string][] = []): [string, string][] => {
-    const at = text.search(separator);
+    const at = text.search(delimiter);
     if (at < 1) throw new InvalidArgumentError("Expected name=value.");
     return [...before, [text.slice(0, at), text.slice(at + 1)]];
   };
+}
+
+/** Control characters are hard to type in a shell, so their escapes are accepted, as in kcat. */
+function separator(text: string): string {
+  return text.replace(
+    /\\(?:[tnr\\]|x[0-7][\da-fA-F])/g,
+    (found) => JSON.parse(`"${found.replace("x", "u00")}"`) as string,
+  );
 }
 
 function partitions(text: string, before: readonly number[] = []): number[] {
