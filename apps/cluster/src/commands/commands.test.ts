@@ -80,3 +80,7 @@ test.each([
 ])("the time %s is %s", (text, ms) => {
   expect(parseIsoTime(text)).toBe(ms);
 });
+
+test("UTF-16 input is not split in the middle of its characters by accident", () => {
+  expect(() => checkFirstLine(Buffer.from("\ufeffa\r", "utf16le"), {})).toThrow("convert it to UTF-8");
+});

@@ -99,6 +99,11 @@ export function checkFirstLine(line: Buffer, { format, crlf }: InputOptions): st
       "this is output of `consume --json`; pass --format envelopes to copy the records, or --format lines " +
         "to store the JSON",
     );
+  if (["fffe", "feff"].includes(line.toString("hex", 0, 2)))
+    throw new CommandError(
+      "the input starts with a UTF-16 byte-order mark; convert it to UTF-8, or pass --format lines " +
+        "to split its bytes at LF",
+    );
   return [
     ...(start.startsWith("\ufeff")
       ? ["The input starts with a byte-order mark, which stays in the first record."]
