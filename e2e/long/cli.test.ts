@@ -265,6 +265,7 @@ test("exit codes tell a conflict, a missing resource and an unreachable cluster 
     [2, ["groups", "describe", "missing"]],
     [3, ["topics", "list", "--data-dir", "nowhere"]],
     [3, ["topics", "delete", "exists", "--if-exists", "--url", `http://127.0.0.1:${proxy.port}/other`]],
+    [3, ["topics", "delete", "exists", "--if-exists", "--url", `${cluster.url}/other`]],
   ] as const;
   const results = await Promise.all(cases.map(([, args]) => run(args)));
   expect(results.map(({ code }) => code)).toEqual(cases.map(([code]) => code));

@@ -17,10 +17,11 @@ export const RETRY_FOR_MS = 60_000;
 export class ApiError extends CommandError {
   readonly problem: Problem;
 
-  constructor(problem: Problem, message = problemText(problem)) {
-    const isForeign = problem.type.endsWith("/unexpected-answer");
-    const exitCode =
-      problem.status === 0 || isForeign ? EXIT.unreachable : problem.status === 404 ? EXIT.notFound : EXIT.failed;
+  constructor(
+    problem: Problem,
+    message = problemText(problem),
+    exitCode: number = problem.status === 404 ? EXIT.notFound : EXIT.failed,
+  ) {
     super(message, exitCode);
     this.problem = problem;
   }
@@ -30,6 +31,12 @@ export class ApiError extends CommandError {
 export function problemText({ detail, hint }: Pick<Problem, "detail" | "hint">): string {
   const isAboutHttp = /\b(?:curl|GET|PUT|POST|PATCH|DELETE)\b|\w=|\/(?:values|records)\b/.test(hint ?? "");
   return hint === undefined || isAboutHttp ? detail : `${detail.replace(/\.$/, "")}; ${hint}`;
+}
+
+/** Whether the address leads to another server, such as the schema registry, or to a path that is not the API's. */
+function isFromElsewhere({ type }: Problem, path: string): boolean {
+  if (type.endsWith("/service-refusal")) return !path.startsWith("/services/");
+  return type.endsWith("/unexpected-answer") || type.endsWith("/unknown-path");
 }
 
 export class ClusterApi {
@@ -69,11 +76,14 @@ export class ClusterApi {
       return await http.text(method, path, options);
     } catch (error) {
       if (!(error instanceof ProblemError)) throw error;
-      if (error.problem.status !== 0) throw new ApiError(error.problem);
-      throw new ApiError(
-        error.problem,
-        `No response from ${url} (${cause}). Check that the cluster is running and that this is its HTTP address.`,
-      );
+      const { problem } = error;
+      if (problem.status !== 0 && !isFromElsewhere(problem, path)) throw new ApiError(problem);
+      const failure =
+        problem.status === 0
+          ? `No response from ${url} (${cause})`
+          : `Unexpected response from ${url} (status ${problem.status})`;
+      const message = `${failure}. Check that the cluster is running and that this is its HTTP address.`;
+      throw new ApiError(problem, message, EXIT.unreachable);
     }
   }
 
