@@ -183,6 +183,17 @@ describe("consume", () => {
     await producer.disconnect();
   });
 
+  test("--offset reads the partitions that are long enough, and names the others", async () => {
+    await createTopic("uneven", { partitions: 2 });
+    const body = JSON.stringify([0, 1, 2].map((value) => ({ value, key: "k", partition: 1 })));
+    expect((await cluster.fetch("/topics/uneven/records", { method: "POST", body })).status).toBe(200);
+    expect(await run(["consume", "uneven", "-e", "--offset", "2", "-K", "\\x1f"])).toMatchObject({
+      code: 0,
+      stdout: "k\u001f2\n",
+      stderr: "vitrine: Offset 2 is outside the log of partition 0.\n",
+    });
+  });
+
   test("a group resumes after the last printed record", async () => {
     await fill("resumed", numbered(10));
     const filter = ["--filter", "value != 1"];

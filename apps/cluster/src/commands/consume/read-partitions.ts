@@ -31,7 +31,7 @@ export const warnOfRetry = ({ message }: ApiError): void => warn(`${message.repl
 
 export async function readPartitions(
   { api, topic, printer, isDecoded, ends, signal }: ReadPlan,
-  start: CallOptions["query"],
+  start: { readonly offset?: string; readonly since?: string; readonly timestamp?: string },
   partitions: string | undefined,
 ): Promise<void> {
   const path = `${topicPath(topic)}/records`;
@@ -39,13 +39,19 @@ export async function readPartitions(
     retrying(() => api.text(method, path + suffix, { ...options, signal }), { signal, onRetry: warnOfRetry });
   const isBeforeEnd = (partition: number, offset: number) =>
     ends === null || offset < (ends.get(partition)?.offset ?? 0);
-  let text = await read("GET", "", { query: { ...start, ...printer.query, partitions } });
+  // Partitions differ in length, so one offset is often outside some of them.
+  let firstOffset = /^\d+$/.test(start.offset ?? "") ? Number(start.offset) : -1;
+  let text = await read("GET", "", { query: { ...start, ...printer.query, partitions, clamp: true } });
   let cursor: Cursor = new Map();
   let stalledSinceMs: number | null = null;
   for (let round = 1; ; round++) {
     const { reply, records } = parseReply<Reply>(text, isDecoded);
     reportGaps(topic, reply, cursor, ends !== null);
-    await printer.print(records.filter(({ partition, offset }) => isBeforeEnd(partition, offset)));
+    if (round === 1 && firstOffset !== -1) reportOutside(reply, firstOffset);
+    if (reply.gaps !== undefined) firstOffset = -1;
+    await printer.print(
+      records.filter(({ partition, offset }) => offset >= firstOffset && isBeforeEnd(partition, offset)),
+    );
     const next = parseCursor(reply.next)!;
     // A recreated topic may have fewer partitions.
     cursor = reply.gaps === undefined ? mergeCursor(cursor, next) : next;
@@ -74,6 +80,14 @@ export async function readPartitions(
       json: { cursor: formatCursor(cursor) },
     });
   }
+}
+
+function reportOutside({ log_start, high_watermark }: Reply, offset: number): void {
+  const outside = Object.entries(high_watermark)
+    .filter(([partition, end]) => offset > end || offset < (ownValue(log_start, partition) ?? 0))
+    .map(([partition]) => partition);
+  if (outside.length > 0)
+    warn(`Offset ${offset} is outside the log of partition${outside.length === 1 ? "" : "s"} ${outside.join(", ")}.`);
 }
 
 function reportGaps(topic: string, reply: Reply, before: Cursor, stopsAtEnd: boolean): void {
