@@ -140,7 +140,8 @@ describe("produce", () => {
   });
 });
 
-describe("consume", () => {
+// Concurrent, because the test with a blocked reader waits several seconds for a commit.
+describe.concurrent("consume", () => {
   test("--json and produce copy every kind of record exactly", async () => {
     await Promise.all(["source", "target"].map((name) => createTopic(name, { partitions: 2 })));
     const binary = Buffer.from([0xff, 0x00, 0x0a]);
