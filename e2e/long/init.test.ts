@@ -151,3 +151,11 @@ test("startVitrine() rejects with the declaration that the cluster refused", asy
     "init: topics[0].records[0]: the value does not match its schema",
   );
 });
+
+test.each([Number.NaN, Buffer.from("a")])(
+  "startVitrine() rejects the seed value %o, which JSON would change",
+  async (value) => {
+    const init = { topics: [{ name: "t", records: [{ value: value as number }] }] };
+    await expect(startVitrine({ init })).rejects.toThrow('"value" in init is not a JSON value');
+  },
+);

@@ -58,7 +58,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
   const args = ["up", "--ephemeral", "--brokers", String(brokers), "--port", "0", "--json"];
   args.push(...topics.map((topic) => `--topic=${topic}`));
   if (init !== undefined) args.push(`--init=${typeof init === "string" ? init : "-"}`);
-  const input = typeof init === "object" ? JSON.stringify(init) : "";
+  const input = typeof init === "object" ? JSON.stringify(init, rejectLossy) : "";
   const child = spawn(node, [join(import.meta.dirname, "vitrine.js"), ...args], {
     // The IPC channel carries no messages. The cluster stops when it closes, which happens when this process exits.
     stdio: ["pipe", "pipe", "pipe", "ipc"],
@@ -91,6 +91,21 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
     await stop();
     throw error;
   }
+}
+
+/** JSON would turn NaN into a tombstone, and bytes or a Map into an unrelated object. */
+function rejectLossy(this: object, name: string, value: unknown): unknown {
+  // `value` is the result of `toJSON`, which hides a Buffer.
+  const original: unknown = Reflect.get(this, name);
+  const isLossy =
+    typeof original === "number"
+      ? !Number.isFinite(original)
+      : ArrayBuffer.isView(original) || original instanceof Map || original instanceof Set;
+  if (isLossy)
+    throw new Error(
+      `Vitrine did not start: "${name}" in init is not a JSON value; for bytes, use value_b64 or key_b64`,
+    );
+  return value;
 }
 
 /** Follows the convention of Kafka's container images: `num.partitions` becomes VITRINE_SET_NUM_PARTITIONS. */
