@@ -1,10 +1,8 @@
 /** Parses the ISO 8601 times of command options and init files. */
+import { parseDateMs } from "@vitrine/core";
 
 /** Milliseconds since 1970, or null. A date alone is midnight UTC, and a time without a zone is local time. */
 export function parseIsoTime(text: string): number | null {
-  const date = /^\d{4}-\d\d-\d\d(?=$|[T ]\d\d:)/.exec(text)?.[0];
-  // Date.parse reads February 30 as a day in March.
-  if (date === undefined || !new Date(date).toJSON()?.startsWith(date)) return null;
-  const ms = Date.parse(text);
+  const ms = /^\d{4}-\d\d-\d\d(?:$|[T ]\d\d:)/.test(text) ? parseDateMs(text) : Number.NaN;
   return ms >= 0 ? ms : null;
 }

@@ -96,6 +96,7 @@ test.each([
   ['{"headers":[["a","?","base64"]],"value":1}', 422, "/headers/0 is not valid base64", ""],
   ['{"headers":7,"value":1}', 422, "/headers must be an object or an array of pairs", ""],
   ['{"timestamp":-1,"value":1}', 422, "/timestamp must be milliseconds", ""],
+  ['{"timestamp":"2024-02-30T10:00:00Z","value":1}', 422, "/timestamp must be milliseconds", ""],
   ['{"partition":"0","value":1}', 422, "/partition must be a partition number", ""],
   ['{"records":[],"topic":"x"}', 422, "the body has other fields besides records", ""],
   ['{"value_text":"\\ud800"}', 400, "an unpaired surrogate", ""],

@@ -4,6 +4,7 @@
  */
 import { ENVELOPE_MEMBERS, httpProblem } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
+import { parseDateMs } from "@vitrine/core";
 import { closest } from "@vitrine/kafka-client";
 import type { NewRecord } from "@vitrine/kafka-client";
 import {
@@ -225,7 +226,7 @@ class EnvelopeReader {
     const span = this.#members.get("timestamp");
     if (span === undefined || this.#isWord(span, "null")) return { timestampMs: now };
     const text = this.#isString(span) ? this.#text(span) : this.#ascii(span);
-    const ms = /^\d{1,16}$/.test(text) ? Number(text) : this.#isString(span) ? Date.parse(text) : Number.NaN;
+    const ms = /^\d{1,16}$/.test(text) ? Number(text) : this.#isString(span) ? parseDateMs(text) : Number.NaN;
     if (!Number.isSafeInteger(ms) || ms < 0)
       throw wrong(`${this.#pointer}/timestamp`, "must be milliseconds since 1970 or an ISO 8601 time");
     return { timestampMs: ms, hasOwnTimestamp: true };

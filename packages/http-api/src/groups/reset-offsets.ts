@@ -3,6 +3,7 @@
  * as `kafka-consumer-groups` does.
  */
 import { httpProblem, type ResetOffset, type ResetOffsetsBody } from "@vitrine/api";
+import { parseDateMs } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { fail, listOffsets, unreadable, findTopic, endsOf } from "@vitrine/kafka-client";
 import { durationMs } from "../query.ts";
@@ -36,7 +37,7 @@ function targetOf(text: string, nowMs: number): ResetTarget | null {
   if (/^\d{1,16}$/.test(text)) return { to: "offset", offset: Number(text) };
   const ago = isoDurationMs(text) ?? (/[a-z]$/.test(text) ? durationMs(text) : null);
   if (ago !== null) return { to: "time", timestampMs: Math.max(0, nowMs - ago) };
-  const time = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : Number.NaN;
+  const time = /^\d{4}-\d\d-\d\dT/.test(text) ? parseDateMs(text) : Number.NaN;
   return Number.isNaN(time) ? null : { to: "time", timestampMs: time };
 }
 

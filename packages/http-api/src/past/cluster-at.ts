@@ -1,5 +1,6 @@
 /** `?at=`: serves a past state of the cluster instead of the current one. */
 import { httpProblem, kafkaProblem } from "@vitrine/api";
+import { parseDateMs } from "@vitrine/core";
 import type { ClusterHistory, ClusterMoment, Engine, PastCluster, TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { checkName, findTopic } from "@vitrine/kafka-client";
@@ -88,7 +89,7 @@ function momentOf(history: ClusterHistory, at: string, last: ClusterMoment): Pas
 function timeOf(text: string, nowMs: number): number | null {
   const ageMs = text.startsWith("-") ? durationMs(text.slice(1)) : null;
   if (ageMs !== null) return nowMs - ageMs;
-  const timeMs = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Number.NaN;
+  const timeMs = /^\d{4}-\d\d-\d\d/.test(text) ? parseDateMs(text) : Number.NaN;
   return Number.isNaN(timeMs) ? null : timeMs;
 }
 

@@ -1,5 +1,6 @@
 /** Query parameters of the read routes, and their interpretation. */
 import { httpProblem, isInTopic, parseCursor } from "@vitrine/api";
+import { parseDateMs } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -177,7 +178,7 @@ function startOf(
   if (query.since !== undefined)
     return { from: "timestamp", timestampMs: Math.max(0, Date.now() - (durationMs(query.since) ?? 0)) };
   if (query.timestamp !== undefined) {
-    const ms = /^\d{1,16}$/.test(query.timestamp) ? Number(query.timestamp) : Date.parse(query.timestamp);
+    const ms = /^\d{1,16}$/.test(query.timestamp) ? Number(query.timestamp) : parseDateMs(query.timestamp);
     if (!Number.isSafeInteger(ms))
       refuse(
         parameterProblem([{ pointer: "?timestamp", detail: "must be an ISO 8601 time or milliseconds since 1970" }]),

@@ -10,6 +10,7 @@ import {
   requiredKey,
   wholeText,
 } from "@vitrine/api";
+import { parseDateMs } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { hashOfKeyText } from "@vitrine/protocol";
 import { fail, startPositions, noPartition } from "@vitrine/kafka-client";
@@ -196,7 +197,7 @@ function endOf({ until }: SearchTerms): TailStart {
 }
 
 function timeOf(pointer: string, text: string): number {
-  const ms = /^\d{1,16}$/.test(text) ? Number(text) : Date.parse(text);
+  const ms = /^\d{1,16}$/.test(text) ? Number(text) : parseDateMs(text);
   if (!Number.isSafeInteger(ms))
     refuse(parameterProblem([{ pointer, detail: "must be an ISO 8601 time or milliseconds since 1970" }]));
   return ms;

@@ -1,4 +1,5 @@
 import { formatCursor, httpProblem, parseCursor, type Problem } from "@vitrine/api";
+import { parseDateMs } from "@vitrine/core";
 import type { TailStart } from "@vitrine/kafka-client";
 
 /** Reads `from` of a subscription: a cursor, earliest, latest, -N, or a time. null: none of these. */
@@ -15,7 +16,7 @@ export function parseFrom(text: string | undefined): TailStart | null {
 
 function isoTime(text: string): number | null {
   if (!/^\d{4}-\d\d-\d\d/.test(text)) return null;
-  const ms = Date.parse(text);
+  const ms = parseDateMs(text);
   return Number.isNaN(ms) ? null : ms;
 }
 
