@@ -6,6 +6,7 @@ import { waitFor } from "../fixtures/cluster.ts";
 import { COMPOSE_ENVIRONMENTS } from "../fixtures/compose-environments.ts";
 import { CONTAINER_IP, ContainerHost, namespaces } from "../fixtures/container.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";
+import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
 import { ROOT } from "../run-command.ts";
 
 const HEALTHY = { exitCode: 0, output: "healthy\n" };
@@ -59,22 +60,36 @@ describeWith(namespaces(), "the container entry point", () => {
     expect(openPorts(tables)).toEqual(inside === null ? [9092] : [9092, Number(inside.split(":")[1])]);
   });
 
-  test("keeps its data across a kill, reports a stalled broker, and stops cleanly on SIGTERM", async () => {
+  test("locks its volume, keeps its data across a kill, reports a stalled broker, and stops cleanly on SIGTERM", async () => {
     const volume = host.newVolume();
     const lock = join(volume, "cluster.lock");
     await using first = host.start(EXAMPLE_ENV, volume);
     await first.ready();
     expect(await host.run(produce("kafka:19092"), "kept\n")).toMatchObject({ exitCode: 0 });
+
+    const firstLock = readFileSync(lock, "utf8");
+    const inUse = { exitCode: 1, output: expect.stringContaining("in use by another cluster, in another container") };
+    await using rival = host.start(EXAMPLE_ENV, volume);
+    expect(await rival.exited).toEqual(inUse);
+    const upOnHost = [process.execPath, await vitrineEntry(), "up", "--port", "0", "--data-dir", volume];
+    expect(await host.run(upOnHost)).toEqual(inUse);
+    expect(readFileSync(lock, "utf8")).toBe(firstLock);
+
     await first.stop("SIGKILL");
     expect(JSON.parse(readFileSync(lock, "utf8"))).toMatchObject({ pid: 1 });
 
-    await using second = host.start(EXAMPLE_ENV, volume, EXAMPLE_COMMAND);
+    const init = { VITRINE_INIT: "{topics: [{name: declared, partitions: 2}]}" };
+    await using second = host.start({ ...EXAMPLE_ENV, ...init }, volume, EXAMPLE_COMMAND);
     await second.ready();
+    expect((await second.exec(["vitrine", "topics", "list"])).output).toContain("declared");
     expect((await host.run(consumeInGroup("localhost:9092"))).output).toBe("kept\n");
     expect((await host.run(["curl", "-s", "kafka:8080/topics/orders/values"])).output).toContain("kept");
     expect((await host.run(["curl", "-s", "kafka:8081/subjects"])).output.trim()).toBe("[]");
     expect((await host.run(["curl", "-s", `${CONTAINER_IP}:8080/topics`])).output).toContain("wrong-host");
 
+    // Without --url or --data-dir, commands find the cluster from the image's working directory.
+    expect(await second.exec(["vitrine", "produce", "declared"], "typed\n")).toMatchObject({ exitCode: 0 });
+    expect((await host.run(["curl", "-s", "kafka:8080/topics/declared/values"])).output).toContain("typed");
     const status = await second.exec(["vitrine", "status", "--json"]);
     const { pid } = (JSON.parse(status.output) as { brokers: { pid: number }[] }).brokers[0]!;
     await second.exec(["kill", "-STOP", String(pid)]);

@@ -128,6 +128,12 @@ export function isAbandoned(directory: string): boolean {
   return held !== null && held.space === processSpace() && livingOf([held, ...held.processes]).length === 0;
 }
 
+/** Whether the lock was written on another host or in another container, so that its pids cannot be checked here. */
+export function isForeign(directory: string): boolean {
+  const held = readLock(directory);
+  return held !== null && held.space !== "" && held.space !== processSpace();
+}
+
 function readText(file: string): string | null {
   try {
     return readFileSync(file, "utf8");

@@ -103,6 +103,11 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
 const CLUSTER_ENTRY = /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson)$/;
 const LOG_ENTRY = /^(?:(?:broker|controller)-\d+|gateway|schema-registry|connect)\.(?:log|out)$/;
 
+/** The directories of a cluster's brokers and controllers. */
+export function nodeDirectories(path: string): string[] {
+  return entriesOf(path, /^(?:broker|controller)-\d+$/);
+}
+
 function entriesOf(directory: string, pattern = /./): string[] {
   return readdirSync(directory).flatMap((name) => (pattern.test(name) ? [join(directory, name)] : []));
 }

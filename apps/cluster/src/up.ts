@@ -6,6 +6,7 @@ import type { AttachedSpec } from "./attached-specs.ts";
 import { isListenerVariable } from "./broker-listeners.ts";
 import { childEnv } from "./child-env.ts";
 import type { ClusterIdentity } from "./cluster-file.ts";
+import { isForeign } from "./cluster-lock.ts";
 import { type DataDirectory, openDataDirectory } from "./data-directory.ts";
 import { prepareConsole } from "./console-build.ts";
 import { tellLittleRoom } from "./disk-room.ts";
@@ -41,6 +42,10 @@ export async function up(raw: RawUpOptions, identity: ClusterIdentity = {}): Pro
   const declared = await declaredStateOf(raw);
   if (!declared.ok) return refuse(progress, declared.sentence);
   const { ephemeral, dataDir } = options.value;
+  if (!ephemeral && isForeign(dataDir)) {
+    const stopped = (await import("./container/volume-lock.ts")).checkNodesStopped(dataDir);
+    if (!stopped.ok) return refuse(progress, stopped.sentence);
+  }
   const wanted = { ...options.value, ...identity };
   const directory = ephemeral ? openEphemeralDirectory(wanted) : openDataDirectory(dataDir, wanted);
   if (!directory.ok) return refuse(progress, directory.sentence);

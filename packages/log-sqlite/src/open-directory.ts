@@ -4,13 +4,13 @@
  */
 import { existsSync, readFileSync, rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
-import Database from "better-sqlite3";
+import type Database from "better-sqlite3";
 import { Offset, Uuid } from "@vitrine/core";
 import { type LoadedLog, type QuorumStateRecord, type SnapshotFile, spaceOf } from "@vitrine/log";
 import { releaseBallast } from "./ballast.ts";
-import { sqliteCode } from "./disk-errors.ts";
+import { tryLockDirectory } from "./directory-lock.ts";
 import { DurableMarker } from "./durable-marker.ts";
-import { CLEAN_SHUTDOWN_FILE, LOCK_FILE, MARKER_FILE } from "./file-names.ts";
+import { CLEAN_SHUTDOWN_FILE, MARKER_FILE } from "./file-names.ts";
 import { FileTurns } from "./file-turns.ts";
 import { loadSideTables, loadStates } from "./load-logs.ts";
 import { layoutOf, sizeOf } from "./log-state.ts";
@@ -167,18 +167,11 @@ function isShortOfRoom({ dir, ballastBytes }: SettledOptions): boolean {
 
 /** Held for as long as the process lives: the operating system lets go of it when the process dies. */
 function lockDirectory(dir: string): Database.Database {
-  const db = new Database(join(dir, LOCK_FILE), { timeout: 0 });
-  try {
-    db.pragma("journal_mode=MEMORY");
-    db.exec("BEGIN EXCLUSIVE");
-  } catch (error) {
-    db.close();
-    if (sqliteCode(error)?.startsWith("SQLITE_BUSY"))
-      throw new DirectoryRefused(
-        `${dir} is in use by another process; stop that process first, or give this node its own directory.`,
-      );
-    throw error;
-  }
+  const db = tryLockDirectory(dir);
+  if (db === null)
+    throw new DirectoryRefused(
+      `${dir} is in use by another process; stop that process first, or give this node its own directory.`,
+    );
   const version = db.prepare<[], { version: string }>("SELECT sqlite_version() AS version").get()?.version ?? "0.0.0";
   const refused = whySqliteRefused(version);
   if (refused) throw new DirectoryRefused(refused);

@@ -7,6 +7,7 @@ import type { RawUpOptions } from "../up-options.ts";
 import { up } from "../up.ts";
 import { planContainer } from "./container-plan.ts";
 import { readImageSettings } from "./image-settings.ts";
+import { lockVolume } from "./volume-lock.ts";
 
 export async function runContainer(raw: RawUpOptions): Promise<void> {
   const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
@@ -26,6 +27,8 @@ export async function runContainer(raw: RawUpOptions): Promise<void> {
         "with `vitrine move` if you need them.",
     );
   }
+  const locked = lockVolume(dataDir);
+  if (!locked.ok) return fail(locked.sentence);
   if (ignored.length > 0) progress.warn(`These settings have no effect in Vitrine: ${ignored.join(", ")}.`);
   // Variables that are already set take precedence.
   const variables = objectOf([...properties].map(([name, value]) => [variableOf(name), value] as const));

@@ -1,0 +1,31 @@
+/**
+ * A directory's `directory.lock`: an operating system lock, which is visible across PID namespaces and is released when
+ * its process dies.
+ */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import Database from "better-sqlite3";
+import { sqliteCode } from "./disk-errors.ts";
+import { LOCK_FILE } from "./file-names.ts";
+
+/** Takes the lock until the result is closed or garbage collected; null if it is already held. Throws disk errors. */
+export function tryLockDirectory(dir: string, timeoutMs = 0): Database.Database | null {
+  const db = new Database(join(dir, LOCK_FILE), { timeout: timeoutMs });
+  try {
+    db.pragma("journal_mode=MEMORY");
+    db.exec("BEGIN EXCLUSIVE");
+    return db;
+  } catch (error) {
+    db.close();
+    if (sqliteCode(error)?.startsWith("SQLITE_BUSY")) return null;
+    throw error;
+  }
+}
+
+/** Whether the lock is held. Creates no file. */
+export function isDirectoryLocked(dir: string): boolean {
+  if (!existsSync(join(dir, LOCK_FILE))) return false;
+  const lock = tryLockDirectory(dir);
+  lock?.close();
+  return lock === null;
+}
