@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { newClusterFile } from "./cluster-file.ts";
 import { planLayout } from "./layout.ts";
-import { type ListenerRequest, planListeners } from "./listener-plan.ts";
+import { type ListenerRequest, planListeners, planResolvableListeners } from "./listener-plan.ts";
 import { choosePorts, portBlock } from "./ports.ts";
 
 function planned(settings: Record<string, string>, changes: Partial<ListenerRequest> = {}) {
@@ -74,4 +74,20 @@ test("a listener on one of Vitrine's own ports is rejected", async () => {
   const { plan } = planned({ listeners: "PLAINTEXT://:9192" }, { brokerCount: 1 });
   const chosen = await choosePorts({ port: 8080, host: "127.0.0.1", brokers: 1, controllers: 0, listeners: plan });
   expect(chosen.ok ? "" : chosen.sentence).toContain("is also one of Vitrine's own ports (broker 1, peers)");
+});
+
+test("a host name that does not resolve is replaced by loopback, unless the user chose it", async () => {
+  const plan = (resolves: boolean, advertisedHost: string | null) =>
+    planResolvableListeners(
+      { properties: new Map(), host: "0.0.0.0", advertisedHost, hostname: "box", brokerCount: 1 },
+      async () => resolves,
+    );
+  expect(await plan(false, null)).toMatchObject({
+    value: {
+      clients: [{ host: "0.0.0.0", advertisedHost: "127.0.0.1" }],
+      notes: [expect.stringContaining("host name, box, does not resolve")],
+    },
+  });
+  for (const kept of [await plan(true, null), await plan(false, "box")])
+    expect(kept).toMatchObject({ value: { clients: [{ advertisedHost: "box" }] } });
 });

@@ -14,6 +14,7 @@ import {
 } from "@vitrine/app-broker/listener-settings";
 import type { NamedEndpoint } from "@vitrine/broker";
 import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER } from "@vitrine/core";
+import { INTERNAL_HOST } from "./broker-listeners.ts";
 import { type Outcome, refused } from "./outcome.ts";
 import { isLoopback } from "./up-options.ts";
 
@@ -62,6 +63,25 @@ export function planListeners(request: ListenerRequest): Outcome<ListenerPlan> {
     if (!(error instanceof ListenerSettingError)) throw error;
     return refused(`Invalid listener configuration: ${error.message}.`);
   }
+}
+
+/**
+ * Like `planListeners`, but advertises loopback in place of a host name that does not resolve, so that local clients
+ * can still connect. `resolves` is called only if the host name would be advertised by default.
+ */
+export async function planResolvableListeners(
+  request: ListenerRequest,
+  resolves: (hostname: string) => Promise<boolean>,
+): Promise<Outcome<ListenerPlan>> {
+  const plan = planListeners(request);
+  const { hostname } = request;
+  if (!plan.ok || !plan.value.notes.includes(hostnameNote(hostname)) || (await resolves(hostname))) return plan;
+  const local = planListeners({ ...request, advertisedHost: INTERNAL_HOST });
+  if (!local.ok) return local;
+  const note =
+    `This machine's host name, ${hostname}, does not resolve, so brokers advertise ${INTERNAL_HOST} to Kafka clients. ` +
+    "For clients on other hosts, set --advertised-host NAME.";
+  return { ok: true, value: { ...local.value, notes: [note, ...local.value.notes] } };
 }
 
 /** Without `listeners`, the usual Kafka port takes the name that `advertised.listeners` uses. */
@@ -114,12 +134,8 @@ function checkPortRanges(bound: readonly NamedEndpoint[], advertised: readonly N
 function notesOn(settings: ListenerSettings, clients: readonly PlannedListener[], request: ListenerRequest): string[] {
   const notes: string[] = [];
   const isGiven = (name: string) => settings.advertised.some((given) => given.name === name && given.host !== "");
-  if (request.advertisedHost === null && clients.some(({ name, host }) => isWildcard(host) && !isGiven(name))) {
-    notes.push(
-      `Brokers advertise this machine's host name, ${request.hostname}, to Kafka clients. ` +
-        "If clients use another name, set it with --advertised-host NAME.",
-    );
-  }
+  if (request.advertisedHost === null && clients.some(({ name, host }) => isWildcard(host) && !isGiven(name)))
+    notes.push(hostnameNote(request.hostname));
   const open = clients.filter(({ host, port }) => port !== null && !isLoopback(host)).map(({ name }) => name);
   if (open.length > 0)
     notes.push(`Open to the network without encryption or authentication: Kafka listener ${open.join(", ")}.`);
@@ -132,4 +148,11 @@ function notesOn(settings: ListenerSettings, clients: readonly PlannedListener[]
   ];
   if (unused.length > 0) notes.push(`Not used, because all nodes run on this machine: ${unused.join(", ")}.`);
   return notes;
+}
+
+function hostnameNote(hostname: string): string {
+  return (
+    `Brokers advertise this machine's host name, ${hostname}, to Kafka clients. ` +
+    "If clients use another name, set it with --advertised-host NAME."
+  );
 }

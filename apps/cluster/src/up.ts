@@ -31,6 +31,7 @@ import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.
 const LEFTOVERS_WITHIN_MS = 5_000;
 /** With `--port 0`, another program can take a port between our check and the start of its listener. */
 const START_ATTEMPTS = 5;
+const LOOKUP_WITHIN_MS = 6_000;
 
 export async function up(raw: RawUpOptions, identity: ClusterIdentity = {}): Promise<void> {
   const startedAtMs = performance.now();
@@ -145,11 +146,21 @@ async function listenersFor(
 ): Promise<Outcome<ListenerPlan | null>> {
   const hasSettings = Object.keys(process.env).some(isListenerVariable);
   if (!hasSettings && advertisedHost === null && reachable(host) === host) return { ok: true, value: null };
-  const { planListeners } = await import("./listener-plan.ts");
+  const { planResolvableListeners } = await import("./listener-plan.ts");
   const properties = hasSettings
     ? (await import("@vitrine/app-broker/config")).environmentSettings(process.env)
     : new Map<string, string>();
-  return planListeners({ properties, host, advertisedHost, hostname: hostname(), brokerCount });
+  return planResolvableListeners({ properties, host, advertisedHost, hostname: hostname(), brokerCount }, resolves);
+}
+
+/** A name that the resolver has no timely answer for is not ruled out. */
+async function resolves(name: string): Promise<boolean> {
+  const { lookup } = await import("node:dns/promises");
+  const answer = lookup(name).then(
+    () => true,
+    () => false,
+  );
+  return Promise.race([answer, new Promise<boolean>((done) => setTimeout(done, LOOKUP_WITHIN_MS, true).unref())]);
 }
 
 function portsFor(
