@@ -98,7 +98,7 @@ function librdkafka(): Found {
   };
   if (version() === null) {
     if (spawnSync("python3", ["--version"]).status !== 0)
-      return { name, reason: "there is no python3 here to load librdkafka with" };
+      return { name, reason: "python3 is not installed; it is needed to load librdkafka" };
     mkdirSync(join(ROOT, ".cache"), { recursive: true });
     const made = spawnSync("python3", ["-m", "venv", PYTHON_ENV], { encoding: "utf8", timeout: 60_000 });
     if (made.status !== 0)
@@ -147,7 +147,7 @@ export function javaProgram(source: string): { ok: true; classPath: string } | {
     const built = spawnSync("javac", ["-nowarn", "-proc:none", "-cp", jars.classPath, "-d", classes, file], {
       encoding: "utf8",
     });
-    if (built.error) return { ok: false, reason: "there is a Java runtime here but no Java compiler (javac)" };
+    if (built.error) return { ok: false, reason: "a Java runtime is installed, but the Java compiler (javac) is not" };
     if (built.status !== 0) throw new Error(`${source} does not compile:\n${built.stderr}`);
   }
   return { ok: true, classPath };

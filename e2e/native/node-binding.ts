@@ -56,7 +56,7 @@ export async function nodeBinding(): Promise<NodeBinding> {
   if (!librdkafka.ok) return librdkafka;
   mkdirSync(place, { recursive: true });
   const headers = await nodeHeaders(node, platform, arch, compiled);
-  if (headers === null) return { ok: false, reason: `the headers of Node ${node} are not at hand` };
+  if (headers === null) return { ok: false, reason: `the headers of Node ${node} are not available` };
   const work = mkdtempSync(join(compiled, "build-"));
   try {
     const nan = dirname(createRequire(join(packageDir, "package.json")).resolve("nan"));

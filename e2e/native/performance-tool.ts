@@ -26,7 +26,7 @@ export async function performanceTool(say: (line: string) => void): Promise<Nati
   if (existsSync(path)) return { ok: true, path, version };
   for (const program of PROGRAMS) {
     if ((await runCommand("sh", ["-c", `command -v ${program}`])).exitCode !== 0)
-      return { ok: false, reason: `there is no ${program} on this machine: librdkafka ${version} cannot be built` };
+      return { ok: false, reason: `${program} is not installed, so librdkafka ${version} cannot be built` };
   }
   say(`  building librdkafka ${version} and its rdkafka_performance into ${dir}, once`);
   return build(join(dirname(packageFile), "deps", "librdkafka"), dir, path, version);

@@ -57,6 +57,7 @@ interface Told {
 }
 
 const say = (line: string) => console.error(line);
+const labelOf = (verdict: Verdict) => (verdict === "cannot be told yet" ? "inconclusive" : verdict);
 // What was started is ended on the way out.
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => process.exit(130));
 
@@ -96,7 +97,7 @@ const verdict: Verdict = verdicts.includes("grows")
     : "levels off";
 if (values.json) console.log(JSON.stringify({ minutes, pace, verdict, counts: load.counts, figures: told }));
 else for (const line of told) console.log(lineOf(line));
-say(`${verdict} (measured for ${(lookedMs / MINUTE_MS).toFixed(0)} minutes). ${whatWasDone()}`);
+say(`${labelOf(verdict)} (measured for ${(lookedMs / MINUTE_MS).toFixed(0)} minutes). ${whatWasDone()}`);
 process.exit(verdict === "levels off" ? 0 : verdict === "grows" ? 1 : 3);
 
 function judge(one: Watched, { name, perHourMax }: FigureFacts): Told {
@@ -120,7 +121,7 @@ function lineOf({ process: name, figure, last, slope, verdict: judged }: Told): 
     judged === "cannot be told yet" && slope !== null && perHourMax !== null
       ? `; at this noise level, a result needs ${Math.ceil((WARM_UP_MS + timeForMs(lookedMs, slope, perHourMax / 2)) / MINUTE_MS)} minutes`
       : "";
-  const end = judged === null ? "" : `  ${judged}${needed}`;
+  const end = judged === null ? "" : `  ${labelOf(judged)}${needed}`;
   return `${name.padEnd(9)} ${figure.padEnd(8)} ${last.toFixed(0).padStart(5)} ${unit.padEnd(4)} ${grows.padEnd(28)}${end}`;
 }
 
