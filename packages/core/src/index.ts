@@ -14,7 +14,6 @@ export * from "./invariant.ts";
 export * from "./lag-probe.ts";
 export * from "./listener-names.ts";
 export * from "./offset.ts";
-export { parseDateMs } from "./parse-date.ts";
 export * from "./principal.ts";
 export { parseProperties } from "./properties.ts";
 export * from "./random.ts";

@@ -1,5 +1,5 @@
 /** Parses the ISO 8601 times of command options and init files. */
-import { parseDateMs } from "@vitrine/core";
+import { parseDateMs } from "@vitrine/http-api/parse-date";
 
 /** Milliseconds since 1970, or null. A date alone is midnight UTC, and a time without a zone is local time. */
 export function parseIsoTime(text: string): number | null {

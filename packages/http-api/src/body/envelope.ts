@@ -4,9 +4,9 @@
  */
 import { ENVELOPE_MEMBERS, httpProblem } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
-import { parseDateMs } from "@vitrine/core";
 import { closest } from "@vitrine/kafka-client";
 import type { NewRecord } from "@vitrine/kafka-client";
+import { parseDateMs } from "../parse-date.ts";
 import {
   JsonSyntaxError,
   decodeBytes,

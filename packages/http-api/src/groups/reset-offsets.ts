@@ -3,11 +3,11 @@
  * as `kafka-consumer-groups` does.
  */
 import { httpProblem, type ResetOffset, type ResetOffsetsBody } from "@vitrine/api";
-import { parseDateMs } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { fail, listOffsets, unreadable, findTopic, endsOf } from "@vitrine/kafka-client";
 import { durationMs } from "../query.ts";
 import type { Committed } from "@vitrine/kafka-client";
+import { parseDateMs } from "../parse-date.ts";
 import { refuse } from "../problem-error.ts";
 
 export type ResetTarget =

@@ -1,11 +1,11 @@
 /** `?at=`: serves a past state of the cluster instead of the current one. */
 import { httpProblem, kafkaProblem } from "@vitrine/api";
-import { parseDateMs } from "@vitrine/core";
 import type { ClusterHistory, ClusterMoment, Engine, PastCluster, TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { checkName, findTopic } from "@vitrine/kafka-client";
 import { refuseWhereAttached } from "../attached.ts";
 import type { HttpContext } from "../options.ts";
+import { parseDateMs } from "../parse-date.ts";
 import { durationMs, parameterProblem } from "../query.ts";
 import { refuse } from "../problem-error.ts";
 

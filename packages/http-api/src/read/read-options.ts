@@ -1,12 +1,12 @@
 /** Query parameters of the read routes, and their interpretation. */
 import { httpProblem, isInTopic, parseCursor } from "@vitrine/api";
-import { parseDateMs } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, noPartition } from "@vitrine/kafka-client";
 import { DURATION, durationMs, parameterProblem } from "../query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
+import { parseDateMs } from "../parse-date.ts";
 import { VALUE_FORMATS } from "./format.ts";
 import type { ValueFormat } from "./format.ts";
 import { decodeCompactCursor } from "./compact-cursor.ts";

@@ -10,7 +10,6 @@ import {
   requiredKey,
   wholeText,
 } from "@vitrine/api";
-import { parseDateMs } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { hashOfKeyText } from "@vitrine/protocol";
 import { fail, startPositions, noPartition } from "@vitrine/kafka-client";
@@ -18,6 +17,7 @@ import { durationMs, parameterProblem } from "../query.ts";
 import type { TailStart, OffsetRange, SearchOrder, SearchPlan } from "@vitrine/kafka-client";
 import { refuse } from "../problem-error.ts";
 import type { HttpContext } from "../options.ts";
+import { parseDateMs } from "../parse-date.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
 import { withLateMargins } from "./late-margin.ts";
 
