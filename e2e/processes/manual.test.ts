@@ -101,8 +101,8 @@ describe("with a running cluster", () => {
 
   test("the index lists every page, so the sidebar has no leftover group", async () => {
     const html = await (await cluster.fetch("/docs")).text();
-    expect(html).toContain("<h2>Start</h2>");
-    expect(html.split("<h2>More</h2>")[1]).toBeUndefined();
+    expect(html).toContain("<summary>Start</summary>");
+    expect(html.split("<summary>More</summary>")[1]).toBeUndefined();
   });
 
   test.each(pages)("%s is a page of the gateway, and its pictures are served", async (name) => {

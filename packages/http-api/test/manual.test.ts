@@ -27,14 +27,10 @@ async function serveManual(pathPrefix = "") {
 test("the sidebar groups pages by the index's headings and outlines the current page", async () => {
   const { get } = await serveManual();
   const sidebar = (await get("/docs/groups")).split('id="manual-contents"')[1]!;
-  expect(Array.from(sidebar.matchAll(/<h2>([^<]+)|href="([^"]+)"/g), ([, heading, href]) => heading ?? href)).toEqual([
-    "Use",
-    "/docs/groups",
-    "#consumer-lag",
-    "#acksall-again",
-    "Run",
-    "/docs/topics",
-  ]);
+  expect(
+    Array.from(sidebar.matchAll(/<summary>([^<]+)|href="([^"]+)"/g), ([, heading, href]) => heading ?? href),
+  ).toEqual(["Use", "/docs/groups", "#consumer-lag", "#acksall-again", "Run", "/docs/topics"]);
+  expect(sidebar.match(/<details[^>]*>/g)).toEqual(["<details open>", "<details>"]);
 });
 
 test("search ranks headings first and finds setting names, prefixes and typing errors", async () => {

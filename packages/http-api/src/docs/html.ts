@@ -25,8 +25,8 @@ input,button{font:inherit;font-size:14px;color:inherit;background:var(--code);bo
 border-radius:6px;padding:.25rem .6rem}input{flex:1;min-width:0}
 .page{max-width:80rem;margin:0 auto;padding:0 1.5rem 3rem}main{min-width:0;max-width:58rem;margin:0 auto;
 overflow-wrap:break-word}
-.contents{font-size:14px;padding:.6rem 0}.contents h2{font-size:12px;text-transform:uppercase;letter-spacing:.04em;
-color:var(--soft);border:0;margin:1.2rem 0 .2rem}.contents ul{list-style:none;margin:0;padding:0}
+.contents{font-size:14px;padding:.6rem 0}.contents details{border:0;padding:0;margin:.7rem 0}
+.contents summary{font-weight:600}.contents ul{list-style:none;margin:0;padding:0 0 0 1rem}
 .contents a{display:block;padding:.1rem 0;color:var(--fg)}.contents [aria-current]{color:var(--link);font-weight:600}
 .contents ul ul{margin:.1rem 0 .3rem;padding-left:.7rem;border-left:2px solid var(--line)}
 .contents ul ul a{color:var(--soft)}
@@ -41,7 +41,7 @@ th,td{border:1px solid var(--line);padding:.3rem .6rem;vertical-align:top}th:not
 h1,h2,h3{line-height:1.25}h2{margin-top:2rem;border-bottom:1px solid var(--line)}.soft{color:var(--soft)}
 details{border:1px solid var(--line);border-radius:6px;margin:.5rem 0;padding:.3rem .8rem}summary{cursor:pointer}
 .method{display:inline-block;min-width:4.5rem;font-weight:600}img{max-width:100%}
-mark{background:var(--mark);color:inherit}.results{list-style:none;padding:0}.results p{margin:0 0 1rem}`;
+mark{background:var(--mark);color:var(--fg)}.results{list-style:none;padding:0}.results p{margin:0 0 1rem}`;
 
 export interface PageParts {
   /** The sidebar's content, as HTML. */

@@ -61,10 +61,13 @@ export class Manual {
   }
 
   #document(title: string, body: string, current: string | null, query = ""): string {
-    const groups = [...this.#groups()].map(
-      ([heading, pages]) =>
-        `<h2>${escapeHtml(heading)}</h2><ul>${pages.map((page) => sidebarItem(page, page.name === current)).join("")}</ul>`,
-    );
+    const hasGroup = current !== null && current !== INDEX;
+    const groups = [...this.#groups()].map(([heading, pages]) => {
+      // With every group open, the current page would be below the fold.
+      const open = !hasGroup || pages.some(({ name }) => name === current) ? " open" : "";
+      const items = pages.map((page) => sidebarItem(page, page.name === current));
+      return `<details${open}><summary>${escapeHtml(heading)}</summary><ul>${items.join("")}</ul></details>`;
+    });
     return htmlPage(title, body, { contents: groups.join(""), query });
   }
 
