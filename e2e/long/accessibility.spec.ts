@@ -205,10 +205,10 @@ test("kill and restart with the keyboard alone; what happens is announced polite
   await tabTo("process-confirm");
   await page.keyboard.press("Enter");
   await expect(page.getByTestId("broker-2-state")).toHaveText("down");
-  await expect(page.getByTestId("announcer")).toContainText("node 2 is down", { timeout: 12_000 });
+  await expect(page.getByTestId("announcer")).toContainText("Node 2 is down", { timeout: 12_000 });
   // Another test killed a node before this page was opened: that is no news.
   const said = ((await page.evaluate("said")) as string[]).join(" ");
-  expect(said.match(/node \d is down/g)).toEqual(["node 2 is down"]);
+  expect(said.match(/node \d is down/gi)).toEqual(["Node 2 is down"]);
   await expect(page.getByTestId("announcer")).toHaveAttribute("aria-live", "polite");
   // The dialog goes a moment before what dims the page behind it.
   await expect(page.getByTestId("scrim")).toHaveCount(0);

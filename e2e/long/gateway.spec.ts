@@ -78,7 +78,7 @@ for (const strips of [true, false])
     expect(await page.evaluate(async () => (await fetch("/ops/kafka/v1/session")).json())).toEqual({ control: true });
 
     await page.getByTestId("nav-manual").click();
-    await page.getByRole("link", { name: "API", exact: true }).click();
+    await page.getByRole("banner").getByRole("link", { name: "API reference" }).click();
     await page.getByRole("link", { name: "Console" }).click();
     await expect(page.getByTestId("data-age")).toHaveAttribute("data-state", "live", { timeout: 15_000 });
     expect(proxy.asked.filter((line) => !line.includes(" /ops/kafka/"))).toEqual([]);
