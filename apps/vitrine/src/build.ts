@@ -126,10 +126,14 @@ export async function build(outDir: string, checkout: string | null): Promise<re
     format: "esm",
     entryFileNames: "[name].js",
     chunkFileNames: "[name]-[hash].js",
-    // Line breaks and names are kept for readable stack traces. A single character beyond Latin-1 would double the
-    // memory that V8 needs for the file.
+    // V8 keeps each file's text in memory, so local variables get short names. Line breaks and the names of functions
+    // and classes stay for readable stack traces. A single character beyond Latin-1 would double a file's memory.
     comments: false,
-    minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
+    minify: {
+      compress: false,
+      mangle: { toplevel: false, keepNames: true },
+      codegen: { removeWhitespace: false, asciiOnly: true },
+    },
   });
   await bundle.close();
   await buildForPages(outDir);
