@@ -293,6 +293,9 @@ importers:
       '@vitrine/engine':
         specifier: workspace:*
         version: link:../../packages/engine
+      '@vitrine/engine-embedded':
+        specifier: workspace:*
+        version: link:../../packages/engine-embedded
       '@vitrine/http-api':
         specifier: workspace:*
         version: link:../../packages/http-api
@@ -344,6 +347,9 @@ importers:
       '@vitrine/engine':
         specifier: workspace:*
         version: link:../../packages/engine
+      '@vitrine/engine-embedded':
+        specifier: workspace:*
+        version: link:../../packages/engine-embedded
       '@vitrine/engine-kafka':
         specifier: workspace:*
         version: link:../../packages/engine-kafka
@@ -374,6 +380,9 @@ importers:
       '@vitrine/metadata':
         specifier: workspace:*
         version: link:../../packages/metadata
+      '@vitrine/move':
+        specifier: workspace:*
+        version: link:../../packages/move
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../../packages/protocol
@@ -525,6 +534,9 @@ importers:
       '@vitrine/live-client':
         specifier: workspace:*
         version: link:../packages/live-client
+      '@vitrine/operations':
+        specifier: workspace:*
+        version: link:../packages/operations
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../packages/protocol
@@ -659,6 +671,9 @@ importers:
       '@vitrine/broker':
         specifier: workspace:*
         version: link:../broker
+      '@vitrine/engine-embedded':
+        specifier: workspace:*
+        version: link:../engine-embedded
       '@vitrine/log':
         specifier: workspace:*
         version: link:../log
@@ -728,12 +743,24 @@ importers:
 
   packages/engine:
     dependencies:
+      '@vitrine/core':
+        specifier: workspace:*
+        version: link:../core
+      '@vitrine/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+
+  packages/engine-embedded:
+    dependencies:
       '@vitrine/broker':
         specifier: workspace:*
         version: link:../broker
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
+      '@vitrine/engine':
+        specifier: workspace:*
+        version: link:../engine
       '@vitrine/metadata':
         specifier: workspace:*
         version: link:../metadata
@@ -804,6 +831,9 @@ importers:
       '@vitrine/live':
         specifier: workspace:*
         version: link:../live
+      '@vitrine/operations':
+        specifier: workspace:*
+        version: link:../operations
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -862,9 +892,6 @@ importers:
 
   packages/kafka-connections:
     dependencies:
-      '@vitrine/broker':
-        specifier: workspace:*
-        version: link:../broker
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
@@ -928,6 +955,9 @@ importers:
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
+      '@vitrine/operations':
+        specifier: workspace:*
+        version: link:../operations
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -981,6 +1011,48 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
+      '@vitrine/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+
+  packages/move:
+    dependencies:
+      '@vitrine/core':
+        specifier: workspace:*
+        version: link:../core
+      '@vitrine/engine':
+        specifier: workspace:*
+        version: link:../engine
+      '@vitrine/engine-kafka':
+        specifier: workspace:*
+        version: link:../engine-kafka
+      '@vitrine/http-api':
+        specifier: workspace:*
+        version: link:../http-api
+      '@vitrine/kafka-client':
+        specifier: workspace:*
+        version: link:../kafka-client
+      '@vitrine/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+
+  packages/operations:
+    dependencies:
+      '@vitrine/api':
+        specifier: workspace:*
+        version: link:../api
+      '@vitrine/core':
+        specifier: workspace:*
+        version: link:../core
+      '@vitrine/engine':
+        specifier: workspace:*
+        version: link:../engine
+      '@vitrine/group-member':
+        specifier: workspace:*
+        version: link:../group-member
+      '@vitrine/kafka-client':
+        specifier: workspace:*
+        version: link:../kafka-client
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -1041,6 +1113,9 @@ importers:
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
+      '@vitrine/operations':
+        specifier: workspace:*
+        version: link:../operations
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol

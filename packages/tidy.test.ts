@@ -37,14 +37,16 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "api",
   ].map((name) => `@vitrine/${name}`),
   "packages/group-member": ["@vitrine/core", "@vitrine/protocol", "@vitrine/protocol/types"],
-  "packages/engine": [
-    "@vitrine/core",
-    "@vitrine/api",
-    "@vitrine/broker",
-    "@vitrine/metadata",
-    "@vitrine/protocol",
-    "@vitrine/protocol/types",
-  ],
+  "packages/engine": ["@vitrine/core", "@vitrine/protocol/types"],
+  "packages/engine-embedded": ["core", "broker", "engine", "metadata", "protocol/types"].map(
+    (name) => `@vitrine/${name}`,
+  ),
+  "packages/operations": ["core", "api", "engine", "group-member", "kafka-client", "protocol", "protocol/types"].map(
+    (name) => `@vitrine/${name}`,
+  ),
+  "packages/move": ["core", "engine", "engine-kafka", "http-api", "kafka-client", "protocol/types"].map(
+    (name) => `@vitrine/${name}`,
+  ),
   "packages/engine-kafka": ["core", "engine", "kafka-connections", "protocol", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
@@ -54,8 +56,10 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/connect": ["core", "api", "engine", "group-member", "kafka-client", "protocol", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
-  "packages/schema-registry": ["core", "engine", "kafka-client", "protocol/types"].map((name) => `@vitrine/${name}`),
-  "packages/live": ["core", "api", "engine", "group-member", "kafka-client", "protocol/types"].map(
+  "packages/schema-registry": ["core", "engine", "kafka-client", "operations", "protocol/types"].map(
+    (name) => `@vitrine/${name}`,
+  ),
+  "packages/live": ["core", "api", "engine", "group-member", "kafka-client", "operations", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
   "packages/http-api": [
@@ -66,6 +70,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "group-member",
     "kafka-client",
     "live",
+    "operations",
     "protocol",
     "protocol/types",
     "protocol/batch",
@@ -88,7 +93,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "protocol/types",
     "protocol/copy-into",
   ].map((name) => `@vitrine/${name}`),
-  "packages/kafka-connections": ["core", "broker", "protocol", "protocol/types", "protocol/copy-into"].map(
+  "packages/kafka-connections": ["core", "protocol", "protocol/types", "protocol/copy-into"].map(
     (name) => `@vitrine/${name}`,
   ),
   // Its clients are those of http-api, and some of their own on Kafka's ports.

@@ -1,9 +1,9 @@
 /** `vitrine move` between real clusters: the seeded model, and the command itself. kafkajs judges every result. */
 import { spawn } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { expectSame } from "../../apps/cluster/test/move/judge.ts";
-import { DAY_MS, runModel, SOURCE_RETENTION_MS } from "../../apps/cluster/test/move/model.ts";
-import { runMove } from "../../apps/cluster/test/move/run-move.ts";
+import { expectSame } from "../../packages/move/test/judge.ts";
+import { DAY_MS, runModel, SOURCE_RETENTION_MS } from "../../packages/move/test/model.ts";
+import { runMove } from "../../packages/move/test/run-move.ts";
 import { startCluster, waitFor } from "../fixtures/cluster.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { startKafka } from "../fixtures/kafka-peer.ts";

@@ -4,7 +4,7 @@
  */
 import { ContainedErrors } from "@vitrine/core";
 import { openKafkaEngine } from "@vitrine/engine-kafka";
-import { CommittedTimes, LAG_SURVEY_LIMITS, surveyLag } from "@vitrine/kafka-client";
+import { CommittedTimes, LAG_SURVEY_LIMITS, surveyLag } from "@vitrine/operations";
 import {
   ApiKey,
   newCreateTopicsRequest,

@@ -2,7 +2,7 @@
 import type { Broker, BrokerOptions } from "@vitrine/broker";
 import type { Engine } from "@vitrine/engine";
 import { type NodeMetrics } from "@vitrine/live";
-import { lagOf } from "@vitrine/api";
+import { lagOf } from "@vitrine/core";
 import type { BrokerReading, BrokerTraffic, LedPartition } from "@vitrine/http-api";
 import type { DiskStats } from "@vitrine/log-sqlite";
 import { apiName } from "@vitrine/protocol";

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { Broker, type BrokerConfig } from "@vitrine/broker";
 import { randomUuid } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { embeddedEngine } from "@vitrine/engine/embedded";
+import { embeddedEngine } from "@vitrine/engine-embedded";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import { listen, type Listener, scramKeys } from "@vitrine/kafka-listener";
 import { openSqliteLogStore } from "@vitrine/log-sqlite";

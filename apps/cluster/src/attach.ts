@@ -1,5 +1,5 @@
 /** `vitrine attach`: serves the HTTP API, WebSocket API and console for existing Apache Kafka clusters. */
-import { ContainedErrors } from "@vitrine/core";
+import { ContainedErrors, errorMessageOf } from "@vitrine/core";
 import { awaitKafkaEngine, type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
 import { untilMetadata } from "@vitrine/kafka-client";
 import { parseAttachOptions, type AttachOptions, type RawAttachOptions } from "./attach-options.ts";
@@ -9,7 +9,7 @@ import { prepareConsole } from "./console-build.ts";
 import { endWith } from "./end-with.ts";
 import { INSTALLATION } from "./installation.ts";
 import { hostPort, reachable } from "./layout.ts";
-import { errorCodeOf, errorMessageOf } from "./outcome.ts";
+import { errorCodeOf } from "./outcome.ts";
 import { portSentence } from "./ports.ts";
 import { createProgress, type Progress } from "./progress.ts";
 import { noteReady, removeReadyFile } from "./ready-file.ts";

@@ -11,8 +11,3 @@ export function refused(sentence: string): { readonly ok: false; readonly senten
 export function errorCodeOf(error: unknown): string {
   return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : "";
 }
-
-/** An error's message, for use at the end of a sentence. Kafka's messages end with a period; ours do not. */
-export function errorMessageOf(error: unknown): string {
-  return (error instanceof Error ? error.message : String(error)).replace(/(?<!\.)\.$/, "");
-}

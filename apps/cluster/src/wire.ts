@@ -5,7 +5,7 @@ import { Broker, type Clock, type Logger, type Scheduler } from "@vitrine/broker
 import { openNodeLine } from "@vitrine/live-client";
 import { type ContainedErrors, randomUuid, seededRandom, VERSION } from "@vitrine/core";
 import { awaitKafkaEngine } from "@vitrine/engine-kafka";
-import { embeddedEngine } from "@vitrine/engine/embedded";
+import { embeddedEngine } from "@vitrine/engine-embedded";
 import { GatewayMerge, KeptMinutes, LiveCluster } from "@vitrine/live";
 import {
   asyncApiDocument,

@@ -7,7 +7,8 @@
 import { groupColumns } from "./group-rows.ts";
 import { reorderRow, type Row, sameRow } from "./columns.ts";
 import type { LiveEvent } from "./events.ts";
-import { maskOf, partitionKey, rowKey, viewCols } from "./view-rows.ts";
+import { partitionKey } from "@vitrine/core";
+import { maskOf, rowKey, viewCols } from "./view-rows.ts";
 import { nodeColumns, parseView, partitionColumns, type ViewSpec } from "./views.ts";
 import type { DeltaFrame, EventFrame, GapFrame, SnapFrame } from "./ws.ts";
 

@@ -6,13 +6,7 @@
  * topic id. An id applies to its own part and to preceding parts without one, so cursors can be joined with commas.
  * Epochs and the id are optional. JSON `next`, SSE `id:`, `?cursor=` and WebSocket `next` all use this form.
  */
-export interface Position {
-  readonly offset: number;
-  /** Leader epoch of the record before `offset`; -1: not known, so truncation cannot be told. */
-  readonly epoch: number;
-  /** Beginning of the id of the topic that this is a position in; absent: in whichever has the name now. */
-  readonly topic?: string;
-}
+import { NO_TOPIC_ID, type Position } from "@vitrine/core";
 
 /** Partition to position. */
 export type Cursor = ReadonlyMap<number, Position>;
@@ -25,8 +19,6 @@ const INT32_MAX = 2_147_483_647;
 
 /** Characters of a topic's id in a cursor: 36 random bits tell a topic from the next one of its name. More are read, up to the whole id. */
 const ID_CHARS = 6;
-/** The start of the zero id, in stored cursors of topics on brokers without topic ids: it names no topic. */
-const NO_ID = "A".repeat(ID_CHARS);
 const ID = /^[A-Za-z0-9_-]{6,22}$/;
 
 const PART = /^(\d{1,9}):(\d{1,16})(?:@(\d{1,10}))?$/;
@@ -63,11 +55,6 @@ export function splitTopic(text: string): { readonly text: string | null; readon
 /** Whether requests have room for a partition and a position that came from outside. */
 export function isOnTheWire(partition: number, { offset, epoch }: Position): boolean {
   return partition <= INT32_MAX && Number.isSafeInteger(offset) && epoch <= INT32_MAX;
-}
-
-/** Whether a position may be in the topic with this id: false only where it says that it is in another. */
-export function isInTopic({ topic }: Position, topicId: string): boolean {
-  return topic === undefined || topic === NO_ID || topicId.startsWith(topic);
 }
 
 /** Writes a cursor, partitions of a topic in ascending order. `topicId`: of the topic that they are in, for positions that do not say it themselves. */

@@ -17,7 +17,6 @@ export * from "./verdict.ts";
 export * from "./cursor.ts";
 export * from "./rest/schema-codec.ts";
 export * from "./record-places.ts";
-export * from "./lag.ts";
 export * from "./live-tables.ts";
 export * from "./cluster-view.ts";
 export * from "./ws-terms.ts";

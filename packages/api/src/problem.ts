@@ -2,11 +2,8 @@
  * Problem documents (RFC 9457) with Kafka error codes: the error format of HTTP, SSE and WebSocket. This module
  * determines titles, statuses and `side_effects`. The `detail` text states what failed, the value, and the fix.
  */
-import { errorInfo } from "@vitrine/core";
+import { errorInfo, type SideEffects, sideEffectsOf } from "@vitrine/core";
 import type { ErrorName } from "@vitrine/core";
-
-/** Whether the refused or failed request changed anything. A repeat is safe when it is "none". */
-export type SideEffects = "none" | "possible" | "applied";
 
 /** One fault inside a document or a query string. */
 export interface FieldError {
@@ -52,15 +49,6 @@ const STATUS: Partial<Record<ErrorName, number>> = {
   UNSUPPORTED_VERSION: 501,
 };
 
-const SIDE_EFFECTS: Partial<Record<ErrorName, SideEffects>> = {
-  REQUEST_TIMED_OUT: "possible",
-  NETWORK_EXCEPTION: "possible",
-  KAFKA_STORAGE_ERROR: "possible",
-  UNKNOWN_SERVER_ERROR: "possible",
-  NOT_ENOUGH_REPLICAS_AFTER_APPEND: "applied",
-  DUPLICATE_SEQUENCE_NUMBER: "applied",
-};
-
 const TITLES: Partial<Record<ErrorName, string>> = {
   NOT_ENOUGH_REPLICAS: "Not enough in-sync replicas",
   NOT_ENOUGH_REPLICAS_AFTER_APPEND: "Not enough in-sync replicas after the append",
@@ -69,11 +57,6 @@ const TITLES: Partial<Record<ErrorName, string>> = {
   NETWORK_EXCEPTION: "Response lost",
   REQUEST_TIMED_OUT: "Timed out",
 };
-
-/** What an error means for who wonders whether to repeat, unless the case says otherwise. */
-export function sideEffectsOf(error: ErrorName): SideEffects {
-  return SIDE_EFFECTS[error] ?? "none";
-}
 
 /** Slug of a Kafka error in `type`: NOT_ENOUGH_REPLICAS is /problems/not-enough-replicas. */
 export function problemSlug(error: ErrorName): string {

@@ -1,11 +1,10 @@
 import { columns, type Row } from "./columns.ts";
 import { clientColumns, clientMetricColumns, producerColumns } from "./client-rows.ts";
 import { groupColumns, groupPartitionColumns } from "./group-rows.ts";
-import { lagOf } from "./lag.ts";
 import { commitColumns, commitKey } from "./node-rows.ts";
 import { transactionColumns } from "./transaction-rows.ts";
 import { nodeColumns, type PartitionFields, partitionColumns, topicColumns, type ViewSpec } from "./views.ts";
-import { unreachable } from "@vitrine/core";
+import { lagOf, partitionKey, unreachable } from "@vitrine/core";
 
 export type QuorumRole =
   | "leader"
@@ -158,11 +157,6 @@ export function rowKey(view: ViewSpec, row: Row): string {
     return partitionKey(groupPartitionColumns.get(row, "topic"), groupPartitionColumns.get(row, "p"));
   if (view.kind === "node") return nodeViewKey(row);
   return String(row[0]);
-}
-
-/** Key of a partition where several topics meet. */
-export function partitionKey(topic: string, partition: number): string {
-  return `${topic}/${partition}`;
 }
 
 /** Key of a group's partition where several groups meet: the group id, which may hold any character, comes last. */

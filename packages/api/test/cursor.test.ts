@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { isInTopic } from "@vitrine/core";
 import {
   formatCursor,
   formatEventCursor,
   formatPosition,
-  isInTopic,
   mergeCursor,
   parseCursor,
   parseEventCursor,

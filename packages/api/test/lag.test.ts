@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { firstWaiting, lagOf, partitionColumns, replicasOf, worstLag } from "../src/index.ts";
+import { firstWaiting, lagOf } from "@vitrine/core";
+import { partitionColumns, replicasOf, worstLag } from "../src/index.ts";
 
 test.each([
   ["from the position to the end", 3, 0, 10, 3, 7],

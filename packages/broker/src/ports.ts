@@ -3,8 +3,18 @@
  * clock; the simulator supplies virtual ones. No code in this package reads a clock, sets a timer or opens a socket
  * directly.
  */
-import type { Actor, NodeId, Principal } from "@vitrine/core";
+import type { Actor, Principal } from "@vitrine/core";
 import type { ProduceCheck, ProduceRules } from "@vitrine/protocol";
+
+export type {
+  ApiRequest,
+  Lane,
+  PeerEndpoint,
+  PeerEvent,
+  PeerFailure,
+  PeerNetwork,
+  PeerResult,
+} from "@vitrine/protocol/types";
 
 export interface Clock {
   /** Monotonic milliseconds: deadlines and timeouts. */
@@ -20,58 +30,8 @@ export interface Scheduler {
   wakeAt(deadlineMs: number | null, run: () => void): void;
 }
 
-/** A decoded Kafka request, the common form for HTTP, Kafka clients and peers. */
-export interface ApiRequest {
-  readonly apiKey: number;
-  /** -1 between Vitrine nodes and in this process: the newest version that both sides support. */
-  readonly apiVersion: number;
-  readonly clientId: string | null;
-  /** The generated request type of (apiKey); record fields are views on the frame. */
-  readonly body: unknown;
-}
-
-/**
- * Why there is no response. It determines HTTP's `side_effects`: only "refused" and "not-sent" certainly had no effect.
- */
-export type PeerFailure = "refused" | "disconnected" | "timeout" | "not-sent";
-
-export type PeerResult =
-  | { readonly ok: true; readonly body: unknown }
-  | { readonly ok: false; readonly reason: PeerFailure };
-
-export interface PeerEndpoint {
-  readonly nodeId: NodeId;
-  readonly host: string;
-  /** Port of the peer listener (919x). */
-  readonly port: number;
-}
-
-export type PeerEvent =
-  | { readonly type: "connected"; readonly nodeId: NodeId }
-  /** A connection broke; the process may or may not still be running. */
-  | { readonly type: "lost"; readonly nodeId: NodeId }
-  /** The host refused a connection attempt: nothing listens on the port, so the process is gone. */
-  | { readonly type: "refused"; readonly nodeId: NodeId };
-
 /** The client id of all HTTP traffic, from any process, so that quotas treat it as one client. */
 export const HTTP_CLIENT_ID = "vitrine-http";
-
-/** Broker to broker, in Kafka's protocol. Loss and refusal are events; the result callback is called exactly once. */
-export type Lane = "control" | "vote" | "raft" | "replication" | "data" | "transactions" | "poll" | "follow";
-
-export interface PeerNetwork {
-  /** Replaces the known peer addresses. The network connects lazily and reconnects on the next request or probe. */
-  setEndpoints(endpoints: readonly PeerEndpoint[]): void;
-  /**
-   * Responses on a connection arrive in order, so a parked fetch would block later requests. Requests in one lane share
-   * a connection, and different lanes never do. The lanes "poll" (readers) and "follow" (followers) are separate pools,
-   * in which each waiting request has its own connection.
-   */
-  request(to: NodeId, lane: Lane, request: ApiRequest, timeoutMs: number, onResult: (result: PeerResult) => void): void;
-  /** Opens a connection if there is none; the outcome is a PeerEvent. */
-  probe(to: NodeId): void;
-  onPeerEvent(listener: (event: PeerEvent) => void): void;
-}
 
 /** Validates batches outside the turn, because decompression takes too long for a turn. */
 export interface BatchChecks {

@@ -2,7 +2,7 @@
 import { Broker, type PeerNetwork, type Scheduler } from "@vitrine/broker";
 import { randomUuid, seededRandom } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { embeddedEngine } from "@vitrine/engine/embedded";
+import { embeddedEngine } from "@vitrine/engine-embedded";
 import { ensureTopic, Producer } from "@vitrine/kafka-client";
 import { MemoryLogStore } from "@vitrine/log";
 

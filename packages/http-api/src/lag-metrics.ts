@@ -1,5 +1,5 @@
 /** Consumer lag gauges for /metrics. Lag is collected only when a scrape arrives, and concurrent scrapes share the work. */
-import { type CommittedTimes, LAG_SURVEY_LIMITS, type LagSurvey, surveyLag } from "@vitrine/kafka-client";
+import { type CommittedTimes, LAG_SURVEY_LIMITS, type LagSurvey, surveyLag } from "@vitrine/operations";
 import { Gauge } from "prom-client";
 import { isCatchingUp } from "./catching-up.ts";
 import type { HttpContext } from "./options.ts";

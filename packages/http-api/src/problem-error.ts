@@ -1,7 +1,8 @@
 /** Rejects a request with a problem document from any call depth, over HTTP, SSE or WebSocket. */
 import { STATUS_CODES } from "node:http";
 import { httpProblem } from "@vitrine/api";
-import type { Problem, SideEffects } from "@vitrine/api";
+import type { SideEffects } from "@vitrine/core";
+import type { Problem } from "@vitrine/api";
 import { KafkaError } from "@vitrine/kafka-client";
 import { problemOf } from "./failure-problems.ts";
 

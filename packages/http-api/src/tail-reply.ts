@@ -3,8 +3,8 @@
  * batch.
  */
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { formatCursor, formatPosition, lagOf } from "@vitrine/api";
-import { objectOf } from "@vitrine/core";
+import { formatCursor, formatPosition } from "@vitrine/api";
+import { objectOf, lagOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import { problemText, RETRY_MS } from "./error-reply.ts";
 import type { HttpContext } from "./options.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { CommittedTimes } from "@vitrine/kafka-client";
+import { CommittedTimes } from "@vitrine/operations";
 import { buildBatch, buildControlBatch } from "@vitrine/protocol";
 import { serve } from "./harness.ts";
 import { MemoryEngine } from "./memory-engine.ts";

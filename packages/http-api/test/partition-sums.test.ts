@@ -1,4 +1,5 @@
-import { clusterHealth, deadNodes, LiveTables, partitionColumns, partitionKey, worstLag } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
+import { clusterHealth, deadNodes, LiveTables, partitionColumns, worstLag } from "@vitrine/api";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { NodeBoard, PartitionSums } from "@vitrine/live";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { TimeQuestion } from "@vitrine/kafka-client";
+import type { TimeQuestion } from "@vitrine/operations";
 import { WaitingTimes } from "@vitrine/live";
 
 /** Times that are there once they were asked for, as of a leader. */

@@ -2,9 +2,8 @@
  * An error as a value: the Kafka error name, a log message, whether a retry is safe, and details. The caller decides
  * how to handle it. Its HTTP form (status, hints with paths, field names) is defined in http-api.
  */
-import { type SideEffects, sideEffectsOf } from "@vitrine/api";
 import { apiName } from "@vitrine/protocol";
-import { type ErrorName, errorInfo, type NodeId } from "@vitrine/core";
+import { type ErrorName, errorInfo, type NodeId, type SideEffects, sideEffectsOf } from "@vitrine/core";
 
 /** Facts of the case, as far as they are known. */
 export interface FailureFacts {

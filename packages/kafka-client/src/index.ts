@@ -9,7 +9,6 @@ export { createPartitions } from "./create-partitions.ts";
 export { type TopicSpec, createTopic } from "./create-topic.ts";
 export { deleteTopic } from "./delete-topic.ts";
 export { closest, editDistance } from "./did-you-mean.ts";
-export { awayFromHome, electPreferred } from "./elect-leaders.ts";
 export { ensureTopic } from "./ensure-topic.ts";
 export {
   type Failure,
@@ -21,11 +20,9 @@ export {
   failureOf,
 } from "./failure.ts";
 export { type OffsetToCommit, asOffsets, commitFromOutside } from "./groups/commit-offsets.ts";
-export { CommittedTimes, type TimeQuestion } from "./groups/committed-times.ts";
 export { coordinatorCall, groupFailure, isPassing, transactionCall } from "./groups/coordinator-call.ts";
 export { deleteGroup } from "./groups/delete-group.ts";
 export { deleteOffsets } from "./groups/delete-offsets.ts";
-export { endsOf, groupLag, secondsSince } from "./groups/group-lag.ts";
 export {
   type Committed,
   type ListedGroup,
@@ -38,7 +35,6 @@ export {
   stableOffsets,
   summarize,
 } from "./groups/group-reads.ts";
-export { LAG_SURVEY_LIMITS, type LagSurvey, surveyLag } from "./groups/lag-survey.ts";
 export { type CommitResult, MemberDriver } from "./groups/member-driver.ts";
 export { type MemberIdentity, notCommitted } from "./groups/member-identity.ts";
 export { MemberBeginning, type MemberPosition, offsetsToCommit } from "./groups/member-positions.ts";
@@ -57,7 +53,6 @@ export { FORGOTTEN } from "./produce/writers.ts";
 export { QUOTA_WAIT_MS_MAX } from "./quota-wait.ts";
 export { earlierPositions } from "./read/earlier-topic.ts";
 export { type FetchTopic, type PartitionChunk, fetchFromLeader, fetchTopicsFromLeader } from "./read/fetch-leader.ts";
-export { leaderEpochs } from "./read/leader-epochs.ts";
 export { EARLIEST, LATEST, listOffsets } from "./read/list-offsets.ts";
 export { offsetsOfLeader } from "./read/offsets-of-leader.ts";
 export type { LogRecord, RecordHeader } from "./read/log-record.ts";
@@ -73,17 +68,12 @@ export {
   type TailVector,
   openRecordTail,
 } from "./record-tail.ts";
-export type { OffsetRange, SearchOrder } from "./search/search-window.ts";
-export type { ValueDecoder } from "./search/record-texts.ts";
-export type { FoundRecord } from "./search/time-merge.ts";
-export { type SearchPlan, TopicSearch } from "./search/topic-search.ts";
 export { hiddenTopic, informativeMessage } from "./rights.ts";
 export { isAnyRecreated, storableTopicId } from "./topic-ids.ts";
 export { FRESHNESS_MS, checkName, findTopic, refreshTopic, unknownTopic } from "./topic-lookup.ts";
 export { addOffsetsToTransaction, addPartitionsToTransaction } from "./transactions/add-partitions.ts";
-export { abortTransaction } from "./transactions/abort-transaction.ts";
-export { abortHanging, partitionProducers } from "./transactions/hanging-transactions.ts";
-export { withPositions } from "./transactions/partition-producers.ts";
-export { describeTransactions, findTransaction, isOpen, listTransactions } from "./transactions/transaction-reads.ts";
 export { type TransactionalProducer, TransactionalProducers } from "./transactions/transactional-producers.ts";
 export { untilSettled, within } from "./until-settled.ts";
+export { unserved } from "./failure.ts";
+export { isFaultOfBatch } from "./read/start-position.ts";
+export { silentCoordinators } from "./silent-coordinators.ts";

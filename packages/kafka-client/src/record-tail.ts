@@ -3,8 +3,7 @@
  * NDJSON and WebSocket readers all use it. For backpressure, a leader is fetched from again only after its previous
  * response is consumed, so memory is limited to one fetch (`fetchBytes`) per leader plus the batch being processed.
  */
-import type { NodeId, Uuid } from "@vitrine/core";
-import type { Position } from "@vitrine/api";
+import type { NodeId, Uuid, Position } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { Failure } from "./failure.ts";
 import type { LogRecord } from "./read/log-record.ts";

@@ -1,4 +1,4 @@
-import type { PeerFailure, PeerResult } from "@vitrine/broker";
+import type { PeerFailure, PeerResult } from "@vitrine/protocol/types";
 import type { RequestChannel } from "./request-channel.ts";
 
 /** A pending request to a peer. `settle` is called once, and never synchronously. */

@@ -1,5 +1,5 @@
 import type { NodeId } from "@vitrine/core";
-import type { ApiRequest, Lane, PeerEndpoint, PeerEvent, PeerNetwork, PeerResult } from "@vitrine/broker";
+import type { ApiRequest, Lane, PeerEndpoint, PeerEvent, PeerNetwork, PeerResult } from "@vitrine/protocol/types";
 import {
   ApiKey,
   apiName,

@@ -1,4 +1,4 @@
-import type { Lane, PeerEndpoint, PeerEvent } from "@vitrine/broker";
+import type { Lane, PeerEndpoint, PeerEvent } from "@vitrine/protocol/types";
 import type { FrameMemory } from "./frame-cutter.ts";
 import { LanePool } from "./lane-pool.ts";
 import { failCall, PeerLane, type LaneLimits, type PeerCall } from "./peer-lane.ts";

@@ -1,4 +1,4 @@
-import type { Ends } from "@vitrine/api";
+import type { Ends } from "@vitrine/core";
 import type { HeldCommit } from "./group-board.ts";
 
 /** A commit and the ends of its partition that belong together. */

@@ -3,9 +3,10 @@
  * the timestamps of the records at committed offsets. Leaders are queried at most once per second, with bounded
  * concurrency, and only while a view is open or a small lag may consist of transaction markers.
  */
-import { type Ends, partitionColumns, partitionKey, type LiveTables } from "@vitrine/api";
+import { type Ends, partitionKey } from "@vitrine/core";
+import { partitionColumns, type LiveTables } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
-import { CommittedTimes, type TimeQuestion, endsOf } from "@vitrine/kafka-client";
+import { CommittedTimes, type TimeQuestion, endsOf } from "@vitrine/operations";
 
 /** Times read per round; the others are unknown until their turn comes. */
 const TIMES_MAX = 500;

@@ -4,7 +4,6 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import {
-  firstWaiting,
   isRebalancing,
   type GroupFields,
   groupColumns,
@@ -19,13 +18,12 @@ import {
   MEMBERS_SHOWN,
   type PartitionJudgement,
   type PartitionReader,
-  partitionKey,
   partitionOfGroup,
   TOPICS_SHOWN,
   type ViewSpec,
 } from "@vitrine/api";
-import type { ContainedErrors, NodeId } from "@vitrine/core";
-import { secondsSince } from "@vitrine/kafka-client";
+import { type ContainedErrors, type NodeId, firstWaiting, partitionKey } from "@vitrine/core";
+import { secondsSince } from "@vitrine/operations";
 import { CommitsInStep } from "./commits-in-step.ts";
 import type { GroupBoard, HeldCommit, HeldGroup } from "./group-board.ts";
 import type { GroupEnds } from "./group-ends.ts";

@@ -1,4 +1,5 @@
-import { LiveTables, maskOf, partitionColumns, partitionKey, type Row } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
+import { LiveTables, maskOf, partitionColumns, type Row } from "@vitrine/api";
 import type { PartitionInfo } from "@vitrine/engine";
 import type { PartitionPositions } from "./source.ts";
 

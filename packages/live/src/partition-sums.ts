@@ -11,11 +11,10 @@ import {
   isUnderReplicated,
   type LiveTables,
   partitionColumns,
-  partitionKey,
   type Row,
   worstLag,
 } from "@vitrine/api";
-import type { NodeId } from "@vitrine/core";
+import { type NodeId, partitionKey } from "@vitrine/core";
 import type { NodeLoad } from "./node-board.ts";
 
 interface NodeCounts {

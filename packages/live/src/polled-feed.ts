@@ -2,8 +2,7 @@
  * Polls positions, groups and the quorum with ordinary client requests, for clusters whose brokers do not push them.
  * The rate adapts to the cost: each round is followed by a pause nine times its duration, and rounds never overlap.
  */
-import { partitionKey } from "@vitrine/api";
-import type { NodeId } from "@vitrine/core";
+import { type NodeId, partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { ApiKey, newDescribeLogDirsRequest } from "@vitrine/protocol/types";
 import { EARLIEST, LATEST, offsetsOfLeader } from "@vitrine/kafka-client";

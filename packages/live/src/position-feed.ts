@@ -1,4 +1,4 @@
-import { partitionKey } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
 import type { LiveCluster, PositionFeed } from "./live-cluster.ts";
 import { ClientMetricRows } from "./client-metric-rows.ts";
 import { ClientRows } from "./client-rows.ts";

@@ -1,5 +1,5 @@
-import { type LiveTables, partitionKey, producerColumns, producerKey, type Row } from "@vitrine/api";
-import type { NodeId } from "@vitrine/core";
+import { type LiveTables, producerColumns, producerKey, type Row } from "@vitrine/api";
+import { type NodeId, partitionKey } from "@vitrine/core";
 
 interface Held {
   readonly node: NodeId;

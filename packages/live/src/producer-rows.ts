@@ -1,4 +1,5 @@
-import { type LiveTables, partitionKey, producerColumns, producerKey, PRODUCERS_SHOWN } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
+import { type LiveTables, producerColumns, producerKey, PRODUCERS_SHOWN } from "@vitrine/api";
 import type { NodePositions } from "./source.ts";
 
 /** Rows of a broker's `producers` table: the most recent producers of the partitions it leads. */

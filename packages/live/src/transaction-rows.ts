@@ -8,7 +8,6 @@ import {
   type LiveTables,
   OPEN_TRANSACTION_STATES,
   partitionColumns,
-  partitionKey,
   type Transaction,
   TRANSACTION_PARTITIONS_SHOWN,
   transactionColumns,
@@ -17,10 +16,10 @@ import {
   type TransactionsViewInfo,
   type ViewSpec,
 } from "@vitrine/api";
-import type { ContainedErrors, NodeId } from "@vitrine/core";
+import { type ContainedErrors, type NodeId, partitionKey } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { ApiKey, newFindCoordinatorRequest } from "@vitrine/protocol/types";
-import { withPositions, describeTransactions, isOpen, listTransactions } from "@vitrine/kafka-client";
+import { withPositions, describeTransactions, isOpen, listTransactions } from "@vitrine/operations";
 
 /** A broker that does not answer must not hold up the rows of the others. */
 const ASK_MS = 1_000;

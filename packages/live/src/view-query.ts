@@ -2,7 +2,6 @@ import {
   clientMetricColumns,
   type LiveTables,
   partitionColumns,
-  partitionKey,
   partitionOfGroup,
   producerColumns,
   type ProducerFields,
@@ -11,7 +10,7 @@ import {
   type TableName,
   type ViewSpec,
 } from "@vitrine/api";
-import type { NodeId } from "@vitrine/core";
+import { type NodeId, partitionKey } from "@vitrine/core";
 
 export interface ViewContent {
   readonly rows: readonly Row[];

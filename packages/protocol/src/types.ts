@@ -10,5 +10,6 @@ export type { ConsumerGroupRecord, ConsumerGroupRecordType, GroupRecord } from "
 export * from "./key-search-tags.ts";
 export * from "./metadata-record.ts";
 export * from "./murmur2.ts";
+export type * from "./peer-network.ts";
 export * from "./tags.ts";
 export type { TransactionRecord } from "./transaction-record.ts";

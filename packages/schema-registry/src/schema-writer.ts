@@ -14,7 +14,6 @@ import {
   fail,
   type Failure,
   failureOf,
-  findTransaction,
   KafkaError,
   type NewRecord,
   sendBatch,
@@ -22,6 +21,7 @@ import {
   untilSettled,
   within,
 } from "@vitrine/kafka-client";
+import { findTransaction } from "@vitrine/operations";
 import { ApiKey, newDescribeConfigsRequest, newEndTxnRequest, newInitProducerIdRequest } from "@vitrine/protocol/types";
 import { type Refusal, refusals } from "./refusal.ts";
 import { ID_MAX_HEADER, SCHEMAS_TOPIC } from "./schema-log.ts";

@@ -1,7 +1,7 @@
 /** `vitrine backup DIR`: runs a backup and reports its progress. Exit codes: 0 the backup is complete, 1 it failed. */
 import { resolve } from "node:path";
 import { commandFor } from "../command-name.ts";
-import { errorMessageOf } from "../outcome.ts";
+import { errorMessageOf } from "@vitrine/core";
 import { type BackupProgress, type BackupResult, writeBackup } from "./write-backup.ts";
 
 const TERMINAL_PROGRESS_MS = 100;

@@ -2,7 +2,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Problem } from "@vitrine/api";
 import { type CallOptions, HttpClient, ProblemError } from "@vitrine/live-client";
-import { errorCodeOf, errorMessageOf } from "../outcome.ts";
+import { errorMessageOf } from "@vitrine/core";
+import { errorCodeOf } from "../outcome.ts";
 import { CommandError, EXIT } from "./command-error.ts";
 import type { ClusterLocation } from "./locate-cluster.ts";
 

@@ -1,5 +1,6 @@
 /** Validates an init document and collects all its errors, each with its position. Performs no I/O of its own. */
-import { errorMessageOf, type Outcome } from "../outcome.ts";
+import { errorMessageOf } from "@vitrine/core";
+import type { Outcome } from "../outcome.ts";
 import type { DeclaredConnector, DeclaredSchema, DeclaredState } from "./declared-state.ts";
 import { parseTopic } from "./parse-topics.ts";
 import { ExpansionError, parseYaml, type YamlValue } from "./yaml-value.ts";

@@ -11,7 +11,8 @@ import {
 } from "@vitrine/api";
 import { type ClusterApi, retrying, topicPath } from "../commands/cluster-api.ts";
 import { CommandError } from "../commands/command-error.ts";
-import { errorCodeOf, errorMessageOf } from "../outcome.ts";
+import { errorMessageOf } from "@vitrine/core";
+import { errorCodeOf } from "../outcome.ts";
 import { removeFile, writeWhole } from "../whole-file.ts";
 import type { DeclaredTopic, SeedRecord } from "./declared-state.ts";
 import { LocatedError, located } from "./located-error.ts";

@@ -1,7 +1,7 @@
 /** Finds the Node that runs the cluster when the current one is too old. */
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
-import { errorMessageOf } from "../../../cluster/src/outcome.ts";
+import { errorMessageOf } from "../../../../packages/core/src/error-message.ts";
 import { chooseNode, isSupportedNode, NODE_MAJOR_MIN } from "./choose-node.ts";
 import { cachedNodePath, DOWNLOADED_VERSION, downloadNode, versionOfNode } from "./download-node.ts";
 

@@ -2,8 +2,7 @@
  * The consumer of a sink task. It is a static group member, so a worker that takes the task over replaces the member
  * immediately, and the previous one can no longer commit.
  */
-import type { Position } from "@vitrine/api";
-import { ZERO_UUID } from "@vitrine/core";
+import { ZERO_UUID, type Position } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
 import {

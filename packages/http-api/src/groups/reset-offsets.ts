@@ -4,7 +4,8 @@
  */
 import { httpProblem, type ResetOffset, type ResetOffsetsBody } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
-import { fail, listOffsets, unreadable, findTopic, endsOf } from "@vitrine/kafka-client";
+import { fail, listOffsets, unreadable, findTopic } from "@vitrine/kafka-client";
+import { endsOf } from "@vitrine/operations";
 import { durationMs } from "../query.ts";
 import type { Committed } from "@vitrine/kafka-client";
 import { parseDateMs } from "../parse-date.ts";

@@ -1,4 +1,4 @@
-import type { Position } from "@vitrine/api";
+import type { Position } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { encodeCompactCursor, decodeCompactCursor } from "./compact-cursor.ts";
 

@@ -2,7 +2,8 @@
  * The compact cursor form, used for event ids of streams with many partitions: `b:` and base64url-encoded varints
  * (partition, offset, epoch + 1), then `~` and a prefix of the topic id, as in the text form.
  */
-import { type Cursor, isOnTheWire, type Position, positionsByTopic, splitTopic } from "@vitrine/api";
+import type { Position } from "@vitrine/core";
+import { type Cursor, isOnTheWire, positionsByTopic, splitTopic } from "@vitrine/api";
 
 /** `topicId`: of the topic that the positions are in, where they do not say it themselves. */
 export function encodeCompactCursor(cursor: Cursor, topicId?: string): string {

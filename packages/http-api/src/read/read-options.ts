@@ -1,5 +1,6 @@
 /** Query parameters of the read routes, and their interpretation. */
-import { httpProblem, isInTopic, parseCursor } from "@vitrine/api";
+import { isInTopic } from "@vitrine/core";
+import { httpProblem, parseCursor } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";

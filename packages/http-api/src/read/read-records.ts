@@ -3,8 +3,8 @@
  * first record arrives.
  */
 import { kafkaProblem, offsetOutOfRange } from "@vitrine/api";
-import type { Position, Problem } from "@vitrine/api";
-import type { ErrorName } from "@vitrine/core";
+import type { Problem } from "@vitrine/api";
+import type { ErrorName, Position } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import {
   nextMetadata,

@@ -29,7 +29,6 @@ import {
   groupFailure,
   deleteGroup,
   deleteOffsets,
-  groupLag,
   type Committed,
   committedOffsets,
   describeGroup,
@@ -39,8 +38,8 @@ import {
   summarize,
   findTopic,
 } from "@vitrine/kafka-client";
+import { groupLag, type CommittedTimes } from "@vitrine/operations";
 import { isNotModified } from "../etag.ts";
-import type { CommittedTimes } from "@vitrine/kafka-client";
 import type { MemberSessions } from "../groups/member-sessions.ts";
 import { planReset, resetScope, resetTarget } from "../groups/reset-offsets.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../if-match.ts";

@@ -2,7 +2,8 @@
 import type { FastifyInstance } from "fastify";
 import { seededRandom } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { brokerSettings, Producer, CommittedTimes, TransactionalProducers } from "@vitrine/kafka-client";
+import { brokerSettings, Producer, TransactionalProducers } from "@vitrine/kafka-client";
+import { CommittedTimes } from "@vitrine/operations";
 import { lagGauges } from "../lag-metrics.ts";
 import { clusterGauges } from "../metrics.ts";
 import type { HttpApiOptions, HttpContext } from "../options.ts";

@@ -11,7 +11,6 @@ import {
   fail,
   createPartitions,
   deleteTopic,
-  leaderEpochs,
   EARLIEST,
   LATEST,
   listOffsets,
@@ -20,6 +19,7 @@ import {
   findTopic,
   unknownTopic,
 } from "@vitrine/kafka-client";
+import { leaderEpochs } from "@vitrine/operations";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";

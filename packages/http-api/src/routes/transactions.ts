@@ -16,8 +16,8 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { noteAction } from "../acting.ts";
 import type { HttpContext } from "../options.ts";
+import { findTopic } from "@vitrine/kafka-client";
 import {
-  findTopic,
   abortTransaction,
   abortHanging,
   partitionProducers,
@@ -25,7 +25,7 @@ import {
   describeTransactions,
   findTransaction,
   listTransactions,
-} from "@vitrine/kafka-client";
+} from "@vitrine/operations";
 import { ListQuery, page, pageOf } from "./page.ts";
 import { PartitionParams, replies } from "./schemas.ts";
 

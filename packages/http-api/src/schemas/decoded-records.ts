@@ -1,6 +1,7 @@
 /** `?value_format=schema`: decodes keys and values that have a schema id. */
 import { schemaIdHeader } from "@vitrine/core";
-import type { LogRecord, ValueDecoder } from "@vitrine/kafka-client";
+import type { LogRecord } from "@vitrine/kafka-client";
+import type { ValueDecoder } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import type { ValueFormat } from "../read/format.ts";
 import type { ReadValue, RecordPart, SchemaOfValue } from "./schema-values.ts";

@@ -1,7 +1,8 @@
 /** Producers set timestamps, so a record before `until` may follow a later one: a search reads a margin past it. */
-import type { Position } from "@vitrine/api";
+import type { Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { fetchFromLeader, type OffsetRange } from "@vitrine/kafka-client";
+import { fetchFromLeader } from "@vitrine/kafka-client";
+import type { OffsetRange } from "@vitrine/operations";
 
 const LATE_OFFSETS = 10_000;
 const LATE_BYTES = 2 * 1024 * 1024;

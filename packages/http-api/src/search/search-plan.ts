@@ -1,10 +1,9 @@
 /** Builds a search plan from the request: the record predicate and the range to scan in each partition. */
+import { isInTopic, type Position } from "@vitrine/core";
 import {
-  isInTopic,
   parseCursor,
   parseRecordFilter,
   parseRecordPlaces,
-  type Position,
   type RecordFilter,
   type RecordPlaces,
   requiredKey,
@@ -14,7 +13,8 @@ import type { Engine, TopicInfo } from "@vitrine/engine";
 import { hashOfKeyText } from "@vitrine/protocol";
 import { fail, startPositions, noPartition } from "@vitrine/kafka-client";
 import { durationMs, parameterProblem } from "../query.ts";
-import type { TailStart, OffsetRange, SearchOrder, SearchPlan } from "@vitrine/kafka-client";
+import type { TailStart } from "@vitrine/kafka-client";
+import type { OffsetRange, SearchOrder, SearchPlan } from "@vitrine/operations";
 import { refuse } from "../problem-error.ts";
 import type { HttpContext } from "../options.ts";
 import { parseDateMs } from "../parse-date.ts";

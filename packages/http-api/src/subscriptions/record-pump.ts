@@ -1,4 +1,5 @@
-import { formatCursor, formatPosition, lagOf, type Problem, type SubId } from "@vitrine/api";
+import { lagOf } from "@vitrine/core";
+import { formatCursor, formatPosition, type Problem, type SubId } from "@vitrine/api";
 import { toProblem } from "../problem-error.ts";
 import type { RecordTail, TailEvent, TailPosition, TailStart } from "@vitrine/kafka-client";
 import type { RecordDecoder } from "../schemas/decoded-records.ts";

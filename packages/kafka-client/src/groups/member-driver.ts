@@ -2,8 +2,7 @@
  * Runs a `GroupMember` state machine: sends its requests through the engine, keeps one timer for its deadlines and
  * wakes it on metadata changes. Notifies its owner (a REST session or a WebSocket subscription) of assignment changes.
  */
-import type { ErrorName } from "@vitrine/core";
-import type { SideEffects } from "@vitrine/api";
+import type { ErrorName, SideEffects } from "@vitrine/core";
 import { errorFromCode } from "@vitrine/core";
 import type { CallResult, Engine, Target } from "@vitrine/engine";
 import {

@@ -2,8 +2,7 @@
  * The member on whose behalf a transaction commits offsets (KIP-447). The coordinator rejects unknown members and stale
  * generations.
  */
-import type { SideEffects } from "@vitrine/api";
-import type { ErrorName } from "@vitrine/core";
+import type { ErrorName, SideEffects } from "@vitrine/core";
 import { errorInfo } from "@vitrine/core";
 import type { TopicPartition } from "@vitrine/group-member";
 import { groupFailure } from "./coordinator-call.ts";

@@ -1,8 +1,7 @@
 /**
  * A member's read position in each assigned partition. It starts at the group's committed offset, or else at `from`.
  */
-import { isInTopic, type Position } from "@vitrine/api";
-import type { ErrorName } from "@vitrine/core";
+import { type ErrorName, isInTopic, type Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { FirstOffsets, partitionId, type TopicAtJoin, type TopicPartition } from "@vitrine/group-member";
 import { fail } from "../failure.ts";

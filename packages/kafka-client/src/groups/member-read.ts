@@ -1,6 +1,5 @@
 /** Reads the next records from a member's partitions in all its topics, and waits until the first record arrives. */
-import { isInTopic, lagOf, type Position } from "@vitrine/api";
-import type { ErrorName, NodeId } from "@vitrine/core";
+import { type ErrorName, type NodeId, isInTopic, lagOf, type Position } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { Failure } from "../failure.ts";
 import { type FetchTopic, fetchTopicsFromLeader, type PartitionChunk } from "../read/fetch-leader.ts";

@@ -2,8 +2,7 @@
  * Decodes a Fetch response into records. Skips records below the requested offset, control batches and aborted
  * transactions.
  */
-import type { Position } from "@vitrine/api";
-import type { ErrorName } from "@vitrine/core";
+import type { ErrorName, Position } from "@vitrine/core";
 import { compressionOf, ProtocolError, readControlBatch, readRecords, splitBatches } from "@vitrine/protocol";
 import type { BatchError, BatchSlice, Compression, StoredRecord } from "@vitrine/protocol";
 import type { FetchResponseAbortedTransaction } from "@vitrine/protocol/types";

@@ -2,8 +2,7 @@
  * Handles cursors from a deleted topic of the same name. Their offsets do not apply to the current topic, so reading
  * starts at its first record and the reader is notified.
  */
-import { isInTopic } from "@vitrine/api";
-import type { Position } from "@vitrine/api";
+import { isInTopic, type Position } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import type { TailStart } from "../record-tail.ts";
 

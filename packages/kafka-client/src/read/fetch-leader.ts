@@ -1,11 +1,10 @@
 /** Sends one Fetch request to a leader and decodes the response. Every HTTP read of the log goes through here. */
-import { errorCode, errorFromCode } from "@vitrine/core";
+import { errorCode, errorFromCode, type Position } from "@vitrine/core";
 import type { ErrorName, NodeId } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { type Compression, ProtocolError } from "@vitrine/protocol";
 import { newFetchRequest, newFetchRequestFetchPartition } from "@vitrine/protocol/types";
 import type { FetchResponsePartitionData } from "@vitrine/protocol/types";
-import type { Position } from "@vitrine/api";
 import { decodeRecords } from "./decode.ts";
 import { DECOMPRESSION_ERRORS } from "./decompression-errors.ts";
 import { QUOTA_WAIT_MS_MAX } from "../quota-wait.ts";

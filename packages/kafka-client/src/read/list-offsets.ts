@@ -1,5 +1,5 @@
 /** Looks up offsets by name or timestamp, querying the leaders in parallel. */
-import { partitionKey } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { type LeaderQuestion, type ListedOffset, offsetsOfLeader } from "./offsets-of-leader.ts";
 

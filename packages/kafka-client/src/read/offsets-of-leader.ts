@@ -1,5 +1,4 @@
-import { partitionKey } from "@vitrine/api";
-import { errorFromCode, type ErrorName, type NodeId } from "@vitrine/core";
+import { errorFromCode, type ErrorName, type NodeId, partitionKey } from "@vitrine/core";
 import type { CallFailure, Engine } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
 import { ApiKey, newListOffsetsRequest } from "@vitrine/protocol/types";

@@ -1,8 +1,7 @@
 /**
  * Resolves "earliest", "the last ten", "since 15m" or a cursor to one offset per partition, querying leaders if needed.
  */
-import type { Position } from "@vitrine/api";
-import { errorInfo } from "@vitrine/core";
+import { errorInfo, type Position } from "@vitrine/core";
 import type { ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { fail, type Failure, failureOf } from "../failure.ts";

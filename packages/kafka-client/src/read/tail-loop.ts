@@ -2,8 +2,7 @@
  * The fetch loop of a RecordTail. It keeps one long poll in flight per leader, and holds each result until it is
  * consumed before it fetches again.
  */
-import type { Position } from "@vitrine/api";
-import type { Uuid } from "@vitrine/core";
+import type { Uuid, Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { fail, type Failure, failureOf } from "../failure.ts";
 import { nextMetadata, untilMetadata } from "../metadata-wait.ts";

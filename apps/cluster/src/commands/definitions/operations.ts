@@ -77,7 +77,7 @@ export function defineOperationCommands(program: Command): void {
         "failed, 2 the source has newer records (stop its producers and run again).",
     )
     .action(async (options) => {
-      const { move } = await import("../../move/move.ts");
+      const { move } = await import("../../move-command.ts");
       await move(options);
     });
 

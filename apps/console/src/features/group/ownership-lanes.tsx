@@ -1,4 +1,4 @@
-import { partitionKey } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
 import type { GroupMemberInfo, Row } from "@vitrine/api";
 import { MoveRight } from "lucide-react";
 import { useMemo, useRef } from "react";

@@ -1,4 +1,5 @@
-import { groupPartitionColumns, partitionKey } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
+import { groupPartitionColumns } from "@vitrine/api";
 import type { GroupMemberInfo, Row } from "@vitrine/api";
 import { formatPartitions } from "../../format/partition-numbers.ts";
 

@@ -1,4 +1,5 @@
-import { groupPartitionColumns, isRebalancing, partitionKey } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
+import { groupPartitionColumns, isRebalancing } from "@vitrine/api";
 import type { GroupFields, Row } from "@vitrine/api";
 import { useMemo, useRef } from "react";
 import { HandOvers } from "./hand-overs.ts";

@@ -1,0 +1,264 @@
+/**
+ * The engine for a Vitrine node in this process. Metadata comes from the node's image. Requests for the node itself go
+ * through `submit`, and requests for other nodes through its peer network. In the gateway, whose node has no roles,
+ * requests for brokers go to their client listeners instead.
+ */
+import {
+  HTTP_CLIENT_ID,
+  onBehalf,
+  type ApiRequest,
+  type Broker,
+  type ChannelResult,
+  type Lane,
+  type PeerEndpoint,
+  type PeerNetwork,
+  type PeerResult,
+  type RequestContext,
+} from "@vitrine/broker";
+import {
+  ANONYMOUS,
+  type Action,
+  type ActionChange,
+  type ActionType,
+  type Actor,
+  type NodeId,
+  type Uuid,
+} from "@vitrine/core";
+import { configOf, internalEndpointOf } from "@vitrine/metadata";
+import { embeddedHistory } from "./embedded-history.ts";
+import type {
+  BrokerInfo,
+  CallOptions,
+  CallResult,
+  Engine,
+  MetadataPosition,
+  QuotaState,
+  TopicInfo,
+  ClusterHistory,
+} from "@vitrine/engine";
+import { ImageReader } from "./image-reader.ts";
+import { NotedActions } from "./noted-actions.ts";
+import { type QuotaKind, QuotaWaits } from "./quota-waits.ts";
+
+export interface EmbeddedEngineOptions {
+  readonly broker: Broker;
+  /** The network the broker itself uses. */
+  readonly peers: PeerNetwork;
+  /** Connections to the brokers' client listeners; absent on brokers, which use their peers. */
+  readonly clients?: PeerNetwork;
+  readonly nowMs: () => number;
+}
+
+const PRODUCE = 0;
+const FETCH = 1;
+/** The requests that byte-rate quotas apply to. */
+const QUOTA_KINDS: ReadonlyMap<number, QuotaKind> = new Map([
+  [PRODUCE, "produce"],
+  [FETCH, "fetch"],
+]);
+
+const LOCAL: RequestContext = { listener: "local", connectionId: "local", remote: "local", principal: ANONYMOUS };
+
+export function embeddedEngine(options: EmbeddedEngineOptions): Engine {
+  return new EmbeddedEngine(options);
+}
+
+class EmbeddedEngine implements Engine {
+  readonly selfId: NodeId | null;
+  readonly clusterId: string;
+  readonly history: ClusterHistory;
+  readonly #broker: Broker;
+  readonly #options: EmbeddedEngineOptions;
+  readonly #listeners = new Set<() => void>();
+  readonly #reader: ImageReader;
+  readonly #heardMs = new Map<NodeId, number>();
+  readonly #waits = new QuotaWaits();
+  readonly #noted: NotedActions;
+  #announced = false;
+
+  constructor(options: EmbeddedEngineOptions) {
+    this.#options = options;
+    this.#broker = options.broker;
+    this.#noted = new NotedActions(options.broker);
+    this.selfId = options.broker.config.roles.broker ? options.broker.config.nodeId : null;
+    this.clusterId = options.broker.config.clusterId;
+    this.history = embeddedHistory(options.broker);
+    this.#reader = new ImageReader(() => options.broker.image, options.broker.config.properties);
+    options.broker.onDelta(() => {
+      options.clients?.setEndpoints(this.#clientEndpoints());
+      this.#announce();
+    });
+    options.broker.onQuorumChange(() => this.#announce());
+  }
+
+  topic(name: string): TopicInfo | undefined {
+    return this.#reader.topic(name);
+  }
+
+  topicById(id: Uuid): TopicInfo | undefined {
+    return this.#reader.topicById(id);
+  }
+
+  topics(): Iterable<TopicInfo> {
+    return this.#reader.topics();
+  }
+
+  broker(id: NodeId): BrokerInfo | undefined {
+    return this.#reader.broker(id);
+  }
+
+  brokers(): readonly BrokerInfo[] {
+    return this.#reader.brokers();
+  }
+
+  controllerId(): NodeId {
+    return this.#broker.controllerId;
+  }
+
+  hasQuorum(): boolean {
+    return this.#broker.hasQuorum();
+  }
+
+  hasCaughtUp(): boolean {
+    return this.#broker.hasCaughtUp;
+  }
+
+  metadataPosition(): MetadataPosition {
+    return this.#reader.metadataPosition();
+  }
+
+  onMetadata(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  ages(): ReadonlyMap<NodeId, number> {
+    const nowMs = this.#options.nowMs();
+    const ages = new Map<NodeId, number>();
+    for (const [id, heardMs] of this.#heardMs) ages.set(id, Math.max(0, nowMs - heardMs));
+    if (this.selfId !== null) ages.set(this.selfId, 0);
+    return ages;
+  }
+
+  heardFrom(node: NodeId): void {
+    this.#heardMs.set(node, this.#options.nowMs());
+  }
+
+  call<Body>(apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>> {
+    return new Promise((resolve) => {
+      let open = true;
+      const settle = (result: CallResult<Body>) => {
+        if (!open) return;
+        open = false;
+        options.signal?.removeEventListener("abort", onAbort);
+        if (result.ok) this.#heard(apiKey, result.servedBy, result.body);
+        resolve(result);
+      };
+      const onAbort = () => settle({ ok: false, reason: "timeout" });
+      if (options.signal?.aborted) return onAbort();
+      options.signal?.addEventListener("abort", onAbort);
+      const waitMs = this.#waitMs(apiKey, options);
+      if (waitMs === 0) this.#route(apiKey, body, options, settle);
+      else if (waitMs >= options.timeoutMs) settle({ ok: false, reason: "not-sent" });
+      else
+        setTimeout(() => {
+          if (open) this.#route(apiKey, body, options, settle);
+        }, waitMs);
+    });
+  }
+
+  actions(): readonly Action[] {
+    return this.#broker.image.actions;
+  }
+
+  noteAction(actor: Actor, action: ActionType, changes: readonly ActionChange[]): void {
+    this.#noted.add(actor, { action, changes });
+  }
+
+  clusterSetting(name: string): string | null {
+    return configOf(this.#broker.image, "broker", "").get(name) ?? null;
+  }
+
+  quota(of: QuotaKind): QuotaState | null {
+    const bytesPerSecond = this.#broker.clientQuota(
+      of === "produce" ? "producer_byte_rate" : "consumer_byte_rate",
+      HTTP_CLIENT_ID,
+    );
+    if (bytesPerSecond === null) return null;
+    return { bytesPerSecond, waitMs: this.#waits.longestMs(of, this.#options.nowMs()) };
+  }
+
+  #heard(apiKey: number, node: NodeId, body: unknown): void {
+    const nowMs = this.#options.nowMs();
+    this.#heardMs.set(node, nowMs);
+    const kind = QUOTA_KINDS.get(apiKey);
+    const { throttleTimeMs = 0 } = (body ?? {}) as { throttleTimeMs?: number };
+    if (kind !== undefined) this.#waits.note(kind, node, throttleTimeMs, nowMs);
+  }
+
+  #waitMs(apiKey: number, { to }: CallOptions): number {
+    const kind = QUOTA_KINDS.get(apiKey);
+    const node = to === "controller" ? null : to === "self" ? this.selfId : to.node;
+    // A removed quota throttles nothing.
+    if (kind === undefined || node === null || this.quota(kind) === null) return 0;
+    return this.#waits.leftMs(kind, node, this.#options.nowMs());
+  }
+
+  #route<Body>(apiKey: number, body: unknown, options: CallOptions, settle: (result: CallResult<Body>) => void): void {
+    const { to, timeoutMs, principal = ANONYMOUS, actor } = options;
+    const request: ApiRequest = { apiKey, apiVersion: -1, clientId: HTTP_CLIENT_ID, body };
+    if (to === "controller") {
+      const controllerId = this.#broker.controllerId;
+      const onResult = (result: ChannelResult) => settle(answered(result, controllerId));
+      this.#broker.callController(apiKey, body, timeoutMs, onResult, { principal, ...(actor && { actor }) });
+      return;
+    }
+    const node = to === "self" ? this.selfId : to.node;
+    if (node === null) return settle({ ok: false, reason: "not-sent" });
+    if (node === this.selfId) {
+      this.#broker.submit(request, { ...LOCAL, principal }, (reply) =>
+        settle(
+          reply === "close"
+            ? { ok: false, reason: "disconnected" }
+            : { ok: true, body: (reply ?? undefined) as Body, servedBy: node },
+        ),
+      );
+      return;
+    }
+    const clients = this.#clientNetworkFor(node);
+    // A client listener does not trust a forwarded principal, so such requests go to the peer listener.
+    const network = (principal === ANONYMOUS ? clients : undefined) ?? this.#options.peers;
+    // A broker stops reading a throttled connection, so requests without records use another one.
+    const isRecords = QUOTA_KINDS.has(apiKey) || clients === undefined;
+    const lane: Lane = options.longPoll ? "poll" : isRecords ? "data" : "control";
+    network.request(node, lane, onBehalf(request, principal), timeoutMs, (result) => settle(answered(result, node)));
+  }
+
+  /** Listeners are notified once, after the turn that changed the metadata. */
+  #announce(): void {
+    if (this.#announced) return;
+    this.#announced = true;
+    queueMicrotask(() => {
+      this.#announced = false;
+      for (const listener of this.#listeners) this.#broker.errors.run("news", "a metadata listener", listener);
+    });
+  }
+
+  /** undefined on brokers, and for a broker whose client listeners are only advertised at other addresses. */
+  #clientNetworkFor(node: NodeId): PeerNetwork | undefined {
+    const { clients } = this.#options;
+    const broker = clients && this.#broker.image.brokers.get(node);
+    return broker && internalEndpointOf(broker) === undefined ? undefined : clients;
+  }
+
+  #clientEndpoints(): PeerEndpoint[] {
+    return [...this.#broker.image.brokers.values()].flatMap((broker) => {
+      const at = internalEndpointOf(broker);
+      return at ? [{ nodeId: broker.id, host: at.host, port: at.port }] : [];
+    });
+  }
+}
+
+function answered<Body>(result: PeerResult | ChannelResult, servedBy: NodeId): CallResult<Body> {
+  return result.ok ? { ok: true, body: result.body as Body, servedBy } : { ok: false, reason: result.reason };
+}

@@ -1,0 +1,117 @@
+/** One run of a move: topics, then groups, then a check that neither side has changed meanwhile. */
+import { errorMessageOf } from "@vitrine/core";
+import { boundsOf, type Cluster, type Topic } from "./cluster.ts";
+import { GroupMover } from "./move-groups.ts";
+import { type CopiedPartition, mapConcurrently, type MoveContext, moveTopic } from "./move-topic.ts";
+import { Notes } from "./notes.ts";
+import { counted, type Report } from "./report.ts";
+import { foreignRecords } from "./resume.ts";
+
+/** A target that has these starts the source's connectors, which then run twice. */
+const CONNECT_TOPICS: ReadonlySet<string> = new Set(["connect-configs", "connect-offsets", "connect-status"]);
+
+export interface MoveOptions {
+  /** Empty: all topics. */
+  readonly topics: readonly string[];
+  readonly replication: number | null;
+  readonly report: Report;
+  readonly signal: AbortSignal;
+}
+
+/** The target matches the source if both lists are empty. */
+export interface MoveResult {
+  readonly topics: number;
+  /** What another run alone does not fix. */
+  readonly differences: readonly string[];
+  /** Topics with records or partitions that are still to be copied. */
+  readonly behind: readonly string[];
+}
+
+export async function moveAll(source: Cluster, target: Cluster, options: MoveOptions): Promise<MoveResult> {
+  const { replication, report, signal } = options;
+  const names = await chooseTopics(source, options);
+  const notes = await Notes.read(source, target);
+  const context = { source, target, notes, report };
+  const groups = new GroupMover(context);
+  const differences: string[] = [];
+  const fail = (topic: string, error: unknown) => {
+    signal.throwIfAborted();
+    if (!source.isReachable() || !target.isReachable()) throw error;
+    const sentence = errorMessageOf(error);
+    differences.push(sentence);
+    report("failed", `${topic}: failed: ${sentence}`, { topic, sentence });
+  };
+  const moved = new Map<Topic, readonly CopiedPartition[]>();
+  for (const name of names)
+    try {
+      const topic = await source.topic(name);
+      if (topic === null) throw new Error(`topic ${name} was deleted during the move`);
+      moved.set(topic, await moveTopic(context, topic, { replication, isInUse: (to) => groups.isInUse(to) }));
+    } catch (error) {
+      fail(name, error);
+    }
+  differences.push(...(await groups.moveAll([...moved.values()].flat())));
+  const behind: string[] = [];
+  for (const [topic, partitions] of moved)
+    try {
+      if (await isBehind(context, topic, partitions)) behind.push(topic.name);
+    } catch (error) {
+      fail(topic.name, error);
+    }
+  if (options.topics.length === 0) {
+    const [atSource, atTarget] = [new Set(source.topicNames()), new Set(target.topicNames())];
+    const chosen = new Set(names);
+    for (const name of notes.topics())
+      if (isDefault(name) && !atSource.has(name) && !chosen.has(name) && atTarget.has(name))
+        fail(name, `${name} was deleted at the source; delete it at the target too, or select topics with --topic`);
+    behind.push(...[...atSource].filter((name) => isDefault(name) && !chosen.has(name)));
+  }
+  if (notes.problem !== null) {
+    const text = `Progress cannot be stored at the target, so each run compares all records: ${notes.problem}`;
+    report("unnoted", text, { problem: notes.problem });
+  }
+  signal.throwIfAborted();
+  return { topics: names.length, differences, behind };
+}
+
+const isDefault = (topic: string) => !topic.startsWith("__") && !CONNECT_TOPICS.has(topic);
+
+async function chooseTopics(source: Cluster, { topics, report }: MoveOptions): Promise<readonly string[]> {
+  const existing = source.topicNames().toSorted();
+  if (topics.length === 0) {
+    const skipped = existing.filter((name) => CONNECT_TOPICS.has(name));
+    const text = `Not copied: ${skipped.join(", ")}. To move the connectors, stop them and name these with --topic.`;
+    if (skipped.length > 0) report("skipped", text, { topics: skipped });
+    return existing.filter(isDefault);
+  }
+  const missing: string[] = [];
+  for (const name of topics) if ((await source.topic(name)) === null) missing.push(name);
+  if (missing.length > 0) throw new Error(`the source has no topic ${missing.join(", ")}`);
+  return [...new Set(topics)].toSorted();
+}
+
+async function isBehind(
+  { source, report }: MoveContext,
+  { name: topic, id }: Topic,
+  partitions: readonly CopiedPartition[],
+): Promise<boolean> {
+  let [written, heldBack] = [0, 0];
+  await mapConcurrently(partitions, async ({ from, to, map }) => {
+    const [atSource, atTarget] = await Promise.all([boundsOf(from), boundsOf(to)]);
+    if (atTarget.end + atTarget.heldBack !== map.end.copy) throw foreignRecords(to);
+    written += Math.max(0, atSource.end - map.end.source);
+    heldBack += atSource.heldBack;
+  });
+  const now = await source.topic(topic);
+  if (now?.id !== id) throw new Error(`topic ${topic} was deleted during the move`);
+  const added = now.partitions - partitions.length;
+  if (written > 0 || added > 0) {
+    const text = `  ${topic}: the source has grown by ${counted(written, "offset")} and ${counted(added, "partition")}`;
+    report("behind", text, { topic, offsets: written, partitions: added });
+  }
+  if (heldBack > 0) {
+    const text = `  ${topic}: an open transaction at the source holds back ${counted(heldBack, "offset")}`;
+    report("held-back", text, { topic, offsets: heldBack });
+  }
+  return written + heldBack + added > 0;
+}

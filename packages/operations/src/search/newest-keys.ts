@@ -1,0 +1,26 @@
+import type { LogRecord } from "@vitrine/kafka-client";
+
+/** Bound on what is remembered; a search that meets more keys ends there. */
+const KEYS_MAX = 500_000;
+const BYTES_MAX = 64 * 1024 * 1024;
+
+/** Keeps only the newest record per key and partition, for newest-first searches. */
+export class NewestKeys {
+  readonly #offsets = new Map<string, number>();
+  #bytes = 0;
+
+  get isFull(): boolean {
+    return this.#offsets.size >= KEYS_MAX || this.#bytes >= BYTES_MAX;
+  }
+
+  /** The same record may be asked about again. */
+  isNewest(partition: number, { key, offset }: LogRecord): boolean {
+    if (key === null) return false;
+    const name = `${partition} ${Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1")}`;
+    const known = this.#offsets.get(name);
+    if (known !== undefined) return known === offset;
+    this.#offsets.set(name, offset);
+    this.#bytes += name.length;
+    return true;
+  }
+}

@@ -1,0 +1,377 @@
+/**
+ * Scans a topic, window by window, for records that match a filter. Records that do not match never leave this process.
+ */
+import { FilteredRecord, type RecordFilter, type RecordPlaces } from "@vitrine/api";
+import type { ErrorName, Position } from "@vitrine/core";
+import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
+import {
+  nextMetadata,
+  fetchFromLeader,
+  type PartitionChunk,
+  type LogRecord,
+  isFaultOfBatch,
+} from "@vitrine/kafka-client";
+import { DecodedMatches } from "./decoded-matches.ts";
+import { learnKeyPlaces } from "./key-places.ts";
+import { NewestKeys } from "./newest-keys.ts";
+import { RecordTexts, type ValueDecoder } from "./record-texts.ts";
+import { type OffsetRange, type SearchOrder, SearchWindow } from "./search-window.ts";
+import { type FoundRecord, heldBytesOf, TimeMerge } from "./time-merge.ts";
+
+const FETCH_BYTES = 2 * 1024 * 1024;
+const PARTITION_BYTES_MIN = 64 * 1024;
+/**
+ * Matches that wait for the merge, shared by the unfinished partitions. A partition may exceed its share by one window.
+ * A batch whose matches exceed the share is fetched again for each window, so a smaller budget costs more reads.
+ */
+const HELD_BYTES = 128 * 1024 * 1024;
+/** The part of its share that a window aims to fill. A partition is read again when that much is free. */
+const WINDOW_FILL = 0.8;
+const PARTITION_HELD_BYTES_MAX = 2 * 1024 * 1024;
+/** How long a leader that does not answer is waited for. */
+const RETRY_TIMEOUT_MS = 10_000;
+const PAUSE_MS = 100;
+
+export interface SearchPlan {
+  readonly topic: TopicInfo;
+  /** Partition to what of it is looked at. */
+  readonly ranges: ReadonlyMap<number, OffsetRange>;
+  /** Nothing but the records there is looked at; null: all. */
+  readonly places: RecordPlaces | null;
+  readonly order: SearchOrder;
+  readonly matches: RecordFilter;
+  /** What the filter sees of keys and values; null: the stored bytes. */
+  readonly decoder: ValueDecoder | null;
+  /** Number of the one key that records which pass have (`hashOfKeyText`); null: they may have any. */
+  readonly keyHash: number | null;
+  /** Of each key in each partition only the newest record between the times counts, before the filter is asked; the order is "newest". */
+  readonly isLatestByKey: boolean;
+  readonly isolation: "committed" | "uncommitted";
+  readonly limit: number;
+  /** Only records with a time in between: offsets follow times only roughly. */
+  readonly fromMs: number;
+  /** Exclusive. */
+  readonly untilMs: number;
+}
+
+/**
+ * Offsets looked at, of all there are, and records found. `skipped`: offsets of those that nobody can read, because a batch there is damaged. `indexed`: of those for
+ * which an index of keys knew where to look.
+ */
+export interface SearchProgress {
+  readonly looked: number;
+  readonly total: number;
+  readonly found: number;
+  readonly skipped: number;
+  readonly indexed: number;
+  /** Records that the filter saw only as stored bytes, because decoding did not finish. Absent if there are none. */
+  readonly undecoded?: number;
+}
+
+interface SearchFailure {
+  readonly partition: number;
+  readonly error: ErrorName | CallFailure;
+}
+
+/** What one step has brought. */
+export type SearchStep =
+  | { readonly kind: "found"; readonly records: readonly FoundRecord[] }
+  /** A partition cannot be read now; the search may go on from `positions` later. */
+  | ({ readonly kind: "failed" } & SearchFailure);
+
+interface Look {
+  readonly window: SearchWindow;
+  readonly range: OffsetRange;
+  /** Which of its partition's. */
+  readonly index: number;
+  next: Position;
+  bytes: number;
+  skipped: number;
+  readonly decoded: DecodedMatches;
+  /** In offset order. */
+  found: LogRecord[];
+  foundBytes: number;
+  /** Timestamp of the last record in search order; null: there was none. */
+  readToMs: number | null;
+  /** Where the next window begins because the matches did not fit; null: they did. */
+  cutAt: number | null;
+}
+
+export class TopicSearch {
+  readonly #engine: Engine;
+  readonly #plan: SearchPlan;
+  readonly #windows: readonly SearchWindow[];
+  readonly #newestKeys: NewestKeys | null;
+  readonly #merge: TimeMerge;
+  /** Each unfinished partition's share of `HELD_BYTES` in this step. */
+  #shareBytes = 0;
+  #found = 0;
+  #skipped = 0;
+  #undecoded = 0;
+
+  constructor(engine: Engine, plan: SearchPlan) {
+    this.#engine = engine;
+    this.#plan = plan;
+    this.#newestKeys = plan.isLatestByKey ? new NewestKeys() : null;
+    this.#merge = new TimeMerge(plan.ranges.keys(), plan.order);
+    this.#windows = Array.from(plan.ranges, ([partition, range]) => new SearchWindow(partition, range, plan.order));
+    for (const window of this.#windows) {
+      const runs = plan.places?.get(window.partition);
+      if (runs === undefined) continue;
+      const { from, until } = window.left;
+      const [spans, reached] = plan.order === "newest" ? [runs.toReversed(), from] : [runs, until];
+      window.learn({ spans, reached, indexed: 0 });
+    }
+  }
+
+  /** Whether all was looked at. */
+  get isDone(): boolean {
+    return this.#windows.every((window) => window.isDone && this.#merge.nextOffset(window.partition) === null);
+  }
+
+  get isFull(): boolean {
+    return this.#found >= this.#plan.limit || this.#newestKeys?.isFull === true;
+  }
+
+  /** Whoever has lost the cluster still knows its topics: one that is missing was deleted. */
+  get isDeleted(): boolean {
+    return this.#engine.topicById(this.#plan.topic.topicId) === undefined;
+  }
+
+  /** Offsets looked at, and all there are. */
+  get progress(): SearchProgress {
+    const sum = (of: (window: SearchWindow) => number) => this.#windows.reduce((all, window) => all + of(window), 0);
+    return {
+      looked: sum((window) => window.looked - Math.abs(window.position - this.#positionOf(window))),
+      total: sum((window) => window.total),
+      found: this.#found,
+      skipped: this.#skipped,
+      indexed: sum((window) => window.indexed),
+      ...(this.#undecoded > 0 && { undecoded: this.#undecoded }),
+    };
+  }
+
+  /** Partition to where the search goes on. */
+  positions(): ReadonlyMap<number, Position> {
+    return new Map(this.#windows.map((window) => [window.partition, { offset: this.#positionOf(window), epoch: -1 }]));
+  }
+
+  /** Matches that are still held count as not read. */
+  #positionOf({ partition, position }: SearchWindow): number {
+    const held = this.#merge.nextOffset(partition);
+    if (held === null) return position;
+    return this.#plan.order === "newest" ? held + 1 : held;
+  }
+
+  /** The next window of every partition that has room. Ends early when the signal says so; what was begun is then looked at again. */
+  async step(signal: AbortSignal): Promise<SearchStep> {
+    const retryDeadlineMs = performance.now() + RETRY_TIMEOUT_MS;
+    const unknown = await this.#findPlaces(signal, retryDeadlineMs);
+    if (unknown !== null) return { kind: "failed", ...unknown };
+    this.#shareBytes = this.#share();
+    const refillBelowBytes = this.#shareBytes * (1 - WINDOW_FILL);
+    const withRoom = this.#windows.filter(({ partition }) => this.#merge.heldBytes(partition) < refillBelowBytes);
+    const looks = withRoom.flatMap((window) =>
+      window.next(this.#plan.limit - this.#found).map((range, index): Look => ({
+        window,
+        range,
+        index,
+        next: { offset: range.from, epoch: -1 },
+        bytes: 0,
+        skipped: 0,
+        decoded: new DecodedMatches(window.partition),
+        found: [],
+        foundBytes: 0,
+        readToMs: null,
+        cutAt: null,
+      })),
+    );
+    for (let open = looks; open.length > 0 && !signal.aborted; open = open.filter(isOpen)) {
+      if (this.isDeleted) return { kind: "failed", partition: open[0]!.window.partition, error: "UNKNOWN_TOPIC_ID" };
+      const failure = await this.#round(open, signal);
+      if (failure === null) continue;
+      if (performance.now() >= retryDeadlineMs) return { kind: "failed", ...failure };
+      await nextMetadata(this.#engine, PAUSE_MS);
+    }
+    if (signal.aborted) return { kind: "found", records: [] };
+    for (const ofPartition of Map.groupBy(looks, ({ window }) => window).values()) this.#hold(ofPartition);
+    // A search that cannot remember more keys ends here, so it waits for no partition.
+    const unfinished = this.#newestKeys?.isFull === true ? [] : this.#windows.filter((window) => !window.isDone);
+    const records = this.#merge.take(
+      unfinished.map(({ partition }) => partition),
+      this.#plan.limit - this.#found,
+    );
+    this.#found += records.length;
+    return { kind: "found", records };
+  }
+
+  /** A finished partition needs only what it still holds. */
+  #share(): number {
+    const finished = this.#windows.filter((window) => window.isDone);
+    const freeBytes = finished.reduce((bytes, { partition }) => bytes - this.#merge.heldBytes(partition), HELD_BYTES);
+    const shareBytes = freeBytes / Math.max(1, this.#windows.length - finished.length);
+    return Math.min(PARTITION_HELD_BYTES_MAX, Math.max(PARTITION_BYTES_MIN, shareBytes));
+  }
+
+  /** Of a key it is asked first where it lies. One question looks only so far, and there may be nothing: then the next step asks on. */
+  async #findPlaces(signal: AbortSignal, retryDeadlineMs: number): Promise<SearchFailure | null> {
+    const { keyHash: hash, order, places } = this.#plan;
+    if (hash === null || places !== null) return null;
+    for (;;) {
+      const windows = this.#windows.filter((window) => window.wantsPlaces);
+      if (windows.length === 0 || signal.aborted) return null;
+      if (this.isDeleted) return { partition: windows[0]!.partition, error: "UNKNOWN_TOPIC_ID" };
+      const failure = await learnKeyPlaces(this.#engine, this.#topic, windows, { hash, order });
+      if (failure === null) return null;
+      if (performance.now() >= retryDeadlineMs) return failure;
+      await nextMetadata(this.#engine, PAUSE_MS);
+    }
+  }
+
+  get #topic(): TopicInfo {
+    return this.#engine.topicById(this.#plan.topic.topicId) ?? this.#plan.topic;
+  }
+
+  /** One fetch from each leader. Returns the first that failed and may do better later. */
+  async #round(looks: readonly Look[], signal: AbortSignal): Promise<SearchFailure | null> {
+    const topic = this.#topic;
+    const isPlaced = this.#plan.keyHash !== null || this.#plan.places !== null;
+    const leaderOf = ({ window }: Look) => topic.partitions[window.partition]?.leader ?? -1;
+    // A request names each partition once.
+    const groups = Map.groupBy(looks, (look) => `${leaderOf(look)} ${look.index}`);
+    const failures = await Promise.all(
+      Array.from(groups.values(), async (group) => {
+        const leader = leaderOf(group[0]!);
+        const first = group[0]!.window.partition;
+        if (leader === -1) return { partition: first, error: "LEADER_NOT_AVAILABLE" as const };
+        const outcome = await fetchFromLeader(this.#engine, {
+          topic,
+          leader,
+          positions: new Map(group.map(({ window, next }) => [window.partition, next])),
+          waitMs: 0,
+          bytes: FETCH_BYTES,
+          partitionBytes: isPlaced
+            ? PARTITION_BYTES_MIN
+            : Math.max(PARTITION_BYTES_MIN, Math.floor(FETCH_BYTES / group.length)),
+          isolation: this.#plan.isolation,
+          signal,
+        });
+        if (!outcome.ok) return { partition: first, error: outcome.reason };
+        const chunks = new Map(outcome.chunks.map((chunk) => [chunk.partition, chunk]));
+        for (const look of group) await this.#decode(look, chunks.get(look.window.partition)?.records ?? []);
+        // An answer without errors that brings nothing to anybody has waited for the disk: there is nothing up to the end.
+        const isAllRead = group.every(({ window, next }) => {
+          const chunk = chunks.get(window.partition);
+          return chunk?.error === "NONE" && chunk.next.offset <= next.offset;
+        });
+        const failures = group.flatMap((look) => {
+          const { partition } = look.window;
+          const error = this.#take(look, chunks.get(partition), isAllRead);
+          return error === null ? [] : [{ partition, error }];
+        });
+        return failures[0] ?? null;
+      }),
+    );
+    return failures.find((failure) => failure !== null) ?? null;
+  }
+
+  async #decode({ range, decoded }: Look, records: readonly LogRecord[]): Promise<void> {
+    const { decoder, matches } = this.#plan;
+    if (decoder === null) return;
+    // A fetch may bring far more than the window.
+    const wanted = records.filter((record) => record.offset < range.until && this.#isInTime(record));
+    await decoded.add(wanted, matches, decoder);
+  }
+
+  #isInTime({ timestampMs }: LogRecord): boolean {
+    return timestampMs >= this.#plan.fromMs && timestampMs < this.#plan.untilMs;
+  }
+
+  /** Returns an error that may pass. */
+  #take(look: Look, chunk: PartitionChunk | undefined, isAllRead: boolean): ErrorName | null {
+    if (chunk === undefined) return "LEADER_NOT_AVAILABLE";
+    const end = { offset: look.range.until, epoch: -1 };
+    if (chunk.error === "OFFSET_OUT_OF_RANGE") {
+      // What was there is deleted, and what follows is not; or the log was cut below.
+      look.next = chunk.logStart > look.next.offset ? { offset: chunk.logStart, epoch: -1 } : end;
+      return null;
+    }
+    // Nobody can unpack what is there.
+    if (isFaultOfBatch(chunk.error)) {
+      look.skipped += look.range.until - look.next.offset;
+      look.next = end;
+      return null;
+    }
+    if (chunk.error !== "NONE") return chunk.error;
+    // A new leader shows what the one before did as soon as its followers have told how far they are.
+    if (chunk.end <= look.next.offset) return "OFFSET_NOT_AVAILABLE";
+    const isNewest = this.#plan.order === "newest";
+    for (const record of chunk.records) {
+      if (record.offset >= look.range.until) break;
+      if (!isNewest && look.foundBytes > this.#shareBytes) {
+        look.cutAt = record.offset;
+        break;
+      }
+      look.bytes += (record.value?.length ?? 0) + (record.key?.length ?? 0);
+      if (!isNewest || look.readToMs === null) look.readToMs = record.timestampMs;
+      if (!this.#isInTime(record)) continue;
+      // Which records are the newest of their keys is only known from the newest back.
+      if (this.#newestKeys === null && !this.#matches(look, record)) continue;
+      look.found.push(record);
+      look.foundBytes += heldBytesOf(record);
+    }
+    if (isNewest) dropOldest(look, this.#shareBytes);
+    look.next = isAllRead || (!isNewest && look.cutAt !== null) ? end : { offset: chunk.next.offset, epoch: -1 };
+    return null;
+  }
+
+  #matches({ window, decoded }: Look, record: LogRecord): boolean {
+    if (this.#plan.decoder?.mayDecode(record) === true) return decoded.has(record);
+    return this.#plan.matches(new FilteredRecord(new RecordTexts(window.partition, record, null)));
+  }
+
+  /** Hands the windows of one partition to the merge, up to the first that was cut or that fills its share. */
+  #hold(looks: readonly Look[]): void {
+    for (const look of looks) {
+      const { window, range, bytes, skipped, found, foundBytes, readToMs, cutAt } = look;
+      const { partition } = window;
+      window.take(range, { bytes, fill: foundBytes / (this.#shareBytes * WINDOW_FILL), cutAt });
+      this.#skipped += skipped;
+      // What was cut off is read again.
+      const isTaken = (offset: number) =>
+        cutAt === null || (this.#plan.order === "newest" ? offset >= cutAt : offset < cutAt);
+      this.#undecoded += look.decoded.undecoded.filter(isTaken).length;
+      const inOrder = this.#plan.order === "newest" ? found.toReversed() : found;
+      const keys = this.#newestKeys;
+      const matches =
+        keys === null
+          ? inOrder
+          : inOrder.filter((record) => keys.isNewest(partition, record) && this.#matches(look, record));
+      // One partition alone never waits in the merge.
+      this.#merge.add(partition, this.#windows.length > 1 ? matches.map(detached) : matches, readToMs);
+      if (cutAt !== null || this.#merge.heldBytes(partition) > this.#shareBytes) return;
+    }
+  }
+}
+
+function isOpen({ next, range }: Look): boolean {
+  return next.offset < range.until;
+}
+
+/** A window is read forward also when the newest come first: what does not fit is read again with the next one. */
+function dropOldest(look: Look, bytesMax: number): void {
+  let count = 0;
+  while (look.foundBytes > bytesMax && count < look.found.length - 1)
+    look.foundBytes -= heldBytesOf(look.found[count++]!);
+  if (count === 0) return;
+  look.found = look.found.slice(count);
+  look.cutAt = look.found[0]!.offset;
+  look.readToMs = look.found[0]!.timestampMs;
+}
+
+/** A copy, because a record's bytes are views that keep its whole fetch response in memory. */
+function detached(record: LogRecord): LogRecord {
+  const copy = (bytes: Uint8Array | null) => (bytes === null ? null : Buffer.from(bytes));
+  const headers = record.headers.map(({ key, value }) => ({ key, value: copy(value) }));
+  return { ...record, key: copy(record.key), value: copy(record.value), headers };
+}
