@@ -16,8 +16,18 @@ import type { TopicPartition } from "./assignors/assignor.ts";
 
 export type AssignorName = "range" | "roundrobin" | "sticky" | "cooperative-sticky";
 
+/** `group.protocol`: `classic` is JoinGroup and SyncGroup, `consumer` is ConsumerGroupHeartbeat (KIP-848). */
+export type GroupProtocol = "classic" | "consumer";
+
 export interface MemberSettings {
   readonly groupId: string;
+  /**
+   * Default: `classic`. With `consumer`, the broker assigns partitions and sets the session timeout and the heartbeat
+   * interval, so `assignors`, `sessionTimeoutMs` and `heartbeatIntervalMs` are ignored.
+   */
+  readonly groupProtocol?: GroupProtocol;
+  /** `group.remote.assignor`, such as `uniform` or `range`; `consumer` protocol only. Default: the broker's choice. */
+  readonly serverAssignor?: string | null;
   /** `group.instance.id` of a static member (KIP-345); null: a dynamic one. */
   readonly instanceId: string | null;
   readonly topics: readonly string[];
