@@ -3,6 +3,7 @@
  * `Failure` values.
  */
 export { ADMIN_MS, brokerCall, check, controllerCall, echo, passing } from "./admin-call.ts";
+export { Admin } from "./admin/admin.ts";
 export { Attempts } from "./attempts.ts";
 export { anyBroker, brokerSettings } from "./broker-settings.ts";
 export { createPartitions } from "./create-partitions.ts";
@@ -68,6 +69,7 @@ export {
   type TailVector,
   openRecordTail,
 } from "./record-tail.ts";
+export { Backoff, type RetryOptions, isRetriable, pollUntil, retry, sleep } from "./retry.ts";
 export { hiddenTopic, informativeMessage } from "./rights.ts";
 export { isAnyRecreated, storableTopicId } from "./topic-ids.ts";
 export { FRESHNESS_MS, checkName, findTopic, refreshTopic, unknownTopic } from "./topic-lookup.ts";
