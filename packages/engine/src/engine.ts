@@ -143,8 +143,18 @@ export interface Engine {
   metadataPosition(): MetadataPosition;
   /** Earlier cluster states; absent if they are not stored. */
   readonly history?: ClusterHistory;
-  /** Calls the listener after each metadata change. Returns a function that unsubscribes. */
+  /** Calls the listener after each metadata change, and causes no request. Returns a function that unsubscribes. */
   onMetadata(listener: () => void): () => void;
+  /**
+   * Requests an early refresh of these topics, or with null of all tracked topics. Retries back off. Errors in responses
+   * and failed connections need no call: the engine detects them. Absent if the cluster pushes its metadata.
+   */
+  refreshMetadata?(topics: readonly string[] | null, attempt: "first" | "retry"): void;
+  /**
+   * A client's engine tracks a topic from its first lookup, which finds nothing yet. Await this before concluding that
+   * a topic does not exist. Resolves at once for tracked topics, and never rejects. Absent if all topics are tracked.
+   */
+  loadTopics?(names: readonly string[]): Promise<void>;
   /** The audit log, oldest entry first. */
   actions(): readonly Action[];
   /**

@@ -1,15 +1,27 @@
 /**
- * Waits, with a deadline, until the metadata meets a condition. APIs use it to read their own writes, and retries use
- * it to find the new leader.
+ * Waits for a metadata change, and requests the refresh that reveals it. APIs use it to read their own writes, and
+ * retries to find the new leader.
  */
 import type { Engine } from "@vitrine/engine";
 
-/** Resolves true once `holds()` does, false at the deadline (milliseconds of performance.now()). */
-export function untilMetadata(engine: Engine, holds: () => boolean, deadline: number): Promise<boolean> {
+/** How often a wait repeats its refresh request. The engine coalesces the requests and backs off. */
+const REFRESH_INTERVAL_MS = 50;
+
+/**
+ * Resolves true once `holds()` does, false at the deadline (milliseconds of performance.now()). `topics` are those that
+ * the condition depends on; without them, all tracked topics are refreshed.
+ */
+export function untilMetadata(
+  engine: Engine,
+  holds: () => boolean,
+  deadline: number,
+  topics: readonly string[] | null = null,
+): Promise<boolean> {
   if (holds()) return Promise.resolve(true);
   const { promise, resolve } = Promise.withResolvers<boolean>();
   const finish = (held: boolean) => {
     clearTimeout(timer);
+    clearInterval(refresher);
     stop();
     resolve(held);
   };
@@ -17,11 +29,17 @@ export function untilMetadata(engine: Engine, holds: () => boolean, deadline: nu
   const stop = engine.onMetadata(() => {
     if (holds()) finish(true);
   });
+  engine.refreshMetadata?.(topics, "first");
+  const refresher =
+    engine.refreshMetadata && setInterval(() => engine.refreshMetadata?.(topics, "retry"), REFRESH_INTERVAL_MS);
   return promise;
 }
 
-/** Resolves at the next change of metadata, or after `waitMs`. */
-export function nextMetadata(engine: Engine, waitMs: number): Promise<void> {
+/**
+ * Resolves at the next metadata change, or after `waitMs`. It refreshes `topics`, which a retry after an error response
+ * or a failed connection can omit, because the engine refreshes after those itself.
+ */
+export function nextMetadata(engine: Engine, waitMs: number, topics?: readonly string[]): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const finish = () => {
     clearTimeout(timer);
@@ -30,5 +48,6 @@ export function nextMetadata(engine: Engine, waitMs: number): Promise<void> {
   };
   const timer = setTimeout(finish, Math.max(0, waitMs));
   const stop = engine.onMetadata(finish);
+  if (topics !== undefined) engine.refreshMetadata?.(topics, "retry");
   return promise;
 }
