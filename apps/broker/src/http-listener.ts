@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { VERSION } from "@vitrine/core";
 import type { Broker, HostPort } from "@vitrine/broker";
 import type { ConnectedClient } from "@vitrine/kafka-listener";
-import type { Engine } from "@vitrine/engine";
+import { type SharedEngine, sharedCluster } from "@vitrine/engine";
 import { BrokerPositionFeed, KeptMinutes, LiveCluster, type NodePositions } from "@vitrine/live";
 import {
   asyncApiDocument,
@@ -39,7 +39,7 @@ export interface EmbeddedGateway extends Pick<HttpApiOptions, "aroundReset"> {
 export interface HttpListenerParts {
   readonly config: NodeConfig;
   readonly broker: Broker;
-  readonly engine: () => Engine;
+  readonly engine: () => SharedEngine;
   readonly schemas: () => Promise<SchemaValues>;
   readonly store: LogStore;
   readonly address: HostPort;
@@ -80,7 +80,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   live.setFeed(new BrokerPositionFeed(live, config.nodeId, positions));
   live.start();
   const app = await createHttpServer({
-    engine,
+    cluster: sharedCluster(engine),
     ...(embeddedGateway === null ? brokerRoutes(config, address) : openGatewayRoutes(config, embeddedGateway)),
     pathPrefix: config.pathPrefix,
     clientFile: join(import.meta.dirname, "client.js"),

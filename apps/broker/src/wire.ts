@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { Broker, type BrokerConfig } from "@vitrine/broker";
 import { randomUuid } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { SharedEngine } from "@vitrine/engine";
 import { embeddedEngine } from "@vitrine/engine-embedded";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import { listen, type Listener, scramKeys } from "@vitrine/kafka-listener";
@@ -61,7 +61,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     logger: logger.write,
   });
   const random = realRandom();
-  let ownEngine: Engine | null = null;
+  let ownEngine: SharedEngine | null = null;
   /** Needed for the HTTP API and for schema validation; most controllers have neither. */
   const engine = () => (ownEngine ??= embeddedEngine({ broker, peers: network, nowMs: () => realClock.nowMs() }));
   const schemas = schemaValuesOnDemand(engine);
@@ -163,7 +163,7 @@ interface ListenerParts {
   readonly config: NodeConfig;
   readonly secret: string;
   readonly broker: Broker;
-  readonly engine: () => Engine;
+  readonly engine: () => SharedEngine;
   readonly schemas: () => Promise<SchemaValues>;
   readonly store: LogStore;
   readonly logger: NodeLogger;

@@ -1,6 +1,7 @@
 /** One attached cluster: its engine, its live views, and the HTTP instance that serves it. */
 import { randomBytes } from "node:crypto";
 import { type ContainedErrors, VERSION } from "@vitrine/core";
+import { sharedCluster } from "@vitrine/engine";
 import type { KafkaEngine, KafkaEngineOptions } from "@vitrine/engine-kafka";
 import {
   asyncApiDocument,
@@ -65,7 +66,7 @@ export async function serveAttached(parts: AttachedParts): Promise<AttachedClust
     errors,
   });
   const instance = await createHttpServer({
-    engine,
+    cluster: sharedCluster(engine),
     role: "gateway",
     guard: {
       clusterId: engine.clusterId || path.replaceAll("/", "_"),

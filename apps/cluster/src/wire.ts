@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { openLogger } from "@vitrine/app-broker/logger";
 import { Broker, type Clock, type Logger, type Scheduler } from "@vitrine/broker";
+import { sharedCluster } from "@vitrine/engine";
 import { openNodeLine } from "@vitrine/live-client";
 import { type ContainedErrors, randomUuid, seededRandom, VERSION } from "@vitrine/core";
 import { awaitKafkaEngine } from "@vitrine/engine-kafka";
@@ -105,7 +106,7 @@ export async function openGateway({
   const clusters = start.attached.length === 0 ? null : new ClusterList();
   const ownUrl = `http://${hostPort(reachable(spec.host), spec.port)}`;
   const app = await createHttpServer({
-    engine,
+    cluster: sharedCluster(engine),
     ...(clusters === null ? {} : { clusters }),
     role: "gateway",
     guard: {

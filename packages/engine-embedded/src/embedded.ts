@@ -20,7 +20,7 @@ import {
   type Action,
   type ActionChange,
   type ActionType,
-  type Actor,
+  principalText,
   type NodeId,
   type Uuid,
 } from "@vitrine/core";
@@ -30,7 +30,8 @@ import type {
   BrokerInfo,
   CallOptions,
   CallResult,
-  Engine,
+  Caller,
+  SharedEngine,
   MetadataPosition,
   QuotaState,
   TopicInfo,
@@ -57,13 +58,15 @@ const QUOTA_KINDS: ReadonlyMap<number, QuotaKind> = new Map([
   [FETCH, "fetch"],
 ]);
 
+/** The caller of the server's own background work. */
+const INTERNAL: Caller = { principal: ANONYMOUS };
 const LOCAL: RequestContext = { listener: "local", connectionId: "local", remote: "local", principal: ANONYMOUS };
 
-export function embeddedEngine(options: EmbeddedEngineOptions): Engine {
+export function embeddedEngine(options: EmbeddedEngineOptions): SharedEngine {
   return new EmbeddedEngine(options);
 }
 
-class EmbeddedEngine implements Engine {
+class EmbeddedEngine implements SharedEngine {
   readonly selfId: NodeId | null;
   readonly clusterId: string;
   readonly history: ClusterHistory;
@@ -144,7 +147,7 @@ class EmbeddedEngine implements Engine {
     this.#heardMs.set(node, this.#options.nowMs());
   }
 
-  call<Body>(apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>> {
+  call<Body>(apiKey: number, body: unknown, options: CallOptions, caller = INTERNAL): Promise<CallResult<Body>> {
     return new Promise((resolve) => {
       let open = true;
       const settle = (result: CallResult<Body>) => {
@@ -158,11 +161,11 @@ class EmbeddedEngine implements Engine {
       if (options.signal?.aborted) return onAbort();
       options.signal?.addEventListener("abort", onAbort);
       const waitMs = this.#waitMs(apiKey, options);
-      if (waitMs === 0) this.#route(apiKey, body, options, settle);
+      if (waitMs === 0) this.#route(apiKey, body, options, caller, settle);
       else if (waitMs >= options.timeoutMs) settle({ ok: false, reason: "not-sent" });
       else
         setTimeout(() => {
-          if (open) this.#route(apiKey, body, options, settle);
+          if (open) this.#route(apiKey, body, options, caller, settle);
         }, waitMs);
     });
   }
@@ -171,8 +174,8 @@ class EmbeddedEngine implements Engine {
     return this.#broker.image.actions;
   }
 
-  noteAction(actor: Actor, action: ActionType, changes: readonly ActionChange[]): void {
-    this.#noted.add(actor, { action, changes });
+  noteAction(action: ActionType, changes: readonly ActionChange[], caller = INTERNAL): void {
+    this.#noted.add(caller, { action, changes });
   }
 
   clusterSetting(name: string): string | null {
@@ -204,13 +207,20 @@ class EmbeddedEngine implements Engine {
     return this.#waits.leftMs(kind, node, this.#options.nowMs());
   }
 
-  #route<Body>(apiKey: number, body: unknown, options: CallOptions, settle: (result: CallResult<Body>) => void): void {
-    const { to, timeoutMs, principal = ANONYMOUS, actor } = options;
+  #route<Body>(
+    apiKey: number,
+    body: unknown,
+    options: CallOptions,
+    caller: Caller,
+    settle: (result: CallResult<Body>) => void,
+  ): void {
+    const { to, timeoutMs } = options;
+    const { principal } = caller;
     const request: ApiRequest = { apiKey, apiVersion: -1, clientId: HTTP_CLIENT_ID, body };
     if (to === "controller") {
       const controllerId = this.#broker.controllerId;
       const onResult = (result: ChannelResult) => settle(answered(result, controllerId));
-      this.#broker.callController(apiKey, body, timeoutMs, onResult, { principal, ...(actor && { actor }) });
+      this.#broker.callController(apiKey, body, timeoutMs, onResult, caller);
       return;
     }
     const node = to === "self" ? this.selfId : to.node;
@@ -227,7 +237,8 @@ class EmbeddedEngine implements Engine {
     }
     const clients = this.#clientNetworkFor(node);
     // A client listener does not trust a forwarded principal, so such requests go to the peer listener.
-    const network = (principal === ANONYMOUS ? clients : undefined) ?? this.#options.peers;
+    const network =
+      (principalText(principal) === principalText(ANONYMOUS) ? clients : undefined) ?? this.#options.peers;
     // A broker stops reading a throttled connection, so requests without records use another one.
     const isRecords = QUOTA_KINDS.has(apiKey) || clients === undefined;
     const lane: Lane = options.longPoll ? "poll" : isRecords ? "data" : "control";

@@ -1,6 +1,6 @@
 /** Sends audit log entries to the controller for actions that it did not perform itself. */
 import { actionNote, type ActionNote, type Broker, type ChannelResult } from "@vitrine/broker";
-import type { Actor } from "@vitrine/core";
+import type { Caller } from "@vitrine/engine";
 
 const INCREMENTAL_ALTER_CONFIGS = 44;
 const ANSWER_MS = 5_000;
@@ -18,19 +18,19 @@ export class NotedActions {
     this.#broker = broker;
   }
 
-  add(actor: Actor, note: ActionNote): void {
-    if (note.changes.length === 0 || this.#waiting >= WAITING_MAX) return;
+  add(caller: Caller, note: ActionNote): void {
+    if (caller.actor === undefined || this.#waiting >= WAITING_MAX) return;
     this.#waiting++;
-    this.#send(actor, note, ATTEMPTS);
+    this.#send(caller, note, ATTEMPTS);
   }
 
-  #send(actor: Actor, note: ActionNote, attempts: number): void {
+  #send(caller: Caller, note: ActionNote, attempts: number): void {
     const onResult = (result: ChannelResult) => {
       // After any other failure it may have been written.
       const again = !result.ok && (result.reason === "no-controller" || result.reason === "refused") && attempts > 1;
-      if (again) setTimeout(() => this.#send(actor, note, attempts - 1), PAUSE_MS).unref();
+      if (again) setTimeout(() => this.#send(caller, note, attempts - 1), PAUSE_MS).unref();
       else this.#waiting--;
     };
-    this.#broker.callController(INCREMENTAL_ALTER_CONFIGS, actionNote(note), ANSWER_MS, onResult, { actor });
+    this.#broker.callController(INCREMENTAL_ALTER_CONFIGS, actionNote(note), ANSWER_MS, onResult, caller);
   }
 }

@@ -1,23 +1,11 @@
 /**
- * The interface that the HTTP, WebSocket and SSE APIs use to reach a cluster: cached metadata, and one call that sends
- * a Kafka request to a node. It is implemented by `./embedded` for a Vitrine broker or observer, and by
- * `@vitrine/engine-kafka` for an attached Apache Kafka cluster.
+ * A handle on a cluster, bound to one caller: cached metadata, and one call that sends a Kafka request to a node. It is
+ * implemented by `engine-embedded` for a Vitrine node, and by `engine-kafka` for an attached Apache Kafka cluster.
  */
-import type {
-  Action,
-  ActionChange,
-  ActionType,
-  Actor,
-  NodeId,
-  Offset,
-  PartitionIndex,
-  Principal,
-  Uuid,
-} from "@vitrine/core";
+import type { Action, ActionChange, ActionType, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
 import type { ClusterHistory } from "./history.ts";
-
-export type * from "./history.ts";
+import type { Visibility } from "./visibility.ts";
 
 export interface PartitionInfo {
   readonly partition: PartitionIndex;
@@ -81,10 +69,6 @@ export interface CallOptions {
   readonly timeoutMs: number;
   /** For long polls: uses a separate connection, so that no other request waits behind it. */
   readonly longPoll?: boolean;
-  /** The principal that the receiving node sees. Default `User:ANONYMOUS`. */
-  readonly principal?: Principal;
-  /** The actor that the audit log records for the changes this request makes at the controller. */
-  readonly actor?: Actor;
   /** Aborting only stops the wait, with the result "timeout"; it closes no connection. */
   readonly signal?: AbortSignal;
 }
@@ -119,6 +103,11 @@ export interface Engine {
   readonly isAttached?: true;
   /** `call` sends only requests that change nothing; any other request fails as "unserved". */
   readonly isReadOnly?: boolean;
+  /**
+   * What the caller may see; undefined if it sees everything. The engine's own members already apply it. Code that
+   * serves cached state from another source must apply it too.
+   */
+  readonly visibility?: Visibility | undefined;
   topic(name: string): TopicInfo | undefined;
   topicById(id: Uuid): TopicInfo | undefined;
   topics(): Iterable<TopicInfo>;
@@ -142,7 +131,7 @@ export interface Engine {
   hasCaughtUp?(): boolean;
   metadataPosition(): MetadataPosition;
   /** Earlier cluster states; absent if they are not stored. */
-  readonly history?: ClusterHistory;
+  readonly history?: ClusterHistory | undefined;
   /** Calls the listener after each metadata change, and causes no request. Returns a function that unsubscribes. */
   onMetadata(listener: () => void): () => void;
   /**
@@ -161,7 +150,7 @@ export interface Engine {
    * Adds an audit log entry for an action on records, groups or processes, which the controller does not see. The entry
    * is lost if no controller is reachable for ten seconds.
    */
-  noteAction(actor: Actor, action: ActionType, changes: readonly ActionChange[]): void;
+  noteAction(action: ActionType, changes: readonly ActionChange[]): void;
   /** A dynamic cluster-wide config; null if it is not set. */
   clusterSetting(name: string): string | null;
   /** The client quota that HTTP producers or consumers share; null if there is none. */

@@ -29,8 +29,9 @@ export function needsMetadata(view: ViewSpec | null): boolean {
 }
 
 /** An `onRequest` hook for routes that respond from metadata. `applies` exempts single requests. */
-export function afterCatchingUp(engine: Engine, applies: (request: FastifyRequest) => boolean = () => true) {
+export function afterCatchingUp(applies: (request: FastifyRequest) => boolean = () => true) {
   return (request: FastifyRequest, reply: FastifyReply, next: HookHandlerDoneFunction): void => {
+    const { engine } = request;
     if (!isCatchingUp(engine) || !applies(request)) return next();
     void untilMetadata(engine, () => !isCatchingUp(engine), performance.now() + WAIT_MS).then((hasCaughtUp) =>
       hasCaughtUp ? next() : void sendProblem(reply, startingProblem(engine)),

@@ -1,5 +1,6 @@
 /** Consumer lag gauges for /metrics. Lag is collected only when a scrape arrives, and concurrent scrapes share the work. */
-import { type CommittedTimes, LAG_SURVEY_LIMITS, type LagSurvey, surveyLag } from "@vitrine/operations";
+import type { Engine } from "@vitrine/engine";
+import { CommittedTimes, LAG_SURVEY_LIMITS, type LagSurvey, surveyLag } from "@vitrine/operations";
 import { Gauge } from "prom-client";
 import { isCatchingUp } from "./catching-up.ts";
 import type { HttpContext } from "./options.ts";
@@ -7,8 +8,9 @@ import type { HttpContext } from "./options.ts";
 /** A finished collection is reused for this long, which bounds the load that scrapers can put on the brokers. */
 const REUSE_MS = 5_000;
 
-export function lagGauges(context: HttpContext, times: CommittedTimes): void {
-  const { engine, registry, errors, role } = context;
+export function lagGauges(context: HttpContext, engine: Engine): void {
+  const { registry, errors, role } = context;
+  const times = new CommittedTimes(engine);
   let current: Promise<LagSurvey | null> | null = null;
   const collect = async () => {
     try {

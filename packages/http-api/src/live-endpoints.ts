@@ -3,7 +3,6 @@ import { registerLiveRoutes } from "./live-sse.ts";
 import type { LiveSource } from "@vitrine/live";
 import { ViewHub } from "@vitrine/live";
 import type { HttpContext, HttpExtension } from "./options.ts";
-import { engineRecordSource, type RecordSource } from "./subscriptions/record-source.ts";
 import type { SessionTiming } from "./subscriptions/session.ts";
 import { serveWebSocket } from "./ws.ts";
 
@@ -11,7 +10,6 @@ export interface LiveEndpointsOptions {
   /** Other gateways, as `ws://host:port/v1/ws`, told to clients when this one closes. */
   readonly alt?: () => readonly string[];
   /** Tests pass their own. */
-  readonly records?: RecordSource;
   readonly timing?: Partial<SessionTiming>;
   readonly socketsMax?: number;
 }
@@ -20,9 +18,8 @@ export interface LiveEndpointsOptions {
 export function liveEndpoints(source: LiveSource, options: LiveEndpointsOptions = {}): HttpExtension {
   return (app: FastifyInstance, context: HttpContext) => {
     const hub = new ViewHub(source, { errors: context.errors });
-    const records = options.records ?? engineRecordSource(context);
     registerLiveRoutes(app, context, source, { hub });
-    serveWebSocket(app, context, { source, hub, ...options, records });
+    serveWebSocket(app, context, { source, hub, ...options });
     app.addHook("onClose", (_app, done) => {
       hub.close();
       done();

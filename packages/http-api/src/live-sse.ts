@@ -83,7 +83,7 @@ export function registerLiveRoutes(
       `${prefix}/live`,
       {
         ...asTheyAre,
-        onRequest: afterCatchingUp(context.engine, asksForMetadata),
+        onRequest: afterCatchingUp(asksForMetadata),
         schema: {
           hide,
           tags: ["cluster"],
@@ -202,10 +202,10 @@ async function sendSnaps(
 /** The same documents of a moment that has passed; `ts` is its time, and `at` its place in the metadata log. */
 function sendPast(
   reply: FastifyReply,
-  { context, past }: Parts,
+  { past }: Parts,
   asked: { readonly names: readonly string[]; readonly views: readonly ViewSpec[]; readonly at: string },
 ): FastifyReply {
-  const moment = clusterAt(context.engine, asked.at);
+  const moment = clusterAt(reply.request.engine, asked.at);
   const source = past.at(moment);
   source.refresh();
   const snaps = asked.views.map((view, index) => {

@@ -1,4 +1,5 @@
 /** HTTP API metrics for /metrics (OpenMetrics): requests by route and status, durations and bytes in flight. */
+import type { Engine } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
 import { Counter, Gauge, Histogram } from "prom-client";
 import { isCatchingUp } from "./catching-up.ts";
@@ -35,8 +36,8 @@ export function instrument(app: FastifyInstance, context: HttpContext): void {
 }
 
 /** Gauges of the cluster as this process knows it, read when /metrics is asked. One that cannot be read is NaN, and the others stand. */
-export function clusterGauges(context: HttpContext, gauges: HttpGauges): void {
-  const { engine, registry, errors } = context;
+export function clusterGauges(context: HttpContext, engine: Engine, gauges: HttpGauges): void {
+  const { registry, errors } = context;
   const gauge = (name: string, help: string, read: () => number) =>
     new Gauge({
       name,

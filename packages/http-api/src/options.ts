@@ -1,9 +1,9 @@
 /** Options of the HTTP API: the cluster it serves, the access guard, and endpoints that other packages add. */
 import type { ServiceAddresses } from "./services/service-routes.ts";
 import type { Compaction, LabLine, LabScenarioName, ProcessReply, ProcessRow, ProcessAction } from "@vitrine/api";
-import type { ContainedErrors } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
-import type { FastifyInstance } from "fastify";
+import type { ContainedErrors, Principal } from "@vitrine/core";
+import type { Cluster, Engine } from "@vitrine/engine";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 import type { BrokerReading } from "./broker-metrics.ts";
 import type { MemberRoom } from "./groups/member-sessions.ts";
@@ -111,9 +111,8 @@ export const DEFAULT_LIMITS: HttpLimits = {
   tailsMax: 2_000,
 };
 
-/** State shared by all routes and the live endpoints. */
+/** State shared by all routes and the live endpoints. It gives no access to the cluster. */
 export interface HttpContext {
-  readonly engine: Engine;
   readonly role: "broker" | "gateway";
   readonly guard: Guard;
   readonly limits: HttpLimits;
@@ -122,8 +121,6 @@ export interface HttpContext {
   readonly closing: AbortSignal;
   readonly compactionOf: (topic: string) => Compaction | null;
   readonly registry: Registry<OpenMetricsContentType>;
-  /** Values with schemas; null: there is no registry. */
-  readonly schemas: (() => Promise<SchemaValues>) | null;
   readonly version: string;
   /** Path below which a proxy serves all this, `/kafka`; empty without one. */
   readonly pathPrefix: string;
@@ -133,11 +130,23 @@ export interface HttpContext {
   readonly errors: ContainedErrors;
 }
 
+/** The server's context together with the handles of one request's caller. */
+export interface RequestContext extends HttpContext {
+  readonly engine: Engine;
+  /** Values with schemas; null: there is no registry. */
+  readonly schemas: (() => Promise<SchemaValues>) | null;
+}
+
+/** The options that routes may read. */
+export type RouteOptions = Omit<HttpApiOptions, "cluster" | "schemas">;
+
 /** Adds routes that this package's core does not know (the WebSocket, the views). Called once, on the encapsulated instance. */
 export type HttpExtension = (app: FastifyInstance, context: HttpContext) => void | Promise<void>;
 
 export interface HttpApiOptions {
-  readonly engine: Engine;
+  readonly cluster: Cluster;
+  /** Identifies the sender of a request that passed the guard. Default: always `User:ANONYMOUS`. */
+  readonly authenticate?: (request: FastifyRequest) => Principal;
   readonly role: "broker" | "gateway";
   readonly guard: GuardOptions;
   /** Version of Vitrine, for the index and OpenAPI. */
@@ -154,7 +163,7 @@ export interface HttpApiOptions {
   /** Services beside the cluster with ports of their own, by name; also behind `/services/NAME`. */
   readonly services?: () => ServiceAddresses;
   /** Values with schemas, loaded with the first question for them. */
-  readonly schemas?: () => Promise<SchemaValues>;
+  readonly schemas?: (principal: Principal) => Promise<SchemaValues>;
   /** The WebSocket and the live views; `liveEndpoints(...)` makes it. */
   readonly live?: HttpExtension;
   /** Compaction of a topic, as the live views have it; without it nobody is told. */

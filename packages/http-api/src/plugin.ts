@@ -2,14 +2,14 @@
  * The Fastify plugin. Registers, in order: the access guard, the routes at `/` and `/v1`, the live endpoints
  * (WebSocket, views) and the console's files.
  */
-import { ContainedErrors, VERSION } from "@vitrine/core";
+import { ANONYMOUS, ContainedErrors, VERSION } from "@vitrine/core";
 import type { FastifyInstance } from "fastify";
 import { Registry } from "prom-client";
 import type { OpenMetricsContentType } from "prom-client";
 import { breakFailedStreams, RouteTable, sendProblem, setErrorReplies } from "./error-reply.ts";
 import { corsHeaders, preflightHeaders } from "./cors.ts";
 import { SECURITY_HEADERS, createGuard } from "./guard.ts";
-import { instrument } from "./metrics.ts";
+import { clusterGauges, instrument } from "./metrics.ts";
 import { addOpenApi } from "./openapi.ts";
 import { DEFAULT_LIMITS } from "./options.ts";
 import type { HttpApiOptions, HttpContext } from "./options.ts";
@@ -26,16 +26,20 @@ import { isReadRequest, readOnlyProblem } from "./read-only.ts";
 import { clientFileRoute } from "./routes/client-file.ts";
 import { consoleRoutes } from "./routes/console.ts";
 import { documentRoutes } from "./routes/documents.ts";
-import { apiRoutes, createServices, v1Index } from "./routes/index.ts";
+import { apiRoutes, v1Index } from "./routes/index.ts";
 import { acceptWebSockets, misplacedWebSocket, offersWebSocket } from "./upgrade.ts";
+import { bindCallers } from "./caller.ts";
+import { lagGauges } from "./lag-metrics.ts";
+import { PrincipalServices } from "./principal-services.ts";
+import { TailGate } from "./tail-gate.ts";
 
 const EMPTY_QUERY = { type: "object", properties: {}, additionalProperties: false };
 
 /** All routes of the HTTP API. Register it on an instance made with `httpServerOptions()`, or use `createHttpServer`. */
-export async function httpApi(app: FastifyInstance, options: HttpApiOptions): Promise<void> {
+export async function httpApi(app: FastifyInstance, { cluster, schemas, ...options }: HttpApiOptions): Promise<void> {
+  const { authenticate = () => ANONYMOUS } = options;
   const closing = new AbortController();
   const context: HttpContext = {
-    engine: options.engine,
     role: options.role,
     guard: createGuard(options.guard, options.pathPrefix),
     limits: { ...DEFAULT_LIMITS, ...options.limits },
@@ -43,13 +47,15 @@ export async function httpApi(app: FastifyInstance, options: HttpApiOptions): Pr
     closing: closing.signal,
     compactionOf: options.compactionOf ?? (() => null),
     registry: options.metrics ?? openMetrics(),
-    schemas: options.schemas ?? null,
     version: options.version ?? VERSION,
     pathPrefix: options.pathPrefix ?? "",
     members: new MemberRoom(),
     errors: options.errors ?? new ContainedErrors({ nowMs: () => performance.now() }),
   };
   const table = new RouteTable();
+  const services = new PrincipalServices(cluster, context, schemas);
+  app.decorateRequest("principal");
+  bindCallers(app, cluster, context, services);
 
   // Bodies are read by their routes; headers of a schema are for the description, their readers check them.
   app.setValidatorCompiler(({ schema, httpPart }) =>
@@ -86,9 +92,12 @@ export async function httpApi(app: FastifyInstance, options: HttpApiOptions): Pr
     const preflight = preflightHeaders(request.method, request.headers);
     if (problem !== null) void sendProblem(reply, problem);
     else if (preflight !== null) void reply.code(204).headers(preflight).send();
-    else done();
+    else {
+      request.principal = authenticate(request);
+      done();
+    }
   });
-  if (context.engine.isReadOnly === true)
+  if (cluster.internal.isReadOnly === true)
     app.addHook("onRequest", (request, reply, done) => {
       if (isReadRequest(request)) done();
       else void sendProblem(reply, readOnlyProblem(`${request.method} ${request.url.split("?")[0]!.slice(0, 200)}`));
@@ -102,21 +111,28 @@ export async function httpApi(app: FastifyInstance, options: HttpApiOptions): Pr
   if (options.brokerMetrics !== undefined) brokerMetrics(context.registry, options.brokerMetrics, context.errors);
   await addOpenApi(app, context);
 
-  const services = createServices(context);
+  const gate = new TailGate(context.limits.tailsMax, context.closing);
+  clusterGauges(context, cluster.internal, {
+    produceQueueBytes: () => services.all().reduce((bytes, { producer }) => bytes + producer.queuedBytes, 0),
+    openTails: () => gate.open,
+  });
+  lagGauges(context, cluster.internal);
   // Before the connections go: members leave, so that the others get their partitions at once.
-  app.addHook("preClose", () => services.sessions.closeAll());
+  app.addHook("preClose", async () => {
+    await Promise.all(services.all().map(({ sessions }) => sessions.closeAll()));
+  });
   await app.register((root, _options, done) => {
     // The same routes without /v1 are not described twice.
     root.addHook("onRoute", (route) => {
       route.schema = { ...route.schema, hide: true };
     });
-    apiRoutes(root, context, options, services);
+    apiRoutes(root, context, options, gate);
     done();
   });
   await app.register(
     (v1, _options, done) => {
-      apiRoutes(v1, context, options, services);
-      v1Index(v1, context);
+      apiRoutes(v1, context, options, gate);
+      v1Index(v1);
       done();
     },
     { prefix: "/v1" },

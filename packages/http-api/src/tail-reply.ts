@@ -7,7 +7,7 @@ import { formatCursor, formatPosition } from "@vitrine/api";
 import { objectOf, lagOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import { problemText, RETRY_MS } from "./error-reply.ts";
-import type { HttpContext } from "./options.ts";
+import type { RequestContext } from "./options.ts";
 import { earlierPositions, openRecordTail } from "@vitrine/kafka-client";
 import { inFormat } from "./schemas/decoded-records.ts";
 import { valueLines } from "./read/format.ts";
@@ -42,7 +42,7 @@ type RecordsEvent = Extract<TailEvent, { type: "records" }>;
 
 /** Server-sent events: `records` with the whole cursor as id, `gap`, `caught_up`, `error`. */
 export async function followSse(
-  context: HttpContext,
+  context: RequestContext,
   exchange: Exchange,
   topic: TopicInfo,
   options: ReadOptions,
@@ -116,7 +116,7 @@ function idOf(tail: RecordTail): string {
 
 /** One record per line; gaps and errors are lines of their own, with `gap` or `error` as their only member. */
 export async function followNdjson(
-  context: HttpContext,
+  context: RequestContext,
   exchange: Exchange,
   topic: TopicInfo,
   options: ReadOptions,
@@ -140,7 +140,7 @@ export async function followNdjson(
 
 /** Bare values as they come: `tail -f` over HTTP. */
 export async function followValues(
-  context: HttpContext,
+  context: RequestContext,
   exchange: Exchange,
   topic: TopicInfo,
   options: ReadOptions,
@@ -161,7 +161,7 @@ export async function followValues(
   out.end();
 }
 
-function open(context: HttpContext, topic: TopicInfo, options: ReadOptions): Promise<RecordTail> {
+function open(context: RequestContext, topic: TopicInfo, options: ReadOptions): Promise<RecordTail> {
   return openRecordTail(context, {
     topic: topic.name,
     ...(options.whole ? {} : { partitions: options.partitions }),
@@ -172,7 +172,7 @@ function open(context: HttpContext, topic: TopicInfo, options: ReadOptions): Pro
 }
 
 async function pump(
-  context: HttpContext,
+  context: RequestContext,
   tail: RecordTail,
   out: StreamReply,
   read: Pick<ReadOptions, "format"> & { readonly topic: string },

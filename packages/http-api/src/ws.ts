@@ -10,7 +10,7 @@ import type { WebSocket } from "ws";
 import { sendProblem } from "./error-reply.ts";
 import type { LiveSource, ViewHub } from "@vitrine/live";
 import type { HttpContext } from "./options.ts";
-import type { RecordSource } from "./subscriptions/record-source.ts";
+import { engineRecordSource } from "./subscriptions/record-source.ts";
 import { GroupMemberships } from "./subscriptions/group-memberships.ts";
 import { Session, type SessionTiming } from "./subscriptions/session.ts";
 import { WS_PATHS } from "./upgrade.ts";
@@ -18,7 +18,6 @@ import { WS_PATHS } from "./upgrade.ts";
 export interface WsOptions {
   readonly source: LiveSource;
   readonly hub: ViewHub;
-  readonly records: RecordSource;
   /** Other gateways to go to when this one closes, as `ws://host:port/v1/ws`. */
   readonly alt?: () => readonly string[];
   readonly timing?: Partial<SessionTiming>;
@@ -44,10 +43,9 @@ export function serveWebSocket(app: FastifyInstance, context: HttpContext, optio
     reconnectMs: RECONNECT_MS,
     ...options.timing,
   };
-  const groups = new GroupMemberships(context.engine, context.members);
+  const groups = new GroupMemberships(context.members);
   const host = {
     ...options,
-    engine: context.engine,
     groups,
     timing,
     overfull,
@@ -81,9 +79,9 @@ export function serveWebSocket(app: FastifyInstance, context: HttpContext, optio
       },
       handler: (_request, reply) =>
         sendProblem(reply, upgradeNeeded(), { upgrade: "websocket", connection: "Upgrade" }),
-      wsHandler(socket) {
+      wsHandler(socket, { engine, principal, context: caller }) {
         sayTooLarge(socket);
-        sessions.add(new Session(socket, host));
+        sessions.add(new Session(socket, { ...host, engine, principal, records: engineRecordSource(caller) }));
       },
     });
 }

@@ -1,3 +1,4 @@
+import type { Caller } from "@vitrine/engine";
 import { expect, test } from "vitest";
 import { serve } from "./harness.ts";
 
@@ -42,8 +43,8 @@ test("what the controller changes for a request goes to it with whose act it is"
   const h = await serve();
   const actors: unknown[] = [];
   const call = h.engine.call.bind(h.engine);
-  h.engine.call = (apiKey, body, options) => {
-    if (options.to === "controller") actors.push(options.actor?.software);
+  h.engine.call = (apiKey, body, options, caller?: Caller) => {
+    if (options.to === "controller") actors.push(caller?.actor?.software);
     return call(apiKey, body, options);
   };
   await h.ask("PUT", "/topics/a", undefined, curl);

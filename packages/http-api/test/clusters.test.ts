@@ -1,7 +1,7 @@
 /** Several clusters on one server, each under its own path. */
 import { once } from "node:events";
 import { WS_SUBPROTOCOL } from "@vitrine/api";
-import type { Outage } from "@vitrine/engine";
+import { type Outage, sharedCluster } from "@vitrine/engine";
 import { afterAll, expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { createHttpServer, servedCluster, type HttpApiOptions, type ServedClusters } from "../src/index.ts";
@@ -36,7 +36,7 @@ async function sideBySide(prod: MemoryEngine, options: Partial<HttpApiOptions> =
     instanceOf: (name) => (name === "local" ? first.app : name === "prod" ? second : null),
   };
   const second = await createHttpServer({
-    engine: prod,
+    cluster: sharedCluster(prod),
     role: "gateway",
     guard: { clusterId: "prod", token: null },
     pathPrefix: "/clusters/prod",

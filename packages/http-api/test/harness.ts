@@ -1,4 +1,5 @@
 /** A server on the memory engine. Finite requests are injected; streams use a real socket. */
+import { sharedCluster } from "@vitrine/engine";
 import type { FastifyInstance, InjectOptions } from "fastify";
 import { afterAll } from "vitest";
 import { createHttpServer } from "../src/index.ts";
@@ -30,10 +31,12 @@ export interface Answer {
   readonly json: Record<string, never> & { [name: string]: unknown };
 }
 
-export async function serve(options: Partial<HttpApiOptions> = {}): Promise<Harness> {
-  const engine = new MemoryEngine();
+export async function serve({
+  engine = new MemoryEngine(),
+  ...options
+}: Partial<HttpApiOptions> & { readonly engine?: MemoryEngine } = {}): Promise<Harness> {
   const app = await createHttpServer({
-    engine,
+    cluster: sharedCluster(engine),
     role: "gateway",
     guard: { clusterId: engine.clusterId, token: TOKEN, tickets: ["printed"] },
     ...options,

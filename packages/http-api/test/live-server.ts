@@ -1,7 +1,7 @@
 /** A server with live endpoints on loopback, and a raw WebSocket client for frame-level tests. */
 import type { AddressInfo } from "node:net";
 import { WS_SUBPROTOCOL } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
+import { type Engine, sharedCluster } from "@vitrine/engine";
 import { WebSocket } from "ws";
 import { createHttpServer, type HttpApiOptions, liveEndpoints, type LiveEndpointsOptions } from "../src/index.ts";
 import { LiveCluster } from "@vitrine/live";
@@ -25,7 +25,7 @@ export async function liveServer(
   const live = cluster ?? new LiveCluster({ engine, version: "1.2.3", run: `run${++runs}` });
   live.start();
   const app = await createHttpServer({
-    engine,
+    cluster: sharedCluster(engine),
     role: engine.selfId === null ? "gateway" : "broker",
     guard: { clusterId: engine.clusterId, token: "token-of-tests" },
     ...(schemas === undefined ? {} : { schemas }),

@@ -3,8 +3,18 @@
  * leaders. There is no replication; a partition's `fault` sets the error that its leader returns.
  */
 import { errorCode, randomUuid, seededRandom } from "@vitrine/core";
-import type { Action, ActionChange, ActionType, Actor, ErrorName, Uuid } from "@vitrine/core";
-import type { BrokerInfo, CallFailure, CallOptions, CallResult, Engine, QuotaState, TopicInfo } from "@vitrine/engine";
+import type { Action, ActionChange, ActionType, ErrorName, Uuid } from "@vitrine/core";
+import type {
+  Caller,
+  SharedEngine,
+  BrokerInfo,
+  CallFailure,
+  CallOptions,
+  CallResult,
+  Engine,
+  QuotaState,
+  TopicInfo,
+} from "@vitrine/engine";
 import { BATCH_AT, buildBatch, patchBatch, sealBatch, splitBatches } from "@vitrine/protocol";
 import {
   newFetchResponse,
@@ -26,7 +36,7 @@ export type Fault =
   | { readonly error: ErrorName; readonly message?: string; readonly appended?: boolean; readonly times?: number }
   | { readonly lost: CallFailure; readonly append?: boolean; readonly times?: number };
 
-export class MemoryEngine implements Engine, MemoryState {
+export class MemoryEngine implements SharedEngine, MemoryState {
   readonly selfId = null;
   readonly clusterId: string = "MemoryClusterOfTests00";
   autoCreate = true;
@@ -110,12 +120,12 @@ export class MemoryEngine implements Engine, MemoryState {
     return this.acted;
   }
 
-  noteAction(by: Actor, type: ActionType, changes: readonly ActionChange[]): void {
+  noteAction(type: ActionType, changes: readonly ActionChange[], caller?: Caller): void {
     this.acted.push({
       id: this.acted.length,
       timeMs: 1_700_000_000_000 + this.acted.length,
       type,
-      by,
+      by: caller!.actor!,
       changes,
       more: 0,
     });

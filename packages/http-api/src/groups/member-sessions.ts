@@ -5,9 +5,9 @@
 import { randomBytes } from "node:crypto";
 import { httpProblem, type JoinGroupBody } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
 import { fail, findGroup, memberGone, MemberSession } from "@vitrine/kafka-client";
-import type { HttpContext } from "../options.ts";
 import { refuse } from "../problem-error.ts";
 
 /** Members of REST and WebSocket callers in one process; each costs a heartbeat every three seconds. Beyond it 503. */
@@ -43,17 +43,17 @@ export class MemberRoom {
 }
 
 /**
- * One instance per process. Names of departed members are retained for a while so that their callers can be given the
+ * One instance per principal. Names of departed members are retained for a while so that their callers can be given the
  * reason.
  */
 export class MemberSessions {
-  readonly #context: HttpContext;
+  readonly #engine: Engine;
   readonly #room: MemberRoom;
   readonly #sessions = new Map<string, MemberSession>();
   readonly #gone = new Map<string, string>();
 
-  constructor(context: HttpContext, room: MemberRoom) {
-    this.#context = context;
+  constructor(engine: Engine, room: MemberRoom) {
+    this.#engine = engine;
     this.#room = room;
   }
 
@@ -68,9 +68,7 @@ export class MemberSessions {
     }
     this.#room.take();
     const names = { group, member, isStatic: body.member !== undefined, servedBy: this.servedBy };
-    const session = new MemberSession(this.#context.engine, names, body, (ended, reason) =>
-      this.#forget(ended, reason),
-    );
+    const session = new MemberSession(this.#engine, names, body, (ended, reason) => this.#forget(ended, reason));
     this.#sessions.set(key, session);
     return { session, created: true };
   }
@@ -102,12 +100,12 @@ export class MemberSessions {
 
   /** What this process is called in answers. */
   get servedBy(): string {
-    const { selfId } = this.#context.engine;
+    const { selfId } = this.#engine;
     return selfId === null ? "gateway" : `broker ${selfId}`;
   }
 
   #prefix(): string {
-    const { selfId } = this.#context.engine;
+    const { selfId } = this.#engine;
     return selfId === null ? "gateway-" : `broker${selfId}-`;
   }
 
@@ -130,7 +128,7 @@ export class MemberSessions {
       const where = home[2] === undefined ? "the gateway" : `broker ${home[2]}`;
       return `${where} hosts it, if that process is still running; poll there`;
     }
-    const there = await findGroup(this.#context.engine, group).catch(() => null);
+    const there = await findGroup(this.#engine, group).catch(() => null);
     const other = there?.members.find((row) => row.instance_id === member);
     if (other !== undefined)
       return (

@@ -4,7 +4,7 @@ import type { ClusterHistory, ClusterMoment, Engine, PastCluster, TopicInfo } fr
 import Type from "typebox";
 import { checkName, findTopic } from "@vitrine/kafka-client";
 import { refuseWhereAttached } from "../attached.ts";
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { parseDateMs } from "../parse-date.ts";
 import { durationMs, parameterProblem } from "../query.ts";
 import { refuse } from "../problem-error.ts";
@@ -22,16 +22,16 @@ export const AtQuery = {
 const CLOCKS_DIFFER_MS = 60_000;
 
 /** The context of a read: the present one without `at`. Of the past there is metadata only: no processes, no compaction. */
-export function contextAt(context: HttpContext, at: string | undefined): HttpContext {
+export function contextAt(context: RequestContext, at: string | undefined): RequestContext {
   return at === undefined ? context : contextOf(context, clusterAt(context.engine, at));
 }
 
-export function contextOf(context: HttpContext, { engine }: PastCluster): HttpContext {
+export function contextOf(context: RequestContext, { engine }: PastCluster): RequestContext {
   return { ...context, engine, processControl: null, compactionOf: () => null };
 }
 
 /** A topic as it is, or as it was; nothing is waited for in the past. */
-export async function topicAt({ engine }: HttpContext, name: string, at: string | undefined): Promise<TopicInfo> {
+export async function topicAt({ engine }: RequestContext, name: string, at: string | undefined): Promise<TopicInfo> {
   if (at === undefined) return findTopic(engine, name);
   checkName(name);
   const topic = engine.topic(name);

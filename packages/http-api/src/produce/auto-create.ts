@@ -7,8 +7,6 @@ import type { Problem } from "@vitrine/api";
 import { errorFromCode, errorInfo, isInternalTopic } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { newCreateTopicsRequest } from "@vitrine/protocol/types";
-import type { FastifyRequest } from "fastify";
-import { acting } from "../acting.ts";
 import {
   failureOf,
   hiddenTopic,
@@ -40,9 +38,9 @@ export class TopicMaker {
 
   /**
    * The topic to write to, made if need be. Fails at once with the controller's reason, with 404 where creation is off, and with 503 after
-   * `timeoutMs` where nobody could create it. `request`: whose act the creation is.
+   * `timeoutMs` where nobody could create it. `caller` sends the request, so that the audit log names it.
    */
-  async topicFor(name: string, timeoutMs: number, request?: FastifyRequest): Promise<TopicInfo> {
+  async topicFor(name: string, timeoutMs: number, caller = this.#engine): Promise<TopicInfo> {
     const engine = this.#engine;
     const known = engine.topic(name);
     if (known === undefined) checkName(name);
@@ -60,7 +58,7 @@ export class TopicMaker {
       if (leftMs <= 0) refuse(this.#notInTime(name, timeoutMs));
       let asking = this.#asking.get(name);
       if (asking === undefined) {
-        asking = this.#create(name, Math.min(ASK_MS, leftMs), request).finally(() => this.#asking.delete(name));
+        asking = this.#create(name, Math.min(ASK_MS, leftMs), caller).finally(() => this.#asking.delete(name));
         this.#asking.set(name, asking);
       }
       const isMade = await asking;
@@ -71,7 +69,7 @@ export class TopicMaker {
   }
 
   /** True: the topic is there; false: it may be the next time. Fails with the reason where asking again would change nothing. */
-  async #create(name: string, timeoutMs: number, by: FastifyRequest | undefined): Promise<boolean> {
+  async #create(name: string, timeoutMs: number, caller: Engine): Promise<boolean> {
     const engine = this.#engine;
     const hidden = await hiddenTopic(engine, name);
     if (hidden !== null) refuse(problemOf(hidden));
@@ -94,8 +92,7 @@ export class TopicMaker {
     }
     const byDefault = { numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] };
     const request = newCreateTopicsRequest({ topics: [{ name, ...byDefault }], timeoutMs });
-    const asking = by === undefined ? engine : acting(engine, by);
-    const result = await asking.call(CREATE_TOPICS, request, { to: "controller", timeoutMs });
+    const result = await caller.call(CREATE_TOPICS, request, { to: "controller", timeoutMs });
     // Creating twice does what creating once does, so an answer that was lost is no harm.
     if (!result.ok) return false;
     const { errorCode = -1, errorMessage = null } = result.body.topics[0] ?? {};

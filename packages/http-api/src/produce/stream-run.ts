@@ -6,7 +6,7 @@ import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { BodyCut, bodyChunks } from "../body/read-body.ts";
 import { recordBytesMax, recordCheck } from "@vitrine/kafka-client";
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import type { NewRecord, Producer } from "@vitrine/kafka-client";
 import { Fate, ReceiptBook } from "./receipts.ts";
 import type { ReceiptSink } from "./receipts.ts";
@@ -36,7 +36,7 @@ interface Run {
 export class StreamRun<Piece> {
   /** Why the stream ended early; the records before it stand. */
   cut: Problem | null = null;
-  readonly #context: HttpContext;
+  readonly #context: RequestContext;
   readonly #producer: Producer;
   readonly #write: StreamWrite<Piece>;
   readonly #receipts: StreamReceipts;
@@ -45,7 +45,7 @@ export class StreamRun<Piece> {
   #inFlightRecords = 0;
   #moved: (() => void) | null = null;
 
-  constructor(context: HttpContext, producer: Producer, write: StreamWrite<Piece>, receipts: StreamReceipts) {
+  constructor(context: RequestContext, producer: Producer, write: StreamWrite<Piece>, receipts: StreamReceipts) {
     this.#context = context;
     this.#producer = producer;
     this.#write = write;

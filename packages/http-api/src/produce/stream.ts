@@ -11,7 +11,7 @@ import type { TopicInfo } from "@vitrine/engine";
 import { discardRest } from "../body/linger.ts";
 import type { RecordCutter } from "../body/record-cutter.ts";
 import { ProblemError } from "../problem-error.ts";
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { StreamReply } from "../stream-reply.ts";
 import type { NewRecord, Producer } from "@vitrine/kafka-client";
 import { ReceiptLines } from "./receipt-lines.ts";
@@ -33,7 +33,7 @@ export interface StreamWrite<Piece> {
 }
 
 export async function produceStream<Piece>(
-  context: HttpContext,
+  context: RequestContext,
   producer: Producer,
   exchange: { request: FastifyRequest; reply: FastifyReply },
   write: StreamWrite<Piece>,

@@ -6,7 +6,6 @@ import type { Action } from "@vitrine/core";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
-import type { HttpContext } from "../options.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
 
@@ -21,7 +20,7 @@ const ActionsQuery = Type.Object(
   { additionalProperties: false },
 );
 
-export function actionRoutes(app: FastifyInstance, { engine }: HttpContext): void {
+export function actionRoutes(app: FastifyInstance): void {
   app.get<{ Querystring: Static<typeof ActionsQuery> }>(
     "/actions",
     {
@@ -38,7 +37,7 @@ export function actionRoutes(app: FastifyInstance, { engine }: HttpContext): voi
     },
     (request, reply) => {
       const { action: type, name = "", by = "" } = request.query;
-      const rows = engine
+      const rows = request.engine
         .actions()
         .filter(
           (action) =>

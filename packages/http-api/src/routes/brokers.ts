@@ -7,7 +7,7 @@ import type { BrokerInfo, Engine } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { refuse } from "../problem-error.ts";
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { AtQuery, clusterAt, contextAt, contextOf } from "../past/cluster-at.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
@@ -17,9 +17,7 @@ export const NodeParams = Type.Object({ id: Type.Integer({ minimum: 0, maximum: 
 const PageQuery = Type.Object({ ...ListQuery.properties, ...AtQuery }, { additionalProperties: false });
 const MomentQuery = Type.Object(AtQuery, { additionalProperties: false });
 
-export function brokerRoutes(app: FastifyInstance, context: HttpContext): void {
-  const { engine } = context;
-
+export function brokerRoutes(app: FastifyInstance): void {
   app.get<{ Querystring: Static<typeof PageQuery> }>(
     "/brokers",
     {
@@ -35,7 +33,7 @@ export function brokerRoutes(app: FastifyInstance, context: HttpContext): void {
       page(
         request,
         reply,
-        brokerRows(contextAt(context, request.query.at)),
+        brokerRows(contextAt(request.context, request.query.at)),
         (row) => String(row.id).padStart(10, "0"),
         request.query,
       ),
@@ -55,7 +53,7 @@ export function brokerRoutes(app: FastifyInstance, context: HttpContext): void {
     },
     (request, reply) => {
       const { id } = request.params;
-      const rows = brokerRows(contextAt(context, request.query.at));
+      const rows = brokerRows(contextAt(request.context, request.query.at));
       const row = rows.find((broker) => broker.id === id);
       if (row === undefined)
         refuse(
@@ -79,7 +77,7 @@ export function brokerRoutes(app: FastifyInstance, context: HttpContext): void {
         response: replies({ 200: ClusterReply }, [410, 422, 503]),
       },
     },
-    ({ query: { at } }, reply) => {
+    ({ query: { at }, context }, reply) => {
       const past = at === undefined ? null : clusterAt(context.engine, at);
       const body =
         past === null ? clusterReply(context) : { ...clusterReply(contextOf(context, past)), quorum: past.hasQuorum };
@@ -97,11 +95,11 @@ export function brokerRoutes(app: FastifyInstance, context: HttpContext): void {
         response: replies({ 200: Type.Object({}, { additionalProperties: true }) }, []),
       },
     },
-    (_request, reply) => reply.header("cache-control", "no-store").send(metadata(engine)),
+    (request, reply) => reply.header("cache-control", "no-store").send(metadata(request.engine)),
   );
 }
 
-function brokerRows(context: HttpContext): BrokerSummary[] {
+function brokerRows(context: RequestContext): BrokerSummary[] {
   const { engine } = context;
   const counts = new Map<number, { leaders: number; replicas: number; outOfSync: number }>();
   const at = (id: number) => {
@@ -142,7 +140,7 @@ function stateOf(broker: BrokerInfo): BrokerSummary["state"] {
   return broker.inControlledShutdown ? "shutting_down" : "active";
 }
 
-export function clusterReply(context: HttpContext): ClusterReply {
+export function clusterReply(context: RequestContext): ClusterReply {
   const { engine } = context;
   const count = { topics: 0, partitions: 0, under: 0, leaderless: 0 };
   for (const topic of engine.topics()) {

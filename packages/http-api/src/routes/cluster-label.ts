@@ -2,7 +2,6 @@
 import { ClusterReply, LabelClusterBody, httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import { newIncrementalAlterConfigsRequest } from "@vitrine/protocol/types";
-import { acting } from "../acting.ts";
 import { refuseWhereAttached } from "../attached.ts";
 import { check, controllerCall, echo, passing } from "@vitrine/kafka-client";
 import { readJson } from "../body/read-json.ts";
@@ -27,7 +26,6 @@ function notSeen() {
 }
 
 export function clusterLabelRoutes(app: FastifyInstance, context: HttpContext): void {
-  const { engine } = context;
   app.patch(
     "/cluster",
     {
@@ -41,6 +39,7 @@ export function clusterLabelRoutes(app: FastifyInstance, context: HttpContext): 
       },
     },
     async (request, reply) => {
+      const { engine } = request;
       refuseWhereAttached(engine, "the name and colour are stored as Vitrine broker settings");
       const body = await readJson(request.raw, LabelClusterBody, { idleMs: context.limits.closedBodyIdleMs });
       const wanted = Object.entries(body).map(
@@ -50,14 +49,14 @@ export function clusterLabelRoutes(app: FastifyInstance, context: HttpContext): 
       const change = newIncrementalAlterConfigsRequest({
         resources: [{ resourceType: BROKER, resourceName: "", configs }],
       });
-      const answer = await controllerCall(acting(engine, request), INCREMENTAL_ALTER_CONFIGS, change, (r) =>
+      const answer = await controllerCall(engine, INCREMENTAL_ALTER_CONFIGS, change, (r) =>
         passing(r.responses[0]?.errorCode ?? 0),
       );
       const result = answer.responses[0];
       check(result?.errorCode ?? -1, result?.errorMessage ?? null, "the cluster name or colour cannot be set");
       const isSeen = await echo(engine, () => wanted.every(([name, value]) => engine.clusterSetting(name) === value));
       if (!isSeen) refuse(notSeen());
-      return reply.header("cache-control", "no-store").send(clusterReply(context));
+      return reply.header("cache-control", "no-store").send(clusterReply(request.context));
     },
   );
 }

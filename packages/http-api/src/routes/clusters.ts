@@ -7,16 +7,16 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { httpProblem } from "@vitrine/api";
 import { readClusterPath } from "../clusters/cluster-path.ts";
-import type { HttpApiOptions, HttpContext } from "../options.ts";
+import type { RouteOptions, HttpContext } from "../options.ts";
 import { refuse } from "../problem-error.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
 
 const ClustersQuery = Type.Object(ListQuery.properties, { additionalProperties: false });
 
-export function clusterListRoutes(app: FastifyInstance, context: HttpContext, options: HttpApiOptions): void {
-  const { engine, pathPrefix } = context;
-  const rows = () =>
+export function clusterListRoutes(app: FastifyInstance, context: HttpContext, options: RouteOptions): void {
+  const { pathPrefix } = context;
+  const rows = (engine: Engine) =>
     options.clusters?.rows() ?? [
       servedCluster(engine, { name: engine.isAttached ? "attached" : "local", path: `${pathPrefix}/` }),
     ];
@@ -31,7 +31,7 @@ export function clusterListRoutes(app: FastifyInstance, context: HttpContext, op
         response: replies({ 200: ServedClusterList }, [422]),
       },
     },
-    (request, reply) => page(request, reply, rows(), ({ path }) => path, request.query),
+    (request, reply) => page(request, reply, rows(request.engine), ({ path }) => path, request.query),
   );
   app.get(
     "/clusters/*",

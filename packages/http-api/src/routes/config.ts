@@ -11,7 +11,6 @@ import type { Engine, TopicInfo } from "@vitrine/engine";
 import { newDescribeConfigsRequest, newIncrementalAlterConfigsRequest } from "@vitrine/protocol/types";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { acting } from "../acting.ts";
 import {
   KafkaError,
   brokerCall,
@@ -62,8 +61,6 @@ const PatchQuery = Type.Object(
 const TopicConfigQuery = Type.Object({ ...ConfigQuery.properties, ...AtQuery }, { additionalProperties: false });
 
 export function configRoutes(app: FastifyInstance, context: HttpContext): void {
-  const { engine } = context;
-
   app.get<{ Params: Static<typeof TopicParams>; Querystring: Static<typeof TopicConfigQuery> }>(
     "/topics/:topic/config",
     {
@@ -77,7 +74,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
       },
     },
     async (request, reply) => {
-      const then = contextAt(context, request.query.at);
+      const then = contextAt(request.context, request.query.at);
       const topic = await topicAt(then, request.params.topic, request.query.at);
       const rows = await describeConfig(then.engine, TOPIC, topic.name);
       reply.headers({ etag: configTag(topic), "cache-control": "no-cache" });
@@ -104,7 +101,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
       },
     },
     async (request, reply) => {
-      const rows = await describeConfig(engine, BROKER, String(request.params.id));
+      const rows = await describeConfig(request.engine, BROKER, String(request.params.id));
       return page(
         request,
         reply,
@@ -132,6 +129,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
       },
     },
     async (request, reply) => {
+      const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
       const body = await readJson(request.raw, PatchConfigBody, { idleMs: context.limits.closedBodyIdleMs });
       const changes = Object.entries(body).map(
@@ -143,7 +141,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
         );
       const validateOnly = request.query.dry_run === true;
       checkIfMatch(request, configTag(topic), `the settings of topic ${topic.name}`);
-      await alterConfig(acting(engine, request), topic.name, changes, validateOnly);
+      await alterConfig(engine, topic.name, changes, validateOnly);
       if (validateOnly)
         return reply.send({
           topic: topic.name,

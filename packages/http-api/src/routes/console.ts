@@ -14,7 +14,7 @@ import Type from "typebox";
 import { sendProblem } from "../error-reply.ts";
 import type { RouteTable } from "../error-reply.ts";
 import { isNotModified } from "../etag.ts";
-import type { HttpApiOptions, HttpContext } from "../options.ts";
+import type { RouteOptions, HttpContext } from "../options.ts";
 import { indexDocument } from "./index-document.ts";
 
 const TYPES = new Map(
@@ -53,7 +53,7 @@ const RootQuery = Type.Object(
 export function consoleRoutes(
   app: FastifyInstance,
   context: HttpContext,
-  options: HttpApiOptions,
+  options: RouteOptions,
   table: RouteTable,
 ): void {
   const { consoleDir } = options;
@@ -71,7 +71,7 @@ export function consoleRoutes(
       }
       reply.header("vary", "Accept, Origin");
       if (consoleDir !== undefined && wantsHtml(request)) return sendShell(reply, consoleDir);
-      return reply.header("cache-control", "no-store").send(indexDocument(context));
+      return reply.header("cache-control", "no-store").send(indexDocument(request.context));
     },
   );
   if (consoleDir === undefined) return;

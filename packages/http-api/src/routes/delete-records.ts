@@ -7,7 +7,6 @@ import { newDeleteRecordsRequest } from "@vitrine/protocol/types";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { noteAction } from "../acting.ts";
 import {
   fail,
   ADMIN_MS,
@@ -20,7 +19,6 @@ import {
   noPartition,
   findTopic,
 } from "@vitrine/kafka-client";
-import type { HttpContext } from "../options.ts";
 import { PartitionParams, TopicParams, replies } from "./schemas.ts";
 import { refuse, withSideEffects } from "../problem-error.ts";
 
@@ -42,7 +40,7 @@ const BeforeQuery = Type.Object(
   { additionalProperties: false },
 );
 
-export function deleteRecordsRoutes(app: FastifyInstance, { engine }: HttpContext): void {
+export function deleteRecordsRoutes(app: FastifyInstance): void {
   app.delete<{ Params: Static<typeof PartitionParams>; Querystring: Static<typeof BeforeQuery> }>(
     "/topics/:topic/partitions/:partition/records",
     {
@@ -56,13 +54,14 @@ export function deleteRecordsRoutes(app: FastifyInstance, { engine }: HttpContex
       },
     },
     async (request) => {
+      const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
       const { partition } = request.params;
       const before = request.query.before === "latest" ? LATEST : Number(request.query.before);
       if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
       const startOf = await starts(engine, topic, [partition]);
       const logStart = await deleteRecords(engine, topic, partition, before, new Attempts());
-      noteAction(engine, request, "delete-records", startsMoved(topic, startOf, [[partition, logStart]]));
+      engine.noteAction("delete-records", startsMoved(topic, startOf, [[partition, logStart]]));
       return { topic: topic.name, partition, log_start: logStart };
     },
   );
@@ -79,6 +78,7 @@ export function deleteRecordsRoutes(app: FastifyInstance, { engine }: HttpContex
       },
     },
     async (request) => {
+      const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
       const partitions = topic.partitions.map((row) => row.partition);
       const startOf = await starts(engine, topic, partitions);
@@ -95,7 +95,7 @@ export function deleteRecordsRoutes(app: FastifyInstance, { engine }: HttpContex
           await withSideEffects(others, Promise.all(steps));
         }
       } finally {
-        noteAction(engine, request, "delete-records", startsMoved(topic, startOf, done));
+        engine.noteAction("delete-records", startsMoved(topic, startOf, done));
       }
       return { topic: topic.name, log_start: Object.fromEntries(done) };
     },

@@ -10,7 +10,7 @@ import { QUERY_CHARS_MAX } from "../docs/html.ts";
 import type { Manual } from "../docs/manual.ts";
 import { refuse } from "../problem-error.ts";
 import { openApiText } from "../openapi.ts";
-import type { HttpApiOptions } from "../options.ts";
+import type { RouteOptions } from "../options.ts";
 
 const hidden = { schema: { hide: true } };
 const IMAGE = /^[\w-]+\.(png|jpg|svg|webp)$/;
@@ -23,7 +23,7 @@ const IMAGE_TYPES = new Map(
   }),
 );
 
-export function documentRoutes(app: FastifyInstance, options: HttpApiOptions): void {
+export function documentRoutes(app: FastifyInstance, options: RouteOptions): void {
   let openapi: string | null = null;
   const openapiText = () => (openapi ??= openApiText(app));
   const asyncapi = () => options.asyncapi?.() ?? null;

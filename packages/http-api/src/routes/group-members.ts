@@ -15,7 +15,6 @@ import { readJson } from "../body/read-json.ts";
 import { asOffsets, describeGroup, findTopic } from "@vitrine/kafka-client";
 import { holderOf, passToBroker } from "../groups/member-forward.ts";
 import type { MemberSession, PollResult } from "@vitrine/kafka-client";
-import type { MemberSessions } from "../groups/member-sessions.ts";
 import { negotiate } from "../negotiation.ts";
 import type { HttpContext } from "../options.ts";
 import { DURATION, durationMs } from "../query.ts";
@@ -55,16 +54,11 @@ const RecordTypes = ["application/json", "application/x-ndjson"] as const;
 type Group = { Params: Static<typeof GroupParams> };
 type Member = { Params: Static<typeof MemberParams> };
 
-export function groupMemberRoutes(
-  app: FastifyInstance,
-  context: HttpContext,
-  { sessions, gate }: { readonly sessions: MemberSessions; readonly gate: TailGate },
-): void {
-  const { engine } = context;
+export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, gate: TailGate): void {
   const idleMs = context.limits.closedBodyIdleMs;
   /** What is for a member that another broker holds goes there. */
   const preHandler = async (request: FastifyRequest<Member>, reply: FastifyReply) => {
-    const broker = holderOf(engine, request.params.member, request);
+    const broker = holderOf(request.engine, request.params.member, request);
     if (broker === null) return undefined;
     return gate.count(() => passToBroker(request, reply, { broker, signal: gate.signalOf(reply) }));
   };
@@ -88,8 +82,8 @@ export function groupMemberRoutes(
     },
     async (request, reply) => {
       const body = await readJson(request.raw, JoinGroupBody, { idleMs });
-      for (const topic of body.topics) await findTopic(engine, topic);
-      const { session, created } = sessions.join(request.params.group, body);
+      for (const topic of body.topics) await findTopic(request.engine, topic);
+      const { session, created } = request.services.sessions.join(request.params.group, body);
       const waitMs = request.query.wait === undefined ? JOIN_WAIT_MS : (durationMs(request.query.wait) ?? 0);
       const signal = gate.signalOf(reply);
       await gate.count(() => session.untilStable(Math.min(WAIT_MS_MAX, waitMs), signal));
@@ -112,7 +106,7 @@ export function groupMemberRoutes(
         response: replies({ 200: Type.Object({ data: Type.Array(GroupMember), next: Type.Null() }) }, [404, 422, 503]),
       },
     },
-    async (request) => ({ data: (await describeGroup(engine, request.params.group)).members, next: null }),
+    async (request) => ({ data: (await describeGroup(request.engine, request.params.group)).members, next: null }),
   );
 
   app.get<Member & { Querystring: Static<typeof PollQuery> }>(
@@ -132,12 +126,12 @@ export function groupMemberRoutes(
     },
     async (request, reply) => {
       const { query } = request;
-      const session = await sessions.find(request.params.group, request.params.member);
+      const session = await request.services.sessions.find(request.params.group, request.params.member);
       const type = negotiate(request.headers.accept, query.accept, RecordTypes);
       const format = (query.value_format ?? "auto") as ValueFormat;
       const waitMs = query.wait === undefined ? 0 : (durationMs(query.wait) ?? 0);
       session.keepAlive();
-      checkQuota(engine, reply, "fetch");
+      checkQuota(request.engine, reply, "fetch");
       const polled = await gate.count(() =>
         session.poll({
           limit: query.limit ?? LIMIT_DEFAULT,
@@ -147,7 +141,7 @@ export function groupMemberRoutes(
           signal: gate.signalOf(reply),
         }),
       );
-      const result = { ...polled, records: await inFormatEach(context, "", format, polled.records) };
+      const result = { ...polled, records: await inFormatEach(request.context, "", format, polled.records) };
       reply.header("cache-control", "no-store");
       return type === "application/x-ndjson"
         ? sendLines(reply, result, format)
@@ -170,9 +164,9 @@ export function groupMemberRoutes(
       },
       handler: async (request) => {
         const { group, member } = request.params;
-        const session = await sessions.find(group, member);
+        const session = await request.services.sessions.find(group, member);
         const body = await readJson(request.raw, CommitOffsetsBody, { idleMs, empty: {} });
-        const named = Object.keys(body).length === 0 ? null : await offsetsOf(engine, body);
+        const named = Object.keys(body).length === 0 ? null : await offsetsOf(request.engine, body);
         return { group, committed: await session.commit(named) };
       },
     });
@@ -192,7 +186,7 @@ export function groupMemberRoutes(
     },
     async (request) => {
       const { group, member } = request.params;
-      const session = await sessions.find(group, member);
+      const session = await request.services.sessions.find(group, member);
       const partitions = session.assigned;
       await session.leave("its client requested to leave");
       return { group, member, left: true, partitions };

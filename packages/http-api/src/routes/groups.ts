@@ -19,7 +19,6 @@ import type { ActionChange } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { noteAction } from "../acting.ts";
 import { readJson } from "../body/read-json.ts";
 import {
   fail,
@@ -38,7 +37,7 @@ import {
   summarize,
   findTopic,
 } from "@vitrine/kafka-client";
-import { groupLag, type CommittedTimes } from "@vitrine/operations";
+import { groupLag } from "@vitrine/operations";
 import { isNotModified } from "../etag.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";
 import { planReset, resetScope, resetTarget } from "../groups/reset-offsets.ts";
@@ -86,12 +85,7 @@ const OffsetsQuery = Type.Object(
 
 type Group = { Params: Static<typeof GroupParams> };
 
-export function groupRoutes(
-  app: FastifyInstance,
-  context: HttpContext,
-  { times, sessions }: { readonly times: CommittedTimes; readonly sessions: MemberSessions },
-): void {
-  const { engine } = context;
+export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
   const idleMs = context.limits.closedBodyIdleMs;
 
   app.get<{ Querystring: Static<typeof ListGroupsQuery> }>(
@@ -106,6 +100,7 @@ export function groupRoutes(
       },
     },
     async (request, reply) => {
+      const { engine } = request;
       const { prefix = "", state } = request.query;
       const listed = await listGroups(engine);
       if (listed.unavailable.length > 0) reply.header("vitrine-unavailable", listed.unavailable.join(","));
@@ -131,8 +126,9 @@ export function groupRoutes(
       },
     },
     async (request) => {
+      const { engine } = request;
       const group = await describeGroup(engine, request.params.group);
-      const { lag } = await groupLag(engine, group, times, Date.now);
+      const { lag } = await groupLag(engine, group, request.services.times, Date.now);
       return { ...group, lag };
     },
   );
@@ -148,7 +144,13 @@ export function groupRoutes(
         response: replies({ 200: GroupLagReply }, [404, 422, 503]),
       },
     },
-    async (request) => groupLag(engine, await describeGroup(engine, request.params.group), times, Date.now),
+    async (request) =>
+      groupLag(
+        request.engine,
+        await describeGroup(request.engine, request.params.group),
+        request.services.times,
+        Date.now,
+      ),
   );
 
   app.get<Group & { Querystring: Static<typeof OffsetsQuery> }>(
@@ -164,6 +166,7 @@ export function groupRoutes(
       },
     },
     async (request, reply) => {
+      const { engine } = request;
       const { group } = request.params;
       const read = request.query.stable === true ? offsetsOnceStable : committedOffsets;
       const committed = await read(engine, group);
@@ -198,10 +201,11 @@ export function groupRoutes(
       },
     },
     async (request) => {
+      const { engine } = request;
       const { group } = request.params;
       const offsets = await offsetsOf(engine, await readJson(request.raw, CommitOffsetsBody, { idleMs }));
       await checkOffsets(request, engine, group);
-      return { group, committed: await commitOffsets(engine, group, offsets, sessions) };
+      return { group, committed: await commitOffsets(engine, group, offsets, request.services.sessions) };
     },
   );
 
@@ -222,7 +226,7 @@ export function groupRoutes(
     },
     async (request, reply) => {
       const body = await readJson(request.raw, ResetOffsetsBody, { idleMs });
-      return resetOffsets(engine, body, {
+      return resetOffsets(request.engine, body, {
         request,
         reply,
         group: request.params.group,
@@ -245,6 +249,7 @@ export function groupRoutes(
       },
     },
     async (request) => {
+      const { engine } = request;
       const body = await readJson(request.raw, PartitionsByTopic, { idleMs, empty: {} });
       const { group } = request.params;
       await checkOffsets(request, engine, group);
@@ -252,7 +257,7 @@ export function groupRoutes(
       const gone = Object.entries(reply.deleted).flatMap(([topic, partitions]) =>
         partitions.map((partition) => movedOffset(group, { topic, partition, before: "committed", after: null })),
       );
-      noteAction(engine, request, "alter-group-offsets", gone);
+      engine.noteAction("alter-group-offsets", gone);
       return reply;
     },
   );
@@ -270,11 +275,10 @@ export function groupRoutes(
       },
     },
     async (request, reply) => {
+      const { engine } = request;
       const { group: name } = request.params;
       if (await deleteGroup(engine, name, request.query.missing_ok === true))
-        noteAction(engine, request, "delete-groups", [
-          { of: "group", name, field: "group", before: "empty", after: null },
-        ]);
+        engine.noteAction("delete-groups", [{ of: "group", name, field: "group", before: "empty", after: null }]);
       return reply.code(204).send();
     },
   );
@@ -361,9 +365,7 @@ async function resetOffsets(engine: Engine, body: ResetOffsetsBody, { request, r
     // Asking the leaders took its time: somebody may have committed meanwhile.
     if (request.headers["if-match"] !== undefined) await checkOffsets(request, engine, group);
     await commitFromOutside(engine, group, offsets);
-    noteAction(
-      engine,
-      request,
+    engine.noteAction(
       "alter-group-offsets",
       partitions.map((row) => movedOffset(group, row)),
     );

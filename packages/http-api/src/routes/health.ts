@@ -1,9 +1,10 @@
 /** Liveness, readiness and metrics endpoints. They require no token, are cheap, and are never cached. */
+import type { Engine } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { isCatchingUp } from "../catching-up.ts";
-import type { HealthCheck, HttpApiOptions, HttpContext } from "../options.ts";
+import type { HealthCheck, RouteOptions, HttpContext } from "../options.ts";
 import { InTypes, replies } from "./schemas.ts";
 
 const VerboseQuery = Type.Object(
@@ -13,7 +14,7 @@ const VerboseQuery = Type.Object(
 const Metrics = new InTypes({ "application/openmetrics-text": Type.String() });
 const Text = new InTypes({ "text/plain": Type.String() });
 
-export function healthRoutes(app: FastifyInstance, context: HttpContext, options: HttpApiOptions): void {
+export function healthRoutes(app: FastifyInstance, context: HttpContext, options: RouteOptions): void {
   for (const path of ["/livez", "/healthy"])
     app.get(
       path,
@@ -40,7 +41,9 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
       (request, reply) => {
         // What the process knows better of itself takes the place of what its metadata says.
         const own = options.health?.() ?? [];
-        const known = clusterChecks(context).filter((check) => own.every(({ name }) => name !== check.name));
+        const known = clusterChecks(request.engine, context).filter((check) =>
+          own.every(({ name }) => name !== check.name),
+        );
         const checks = [...known, ...own];
         const ready = checks.every((check) => check.ok);
         const lines = checks.map((check) => `[${check.ok ? "+" : "-"}] ${check.name}: ${check.detail}\n`).join("");
@@ -72,7 +75,7 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
   );
 }
 
-function clusterChecks({ engine, closing, role }: HttpContext): HealthCheck[] {
+function clusterChecks(engine: Engine, { closing, role }: HttpContext): HealthCheck[] {
   const active = engine.brokers().filter((broker) => !broker.fenced).length;
   const self = engine.selfId;
   const registered = self === null ? active > 0 : engine.broker(self)?.fenced === false;

@@ -4,7 +4,6 @@ import type { ClusterMoment } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
-import type { HttpContext } from "../options.ts";
 import { stepEvents } from "../past/step-events.ts";
 import { replies } from "./schemas.ts";
 
@@ -24,7 +23,7 @@ const HistoryQuery = Type.Object(
   { additionalProperties: false },
 );
 
-export function historyRoutes(app: FastifyInstance, { engine }: HttpContext): void {
+export function historyRoutes(app: FastifyInstance): void {
   app.get<{ Querystring: Static<typeof HistoryQuery> }>(
     "/cluster/history",
     {
@@ -38,7 +37,7 @@ export function historyRoutes(app: FastifyInstance, { engine }: HttpContext): vo
     },
     (request, reply) => {
       const { before = Number.MAX_SAFE_INTEGER, limit = STEPS_DEFAULT } = request.query;
-      const { history } = engine;
+      const { history } = request.engine;
       const steps = history?.steps(before, limit) ?? [];
       const body: HistoryReply = {
         first: momentOf(history?.first() ?? null),

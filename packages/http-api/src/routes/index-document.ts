@@ -1,7 +1,7 @@
 /** The JSON index at `/` for clients that do not request HTML: endpoints and example commands. */
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 
-export function indexDocument({ engine, role, version, pathPrefix: at }: HttpContext) {
+export function indexDocument({ engine, role, version, pathPrefix: at }: RequestContext) {
   return {
     name: "vitrine",
     version,

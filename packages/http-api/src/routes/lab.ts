@@ -14,11 +14,10 @@ import {
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { noteAction } from "../acting.ts";
 import { closest } from "@vitrine/kafka-client";
-import type { HttpApiOptions, HttpContext, Lab } from "../options.ts";
+import type { RouteOptions, HttpContext, RequestContext, Lab } from "../options.ts";
 import { StreamReply } from "../stream-reply.ts";
-import { preflightOf, type TopicDefaults } from "./process-control.ts";
+import { preflightOf, topicDefaults } from "./process-control.ts";
 import { InTypes, NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 import { refuse } from "../problem-error.ts";
 
@@ -48,12 +47,7 @@ const Outlook = Type.Object(
 );
 const LINES = new InTypes({ "application/x-ndjson": Type.String(), "application/json": Outlook });
 
-export function labRoutes(
-  app: FastifyInstance,
-  context: HttpContext,
-  { lab, topicRates }: HttpApiOptions,
-  defaults: () => Promise<TopicDefaults>,
-): void {
+export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, topicRates }: RouteOptions): void {
   const theLab = (): Lab => lab ?? refuse(noLab());
 
   app.get(
@@ -90,7 +84,7 @@ export function labRoutes(
     },
     async (request, reply) => {
       const name = scenarioOf(request.params.scenario);
-      const outlook = await outlookOf(context, theLab(), name, topicRates?.() ?? new Map(), defaults);
+      const outlook = await outlookOf(request.context, theLab(), name, topicRates?.() ?? new Map());
       if (request.query.dry_run === true) return reply.header("cache-control", "no-store").send(outlook);
       if (!context.guard.mayControl(request.headers)) refuse(context.guard.controlProblem());
       // Asked again: something else may have begun meanwhile.
@@ -132,7 +126,7 @@ async function play(
   await lab.run(name, {
     tell: (line) => void out.write(`${JSON.stringify(line)}\n`),
     acted: (broker, before, after) =>
-      noteAction(context.engine, request, "control-process", [
+      request.engine.noteAction("control-process", [
         { of: "broker", name: String(broker), field: "process", before, after },
       ]),
     gone: out.gone,
@@ -144,26 +138,25 @@ async function play(
 }
 
 async function outlookOf(
-  context: HttpContext,
+  context: RequestContext,
   lab: Lab,
   scenario: LabScenarioName,
   rates: ReadonlyMap<string, number>,
-  defaults: () => Promise<TopicDefaults>,
 ): Promise<LabOutlook> {
   const { acts, hindrance } = lab.prognosis(scenario);
   const control = context.processControl;
-  const topicDefaults = acts.length === 0 ? null : await defaults();
+  const defaults = acts.length === 0 ? null : await topicDefaults(context.engine);
   return {
     scenario,
     hindrance,
     acts: acts.flatMap(({ verb, node }) => {
-      if (control === null || topicDefaults === null) return [];
-      const { severity, verdict } = preflightOf(context.engine, control, { verb, node }, topicDefaults);
+      if (control === null || defaults === null) return [];
+      const { severity, verdict } = preflightOf(context.engine, control, { verb, node }, defaults);
       return [{ verb, broker: node, severity, verdict }];
     }),
     under_load: labScenario(scenario).disturbs
       ? [...rates]
-          .filter(([topic]) => !lab.topics.has(topic))
+          .filter(([topic]) => !lab.topics.has(topic) && context.engine.visibility?.canSee("topic", topic) !== false)
           .map(([topic, perSecond]) => ({ topic, records_per_second: Math.round(perSecond) }))
       : [],
   };

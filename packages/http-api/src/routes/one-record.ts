@@ -8,7 +8,7 @@ import type { Static } from "typebox";
 import { isJson } from "../body/json-scanner.ts";
 import { attributesOut } from "../cloud-events.ts";
 import { isNotModified } from "../etag.ts";
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { refuse } from "../problem-error.ts";
 import { checkQuota } from "../quota.ts";
 import { decodingTag, recordCacheHeaders } from "../read/caching.ts";
@@ -29,7 +29,7 @@ const OneQuery = Type.Object({ value_format: ReadQuery.properties.value_format }
 /** How long a new leader may take to learn what is committed. */
 const END_KNOWN_MS = 5_000;
 
-export function oneRecordRoutes(app: FastifyInstance, context: HttpContext, gate: TailGate): void {
+export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
   app.get<{ Params: Static<typeof OffsetParams>; Querystring: Static<typeof OneQuery> }>(
     "/topics/:topic/partitions/:partition/records/:offset",
     {
@@ -46,6 +46,7 @@ export function oneRecordRoutes(app: FastifyInstance, context: HttpContext, gate
       },
     },
     async (request, reply) => {
+      const { context } = request;
       const { topic, partition, offset } = request.params;
       const info = await findTopic(context.engine, topic);
       checkQuota(context.engine, reply, "fetch");
@@ -73,6 +74,7 @@ export function oneRecordRoutes(app: FastifyInstance, context: HttpContext, gate
       },
     },
     async (request, reply) => {
+      const { context } = request;
       const { topic, partition, offset } = request.params;
       const info = await findTopic(context.engine, topic);
       checkQuota(context.engine, reply, "fetch");
@@ -86,7 +88,7 @@ export function oneRecordRoutes(app: FastifyInstance, context: HttpContext, gate
 }
 
 async function oneRecord(
-  context: HttpContext,
+  context: RequestContext,
   topic: TopicInfo,
   partition: number,
   offset: number,
@@ -119,7 +121,7 @@ async function oneRecord(
 }
 
 /** Where readers end. A leader elected just now says it when it knows again what is committed; until then a record that was acknowledged looks as if it were not there. */
-async function endOf({ engine }: HttpContext, topic: TopicInfo, partition: number): Promise<number> {
+async function endOf({ engine }: RequestContext, topic: TopicInfo, partition: number): Promise<number> {
   const deadline = performance.now() + END_KNOWN_MS;
   const question = { topic, partitions: [partition], start: { from: "latest" }, isolation: "committed" } as const;
   return (await startPositions(engine, { ...question, deadline })).get(partition)!.offset;

@@ -8,9 +8,8 @@ import type { PreflightNode, PreflightReport, PreflightTopic, ProcessRow, Proces
 import type { Engine } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { noteAction } from "../acting.ts";
 import { afterCatchingUp } from "../catching-up.ts";
-import { closest } from "@vitrine/kafka-client";
+import { brokerSettings, closest } from "@vitrine/kafka-client";
 import type { HttpContext, ProcessControl, ProcessResult } from "../options.ts";
 import { replies } from "./schemas.ts";
 import { refuse } from "../problem-error.ts";
@@ -34,20 +33,16 @@ const Report = Type.Object(
 type ActionRequest = FastifyRequest<{ Params: Static<typeof ActionParams>; Querystring: Static<typeof ActionQuery> }>;
 
 /** Topic defaults that the preflight needs where the topic sets nothing. */
-export interface TopicDefaults {
+interface TopicDefaults {
   readonly uncleanLeaderElection: boolean;
 }
 
-export function processControlRoutes(
-  app: FastifyInstance,
-  context: HttpContext,
-  defaults: () => Promise<TopicDefaults>,
-): void {
+export function processControlRoutes(app: FastifyInstance, context: HttpContext): void {
   for (const kind of ["broker", "controller"] as const)
     app.post<{ Params: Static<typeof ActionParams>; Querystring: Static<typeof ActionQuery> }>(
       `/${kind}s/:id/:verb`,
       {
-        preHandler: afterCatchingUp(context.engine, previewsOutage),
+        preHandler: afterCatchingUp(previewsOutage),
         schema: {
           tags: ["process control"],
           operationId: `${kind}Verb`,
@@ -58,7 +53,7 @@ export function processControlRoutes(
           response: replies({ 200: Type.Union([ProcessReply, Report]) }, [401, 403, 404, 409, 422, 501, 503]),
         },
       },
-      (request, reply) => act(context, kind, request, reply, defaults),
+      (request, reply) => act(context, kind, request, reply),
     );
 }
 
@@ -76,7 +71,6 @@ async function act(
   kind: "broker" | "controller",
   request: ActionRequest,
   reply: FastifyReply,
-  defaults: () => Promise<TopicDefaults>,
 ): Promise<FastifyReply> {
   const { id } = request.params;
   const verb = actionOf(request.params.verb);
@@ -96,7 +90,7 @@ async function act(
   if (request.query.dry_run === true)
     return reply
       .header("cache-control", "no-store")
-      .send(preflightOf(context.engine, control, { verb, node: id }, await defaults()));
+      .send(preflightOf(request.engine, control, { verb, node: id }, await topicDefaults(request.engine)));
   // What nobody can do needs no token to be told so.
   const unsupported = row.unsupported[verb];
   if (unsupported !== undefined)
@@ -104,7 +98,7 @@ async function act(
   if (!context.guard.mayControl(request.headers)) refuse(context.guard.controlProblem());
   const result = await control.run({ verb, kind, id });
   if (!result.ok) refuse(refusal(result, kind, id, verb));
-  noteAction(context.engine, request, "control-process", [
+  request.engine.noteAction("control-process", [
     { of: kind, name: String(id), field: "process", before: row.state, after: result.reply.process.state },
   ]);
   return reply.header("cache-control", "no-store").send(result.reply);
@@ -178,4 +172,10 @@ export function preflightOf(
 
 function isAlive(row: ProcessRow): boolean {
   return row.state === "running" || row.state === "starting";
+}
+
+/** The cluster's defaults for topics, from a broker's own table; Kafka's when none answers, for the preflight is most wanted when brokers are dying. */
+export async function topicDefaults(engine: Engine): Promise<TopicDefaults> {
+  const settings = await brokerSettings(engine, ["unclean.leader.election.enable"]);
+  return { uncleanLeaderElection: settings.get("unclean.leader.election.enable") === "true" };
 }

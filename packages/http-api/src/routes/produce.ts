@@ -4,7 +4,6 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ProduceReply, ReceiptLine, RecordEnvelope, httpProblem } from "@vitrine/api";
-import { ANONYMOUS } from "@vitrine/core";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
@@ -16,10 +15,8 @@ import { JSON_TYPES } from "../body/read-json.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
 import { EVENT_BATCH, attributesIn, eventsOfBatch, isEvent } from "../cloud-events.ts";
 import { type WriteIdentity } from "@vitrine/kafka-client";
-import type { HttpContext } from "../options.ts";
 import { checkQuota } from "../quota.ts";
-import type { TopicMaker } from "../produce/auto-create.ts";
-import type { NewRecord, Producer } from "@vitrine/kafka-client";
+import type { NewRecord } from "@vitrine/kafka-client";
 import { produceStream } from "../produce/stream.ts";
 import type { StreamSource } from "../produce/stream.ts";
 import { produceWhole } from "../produce/whole-body.ts";
@@ -31,17 +28,12 @@ import { NO_CONTENT_SCHEMA, TopicParams, bodies, replies } from "./schemas.ts";
 import { UNCHOSEN, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
 import { refuse } from "../problem-error.ts";
 
-export interface WriteServices {
-  readonly producer: Producer;
-  readonly topics: TopicMaker;
-}
-
 const PartitionParams = Type.Object({
   topic: Type.String(),
   partition: Type.Integer({ minimum: 0, maximum: 2_147_483_647 }),
 });
 
-export function produceRoutes(app: FastifyInstance, context: HttpContext, services: WriteServices): void {
+export function produceRoutes(app: FastifyInstance): void {
   const receipts = {
     ...replies(
       { 201: ProduceReply, 202: NO_CONTENT_SCHEMA, 207: ProduceReply },
@@ -80,7 +72,7 @@ export function produceRoutes(app: FastifyInstance, context: HttpContext, servic
           response: receipts,
         },
       },
-      (request, reply) => produceValues(context, services, request, reply),
+      (request, reply) => produceValues(request, reply),
     );
     app.post<{ Params: Static<typeof PartitionParams>; Querystring: Static<typeof WriteQuery> }>(
       `${path}/records`,
@@ -101,7 +93,7 @@ export function produceRoutes(app: FastifyInstance, context: HttpContext, servic
           response: receipts,
         },
       },
-      (request, reply) => produceRecords(context, services, request, reply),
+      (request, reply) => produceRecords(request, reply),
     );
   }
 }
@@ -114,14 +106,11 @@ function optionsOf(request: WriteRequest): WriteOptions {
   return partition === undefined ? options : { ...options, partition };
 }
 
-/** Accounts come later: everybody is `User:ANONYMOUS`. */
 function identityOf(request: FastifyRequest): WriteIdentity | null {
-  return writeIdentity(request.headers, ANONYMOUS);
+  return writeIdentity(request.headers, request.principal);
 }
 
 async function produceStreamed<Piece>(
-  context: HttpContext,
-  services: WriteServices,
   exchange: { request: WriteRequest; reply: FastifyReply },
   options: WriteOptions,
   source: StreamSource<Piece>,
@@ -139,8 +128,8 @@ async function produceStreamed<Piece>(
         hint: "send the records as one body: an array of envelopes, as application/json",
       }),
     );
-  const { params, query } = exchange.request;
-  const topic = await services.topics.topicFor(params.topic, options.timeoutMs, exchange.request);
+  const { params, query, context, services } = exchange.request;
+  const topic = await services.topics.topicFor(params.topic, options.timeoutMs, context.engine);
   const withSchema = await withSchemaOf(context, topic.name, query, isCsv);
   if (withSchema === null) return produceStream(context, services.producer, exchange, { topic, options, source });
   return produceStream(context, services.producer, exchange, {
@@ -150,12 +139,8 @@ async function produceStreamed<Piece>(
   });
 }
 
-async function produceValues(
-  context: HttpContext,
-  services: WriteServices,
-  request: WriteRequest,
-  reply: FastifyReply,
-) {
+async function produceValues(request: WriteRequest, reply: FastifyReply) {
+  const { context, services } = request;
   checkQuota(context.engine, reply, "produce");
   const type = mediaType(request.headers["content-type"]);
   const options = optionsOf(request);
@@ -163,9 +148,9 @@ async function produceValues(
   const { recordBytes } = context.limits;
   // An event whose data is a CSV is one record.
   const rows = isEvent(request.headers) ? null : csvSource(type, request.query, options, recordBytes);
-  if (rows !== null) return produceStreamed(context, services, { request, reply }, options, rows, true);
+  if (rows !== null) return produceStreamed({ request, reply }, options, rows, true);
   const source = valueSource({ type, split: request.query.split, options, recordBytes });
-  if (source !== null) return produceStreamed(context, services, { request, reply }, options, source);
+  if (source !== null) return produceStreamed({ request, reply }, options, source);
   await services.producer.room();
   const body = await readBody(request.raw, {
     bytesMax: context.limits.closedBodyBytes,
@@ -177,7 +162,7 @@ async function produceValues(
     pointer: `/${index}`,
   }));
   if (records.length === 0) refuse(noRecords());
-  const topic = await services.topics.topicFor(request.params.topic, options.timeoutMs, request);
+  const topic = await services.topics.topicFor(request.params.topic, options.timeoutMs, context.engine);
   const encoded = await encodeAll(records, await withSchemaOf(context, topic.name, request.query));
   return produceWhole(services.producer, reply, { topic, options, records: encoded, identity });
 }
@@ -214,12 +199,8 @@ function noRecords() {
   return httpProblem({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
 }
 
-async function produceRecords(
-  context: HttpContext,
-  services: WriteServices,
-  request: WriteRequest,
-  reply: FastifyReply,
-) {
+async function produceRecords(request: WriteRequest, reply: FastifyReply) {
+  const { context, services } = request;
   checkQuota(context.engine, reply, "produce");
   const type = mediaType(request.headers["content-type"]);
   const options = optionsOf(request);
@@ -231,9 +212,9 @@ async function produceRecords(
   });
   const { recordBytes } = context.limits;
   const rows = csvSource(type, request.query, options, recordBytes);
-  if (rows !== null) return produceStreamed(context, services, { request, reply }, options, rows, true);
+  if (rows !== null) return produceStreamed({ request, reply }, options, rows, true);
   const source = envelopeSource({ type, recordBytes }, withKey);
-  if (source !== null) return produceStreamed(context, services, { request, reply }, options, source);
+  if (source !== null) return produceStreamed({ request, reply }, options, source);
   if (!JSON_TYPES.has(type.name))
     refuse(
       httpProblem({
@@ -253,7 +234,7 @@ async function produceRecords(
   });
   const records = parseRecordsBody(toUtf8(body, type.charset), Date.now()).map(withKey);
   if (records.length === 0) refuse(noRecords());
-  const topic = await services.topics.topicFor(request.params.topic, options.timeoutMs, request);
+  const topic = await services.topics.topicFor(request.params.topic, options.timeoutMs, context.engine);
   const encoded = await encodeAll(records, await withSchemaOf(context, topic.name, request.query));
   return produceWhole(services.producer, reply, { topic, options, records: encoded, identity });
 }

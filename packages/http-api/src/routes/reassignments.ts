@@ -1,4 +1,5 @@
 /** Routes for partition reassignment and preferred leader election. */
+import type { Engine } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
 import {
   CancelledReassignments,
@@ -10,12 +11,10 @@ import {
 } from "@vitrine/api";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { acting } from "../acting.ts";
 import { readJson } from "../body/read-json.ts";
 import { fail, noPartition, findTopic } from "@vitrine/kafka-client";
 import { awayFromHome, electPreferred } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
-import type { Reassignments } from "../reassignments/reassignments.ts";
 import { bodies, replies } from "./schemas.ts";
 import { refuse } from "../problem-error.ts";
 
@@ -30,9 +29,7 @@ const Scope = {
 const ScopeQuery = Type.Object(Scope, { additionalProperties: false });
 const ElectionQuery = Type.Object({ ...Scope, ...DryRun }, { additionalProperties: false });
 
-export function reassignmentRoutes(app: FastifyInstance, context: HttpContext, reassignments: Reassignments): void {
-  const { engine } = context;
-
+export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): void {
   app.post<{ Querystring: Static<typeof DryRunQuery> }>(
     "/reassignments",
     {
@@ -52,8 +49,8 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext, r
     async (request, reply) => {
       const body = await readJson(request.raw, ReassignBody, { idleMs: context.limits.closedBodyIdleMs });
       reply.header("cache-control", "no-store");
-      if (request.query.dry_run === true) return reply.send(await reassignments.plan(body));
-      const plan = await reassignments.start(body, acting(engine, request));
+      if (request.query.dry_run === true) return reply.send(await request.services.reassignments.plan(body));
+      const plan = await request.services.reassignments.start(body, request.engine);
       if (plan.partitions.length > 0) reply.code(202).header("location", "/v1/reassignments");
       return reply.send(plan);
     },
@@ -69,7 +66,8 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext, r
         response: replies({ 200: ReassignmentsUnderWay }, [503, 504]),
       },
     },
-    async (_request, reply) => reply.header("cache-control", "no-store").send(await reassignments.progress()),
+    async (request, reply) =>
+      reply.header("cache-control", "no-store").send(await request.services.reassignments.progress()),
   );
 
   app.delete<{ Querystring: Static<typeof ScopeQuery> }>(
@@ -84,8 +82,9 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext, r
       },
     },
     async (request) => {
-      await scopeOf(context, request.query);
-      return reassignments.cancel(request.query, acting(engine, request));
+      const { engine } = request;
+      await scopeOf(engine, request.query);
+      return request.services.reassignments.cancel(request.query, engine);
     },
   );
 
@@ -101,15 +100,16 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext, r
       },
     },
     async (request) => {
+      const { engine } = request;
       const { partition, dry_run: dryRun } = request.query;
-      const found = awayFromHome(engine, await scopeOf(context, request.query), partition);
-      return dryRun === true ? found : electPreferred(acting(engine, request), found);
+      const found = awayFromHome(engine, await scopeOf(engine, request.query), partition);
+      return dryRun === true ? found : electPreferred(engine, found);
     },
   );
 }
 
 /** The topics that are meant. A partition needs its topic. */
-async function scopeOf({ engine }: HttpContext, { topic: name, partition }: Static<typeof ScopeQuery>) {
+async function scopeOf(engine: Engine, { topic: name, partition }: Static<typeof ScopeQuery>) {
   if (name === undefined) {
     if (partition !== undefined)
       refuse(kafkaProblem("INVALID_REQUEST", "the partition parameter requires the topic parameter"));

@@ -6,7 +6,7 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable } from "@vitrine/kafka-client";
 import { type FoundRecord, TopicSearch } from "@vitrine/operations";
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { parameterProblem } from "../query.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord, wireRecord } from "../read/record-json.ts";
@@ -50,7 +50,7 @@ export interface KeyRead {
 }
 
 export async function recordsOfKey(
-  context: HttpContext,
+  context: RequestContext,
   reply: FastifyReply,
   { topic, partition, query, type, signal }: KeyRead,
 ): Promise<FastifyReply> {

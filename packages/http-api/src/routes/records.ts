@@ -8,7 +8,7 @@ import { readJson } from "../body/read-json.ts";
 import { earlierPositions, findTopic, refreshTopic } from "@vitrine/kafka-client";
 import { isNotModified } from "../etag.ts";
 import { negotiate } from "../negotiation.ts";
-import type { HttpContext } from "../options.ts";
+import type { HttpContext, RequestContext } from "../options.ts";
 import { cacheHeaders } from "../read/caching.ts";
 import { valueLines, valueText, valuesRaw } from "../read/format.ts";
 import { readRecord, wireLines } from "../read/record-json.ts";
@@ -68,8 +68,8 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
       },
       (request, reply) =>
         request.query.key === undefined && request.query.order === undefined
-          ? records(context, gate, request, reply)
-          : keyed(context, gate, request, reply),
+          ? records(gate, request, reply)
+          : keyed(gate, request, reply),
     );
     app.get<{ Params: Static<typeof PartitionParams>; Querystring: ValuesReadQuery }>(
       `${path}/values`,
@@ -86,7 +86,7 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
           response: replies({ 200: ValuesReply, 304: Type.Null() }, problems),
         },
       },
-      (request, reply) => values(context, gate, request, reply),
+      (request, reply) => values(gate, request, reply),
     );
   }
   cursorInBody(app, context, {
@@ -94,14 +94,14 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
     operationId: "readRecordsFrom",
     query: ReadQuery,
     schema: RecordsReply,
-    read: (request, reply) => records(context, gate, request, reply),
+    read: (request, reply) => records(gate, request, reply),
   });
   cursorInBody(app, context, {
     path: "values",
     operationId: "readValuesFrom",
     query: ValuesReadQuery,
     schema: ValuesReply,
-    read: (request, reply) => values(context, gate, request, reply),
+    read: (request, reply) => values(gate, request, reply),
   });
 }
 
@@ -158,7 +158,7 @@ function optionsOf(request: ReadRequest, topic: TopicInfo, fallback: "earliest" 
 
 /** What is asked, and of which topic. A cursor of another one may be of that which took the name a moment ago. */
 async function askedFor(
-  context: HttpContext,
+  context: RequestContext,
   request: ReadRequest,
   known: TopicInfo,
   fallback: "earliest" | "latest",
@@ -169,7 +169,8 @@ async function askedFor(
   return { topic, options: optionsOf(request, topic, fallback) };
 }
 
-async function records(context: HttpContext, gate: TailGate, request: ReadRequest, reply: FastifyReply) {
+async function records(gate: TailGate, request: ReadRequest, reply: FastifyReply) {
+  const { context } = request;
   const known = await findTopic(context.engine, request.params.topic);
   const type = negotiate(request.headers.accept, request.query.accept, RecordTypes);
   if (type === "text/event-stream" || request.query.follow === true) {
@@ -197,9 +198,8 @@ async function records(context: HttpContext, gate: TailGate, request: ReadReques
 
 /** The records of one key alone. */
 async function keyed(
-  context: HttpContext,
   gate: TailGate,
-  { params, query, headers }: FastifyRequest<{ Params: ReadRequest["params"]; Querystring: RecordsQuery }>,
+  { params, query, headers, context }: FastifyRequest<{ Params: ReadRequest["params"]; Querystring: RecordsQuery }>,
   reply: FastifyReply,
 ) {
   if (query.key === undefined) refuse(parameterProblem([{ pointer: "?order", detail: "requires the key parameter" }]));
@@ -210,7 +210,8 @@ async function keyed(
   return recordsOfKey(context, reply, { topic, partition, query, type, signal: gate.signalOf(reply) });
 }
 
-async function values(context: HttpContext, gate: TailGate, request: ReadRequest, reply: FastifyReply) {
+async function values(gate: TailGate, request: ReadRequest, reply: FastifyReply) {
+  const { context } = request;
   const known = await findTopic(context.engine, request.params.topic);
   const type = negotiate(request.headers.accept, request.query.accept, ValueTypes);
   if (request.query.follow === true) {
@@ -253,7 +254,7 @@ function sendNdjson(reply: FastifyReply, lines: Uint8Array): FastifyReply {
 }
 
 async function closedRead(
-  context: HttpContext,
+  context: RequestContext,
   gate: TailGate,
   reply: FastifyReply,
   topic: TopicInfo,

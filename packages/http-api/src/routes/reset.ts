@@ -1,13 +1,12 @@
 /** POST /reset: returns an ephemeral cluster to its initial state in milliseconds, without a restart. */
 import { httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
-import { acting } from "../acting.ts";
 import { refuse, withSideEffects } from "../problem-error.ts";
-import type { HttpApiOptions, HttpContext } from "../options.ts";
+import type { RouteOptions } from "../options.ts";
 import { resetCluster } from "../reset-cluster.ts";
 import { NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 
-export function resetRoutes(app: FastifyInstance, { engine }: HttpContext, options: HttpApiOptions): void {
+export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
   const { ephemeral, aroundReset } = options;
   app.post(
     "/reset",
@@ -35,7 +34,7 @@ export function resetRoutes(app: FastifyInstance, { engine }: HttpContext, optio
               "individually with DELETE /topics/NAME",
           }),
         );
-      const reset = () => withSideEffects("possible", resetCluster(acting(engine, request)));
+      const reset = () => withSideEffects("possible", resetCluster(request.engine));
       const detail = await (aroundReset?.(reset) ?? reset().then(() => null));
       if (detail !== null)
         refuse(

@@ -5,7 +5,7 @@ import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { problemText } from "../error-reply.ts";
-import type { HttpContext } from "../options.ts";
+import type { HttpContext, RequestContext } from "../options.ts";
 import { checkQuota } from "../quota.ts";
 import { readJson } from "../body/read-json.ts";
 import { CSV_HEAD, csvRow } from "../read/csv-row.ts";
@@ -127,7 +127,7 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
         response: replies({ 200: FOUND }, [404, 422, 429, 503]),
       },
     },
-    (request, reply) => search(context, gate, request, reply),
+    (request, reply) => search(gate, request, reply),
   );
   app.post<{ Params: Static<typeof TopicParams>; Querystring: SearchQuery }>(
     "/topics/:topic/search",
@@ -145,12 +145,13 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
     async (request, reply) => {
       const body = await readJson(request.raw, SearchBody, { idleMs: context.limits.closedBodyIdleMs });
       Object.assign(request.query, body);
-      return search(context, gate, request, reply);
+      return search(gate, request, reply);
     },
   );
 }
 
-async function search(context: HttpContext, gate: TailGate, request: SearchRequest, reply: FastifyReply) {
+async function search(gate: TailGate, request: SearchRequest, reply: FastifyReply) {
+  const { context } = request;
   const { query } = request;
   const topic = await findTopic(context.engine, request.params.topic);
   checkQuota(context.engine, reply, "fetch");
@@ -175,7 +176,7 @@ async function search(context: HttpContext, gate: TailGate, request: SearchReque
 }
 
 async function stream(
-  context: HttpContext,
+  context: RequestContext,
   { request, reply }: { readonly request: FastifyRequest; readonly reply: FastifyReply },
   topic: TopicInfo,
   search: TopicSearch,
@@ -221,7 +222,7 @@ const FILES = {
 
 /** Nothing but the records. A file has no place to say that it is not whole, so the connection breaks off at its end. */
 async function download(
-  context: HttpContext,
+  context: RequestContext,
   { request, reply }: { readonly request: FastifyRequest; readonly reply: FastifyReply },
   search: TopicSearch,
   {

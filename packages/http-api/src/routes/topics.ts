@@ -6,7 +6,6 @@ import { isInternalTopic } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { acting } from "../acting.ts";
 import {
   fail,
   createPartitions,
@@ -21,7 +20,7 @@ import {
 } from "@vitrine/kafka-client";
 import { leaderEpochs } from "@vitrine/operations";
 import { readJson } from "../body/read-json.ts";
-import type { HttpContext } from "../options.ts";
+import type { HttpContext, RequestContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
 import { putTopic } from "./put-topic.ts";
 import { ListQuery, page } from "./page.ts";
@@ -68,9 +67,9 @@ const EPOCHS_DEFAULT = 10;
 type Topic = { Params: Static<typeof TopicParams> };
 
 export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
-  const { engine } = context;
   const idleMs = context.limits.closedBodyIdleMs;
-  const detailOf = async (name: string) => describe(context, await findTopic(engine, name));
+  const detailOf = async (caller: RequestContext, name: string) =>
+    describe(caller, await findTopic(caller.engine, name));
 
   app.put<Topic & { Querystring: Static<typeof ChangeQuery> }>(
     "/topics/:topic",
@@ -100,10 +99,10 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
           ),
         );
       const dryRun = request.query.dry_run === true;
-      const created = await putTopic(acting(engine, request), name, body, dryRun);
+      const created = await putTopic(request.engine, name, body, dryRun);
       if (dryRun) return reply.send({ topic: name, would_create: created });
       if (created) reply.code(201).header("location", `/v1/topics/${name}`);
-      return reply.send(await withSideEffects(created ? "applied" : "none", detailOf(name)));
+      return reply.send(await withSideEffects(created ? "applied" : "none", detailOf(request.context, name)));
     },
   );
 
@@ -120,7 +119,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     },
     (request, reply) => {
       const { prefix = "", internal = false } = request.query;
-      const rows = [...contextAt(context, request.query.at).engine.topics()]
+      const rows = [...contextAt(request.context, request.query.at).engine.topics()]
         .filter((topic) => (internal || !topic.internal) && topic.name.startsWith(prefix))
         .map(summary);
       return page(request, reply, rows, (row) => row.name, request.query);
@@ -141,7 +140,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     },
     async (request) => {
       const { at } = request.query;
-      const then = contextAt(context, at);
+      const then = contextAt(request.context, at);
       return describe(then, await topicAt(then, request.params.topic, at));
     },
   );
@@ -159,6 +158,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       },
     },
     async (request, reply) => {
+      const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
       const { partitions: listed, last = EPOCHS_DEFAULT } = request.query;
       const partitions =
@@ -184,13 +184,14 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       },
     },
     async (request, reply) => {
+      const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
       const { partitions } = await readJson(request.raw, PatchTopicBody, { idleMs });
       const validateOnly = request.query.dry_run === true;
       const isChanged = partitions !== topic.partitions.length;
-      if (isChanged) await createPartitions(acting(engine, request), topic.name, partitions, validateOnly);
+      if (isChanged) await createPartitions(engine, topic.name, partitions, validateOnly);
       if (validateOnly) return reply.send({ topic: topic.name, would_have: partitions });
-      return reply.send(await withSideEffects(isChanged ? "applied" : "none", detailOf(topic.name)));
+      return reply.send(await withSideEffects(isChanged ? "applied" : "none", detailOf(request.context, topic.name)));
     },
   );
 
@@ -207,6 +208,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       },
     },
     async (request, reply) => {
+      const { engine } = request;
       const name = request.params.topic;
       checkName(name);
       if (isInternalTopic(name))
@@ -215,7 +217,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
             topic: name,
           }),
         );
-      const isGone = await deleteTopic(acting(engine, request), name);
+      const isGone = await deleteTopic(engine, name);
       if (!isGone && request.query.missing_ok !== true) unknownTopic(engine, name);
       return reply.code(204).send();
     },
@@ -236,7 +238,7 @@ function summary(topic: TopicInfo): TopicSummary {
 
 const OFFSETS_MS = 1_000;
 
-async function describe({ engine, compactionOf }: HttpContext, topic: TopicInfo): Promise<TopicDetail> {
+async function describe({ engine, compactionOf }: RequestContext, topic: TopicInfo): Promise<TopicDetail> {
   const partitions = topic.partitions.map((row) => row.partition);
   const ask = { partitions, isolation: "uncommitted", timeoutMs: OFFSETS_MS } as const;
   const [starts, ends] = await Promise.all([

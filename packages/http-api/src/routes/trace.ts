@@ -6,7 +6,7 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable, noPartition, findTopic } from "@vitrine/kafka-client";
 import { HOP, passToBroker } from "../groups/member-forward.ts";
-import type { HttpApiOptions, HttpContext } from "../options.ts";
+import type { RouteOptions, RequestContext } from "../options.ts";
 import { DURATION, durationMs } from "../query.ts";
 import { StreamReply } from "../stream-reply.ts";
 import type { TailGate } from "../tail-gate.ts";
@@ -48,13 +48,7 @@ type TraceRequest = FastifyRequest<{
   Querystring: Static<typeof TraceQuery>;
 }>;
 
-export function traceRoutes(
-  app: FastifyInstance,
-  context: HttpContext,
-  { followRecords: follower }: HttpApiOptions,
-  gate: TailGate,
-): void {
-  const { engine } = context;
+export function traceRoutes(app: FastifyInstance, { followRecords: follower }: RouteOptions, gate: TailGate): void {
   app.get<{ Params: Static<typeof PartitionParams>; Querystring: Static<typeof TraceQuery> }>(
     "/topics/:topic/partitions/:partition/trace",
     {
@@ -74,6 +68,7 @@ export function traceRoutes(
       },
     },
     async (request, reply) => {
+      const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
       const at = topic.partitions[request.params.partition];
       if (at === undefined) fail(noPartition(topic, request.params.partition));
@@ -81,7 +76,7 @@ export function traceRoutes(
       if (behind !== undefined && follower !== undefined)
         return gate.hold(reply, () => tellCommits(follower, { request, reply, topic, behind }));
       if (follower !== undefined && at.leader === engine.selfId)
-        return gate.hold(reply, () => trace(context, follower, { request, reply, topic }));
+        return gate.hold(reply, () => trace(request.context, follower, { request, reply, topic }));
       const broker = engine.broker(at.leader);
       if (broker === undefined || request.headers[HOP] !== undefined)
         fail(unreadable(engine, topic.name, at.partition, "LEADER_NOT_AVAILABLE"));
@@ -99,7 +94,7 @@ interface Asked {
 }
 
 async function trace(
-  { engine, closing }: HttpContext,
+  { engine, closing }: RequestContext,
   follower: RecordFollower,
   { request, reply, topic }: Asked,
 ): Promise<void> {

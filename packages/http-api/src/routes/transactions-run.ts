@@ -6,7 +6,7 @@ import type { Static } from "typebox";
 import { readBody } from "../body/read-body.ts";
 import { mediaType } from "../body/media-type.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
-import type { MemberIdentity, TransactionalProducers } from "@vitrine/kafka-client";
+import type { MemberIdentity } from "@vitrine/kafka-client";
 import { holderOf, passToBroker } from "../groups/member-forward.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";
 import type { HttpContext } from "../options.ts";
@@ -15,22 +15,11 @@ import { checkQuota } from "../quota.ts";
 import { refuseIdempotencyKey, runTransaction } from "../transactions/run-transaction.ts";
 import type { TailGate } from "../tail-gate.ts";
 import { offsetsByGroup, parseTransactionBody, type TransactionBody } from "../transactions/transaction-body.ts";
-import type { WriteServices } from "./produce.ts";
 import { bodies, replies } from "./schemas.ts";
 
 const RunQuery = Type.Object({ timeout: WriteQuery.properties.timeout }, { additionalProperties: false });
 
-export interface TransactionRunServices extends WriteServices {
-  readonly transactionalProducers: TransactionalProducers;
-  readonly sessions: MemberSessions;
-  readonly gate: TailGate;
-}
-
-export function transactionRunRoutes(
-  app: FastifyInstance,
-  { engine, limits }: HttpContext,
-  { producer, topics, transactionalProducers: producers, sessions, gate }: TransactionRunServices,
-): void {
+export function transactionRunRoutes(app: FastifyInstance, { limits }: HttpContext, gate: TailGate): void {
   app.post<{ Querystring: Static<typeof RunQuery> }>(
     // Two colons are one in the path: what follows a single one would be a parameter.
     "/transactions::run",
@@ -53,6 +42,8 @@ export function transactionRunRoutes(
       },
     },
     async (request, reply) => {
+      const { engine } = request;
+      const { producer, topics, transactionalProducers: producers, sessions } = request.services;
       if (request.headers["idempotency-key"] !== undefined) refuseIdempotencyKey();
       checkQuota(engine, reply, "produce");
       const { timeoutMs } = writeOptions(request.query);

@@ -14,8 +14,6 @@ import {
 } from "@vitrine/api";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { noteAction } from "../acting.ts";
-import type { HttpContext } from "../options.ts";
 import { findTopic } from "@vitrine/kafka-client";
 import {
   abortTransaction,
@@ -65,7 +63,7 @@ type OfPartition = { Params: Static<typeof PartitionParams> };
 type OfProducer = { Params: Static<typeof ProducerParams> };
 type DryRun = { Querystring: Static<typeof DryRunQuery> };
 
-export function transactionRoutes(app: FastifyInstance, { engine }: HttpContext): void {
+export function transactionRoutes(app: FastifyInstance): void {
   app.get<{ Querystring: Static<typeof ListTransactionsQuery> }>(
     "/transactions",
     {
@@ -78,6 +76,7 @@ export function transactionRoutes(app: FastifyInstance, { engine }: HttpContext)
       },
     },
     async (request, reply) => {
+      const { engine } = request;
       const { prefix = "", state, open, positions } = request.query;
       const wanted = (name: string) =>
         (state === undefined || name === state) && (open !== true || OPEN_TRANSACTION_STATES.includes(name));
@@ -108,6 +107,7 @@ export function transactionRoutes(app: FastifyInstance, { engine }: HttpContext)
       },
     },
     async (request, reply) => {
+      const { engine } = request;
       const found = await findTransaction(engine, request.params.transaction);
       reply.header("cache-control", "no-store");
       return (await withPositions(engine, [found]))[0];
@@ -130,11 +130,12 @@ export function transactionRoutes(app: FastifyInstance, { engine }: HttpContext)
       },
     },
     async (request) => {
+      const { engine } = request;
       const { transaction: name } = request.params;
       const dryRun = request.query.dry_run === true;
       const reply = await abortTransaction(engine, name, dryRun);
       const change = { of: "transaction", name, field: "state", before: reply.state, after: "aborted" };
-      if (!dryRun) noteAction(engine, request, "abort-transaction", [change]);
+      if (!dryRun) engine.noteAction("abort-transaction", [change]);
       return reply;
     },
   );
@@ -152,6 +153,7 @@ export function transactionRoutes(app: FastifyInstance, { engine }: HttpContext)
       },
     },
     async (request, reply) => {
+      const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
       const producers = await partitionProducers(engine, { topic, partition: request.params.partition });
       const keyOf = (row: { producer_id: number }) => String(row.producer_id).padStart(16, "0");
@@ -175,13 +177,14 @@ export function transactionRoutes(app: FastifyInstance, { engine }: HttpContext)
       },
     },
     async (request) => {
+      const { engine } = request;
       const { topic: name, partition, producer: producerId } = request.params;
       const topic = await findTopic(engine, name);
       const dryRun = request.query.dry_run === true;
       const reply = await abortHanging(engine, { topic, partition }, { producerId, dryRun });
       const field = `transaction of producer ${producerId} in partition ${partition}`;
       const change = { of: "topic", name, field, before: "open", after: "aborted" };
-      if (!dryRun) noteAction(engine, request, "abort-transaction", [change]);
+      if (!dryRun) engine.noteAction("abort-transaction", [change]);
       return reply;
     },
   );

@@ -1,6 +1,6 @@
 import type { LogRecord } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { inFormatEach } from "./decoded-records.ts";
 
 test("records of several topics are read by their schemas with one question for each topic", async () => {
@@ -13,7 +13,7 @@ test("records of several topics are read by their schemas with one question for 
           return Promise.resolve(values.map((value) => ({ fault: `${topic} ${value[1]}` })));
         },
       }),
-  } as unknown as HttpContext;
+  } as unknown as RequestContext;
   const found = [1, 2, 3, 4].map((byte) => ({
     topic: byte % 2 === 0 ? "even" : "odd",
     record: { key: null, headers: [], value: Uint8Array.of(0, byte) } as unknown as LogRecord,

@@ -2,7 +2,7 @@
 import { schemaIdHeader } from "@vitrine/core";
 import type { LogRecord } from "@vitrine/kafka-client";
 import type { ValueDecoder } from "@vitrine/operations";
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import type { ValueFormat } from "../read/format.ts";
 import type { ReadValue, RecordPart, SchemaOfValue } from "./schema-values.ts";
 import { registryOf } from "./write-with-schema.ts";
@@ -16,14 +16,14 @@ export interface DecodedRecord extends LogRecord {
 
 /** Decodes the records of one topic. The registry is loaded at the first record that may have a schema id. */
 export class RecordDecoder implements ValueDecoder {
-  readonly #schemas: HttpContext["schemas"];
+  readonly #schemas: RequestContext["schemas"];
   readonly #topic: string;
   readonly #parts: readonly RecordPart[];
   readonly #keys = new WeakMap<LogRecord, ReadValue>();
   readonly #values = new WeakMap<LogRecord, ReadValue>();
 
   constructor(
-    { schemas }: Pick<HttpContext, "schemas">,
+    { schemas }: Pick<RequestContext, "schemas">,
     topic: string,
     parts: readonly RecordPart[] = ["key", "value"],
   ) {
@@ -100,7 +100,7 @@ function isUnfinished(read: ReadValue | null | undefined): boolean {
 }
 
 export async function inFormat(
-  context: HttpContext,
+  context: RequestContext,
   topic: string,
   format: ValueFormat,
   records: readonly LogRecord[],
@@ -113,7 +113,7 @@ export async function inFormat(
 
 /** The same for records of several partitions, or topics: the registry is asked once for each topic. */
 export async function inFormatEach<Found extends { readonly record: LogRecord; readonly topic?: string }>(
-  context: HttpContext,
+  context: RequestContext,
   topic: string,
   format: ValueFormat,
   found: readonly Found[],

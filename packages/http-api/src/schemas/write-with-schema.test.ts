@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { withSchemaOf } from "./write-with-schema.ts";
 
 const answering = (code: number, message: string) =>
@@ -10,7 +10,7 @@ const answering = (code: number, message: string) =>
         writerFor: () => Promise.resolve({ code, message }),
         decode: () => Promise.resolve([]),
       }),
-  }) as unknown as HttpContext;
+  }) as unknown as RequestContext;
 
 test.each([
   [40401, "subject orders-value not found", { status: 404, retriable: false, hint: expect.anything() as unknown }],

@@ -4,7 +4,7 @@ import { httpProblem, type Problem } from "@vitrine/api";
 import { SCHEMA_ID_HEADERS } from "@vitrine/core";
 import type { NewRecord } from "@vitrine/kafka-client";
 import type { Envelope } from "../body/envelope.ts";
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { ProblemError, refuse } from "../problem-error.ts";
 import type { StreamSource } from "../produce/stream.ts";
 import type { ValuesQuery } from "../produce/write-options.ts";
@@ -18,7 +18,7 @@ export type WithSchema = (records: readonly Given[]) => Promise<readonly (NewRec
 
 /** null: no schema was requested. `isCsv`: the values are rows whose cells are all strings. */
 export async function withSchemaOf(
-  { schemas }: HttpContext,
+  { schemas }: RequestContext,
   topic: string,
   query: ValuesQuery,
   isCsv = false,
@@ -119,7 +119,7 @@ export function encodingProblem({ fault: detail, unfinished }: Extract<Encoded, 
 
 /** Throws a ProblemError that begins with `label` if the schema cannot be found or used. */
 export async function writerOf(
-  schemas: HttpContext["schemas"],
+  schemas: RequestContext["schemas"],
   topic: string,
   selector: string,
   label: string,
@@ -209,7 +209,7 @@ export function encodeEach<Piece>(source: StreamSource<Piece>, withSchema: WithS
   };
 }
 
-export async function registryOf(schemas: HttpContext["schemas"]): Promise<SchemaValues> {
+export async function registryOf(schemas: RequestContext["schemas"]): Promise<SchemaValues> {
   if (schemas !== null) return schemas();
   return refuse(
     httpProblem({

@@ -16,7 +16,7 @@ import { durationMs, parameterProblem } from "../query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
 import type { OffsetRange, SearchOrder, SearchPlan } from "@vitrine/operations";
 import { refuse } from "../problem-error.ts";
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { parseDateMs } from "../parse-date.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
 import { withLateMargins } from "./late-margin.ts";
@@ -42,7 +42,7 @@ export interface SearchTerms {
 
 /** Refuses what makes no sense; asks the leaders where the partitions begin and end. */
 export async function planOf(
-  context: HttpContext,
+  context: RequestContext,
   topic: TopicInfo,
   query: SearchTerms,
   limit: number,
@@ -116,7 +116,7 @@ const BINARY = /[\0-\x08]/;
 
 /** A filter sees decoded keys and values. The key index knows only the stored bytes, so it cannot find a decoded key. */
 async function decodingOf(
-  { schemas }: HttpContext,
+  { schemas }: RequestContext,
   topic: string,
   { filter, key }: SearchTerms,
 ): Promise<Pick<SearchPlan, "keyHash" | "decoder">> {

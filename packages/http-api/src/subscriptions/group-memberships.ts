@@ -3,18 +3,17 @@
  * membership.
  */
 import type { SubGroupFrame } from "@vitrine/api";
+import { type Principal, principalText } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { MemberRoom } from "../groups/member-sessions.ts";
 import { GroupMembership } from "./group-membership.ts";
 
 export class GroupMemberships {
-  readonly #engine: Engine;
   readonly #room: MemberRoom;
-  /** With the session that made it. */
-  readonly #held = new Map<GroupMembership, string>();
+  /** With the principal that owns each membership, and the session that last used it. */
+  readonly #held = new Map<GroupMembership, { readonly owner: string; readonly session: string }>();
 
-  constructor(engine: Engine, room: MemberRoom) {
-    this.#engine = engine;
+  constructor(room: MemberRoom) {
     this.#room = room;
   }
 
@@ -22,18 +21,24 @@ export class GroupMemberships {
    * The membership for a subscription: that of its member name, or one that the session `resumed` left behind, or a new one.
    * Fails with a ProblemError where there is no room.
    */
-  take(frame: SubGroupFrame, session: string, resumed: string | undefined): GroupMembership {
-    const known = this.#find(frame, resumed);
+  take(
+    { principal, engine }: { readonly principal: Principal; readonly engine: Engine },
+    frame: SubGroupFrame,
+    session: string,
+    resumed: string | undefined,
+  ): GroupMembership {
+    const owner = principalText(principal);
+    const known = this.#find(owner, frame, resumed);
     if (known !== undefined) {
-      this.#held.set(known, session);
+      this.#held.set(known, { owner, session });
       return known;
     }
     this.#room.take();
-    const made = new GroupMembership(this.#engine, frame, () => {
+    const made = new GroupMembership(engine, frame, () => {
       this.#held.delete(made);
       this.#room.give();
     });
-    this.#held.set(made, session);
+    this.#held.set(made, { owner, session });
     return made;
   }
 
@@ -46,10 +51,10 @@ export class GroupMemberships {
     clearTimeout(timer);
   }
 
-  #find(frame: SubGroupFrame, resumed: string | undefined): GroupMembership | undefined {
-    for (const [membership, session] of this.#held) {
-      if (!isSame(membership.frame, frame)) continue;
-      if (frame.member !== undefined || (session === resumed && membership.isParked)) return membership;
+  #find(owner: string, frame: SubGroupFrame, resumed: string | undefined): GroupMembership | undefined {
+    for (const [membership, held] of this.#held) {
+      if (held.owner !== owner || !isSame(membership.frame, frame)) continue;
+      if (frame.member !== undefined || (held.session === resumed && membership.isParked)) return membership;
     }
     return undefined;
   }

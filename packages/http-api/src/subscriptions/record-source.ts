@@ -1,5 +1,5 @@
 import type { Engine } from "@vitrine/engine";
-import type { HttpContext } from "../options.ts";
+import type { RequestContext } from "../options.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
 import {
   EARLIEST,
@@ -30,7 +30,7 @@ export interface RecordSource {
 const BOUNDS_MS = 1_000;
 
 /** Reads through the engine. */
-export function engineRecordSource(context: Pick<HttpContext, "engine" | "closing" | "schemas">): RecordSource {
+export function engineRecordSource(context: Pick<RequestContext, "engine" | "closing" | "schemas">): RecordSource {
   return {
     openTail: (options) => openRecordTail(context, options),
     bounds: (topic, partitions, isolation) => boundsOf(context.engine, topic, partitions, isolation),

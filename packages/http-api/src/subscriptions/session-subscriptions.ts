@@ -15,6 +15,7 @@ import {
   type SubViewFrame,
   WS_LIMITS,
 } from "@vitrine/api";
+import type { Principal } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { toProblem } from "../problem-error.ts";
 import { readOnlyProblem } from "../read-only.ts";
@@ -25,8 +26,9 @@ import type { RecordSource } from "./record-source.ts";
 import { type RecordSocket, RecordSubscription } from "./record-subscription.ts";
 import { badEventCursor, tooManySubs, unknownView, wrongKind } from "./subscription-problems.ts";
 
-/** What all connections of the process share. */
+/** A connection's caller, and what all connections of the process share. */
 export interface SubscriptionHost {
+  readonly principal: Principal;
   readonly engine: Engine;
   readonly source: LiveSource;
   readonly hub: ViewHub;
@@ -144,7 +146,7 @@ export class SessionSubscriptions {
       this.#line.error(frame.id, readOnlyProblem("joining a consumer group", "subscribe without a group"));
       return;
     }
-    const membership = this.#host.groups.take(frame, this.#line.id, this.#line.resumed);
+    const membership = this.#host.groups.take(this.#host, frame, this.#line.id, this.#line.resumed);
     const records = new GroupSubscription(frame, {
       source: this.#host.records,
       membership,
