@@ -8,6 +8,8 @@ export interface ChromiumLaunch {
   readonly origin: string;
 }
 
+const PACKAGED = "the packaged";
+
 const SYSTEM = [
   "/usr/bin/chromium",
   "/usr/bin/chromium-browser",
@@ -43,6 +45,18 @@ export async function findChromium(): Promise<ChromiumLaunch> {
   return {
     executablePath: await packaged.executablePath(),
     args: [...args, ...ARGS],
-    origin: "the npm package @sparticuz/chromium",
+    origin: PACKAGED,
   };
+}
+
+/**
+ * The browser for tests. A full Chromium renders its own user interface for every context, even when headless, and
+ * nearly doubles the CPU time of a test. So tests use the packaged headless shell where it runs, with the libraries
+ * and fonts of the installed browser.
+ */
+export async function findChromiumForTests(): Promise<ChromiumLaunch> {
+  const found = await findChromium();
+  if (found.origin === PACKAGED || process.platform !== "linux" || process.arch !== "x64") return found;
+  const { default: packaged } = await import("@sparticuz/chromium");
+  return { executablePath: await packaged.executablePath(), args: ARGS, origin: PACKAGED };
 }

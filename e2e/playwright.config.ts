@@ -1,7 +1,7 @@
 import { defineConfig } from "@playwright/test";
-import { findChromium } from "./chromium.ts";
+import { findChromiumForTests } from "./chromium.ts";
 
-const browser = await findChromium();
+const browser = await findChromiumForTests();
 console.log(`browser tests use ${browser.origin} Chromium`);
 
 /** Only these get one retry, which the summary reports. A test that can notice a lost or duplicated record gets none. */
