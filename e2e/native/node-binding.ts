@@ -13,9 +13,9 @@ import {
   realpathSync,
   renameSync,
   rmSync,
+  writeFileSync,
 } from "node:fs";
 import { createRequire } from "node:module";
-import { availableParallelism } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { buildRunner } from "../conformance/runner.ts";
 import { ROOT, runCommand } from "../run-command.ts";
@@ -70,10 +70,14 @@ export async function nodeBinding(): Promise<NodeBinding> {
     const flags = `-std=c++20 -O0 -fPIC -w -DNODE_GYP_MODULE_NAME=confluent_kafka_javascript -DBUILDING_NODE_EXTENSION ${include.map((dir) => `-I'${dir}'`).join(" ")}`;
     const libraries = ["librdkafka++.so.1", "librdkafka.so.1"].map((name) => `'${join(librdkafka.runner.dir, name)}'`);
     const built = join(work, "binding.node");
-    const script = [
-      `ls '${packageDir}'/src/*.cc | xargs -P ${availableParallelism()} -I{} sh -c "g++ ${flags} -c {} -o '${work}'/\\$(basename {} .cc).o"`,
-      `g++ -shared -o '${built}' '${work}'/*.o ${libraries.join(" ")} -Wl,-rpath,'${librdkafka.runner.dir}'`,
-    ].join(" && ");
+    // One translation unit: parsing Node's headers takes much longer than compiling a source file.
+    // common.cc specializes templates, so it must precede the files that use them.
+    const sources = [
+      ...new Set(["common.cc", ...readdirSync(join(packageDir, "src")).filter((name) => name.endsWith(".cc"))]),
+    ];
+    const unit = join(work, "binding.cc");
+    writeFileSync(unit, sources.map((name) => `#include "src/${name}"\n`).join(""));
+    const script = `g++ ${flags} -shared -o '${built}' '${unit}' ${libraries.join(" ")} -Wl,-rpath,'${librdkafka.runner.dir}'`;
     const run = await runCommand("sh", ["-c", script], { timeoutMs: BUILD_TIMEOUT_MS });
     if (run.exitCode !== 0)
       return { ok: false, reason: `it did not build: ${run.output.trimEnd().split("\n").slice(-3).join(" / ")}` };
