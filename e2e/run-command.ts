@@ -18,6 +18,8 @@ export interface CommandOptions {
   readonly cwd?: string;
   /** The child is ended after this; the result then has exit code 124. */
   readonly timeoutMs?: number;
+  /** Lowers the CPU priority, from 1 (a little) to 19 (idle time only). Ignored on Windows. */
+  readonly niceness?: number;
 }
 
 /** Runs a program of this workspace (its `node_modules/.bin` is on the PATH) to its end. Never rejects. */
@@ -26,6 +28,9 @@ export function runCommand(
   args: readonly string[],
   options: CommandOptions = {},
 ): Promise<CommandResult> {
+  const { niceness, ...otherOptions } = options;
+  if (niceness !== undefined && process.platform !== "win32")
+    return runCommand("nice", ["-n", String(niceness), program, ...args], otherOptions);
   const started = performance.now();
   return new Promise((resolve) => {
     const child = spawn(program, args, {

@@ -12,9 +12,8 @@ const SIMULATION_TIMEOUT_MS = 60 * 60_000;
 export async function simulate(firstSeed: number, lastSeed: number): Promise<readonly TestResult[]> {
   const seeds = `${firstSeed}..${lastSeed}`;
   // Virtual time has no deadlines to miss, so tests that run at the same time get the CPU first.
-  const command = ["nice", "-n", "19", "node", "packages/sim/src/main.ts", "--seeds", seeds, "--json"];
-  const [program, ...args] = process.platform === "win32" ? command.slice(3) : command;
-  const run = await runCommand(program!, args, { timeoutMs: SIMULATION_TIMEOUT_MS });
+  const options = { timeoutMs: SIMULATION_TIMEOUT_MS, niceness: 19 };
+  const run = await runCommand("node", ["packages/sim/src/main.ts", "--seeds", seeds, "--json"], options);
   const reportLine = run.output.split("\n").findLast((line) => line.startsWith('{"passed"'));
   if (reportLine === undefined) return withExitStatus([], "simulator", run);
   const { failures } = JSON.parse(reportLine) as SimulatorReport;

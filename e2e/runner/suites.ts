@@ -27,11 +27,32 @@ const processTests = (args: readonly string[], echo: boolean) =>
 const browserTests = (directory: string, echo: boolean) =>
   runWithResults("playwright", ["test", "--config", "e2e/playwright.config.ts", directory], echo);
 
-async function preparedProcessTests(directories: readonly string[], echo: boolean): Promise<readonly TestResult[]> {
-  const prepared = await runCommand("node", ["e2e/runner/prepare-long.ts"], { echo });
-  if (prepared.exitCode !== 0) return [{ name: "preparing the long tests", status: "failed", detail: prepared.output }];
-  // Several of these files run three JVMs each; a fourth file at once starves them on two cores.
-  return processTests(["--maxWorkers=3", ...directories], echo);
+/** Spends six minutes waiting for outages to end, so it runs beside the other files without taking a worker. */
+const MOSTLY_IDLE_FILE = "e2e/long/connect-outages.test.ts";
+
+/** Downloads and compiles the long tests' prerequisites at a low CPU priority. Returns the failure, if any. */
+async function prepareLongTests(echo: boolean): Promise<readonly TestResult[]> {
+  const { exitCode, output } = await runCommand("node", ["e2e/runner/prepare-long.ts"], { echo, niceness: 5 });
+  return exitCode === 0 ? [] : [{ name: "preparing the long tests", status: "failed", detail: output }];
+}
+
+async function longTests(echo: boolean): Promise<readonly TestResult[]> {
+  const simulated = simulate(LAST_QUICK_SEED + 1, LAST_LONG_SEED);
+  // The browser tests need none of the prerequisites.
+  const [ofBrowser, failures] = await Promise.all([browserTests("e2e/long/", echo), prepareLongTests(echo)]);
+  if (failures.length > 0) return [...failures, ...ofBrowser, ...(await simulated)];
+  const ofOthers = await Promise.all([
+    // Several of these files run three JVMs each; a fourth busy file starves them on two cores.
+    processTests(["--maxWorkers=3", `--exclude=${MOSTLY_IDLE_FILE}`, "e2e/long/", "e2e/native/"], echo),
+    processTests([MOSTLY_IDLE_FILE], echo),
+    simulated,
+  ]);
+  return [...ofBrowser, ...ofOthers.flat()];
+}
+
+async function nativeTests(echo: boolean): Promise<readonly TestResult[]> {
+  const failures = await prepareLongTests(echo);
+  return failures.length > 0 ? failures : processTests(["e2e/native/"], echo);
 }
 
 export const SUITES: ReadonlyMap<string, Suite> = new Map(
@@ -62,16 +83,12 @@ export const SUITES: ReadonlyMap<string, Suite> = new Map(
     long: {
       description: "Apache Kafka, clients in other languages, connector servers, longer fault runs; includes native",
       isDefault: false,
-      async run(echo) {
-        const simulated = simulate(LAST_QUICK_SEED + 1, LAST_LONG_SEED);
-        const ofProcesses = await preparedProcessTests(["e2e/long/", "e2e/native/"], echo);
-        return [...ofProcesses, ...(await browserTests("e2e/long/", echo)), ...(await simulated)];
-      },
+      run: longTests,
     },
     native: {
       description: "a part of librdkafka's own test suite",
       isDefault: false,
-      run: (echo) => preparedProcessTests(["e2e/native/"], echo),
+      run: nativeTests,
     },
   }),
 );
