@@ -54,7 +54,7 @@ export const attach: Bench = {
     const tool = await performanceTool((line) => options.say(line));
     const jars = kafkaJars();
     if (!tool.ok || !jars.ok) return skipped(tool.ok ? (jars.ok ? "" : jars.reason) : tool.reason, options);
-    await using kafka = await startKafka(jars.classPath, { heap: "1g" });
+    await using kafka = await startKafka(jars.classPath, { heap: "1g", productionJvm: true });
     const attached = await attachTo(kafka.bootstrapServers);
     const gatewayBefore = cpuSecondsOf(attached.process.pid!) ?? 0;
     const rate = await pacing(tool.path, PACED, RATE);

@@ -54,7 +54,7 @@ export async function startKafkaPeer(
 ): Promise<{ readonly ok: true; readonly target: Target } | { readonly ok: false; readonly reason: string }> {
   const jars = kafkaJars();
   if (!jars.ok) return jars;
-  const kafka = await startKafka(jars.classPath, { brokers, heap: KAFKA_HEAP });
+  const kafka = await startKafka(jars.classPath, { brokers, heap: KAFKA_HEAP, productionJvm: true });
   const target = {
     name: `Apache Kafka ${KAFKA_VERSION}${peer === "kafka" ? ", page cache" : ", fsync"}`,
     brokers,

@@ -126,7 +126,7 @@ async function untilReady(lines: AsyncIterable<string>): Promise<ReadyFile> {
 }
 
 async function startPeer(classPath: string, brokers: number): Promise<Start> {
-  await using kafka = await startKafka(classPath, { brokers });
+  await using kafka = await startKafka(classPath, { brokers, productionJvm: true });
   const readyMs = performance.now() - kafka.startedAtMs;
   const client = new Kafka({ brokers: kafka.bootstrapServers.split(","), logLevel: logLevel.NOTHING });
   const admin = client.admin();

@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { nodeBinding } from "../native/node-binding.ts";
-import { debeziumJars, kafkaJars, KAFKA_VERSION } from "../fixtures/kafka-jars.ts";
+import { debeziumJars, kafkaJars, KAFKA_VERSION, SHORT_LIVED_JVM_FLAGS } from "../fixtures/kafka-jars.ts";
 import { ROOT } from "../run-command.ts";
 import { AgentProcess, type ClientAgent, type Codec, CODECS } from "./agent.ts";
 import { Kcat } from "./kcat.ts";
@@ -75,7 +75,7 @@ export function pythonWith(packages: readonly string[]): { ok: true; program: st
   const found = librdkafka();
   if ("reason" in found) return { ok: false, reason: found.reason };
   const program = join(PYTHON_ENV, "bin", "python3");
-  const installed = spawnSync(program, ["-m", "pip", "install", "--quiet", ...packages], {
+  const installed = spawnSync(program, ["-m", "pip", "install", "--quiet", "--no-compile", ...packages], {
     encoding: "utf8",
     timeout: 120_000,
   });
@@ -125,8 +125,7 @@ function librdkafka(): Found {
 /** Flags for a JVM that lives for seconds: little memory, no second compiler. */
 export const JAVA_FLAGS: readonly string[] = [
   "-Xmx256m",
-  "-XX:+UseSerialGC",
-  "-XX:TieredStopAtLevel=1",
+  ...SHORT_LIVED_JVM_FLAGS,
   "-Xshare:auto",
   // Whatever the locale: the first for Java 17, the second for later ones.
   "-Dfile.encoding=UTF-8",
@@ -144,9 +143,14 @@ export function javaProgram(source: string): { ok: true; classPath: string } | {
   const classPath = `${classes}:${jars.classPath}`;
   if (!existsSync(compiled) || statSync(compiled).mtimeMs < statSync(file).mtimeMs) {
     mkdirSync(classes, { recursive: true });
-    const built = spawnSync("javac", ["-nowarn", "-proc:none", "-cp", jars.classPath, "-d", classes, file], {
-      encoding: "utf8",
-    });
+    const jvmFlags = SHORT_LIVED_JVM_FLAGS.map((flag) => `-J${flag}`);
+    const built = spawnSync(
+      "javac",
+      [...jvmFlags, "-nowarn", "-proc:none", "-cp", jars.classPath, "-d", classes, file],
+      {
+        encoding: "utf8",
+      },
+    );
     if (built.error) return { ok: false, reason: "a Java runtime is installed, but the Java compiler (javac) is not" };
     if (built.status !== 0) throw new Error(`${source} does not compile:\n${built.stderr}`);
   }

@@ -93,6 +93,7 @@ export function kafkaTarget(): TargetOutcome {
     title: `Apache Kafka ${KAFKA_VERSION}`,
     async start(scenario) {
       const kafka = await startKafka(jars.classPath, {
+        productionJvm: true,
         brokers: BROKERS,
         rackPrefix: RACK_PREFIX,
         settings: scenarioSettings(scenario),

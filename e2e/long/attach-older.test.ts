@@ -7,7 +7,7 @@ import kafkajs from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Attached, attachTo } from "../fixtures/attached.ts";
 import { waitFor } from "../fixtures/cluster.ts";
-import { kafkaJars } from "../fixtures/kafka-jars.ts";
+import { kafkaJars, OLDER_KAFKA_RELEASES } from "../fixtures/kafka-jars.ts";
 import { type RunningKafka, startKafka } from "../fixtures/kafka-peer.ts";
 import { LiveClient } from "../fixtures/live-client.ts";
 import { createTopic, describeTopic, json, produce, valuesOf } from "../fixtures/topics.ts";
@@ -16,11 +16,12 @@ import { createTopic, describeTopic, json, produce, valuesOf } from "../fixtures
 const START_MS = 300_000;
 const SHORT_TIMEOUTS = { "group.initial.rebalance.delay.ms": "0", "transaction.state.log.num.partitions": "3" };
 
-describe.each([
-  { release: "2.7.2", zookeeper: true, describesTransactions: false },
-  { release: "2.8.2", zookeeper: true, describesTransactions: false },
-  { release: "3.9.1", zookeeper: false, describesTransactions: true },
-])("Apache Kafka $release", ({ release, zookeeper, describesTransactions }) => {
+describe.each(
+  OLDER_KAFKA_RELEASES.map((release) => {
+    const isVersion2 = release.startsWith("2.");
+    return { release, zookeeper: isVersion2, describesTransactions: !isVersion2 };
+  }),
+)("Apache Kafka $release", ({ release, zookeeper, describesTransactions }) => {
   const jars = kafkaJars(release);
   if (!jars.ok) console.log(`skipped: Apache Kafka ${release}, because ${jars.reason}`);
   let kafka: RunningKafka;
