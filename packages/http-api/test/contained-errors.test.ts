@@ -4,7 +4,7 @@ import { ContainedErrors, invariant } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { LiveCluster, ViewHub } from "@vitrine/live";
 import { serve } from "./harness.ts";
-import { ViewEngine } from "./view-engine.ts";
+import { ViewEngine } from "../../live/test/view-engine.ts";
 
 function contained() {
   const logger: [message: string, fields: Record<string, unknown>][] = [];

@@ -10,7 +10,7 @@ import {
 } from "@vitrine/live";
 import { afterEach, expect, test } from "vitest";
 import { liveServer, until } from "./live-server.ts";
-import { ViewEngine, nodeReport } from "./view-engine.ts";
+import { ViewEngine, nodeReport } from "../../live/test/view-engine.ts";
 
 const toClose: (() => unknown)[] = [];
 afterEach(async () => {

@@ -17,7 +17,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { LiveCluster } from "@vitrine/live";
 import { liveServer, type LiveServer, produce, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
-import { ViewEngine } from "./view-engine.ts";
+import { ViewEngine } from "../../live/test/view-engine.ts";
 
 const toClose: (() => unknown)[] = [];
 afterEach(async () => {

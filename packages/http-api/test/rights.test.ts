@@ -17,7 +17,7 @@ import {
 import { LiveCluster } from "@vitrine/live";
 import { expect, test } from "vitest";
 import { type Harness, serve } from "./harness.ts";
-import { ViewEngine } from "./view-engine.ts";
+import { ViewEngine } from "../../live/test/view-engine.ts";
 
 const FORBIDDEN = errorCode("TOPIC_AUTHORIZATION_FAILED");
 const hint = expect.stringMatching(/--command-config.*kafka-acls\.sh --add/);

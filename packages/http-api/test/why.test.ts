@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { partitionState } from "@vitrine/kafka-client";
-import { ViewEngine } from "./view-engine.ts";
+import { ViewEngine } from "../../live/test/view-engine.ts";
 
 /** Broker 3 gave no sign for a minute. */
 class QuietEngine extends ViewEngine {

@@ -14,8 +14,8 @@ import {
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { NodeBoard } from "./node-board.ts";
-import type { PartitionSums } from "./partition-sums.ts";
+import type { NodeBoard } from "./nodes/node-board.ts";
+import type { PartitionSums } from "./topics/partition-sums.ts";
 
 export interface SummaryParts {
   readonly engine: Engine;

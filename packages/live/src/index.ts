@@ -1,22 +1,22 @@
 /** A cluster's live state as tables that are updated in place, and the sources that fill them. Independent of HTTP. */
 export { KeptMinutes, MINUTES_KEPT } from "./charts/kept-minutes.ts";
 export { CLUSTER_SERIES, type Figures, GROUP_SERIES, MINUTE_MS, type Minute, TOPIC_SERIES } from "./charts/minute.ts";
-export { BrokerRows } from "./broker-rows.ts";
-export { ClientMetricRows } from "./client-metric-rows.ts";
-export { ClientRows } from "./client-rows.ts";
-export { CompactionRows, topicCompaction } from "./compaction-rows.ts";
-export { EventRing, type RingEntry } from "./event-ring.ts";
-export { GroupBoard } from "./group-board.ts";
-export { LagSamples } from "./lag-samples.ts";
+export { BrokerRows } from "./nodes/broker-rows.ts";
+export { ClientMetricRows } from "./nodes/client-metric-rows.ts";
+export { ClientRows } from "./nodes/client-rows.ts";
+export { CompactionRows, topicCompaction } from "./topics/compaction-rows.ts";
+export { EventRing, type RingEntry } from "./events/event-ring.ts";
+export { GroupBoard } from "./groups/group-board.ts";
+export { LagSamples } from "./groups/lag-samples.ts";
 export { LiveCluster, type LiveClusterOptions, type PositionFeed } from "./live-cluster.ts";
-export { GatewayMerge, type NodeLineHandlers, type OpenNodeLine } from "./merge.ts";
-export { brokerEvent, configEvent, partitionEvent, topicDeletedEvent, topicEvent } from "./metadata-events.ts";
-export { type KnownNode, NodeBoard } from "./node-board.ts";
-export { PartitionSums } from "./partition-sums.ts";
-export { PolledFeed } from "./polled-feed.ts";
-export { BrokerPositionFeed } from "./position-feed.ts";
-export { ProducerMerge } from "./producer-merge.ts";
-export { ProducerRows } from "./producer-rows.ts";
+export { GatewayMerge, type NodeLineHandlers, type OpenNodeLine } from "./feeds/gateway-merge.ts";
+export { brokerEvent, configEvent, partitionEvent, topicDeletedEvent, topicEvent } from "./events/metadata-events.ts";
+export { type KnownNode, NodeBoard } from "./nodes/node-board.ts";
+export { PartitionSums } from "./topics/partition-sums.ts";
+export { PolledFeed } from "./feeds/polled-feed.ts";
+export { BrokerPositionFeed } from "./feeds/position-feed.ts";
+export { ProducerMerge } from "./producers/producer-merge.ts";
+export { ProducerRows } from "./producers/producer-rows.ts";
 export type {
   ClientReport,
   CompactionReport,
@@ -30,8 +30,8 @@ export type {
   QuorumReport,
   ReplicaPositions,
 } from "./source.ts";
-export { RecentWrites } from "./recent-writes.ts";
-export { TransactionRows } from "./transaction-rows.ts";
-export { ViewHub, type ViewMessage, type ViewSink, type ViewSubscription, snapBody } from "./view-hub.ts";
-export { viewQuery } from "./view-query.ts";
-export { WaitingTimes } from "./waiting-times.ts";
+export { RecentWrites } from "./nodes/recent-writes.ts";
+export { TransactionRows } from "./producers/transaction-rows.ts";
+export { ViewHub, type ViewMessage, type ViewSink, type ViewSubscription, snapBody } from "./views/view-hub.ts";
+export { viewQuery } from "./views/view-query.ts";
+export { WaitingTimes } from "./groups/waiting-times.ts";

@@ -8,9 +8,9 @@ import {
   partitionEvent,
   topicDeletedEvent,
   topicEvent,
-} from "./metadata-events.ts";
-import type { NodeBoard } from "./node-board.ts";
-import type { PartitionBoard } from "./partition-board.ts";
+} from "./events/metadata-events.ts";
+import type { NodeBoard } from "./nodes/node-board.ts";
+import type { PartitionBoard } from "./topics/partition-board.ts";
 
 /** What one round of comparing found. */
 export interface MetadataChanges {

@@ -7,8 +7,8 @@ import type { GroupState, LiveTables, QuorumRole, ViewSpec } from "@vitrine/api"
 import type { NodeId } from "@vitrine/core";
 import type { PastCluster } from "@vitrine/engine";
 import type { KeptMinutes } from "./charts/kept-minutes.ts";
-import type { EventRing } from "./event-ring.ts";
-import type { StageSums } from "./recent-writes.ts";
+import type { EventRing } from "./events/event-ring.ts";
+import type { StageSums } from "./nodes/recent-writes.ts";
 
 export interface LiveSource {
   readonly tables: LiveTables;

@@ -1,0 +1,108 @@
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import {
+  LiveTables,
+  metricsColumns,
+  nodeColumns,
+  topicColumns,
+  type MetricsFields,
+  type NodeFields,
+  type TopicFields,
+} from "@vitrine/api";
+import { randomBelow, seededRandom } from "@vitrine/core";
+import { afterAll, expect, test } from "vitest";
+import { KeptMinutes, MINUTES_KEPT } from "./kept-minutes.ts";
+import { CLUSTER_SERIES } from "./minute.ts";
+
+const NOON = Date.parse("2025-01-02T12:00:00Z");
+const directory = mkdtempSync(join(tmpdir(), "vitrine-minutes-"));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+const quiet = Object.fromEntries(CLUSTER_SERIES.map((name) => [name, 0])) as unknown as Omit<MetricsFields, "ts">;
+
+/** The tables as they are in one second; `inMsgs` null: no broker is heard. */
+function second(tables: LiveTables, ts: number, inMsgs: number | null, urp = 0): void {
+  tables.set("metrics", String(ts), metricsColumns.row({ ...quiet, ts, in_msgs: inMsgs ?? 0, urp }));
+  tables.set("nodes", "1", nodeColumns.row({ id: 1, in_msgs: inMsgs } as unknown as NodeFields));
+  const topic = { name: "__proto__", in_msgs: inMsgs ?? 0, in_bytes: 10 } as unknown as TopicFields;
+  tables.set("topics", "__proto__", topicColumns.row(topic));
+}
+
+test("a minute is the average of its rates and the worst of its troubles, whatever came", () => {
+  const random = seededRandom(5);
+  const minutes = new KeptMinutes({ file: null });
+  const tables = new LiveTables();
+  const expected: (readonly [number, number])[] = [];
+  for (let minute = 0; minute < 20; minute++) {
+    const rates = Array.from({ length: 60 }, () => randomBelow(random, 1_000));
+    const trouble = Array.from({ length: 60 }, () => randomBelow(random, 5));
+    for (const [at, rate] of rates.entries()) {
+      const nowMs = NOON + minute * 60_000 + at * 1_000;
+      second(tables, nowMs, rate, trouble[at]);
+      minutes.take(tables, nowMs + 7);
+    }
+    expected.push([rates.reduce((sum, rate) => sum + rate, 0) / 60, Math.max(...trouble)]);
+  }
+  minutes.close();
+  const kept = [...minutes.since(NOON)];
+  expect(kept.map(({ ts }) => ts)).toEqual(expected.map((_, minute) => NOON + minute * 60_000));
+  for (const [at, { cluster, topics }] of kept.entries()) {
+    expect(cluster[0]).toBeCloseTo(expected[at]![0], 0);
+    expect(cluster[CLUSTER_SERIES.indexOf("urp")]).toBe(expected[at]![1]);
+    expect(Object.keys(topics)).toEqual(["__proto__"]);
+  }
+  expect([...minutes.since(NOON + 10 * 60_000)].length).toBe(10);
+});
+
+test("where nobody looked there is no minute, and where no broker was heard no rate", () => {
+  const minutes = new KeptMinutes({ file: null });
+  const tables = new LiveTables();
+  for (const [minute, rate] of [
+    [0, 5],
+    [1, null],
+    [4, 7],
+  ] as const) {
+    second(tables, NOON + minute * 60_000, rate, 1);
+    minutes.take(tables, NOON + minute * 60_000);
+  }
+  minutes.close();
+  expect([...minutes.since(0)].map(({ ts, cluster }) => [(ts - NOON) / 60_000, cluster[0], cluster[5]])).toEqual([
+    [0, 5, 1],
+    [1, null, 1],
+    [4, 7, 1],
+  ]);
+});
+
+test("a day outlasts the process, a line that was cut off is left out, and the file stays bounded", () => {
+  const file = join(directory, "charts.ndjson");
+  const tables = new LiveTables();
+  const minute = (minutes: KeptMinutes, at: number) => {
+    second(tables, NOON + at * 60_000, at);
+    minutes.take(tables, NOON + at * 60_000);
+  };
+  const first = new KeptMinutes({ file });
+  for (let at = 0; at < 3 * MINUTES_KEPT; at++) minute(first, at);
+  first.close();
+  expect(readFileSync(file, "utf8").split("\n").length).toBeLessThanOrEqual(2 * MINUTES_KEPT + 1);
+  appendFileSync(file, '{"ts":17357');
+  const second_ = new KeptMinutes({ file });
+  const kept = [...second_.since(0)];
+  expect(kept.length).toBe(MINUTES_KEPT);
+  expect(kept.at(-1)).toMatchObject({ ts: NOON + (3 * MINUTES_KEPT - 1) * 60_000 });
+  expect(kept).toEqual([...first.since(0)]);
+});
+
+test("a file that cannot be written costs its minutes after the end, and nothing now", () => {
+  const faults: unknown[] = [];
+  const minutes = new KeptMinutes({
+    file: join(directory, "missing", "charts.ndjson"),
+    onFault: (error) => faults.push(error),
+  });
+  const tables = new LiveTables();
+  second(tables, NOON, 3);
+  minutes.take(tables, NOON);
+  minutes.close();
+  expect([...minutes.since(0)].length).toBe(1);
+  expect(faults.length).toBe(1);
+});

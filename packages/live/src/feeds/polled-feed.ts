@@ -1,0 +1,218 @@
+/**
+ * Polls positions, groups and the quorum with ordinary client requests, for clusters whose brokers do not push them.
+ * The rate adapts to the cost: each round is followed by a pause nine times its duration, and rounds never overlap.
+ */
+import { type NodeId, partitionKey } from "@vitrine/core";
+import type { Engine, TopicInfo } from "@vitrine/engine";
+import { ApiKey, newDescribeLogDirsRequest } from "@vitrine/protocol/types";
+import { EARLIEST, LATEST, offsetsOfLeader } from "@vitrine/kafka-client";
+import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
+import type { NodeReport } from "../nodes/node-board.ts";
+import { PolledGroups } from "./polled-groups.ts";
+import { pollQuorum } from "./quorum-poll.ts";
+
+const ASK_MS = 3_000;
+/** Of the time between two rounds one tenth is work. */
+const REST_PER_WORK = 9;
+/** Sizes change slowly, and brokers look at every file for them. */
+const SIZES_EVERY_MS = 5_000;
+
+interface Seen {
+  readonly atMs: number;
+  readonly end: number;
+}
+
+/** What a broker's directories hold. */
+interface Disk {
+  readonly usedBytes: number;
+  readonly freeBytes: number | null;
+}
+
+export class PolledFeed implements PositionFeed {
+  readonly #cluster: LiveCluster;
+  readonly #engine: Engine;
+  readonly #groups: PolledGroups;
+  readonly #seen = new Map<string, Seen>();
+  readonly #sizes = new Map<string, number>();
+  readonly #disks = new Map<NodeId, Disk>();
+  #sizesReadMs = Number.NEGATIVE_INFINITY;
+  #isAsking = false;
+  #restUntilMs = 0;
+  #workBeforeMs = 0;
+
+  constructor(parts: { readonly cluster: LiveCluster; readonly engine: Engine }) {
+    this.#cluster = parts.cluster;
+    this.#engine = parts.engine;
+    this.#groups = new PolledGroups(parts);
+  }
+
+  /** From now on the live cluster asks for it. */
+  begin(): void {
+    this.#cluster.setFeed(this);
+    this.second();
+  }
+
+  refresh(): void {
+    // Answers are put on the boards as they come.
+  }
+
+  second(): void {
+    if (this.#isAsking || performance.now() < this.#restUntilMs) return;
+    this.#isAsking = true;
+    const startedMs = performance.now();
+    void this.#round().finally(() => {
+      this.#isAsking = false;
+      const nowMs = performance.now();
+      const workMs = nowMs - startedMs;
+      // One slow round is a broker that was silent, two are a large cluster.
+      this.#restUntilMs = nowMs + Math.min(workMs, this.#workBeforeMs) * REST_PER_WORK;
+      this.#workBeforeMs = workMs;
+    });
+  }
+
+  /** Rejects never: a broker that does not answer leaves what it said last. */
+  async #round(): Promise<void> {
+    const { errors } = this.#cluster;
+    const part = (name: string, work: () => Promise<void>) =>
+      work().catch((error: unknown) => errors.take("view", `the live views: ${name}`, error));
+    await part("sizes", () => this.#readSizes());
+    await Promise.all([
+      part("positions", () => this.#readPositions()),
+      part("quorum", () => this.#readQuorum()),
+      part("groups", () => this.#groups.round()),
+    ]);
+    this.#cluster.markSummary();
+  }
+
+  async #readPositions(): Promise<void> {
+    const led = new Map<NodeId, { topic: TopicInfo; partition: number }[]>();
+    for (const topic of this.#engine.topics())
+      for (const { partition, leader } of topic.partitions) {
+        if (leader < 0) continue;
+        const held = led.get(leader);
+        if (held === undefined) led.set(leader, [{ topic, partition }]);
+        else held.push({ topic, partition });
+      }
+    const rates = new Map<NodeId, { inMsgs: number; inBytes: number }>();
+    await Promise.all(
+      [...led].map(async ([node, partitions]) => rates.set(node, await this.#askLeader(node, partitions))),
+    );
+    const nowMs = Date.now();
+    for (const { id, fenced } of this.#engine.brokers()) {
+      if (fenced) this.#cluster.nodes.stopRates(id, nowMs);
+      else this.#cluster.nodes.setReport(id, reportOf(rates.get(id), this.#disks.get(id)), nowMs);
+    }
+  }
+
+  async #askLeader(
+    node: NodeId,
+    partitions: readonly { readonly topic: TopicInfo; readonly partition: number }[],
+  ): Promise<{ inMsgs: number; inBytes: number }> {
+    const asked = partitions.map(({ topic, partition }) => ({ topic: topic.name, partition }));
+    const ask = async (timestamp: number, isolation: "committed" | "uncommitted") => {
+      const question = { node, partitions: asked, timestamp, isolation, timeoutMs: ASK_MS };
+      const listed = await offsetsOfLeader(this.#engine, question);
+      return new Map([...listed].flatMap(([key, { error, offset }]) => (error === "NONE" ? [[key, offset]] : [])));
+    };
+    const [starts, stable, ends] = await Promise.all([
+      ask(EARLIEST, "uncommitted"),
+      ask(LATEST, "committed"),
+      ask(LATEST, "uncommitted"),
+    ]);
+    const total = { inMsgs: 0, inBytes: 0 };
+    const atMs = performance.now();
+    for (const { topic, partition } of partitions) {
+      const info = this.#engine.topic(topic.name)?.partitions[partition];
+      const key = partitionKey(topic.name, partition);
+      const end = ends.get(key);
+      if (info === undefined || end === undefined) {
+        this.#cluster.partitions.stopRates(topic.name, partition);
+        continue;
+      }
+      const sizeBytes = this.#sizes.get(`${node}/${key}`) ?? 0;
+      const before = this.#seen.get(key);
+      const seconds = before === undefined ? 0 : (atMs - before.atMs) / 1_000;
+      const perSecond = (growth: number) => (seconds > 0 ? Math.max(0, Math.round(growth / seconds)) : 0);
+      const inMsgs = perSecond(end - (before?.end ?? end));
+      // Sizes are read now and then: until the next time the bytes of a record are those of the average one.
+      const records = Math.max(1, end - (starts.get(key) ?? 0));
+      const inBytes = Math.round((inMsgs * sizeBytes) / records);
+      total.inMsgs += inMsgs;
+      total.inBytes += inBytes;
+      this.#seen.set(key, { atMs, end });
+      this.#cluster.partitions.setPositions(topic.name, partition, {
+        leaderEpoch: Math.max(0, info.leaderEpoch),
+        logStart: starts.get(key) ?? 0,
+        highWatermark: end,
+        lastStableOffset: stable.get(key) ?? end,
+        // A follower's own end is told to nobody but the leader: who is in sync has what is below the high watermark.
+        replicas: info.replicas.map((id) => ({ node: id, logEnd: info.isr.includes(id) ? end : -1, durableEnd: -1 })),
+        sizeBytes,
+        inMsgs,
+        inBytes,
+      });
+    }
+    return total;
+  }
+
+  async #readSizes(): Promise<void> {
+    const nowMs = performance.now();
+    if (nowMs - this.#sizesReadMs < SIZES_EVERY_MS) return;
+    this.#sizesReadMs = nowMs;
+    const asked = newDescribeLogDirsRequest({ topics: null });
+    await Promise.all(
+      this.#engine.brokers().map(async ({ id, fenced }) => {
+        if (fenced) return;
+        const reply = await this.#engine.call(ApiKey.DescribeLogDirs, asked, { to: { node: id }, timeoutMs: ASK_MS });
+        if (!reply.ok) return;
+        const disk = { usedBytes: 0, freeBytes: null as number | null };
+        for (const { topics, usableBytes } of reply.body.results) {
+          if (usableBytes >= 0) disk.freeBytes = (disk.freeBytes ?? 0) + usableBytes;
+          for (const { name, partitions } of topics)
+            for (const { partitionIndex, partitionSize, isFutureKey } of partitions) {
+              if (isFutureKey) continue;
+              disk.usedBytes += partitionSize;
+              this.#sizes.set(`${id}/${partitionKey(name, partitionIndex)}`, partitionSize);
+            }
+        }
+        this.#disks.set(id, disk);
+      }),
+    );
+    this.#forgetGone();
+  }
+
+  /** Topics come and go: what is kept of them goes too. */
+  #forgetGone(): void {
+    for (const key of this.#seen.keys()) {
+      const slash = key.lastIndexOf("/");
+      if (!this.#cluster.partitions.has(key.slice(0, slash), Number(key.slice(slash + 1)))) this.#seen.delete(key);
+    }
+    for (const key of this.#sizes.keys()) if (!this.#seen.has(key.slice(key.indexOf("/") + 1))) this.#sizes.delete(key);
+  }
+
+  async #readQuorum(): Promise<void> {
+    const polled = await pollQuorum(this.#engine, Date.now);
+    if (polled !== null) this.#cluster.quorum.setReport(polled.leader, polled.rows);
+  }
+}
+
+/** What a broker tells clients of itself; its process, its memory and its readers it does not. */
+function reportOf(rates: { inMsgs: number; inBytes: number } | undefined, disk: Disk | undefined): NodeReport {
+  return {
+    pid: null,
+    up_since: null,
+    in_msgs: rates?.inMsgs ?? 0,
+    in_bytes: rates?.inBytes ?? 0,
+    out_msgs: null,
+    out_bytes: null,
+    disk_used: disk?.usedBytes ?? null,
+    disk_free: disk?.freeBytes ?? null,
+    rss: null,
+    cpu: null,
+    connections: null,
+    uncommitted: null,
+    durability: null,
+    commit_ms: null,
+    write_ms: null,
+  };
+}

@@ -1,0 +1,165 @@
+import {
+  commitColumns,
+  commitKey,
+  coordinatedColumns,
+  coordinatorColumns,
+  GROUP_STATES,
+  type GroupDetail,
+  type GroupMemberInfo,
+  type GroupState,
+} from "@vitrine/api";
+import { groupPartition, type NodeId } from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
+import { type Committed, committedOffsets, findGroup, type ListedGroup, listGroups } from "@vitrine/kafka-client";
+import type { LiveCluster } from "../live-cluster.ts";
+
+const OFFSETS_TOPIC = "__consumer_offsets";
+/** Groups asked for in one round; with more of them each has its turn in one of the next. */
+const GROUPS_PER_ROUND = 50;
+const AT_ONCE = 8;
+
+/** A group as it was when last asked for. */
+interface Known {
+  readonly state: string;
+  stateSinceMs: number;
+  /** Topic and partition to offset and when it was first seen there: brokers do not tell clients when something was committed. */
+  readonly commits: Map<string, { readonly offset: number; readonly seenMs: number }>;
+  readonly topics: ReadonlySet<string>;
+}
+
+/** Fills the group board by polling the coordinators in turn. */
+export class PolledGroups {
+  readonly #cluster: LiveCluster;
+  readonly #engine: Engine;
+  readonly #known = new Map<string, Known>();
+  #next = 0;
+
+  constructor(parts: { readonly cluster: LiveCluster; readonly engine: Engine }) {
+    this.#cluster = parts.cluster;
+    this.#engine = parts.engine;
+  }
+
+  async round(): Promise<void> {
+    const partitions = this.#engine.topic(OFFSETS_TOPIC)?.partitions;
+    if (partitions === undefined) return;
+    const board = this.#cluster.groups;
+    const list = await listGroups(this.#engine);
+    for (const { partition, leader, leaderEpoch } of partitions)
+      if (leader >= 0)
+        board.take(leader, "coordinators", coordinatorColumns.row({ partition, epoch: Math.max(0, leaderEpoch) }));
+    const listed = new Map(list.groups.map((group) => [group.group, group]));
+    // A coordinator that does not answer takes its groups with it only once another speaks for them.
+    if (list.unavailable.length === 0)
+      for (const id of this.#known.keys()) if (!listed.has(id)) this.#forget(id, partitions.length);
+    const due = this.#turn(list.groups);
+    for (let at = 0; at < due.length; at += AT_ONCE)
+      await Promise.all(due.slice(at, at + AT_ONCE).map((group) => this.#read(group)));
+  }
+
+  #turn(groups: readonly ListedGroup[]): readonly ListedGroup[] {
+    if (groups.length <= GROUPS_PER_ROUND) return groups;
+    const first = this.#next % groups.length;
+    this.#next = first + GROUPS_PER_ROUND;
+    return [...groups.slice(first), ...groups.slice(0, first)].slice(0, GROUPS_PER_ROUND);
+  }
+
+  async #read({ group: id, coordinator }: ListedGroup): Promise<void> {
+    const [found, committed] = await Promise.all([
+      findGroup(this.#engine, id),
+      committedOffsets(this.#engine, id),
+    ]).catch(() => [null, []] as const);
+    const at = this.#placeOf(id);
+    if (found === null || at === null) return;
+    this.#show({ found, committed, coordinator, ...at });
+  }
+
+  #placeOf(id: string): { readonly partition: number; readonly epoch: number } | null {
+    const partitions = this.#engine.topic(OFFSETS_TOPIC)?.partitions ?? [];
+    const info = partitions[groupPartition(id, partitions.length)];
+    return info === undefined ? null : { partition: info.partition, epoch: Math.max(0, info.leaderEpoch) };
+  }
+
+  #show(told: {
+    readonly found: Omit<GroupDetail, "lag">;
+    readonly committed: readonly Committed[];
+    readonly coordinator: NodeId;
+    readonly partition: number;
+    readonly epoch: number;
+  }): void {
+    const { found, committed, coordinator, partition, epoch } = told;
+    const id = found.group;
+    const nowMs = Date.now();
+    const before = this.#known.get(id);
+    const stateSinceMs = before?.state === found.state ? before.stateSinceMs : nowMs;
+    const row = coordinatedColumns.row({
+      group: id,
+      coordinator_partition: partition,
+      coordinator_epoch: epoch,
+      state: stateOf(found.state),
+      state_since: before === undefined ? null : stateSinceMs,
+      type: found.type,
+      protocol_type: found.protocol_type,
+      protocol: found.protocol,
+      generation: 0,
+      members: JSON.stringify(found.members.map(memberInfo)),
+    });
+    const { groups } = this.#cluster;
+    groups.take(coordinator, "coordinated", row);
+    const commits: Known["commits"] = new Map();
+    const topics = Map.groupBy(committed, ({ topic }) => topic);
+    for (const [topic, rows] of topics) {
+      const seen = rows.map(({ partition: p, offset }) => {
+        const held = before?.commits.get(`${topic}/${p}`);
+        const commit = held?.offset === offset ? held : { offset, seenMs: nowMs };
+        commits.set(`${topic}/${p}`, commit);
+        return commit.seenMs;
+      });
+      groups.take(
+        coordinator,
+        "commits",
+        commitColumns.row({
+          group: id,
+          topic,
+          coordinator_epoch: epoch,
+          partitions: rows.map((at) => at.partition),
+          offsets: rows.map((at) => at.offset),
+          commit_ts: seen,
+          metadata: rows.map((at) => at.metadata),
+        }),
+      );
+    }
+    for (const topic of before?.topics ?? [])
+      if (!topics.has(topic)) groups.gone(coordinator, "commits", commitKey(id, topic));
+    this.#known.set(id, { state: found.state, stateSinceMs, commits, topics: new Set(topics.keys()) });
+  }
+
+  #forget(id: string, partitionCount: number): void {
+    this.#known.delete(id);
+    const leader = this.#engine.topic(OFFSETS_TOPIC)?.partitions[groupPartition(id, partitionCount)]?.leader ?? -1;
+    this.#cluster.groups.gone(leader, "coordinated", id);
+  }
+}
+
+/** Kafka's words for both protocols; a state that is newer than we are counts as rebalancing. */
+function stateOf(text: string): GroupState {
+  return GROUP_STATES.find((state) => state === text) ?? "PreparingRebalance";
+}
+
+function memberInfo(member: GroupDetail["members"][number]): GroupMemberInfo {
+  const { member_id, instance_id, client_id, host, topics, assigned, target, revoking } = member;
+  return {
+    member_id,
+    instance_id,
+    client_id,
+    host,
+    // Told to the coordinator alone.
+    session_timeout_ms: 0,
+    rebalance_timeout_ms: 0,
+    protocols: [],
+    topics,
+    assigned,
+    target,
+    revoking,
+    leader: false,
+  };
+}

@@ -1,0 +1,45 @@
+import { LiveTables, nodeColumns, type ProcessRow } from "@vitrine/api";
+import { expect, test } from "vitest";
+import { NodeBoard } from "./node-board.ts";
+
+const processIs = (state: ProcessRow["state"], pid: number): ProcessRow => ({
+  kind: "broker",
+  id: 2,
+  roles: ["broker"],
+  pid,
+  state,
+  since_ms: 0,
+  exit: null,
+  verbs: [],
+  unsupported: {},
+});
+
+const report = {
+  pid: 1,
+  up_since: 5_000,
+  in_msgs: 10,
+  in_bytes: 100,
+  out_msgs: 10,
+  out_bytes: 100,
+  disk_used: 700,
+  disk_free: 900,
+  rss: 1,
+  cpu: 0,
+  connections: 3,
+  uncommitted: 0,
+  durability: null,
+  commit_ms: 2,
+  write_ms: null,
+};
+
+test("a process that starts has no uptime and no connections yet: what was said last, the one before it said", () => {
+  const tables = new LiveTables();
+  const nodes = new NodeBoard(tables);
+  const shown = () => nodeColumns.fields([...tables.rows("nodes")][0]!);
+  nodes.setProcess(processIs("running", 1), 0);
+  nodes.setReport(2, report, 0);
+  expect(shown()).toMatchObject({ pid: 1, up_since: 5_000, connections: 3 });
+  nodes.setProcess(processIs("exited", 1), 0);
+  nodes.setProcess(processIs("starting", 9), 0);
+  expect(shown()).toMatchObject({ pid: 9, up_since: null, connections: null, disk_used: 700 });
+});

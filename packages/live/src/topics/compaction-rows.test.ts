@@ -1,0 +1,58 @@
+/** Compaction in the live views: one broker's rows, and the gateway's merge of all brokers' rows. */
+import { LiveTables } from "@vitrine/api";
+import { expect, test } from "vitest";
+import { BrokerRows } from "../nodes/broker-rows.ts";
+import { CompactionRows, topicCompaction } from "./compaction-rows.ts";
+import { NodeBoard } from "../nodes/node-board.ts";
+import type { CompactionReport } from "../source.ts";
+
+const report = (change: Partial<CompactionReport> = {}): CompactionReport => ({
+  topic: "prices",
+  partitions: 2,
+  cleanBytes: 600,
+  dirtyBytes: 200,
+  dueRatio: 0.5,
+  wonBytes: 1_000,
+  lastRunMs: 7,
+  uncleanable: 0,
+  ...change,
+});
+
+/** What a broker that reports this has in its table. */
+function rowsOf(broker: number, ...reports: readonly CompactionReport[]) {
+  const tables = new LiveTables();
+  new CompactionRows(tables, broker).second(reports);
+  return tables.snapshot("compactions");
+}
+
+test("a topic's compaction is the sum of what its leaders tell, and who is gone tells nothing", () => {
+  const tables = new LiveTables();
+  const nodes = new NodeBoard(tables);
+  for (const id of [1, 2]) nodes.setKnown({ id, roles: ["broker"], host: "h", peerPort: 1 }, 0);
+  const merge = new BrokerRows(tables);
+  for (const row of rowsOf(1, report())) merge.set(1, "compactions", row);
+  for (const row of rowsOf(2, report({ partitions: 1, cleanBytes: 0, lastRunMs: null }), report({ topic: "1/prices" })))
+    merge.set(2, "compactions", row);
+  expect(topicCompaction(tables, "prices")).toEqual({
+    partitions: 3,
+    clean_bytes: 600,
+    dirty_bytes: 400,
+    dirty_ratio: 0.4,
+    due_ratio: 0.5,
+    won_bytes: 2_000,
+    last_run_ms: 7,
+    uncleanable: 0,
+  });
+  merge.clear(1);
+  expect(topicCompaction(tables, "prices")).toMatchObject({ partitions: 1, dirty_ratio: 1, last_run_ms: null });
+  merge.clear(2);
+  expect(topicCompaction(tables, "prices")).toBeNull();
+});
+
+test("a topic that is compacted no more, or led elsewhere, leaves the broker's table", () => {
+  const tables = new LiveTables();
+  const rows = new CompactionRows(tables, 1);
+  rows.second([report(), report({ topic: "users" })]);
+  rows.second([report()]);
+  expect(tables.snapshot("compactions").map((row) => row[0])).toEqual(["1/prices"]);
+});

@@ -1,0 +1,56 @@
+/** Compaction in the live views: one broker's rows, and the totals for a topic across brokers. */
+import {
+  type Compaction,
+  compactionColumns,
+  compactionKey,
+  compactionOf,
+  type LiveTables,
+  nodeColumns,
+} from "@vitrine/api";
+import type { NodeId } from "@vitrine/core";
+import type { CompactionReport } from "../source.ts";
+
+/** Rows of a broker's `compactions` table: the compacted topics for which it leads a partition. */
+export class CompactionRows {
+  readonly #tables: LiveTables;
+  readonly #selfId: NodeId;
+  #shown = new Set<string>();
+
+  constructor(tables: LiveTables, selfId: NodeId) {
+    this.#tables = tables;
+    this.#selfId = selfId;
+  }
+
+  /** Shows these topics and no others. */
+  second(reports: readonly CompactionReport[]): void {
+    const shown = new Set<string>();
+    for (const report of reports) {
+      const id = compactionKey(this.#selfId, report.topic);
+      shown.add(id);
+      const row = compactionColumns.row({
+        id,
+        topic: report.topic,
+        partitions: report.partitions,
+        clean: report.cleanBytes,
+        dirty: report.dirtyBytes,
+        due_ratio: report.dueRatio,
+        won: report.wonBytes,
+        last_run: report.lastRunMs,
+        uncleanable: report.uncleanable,
+      });
+      this.#tables.set("compactions", id, row);
+    }
+    for (const id of this.#shown) if (!shown.has(id)) this.#tables.remove("compactions", id);
+    this.#shown = shown;
+  }
+}
+
+/** null: the topic is not compacted, or no broker has looked at it yet. */
+export function topicCompaction(tables: LiveTables, topic: string): Compaction | null {
+  const rows = [];
+  for (const node of tables.rows("nodes")) {
+    const row = tables.get("compactions", compactionKey(nodeColumns.get(node, "id"), topic));
+    if (row !== undefined) rows.push(row);
+  }
+  return compactionOf(rows);
+}

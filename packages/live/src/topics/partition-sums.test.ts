@@ -1,0 +1,86 @@
+import { partitionKey } from "@vitrine/core";
+import { clusterHealth, deadNodes, LiveTables, partitionColumns, worstLag } from "@vitrine/api";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { NodeBoard } from "../nodes/node-board.ts";
+import { PartitionSums } from "./partition-sums.ts";
+
+const row = (topic: string, p: number, { leader, isr, hw }: { leader: number; isr: number; hw: number }) =>
+  partitionColumns.row({
+    p,
+    leader,
+    epoch: 0,
+    log_start: 0,
+    hw,
+    lso: hw,
+    isr,
+    leo: [hw, hw, Math.max(0, hw - p)],
+    durable: [hw, hw, hw],
+    size: 10 * hw,
+    in_msgs: hw,
+    in_bytes: 2 * hw,
+    replicas: [1, 2, 3],
+    elr: 0,
+    partition_epoch: 0,
+    min_isr: 2,
+    positions_epoch: 0,
+    topic,
+  });
+
+const change = fc.record({
+  topic: fc.constantFrom("a", "b"),
+  p: fc.nat(4),
+  leader: fc.constantFrom(-1, 1, 2, 3),
+  isr: fc.nat(7),
+  hw: fc.nat(5),
+  gone: fc.boolean(),
+  isRead: fc.boolean(),
+});
+
+test("sums kept by what changed are those of all rows, whoever is gone", () => {
+  fc.assert(
+    fc.property(fc.array(change, { maxLength: 80 }), fc.constantFrom("running", "exited"), (changes, state) => {
+      // So few tombstones that reading sometimes begins anew.
+      const tables = new LiveTables({ tombstonesMax: 2 });
+      const nodes = new NodeBoard(tables);
+      nodes.setProcess(
+        {
+          kind: "broker",
+          id: 2,
+          roles: ["broker"],
+          pid: 1,
+          state,
+          since_ms: 0,
+          exit: null,
+          verbs: [],
+          unsupported: {},
+        },
+        0,
+      );
+      const sums = new PartitionSums(tables);
+      for (const { topic, p, gone, isRead, ...fields } of changes) {
+        if (gone) tables.remove("partitions", partitionKey(topic, p));
+        else tables.set("partitions", partitionKey(topic, p), row(topic, p, fields));
+        if (isRead) sums.all();
+      }
+      const rows = tables.snapshot("partitions");
+      const expected = clusterHealth(rows, tables.rows("nodes"));
+      const { firstOffline, firstBelowMinIsr, ...health } = sums.health(deadNodes(tables.rows("nodes")));
+      expect(health).toEqual({
+        partitions: expected.partitions,
+        underReplicated: expected.underReplicated,
+        offline: expected.offline,
+        belowMinIsr: expected.belowMinIsr,
+        missing: expected.missing,
+      });
+      expect([firstOffline === null, firstBelowMinIsr === null]).toEqual([
+        expected.offline === 0,
+        expected.belowMinIsr === 0,
+      ]);
+      expect(sums.worstLag()).toBe(Math.max(0, ...rows.map(worstLag)));
+      const ofA = rows.filter((each) => partitionColumns.get(each, "topic") === "a");
+      expect(sums.of("a").records).toBe(ofA.reduce((sum, each) => sum + partitionColumns.get(each, "hw"), 0));
+      expect(sums.all().loadOf(1).replicas).toBe(rows.length);
+    }),
+  );
+});

@@ -1,0 +1,191 @@
+/**
+ * Incremental sums over partition rows, per topic and in total. A second in which one partition changes costs one row
+ * update, regardless of the partition count. Figures that depend on which processes are down take those processes as an
+ * argument, because they change independently of the rows.
+ */
+import {
+  type ClusterHealth,
+  inMask,
+  isBelowMinIsr,
+  isOffline,
+  isUnderReplicated,
+  type LiveTables,
+  partitionColumns,
+  type Row,
+  worstLag,
+} from "@vitrine/api";
+import { type NodeId, partitionKey } from "@vitrine/core";
+import type { NodeLoad } from "../nodes/node-board.ts";
+
+interface NodeCounts {
+  leaders: number;
+  /** Of those that it leads. */
+  belowMinIsr: number;
+  replicas: number;
+  /** Of those that it has a replica of. */
+  underReplicated: number;
+  /** Partitions from whose in-sync replicas it is missing. */
+  missing: number;
+}
+
+/** Counts are integers, so adding and later subtracting a row leaves no rounding error. */
+export class PartitionTally {
+  partitions = 0;
+  underReplicated = 0;
+  inMsgs = 0;
+  inBytes = 0;
+  sizeBytes = 0;
+  records = 0;
+  #leaderless = 0;
+  readonly #nodes = new Map<NodeId, NodeCounts>();
+
+  /** `sign` -1 takes a row away that was put before. */
+  put(row: Row, sign: 1 | -1): void {
+    const isUnder = isUnderReplicated(row);
+    this.partitions += sign;
+    if (isUnder) this.underReplicated += sign;
+    this.inMsgs += sign * partitionColumns.get(row, "in_msgs");
+    this.inBytes += sign * partitionColumns.get(row, "in_bytes");
+    this.sizeBytes += sign * partitionColumns.get(row, "size");
+    this.records += sign * (partitionColumns.get(row, "hw") - partitionColumns.get(row, "log_start"));
+    if (isOffline(row)) this.#leaderless += sign;
+    else {
+      const leader = this.#node(partitionColumns.get(row, "leader"));
+      leader.leaders += sign;
+      if (isBelowMinIsr(row)) leader.belowMinIsr += sign;
+    }
+    const isr = partitionColumns.get(row, "isr");
+    partitionColumns.get(row, "replicas").forEach((id, index) => {
+      const node = this.#node(id);
+      node.replicas += sign;
+      if (isUnder) node.underReplicated += sign;
+      if (!inMask(isr, index)) node.missing += sign;
+    });
+  }
+
+  /** Without a leader that works. */
+  offline(dead: ReadonlySet<NodeId>): number {
+    let count = this.#leaderless;
+    for (const id of dead) count += this.#nodes.get(id)?.leaders ?? 0;
+    return count;
+  }
+
+  /** Of those whose leader is not among the dead. */
+  belowMinIsr(dead: ReadonlySet<NodeId>): number {
+    let count = 0;
+    for (const [id, node] of this.#nodes) if (!dead.has(id)) count += node.belowMinIsr;
+    return count;
+  }
+
+  missing(): ReadonlyMap<NodeId, number> {
+    return new Map([...this.#nodes].flatMap(([id, { missing }]) => (missing > 0 ? [[id, missing] as const] : [])));
+  }
+
+  loadOf(id: NodeId): NodeLoad {
+    const { leaders = 0, replicas = 0, underReplicated = 0 } = this.#nodes.get(id) ?? {};
+    return { leaders, replicas, urp: underReplicated };
+  }
+
+  #node(id: NodeId): NodeCounts {
+    let node = this.#nodes.get(id);
+    if (!node)
+      this.#nodes.set(id, (node = { leaders: 0, belowMinIsr: 0, replicas: 0, underReplicated: 0, missing: 0 }));
+    return node;
+  }
+}
+
+const NOTHING = new PartitionTally();
+
+export class PartitionSums {
+  readonly #tables: LiveTables;
+  #version = 0;
+  #all = new PartitionTally();
+  readonly #topics = new Map<string, PartitionTally>();
+  /** What was put: rows are never changed, so each can be taken away as it was. */
+  readonly #rows = new Map<string, Row>();
+  /** Partitions with a replica that lacks something; few, and all when a broker is gone. */
+  readonly #lags = new Map<string, number>();
+
+  constructor(tables: LiveTables) {
+    this.#tables = tables;
+  }
+
+  /** Of all partitions. */
+  all(): PartitionTally {
+    this.#refresh();
+    return this.#all;
+  }
+
+  of(topic: string): PartitionTally {
+    this.#refresh();
+    return this.#topics.get(topic) ?? NOTHING;
+  }
+
+  worstLag(): number {
+    this.#refresh();
+    let worst = 0;
+    for (const lag of this.#lags.values()) worst = Math.max(worst, lag);
+    return worst;
+  }
+
+  health(dead: ReadonlySet<NodeId>): ClusterHealth {
+    const all = this.all();
+    const [offline, belowMinIsr] = [all.offline(dead), all.belowMinIsr(dead)];
+    const first = (is: (tally: PartitionTally) => boolean) => {
+      for (const [topic, tally] of this.#topics) if (is(tally)) return topic;
+      return null;
+    };
+    return {
+      partitions: all.partitions,
+      underReplicated: all.underReplicated,
+      offline,
+      belowMinIsr,
+      missing: all.missing(),
+      firstOffline: offline > 0 ? first((tally) => tally.offline(dead) > 0) : null,
+      firstBelowMinIsr: belowMinIsr > 0 ? first((tally) => tally.belowMinIsr(dead) > 0) : null,
+    };
+  }
+
+  #refresh(): void {
+    const { version } = this.#tables;
+    if (version === this.#version) return;
+    const changes = this.#tables.changesSince("partitions", this.#version);
+    this.#version = version;
+    if (changes === "lost") this.#beginAnew();
+    const { rows, gone } = changes === "lost" ? { rows: this.#tables.snapshot("partitions"), gone: [] } : changes;
+    for (const key of gone) this.#take(key);
+    for (const row of rows) this.#put(row);
+  }
+
+  #beginAnew(): void {
+    this.#all = new PartitionTally();
+    this.#topics.clear();
+    this.#rows.clear();
+    this.#lags.clear();
+  }
+
+  #put(row: Row): void {
+    const topic = partitionColumns.get(row, "topic");
+    const key = partitionKey(topic, partitionColumns.get(row, "p"));
+    this.#take(key);
+    this.#rows.set(key, row);
+    const tally = this.#topics.get(topic) ?? new PartitionTally();
+    this.#topics.set(topic, tally);
+    tally.put(row, 1);
+    this.#all.put(row, 1);
+    const lag = worstLag(row);
+    if (lag > 0) this.#lags.set(key, lag);
+  }
+
+  #take(key: string): void {
+    const row = this.#rows.get(key);
+    if (!row) return;
+    this.#rows.delete(key);
+    this.#lags.delete(key);
+    this.#all.put(row, -1);
+    const topic = partitionColumns.get(row, "topic");
+    const tally = this.#topics.get(topic);
+    tally?.put(row, -1);
+    if (tally?.partitions === 0) this.#topics.delete(topic);
+  }
+}

@@ -1,0 +1,285 @@
+import { defaultHz, eventConcerns, maxHz, type Row, viewCols, viewName, type ViewSpec } from "@vitrine/api";
+import { ContainedErrors } from "@vitrine/core";
+import type { LiveSource } from "../source.ts";
+import { type ViewQuery, viewQuery } from "./view-query.ts";
+
+/** A message of a view without its envelope: `body` is the JSON of its members but `t`, `id` and `seq`. */
+export interface ViewMessage {
+  readonly t: "snap" | "delta" | "event" | "gap";
+  readonly seq: number;
+  readonly body: string;
+  /** Event cursor to resume after this message; null: unchanged. */
+  readonly next: string | null;
+}
+
+/** Where messages of a view go: a WebSocket or an SSE stream. */
+export interface ViewSink {
+  write(messages: readonly ViewMessage[]): void;
+  /** More must not be written now; state will be newer when it is read again. */
+  blocked(): boolean;
+  /** The view cannot be drawn: the subscription has ended, and this is the last that comes. */
+  failed?(error: unknown): void;
+}
+
+export interface ViewSubscription {
+  /** Frames a second that were granted; 0: pushed only. */
+  readonly hz: number;
+  /** Sends the first messages; called once, after the subscriber was told of its subscription. */
+  begin(): void;
+  /** Deltas stop, events go on. */
+  pause(): void;
+  /** One snap, then deltas again. */
+  resume(): void;
+  close(): void;
+}
+
+interface Sub {
+  readonly view: ViewSpec;
+  readonly name: string;
+  readonly query: ViewQuery;
+  readonly intervalMs: number;
+  readonly sink: ViewSink;
+  seq: number;
+  /** Version of the tables that it holds. */
+  since: number;
+  eventIndex: number;
+  dueMs: number;
+  paused: boolean;
+  needsSnap: boolean;
+  unwatch: () => void;
+}
+
+/** A delta encoded for all who hold the same version; text null: nothing changed. */
+type DeltaBody = { readonly lost: true } | { readonly lost: false; readonly text: string | null };
+
+/** Steps of the ticker: 10 Hz and 4 Hz are multiples. */
+const TICK_MS = 50;
+/** After so many ticks without a frame the next ones come later, until there is one: a cluster in which nothing happens costs next to nothing. */
+const QUIET_TICKS = 4;
+const QUIET_TICK_MS = 150;
+/** Up to this interval a view is watched closely: a change that follows on quiet is told at the next tick. Slower views hold sums, which always change. */
+const CLOSE_MS = 250;
+
+/**
+ * Serves live views from one source to all subscribers. On each tick it reads and encodes the changes for the due
+ * subscribers, once per view and version. A lagging subscriber costs a version number and a ring index, never a queue.
+ */
+export class ViewHub {
+  readonly #source: LiveSource;
+  readonly #subs = new Set<Sub>();
+  readonly #stopEvents: () => void;
+  readonly #nowMs: () => number;
+  readonly #errors: ContainedErrors;
+  #timer: NodeJS.Timeout | null = null;
+  #quietTicks = 0;
+
+  constructor(source: LiveSource, options: { readonly nowMs?: () => number; readonly errors?: ContainedErrors } = {}) {
+    this.#source = source;
+    this.#nowMs = options.nowMs ?? Date.now;
+    this.#errors = options.errors ?? new ContainedErrors({ nowMs: () => performance.now() });
+    this.#stopEvents = source.onEvents(() => this.#pushEvents());
+  }
+
+  get size(): number {
+    return this.#subs.size;
+  }
+
+  /** `from` must be a cursor that the ring can read; see `EventRing.resume`. */
+  subscribe(options: {
+    readonly view: ViewSpec;
+    readonly hz?: number | undefined;
+    readonly from?: string | undefined;
+    readonly sink: ViewSink;
+  }): ViewSubscription {
+    const { view, sink } = options;
+    const hz = Math.min(options.hz ?? defaultHz(view), maxHz(view));
+    const sub: Sub = {
+      view,
+      name: viewName(view),
+      query: viewQuery(this.#source.tables, view, this.#source.selfId),
+      intervalMs: hz === 0 ? 0 : Math.max(TICK_MS, Math.round(1000 / hz / TICK_MS) * TICK_MS),
+      sink,
+      seq: 0,
+      since: 0,
+      eventIndex: this.#source.events.end,
+      dueMs: 0,
+      paused: false,
+      needsSnap: true,
+      unwatch: () => {},
+    };
+    return {
+      hz,
+      begin: () => this.#draw(sub, () => this.#begin(sub, options.from)),
+      pause: () => {
+        sub.paused = true;
+      },
+      resume: () => {
+        if (!sub.paused) return;
+        sub.paused = false;
+        sub.needsSnap = true;
+        this.#draw(sub, () => this.#snap(sub));
+      },
+      close: () => this.#remove(sub),
+    };
+  }
+
+  close(): void {
+    this.#stopEvents();
+    this.#subs.clear();
+    this.#stopTimer();
+  }
+
+  /** One round of the ticker; tests call it with their own time. */
+  tick(nowMs: number): void {
+    this.#quietTicks++;
+    const due = [...this.#subs].filter(
+      (sub) => sub.intervalMs > 0 && sub.dueMs <= nowMs && !sub.paused && !sub.sink.blocked(),
+    );
+    const waiting = [...this.#subs].filter((sub) => sub.intervalMs === 0 && !sub.sink.blocked());
+    if (due.length > 0) this.#source.refresh();
+    const bodies = new Map<string, DeltaBody>();
+    const version = this.#source.tables.version;
+    for (const sub of due) {
+      const { seq } = sub;
+      this.#draw(sub, () => {
+        this.#sendEvents(sub);
+        if (sub.needsSnap) this.#snap(sub);
+        else this.#delta(sub, nowMs, version, bodies);
+      });
+      // In each stretch of its interval it gets one frame: who has had none yet is still due.
+      if (sub.seq !== seq || sub.intervalMs > CLOSE_MS)
+        sub.dueMs = (Math.floor(nowMs / sub.intervalMs) + 1) * sub.intervalMs;
+    }
+    // Those that are only pushed to, and were blocked when something came.
+    for (const sub of waiting) {
+      this.#draw(sub, () => {
+        this.#sendEvents(sub);
+        if (sub.needsSnap) this.#snap(sub);
+      });
+    }
+  }
+
+  /** A view that cannot be drawn ends for whoever looks at it, and they are told; nobody else notices. */
+  #draw(sub: Sub, draw: () => void): void {
+    try {
+      draw();
+    } catch (error) {
+      this.#errors.take("view", `the view ${sub.name}`, error);
+      this.#remove(sub);
+      this.#errors.run("view", `the view ${sub.name}`, () => sub.sink.failed?.(error));
+    }
+  }
+
+  #begin(sub: Sub, from: string | undefined): void {
+    this.#subs.add(sub);
+    sub.unwatch = this.#source.watch?.(sub.view) ?? sub.unwatch;
+    this.#quietTicks = 0;
+    this.#timer ??= this.#startTimer();
+    this.#source.refresh();
+    const { events } = this.#source;
+    const start = from === undefined ? null : events.resume(from);
+    if (start !== null) {
+      if (start.gap !== null) this.#write(sub, "gap", `"reason":"${start.gap}"`, null);
+      sub.eventIndex = start.index;
+      this.#sendEvents(sub);
+    } else sub.eventIndex = events.end;
+    this.#snap(sub);
+  }
+
+  #pushEvents(): void {
+    for (const sub of this.#subs) this.#draw(sub, () => this.#sendEvents(sub));
+  }
+
+  #sendEvents(sub: Sub): void {
+    const { events } = this.#source;
+    if (sub.eventIndex >= events.end || sub.sink.blocked()) return;
+    if (sub.eventIndex < events.begin) {
+      this.#write(sub, "gap", `"reason":"slow"`, null);
+      sub.eventIndex = events.end;
+      sub.needsSnap = true;
+      this.#snap(sub);
+      return;
+    }
+    const messages: ViewMessage[] = [];
+    for (const entry of events.from(sub.eventIndex)) {
+      if (eventConcerns(sub.view, entry.e))
+        messages.push({ t: "event", seq: ++sub.seq, body: entry.body, next: entry.next });
+    }
+    sub.eventIndex = events.end;
+    if (messages.length > 0) sub.sink.write(messages);
+  }
+
+  #snap(sub: Sub): void {
+    if (sub.sink.blocked()) return;
+    this.#source.refresh();
+    const { rows, info } = sub.query.snapshot();
+    const next = this.#source.events.cursor;
+    sub.needsSnap = false;
+    sub.since = this.#source.tables.version;
+    sub.eventIndex = this.#source.events.end;
+    this.#write(sub, "snap", snapBody({ view: sub.view, nowMs: this.#nowMs(), next, rows, info }), next);
+  }
+
+  #delta(sub: Sub, nowMs: number, version: number, bodies: Map<string, DeltaBody>): void {
+    if (sub.since === version) return;
+    const key = `${sub.since} ${sub.name}`;
+    let delta = bodies.get(key);
+    if (delta === undefined) {
+      const change = sub.query.changesSince(sub.since);
+      delta =
+        change === "lost" ? { lost: true } : { lost: false, text: change === null ? null : deltaBody(nowMs, change) };
+      bodies.set(key, delta);
+    }
+    if (delta.lost) {
+      this.#snap(sub);
+      return;
+    }
+    sub.since = version;
+    if (delta.text !== null) this.#write(sub, "delta", delta.text, null);
+  }
+
+  #write(sub: Sub, t: ViewMessage["t"], body: string, next: string | null): void {
+    this.#quietTicks = 0;
+    sub.sink.write([{ t, seq: ++sub.seq, body, next }]);
+  }
+
+  #remove(sub: Sub): void {
+    if (this.#subs.delete(sub)) sub.unwatch();
+    if (this.#subs.size === 0) this.#stopTimer();
+  }
+
+  #startTimer(): NodeJS.Timeout {
+    const next = () => {
+      this.tick(this.#nowMs());
+      if (this.#timer !== null) this.#timer = this.#startTimer();
+    };
+    return setTimeout(next, this.#quietTicks < QUIET_TICKS ? TICK_MS : QUIET_TICK_MS).unref();
+  }
+
+  #stopTimer(): void {
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#timer = null;
+  }
+}
+
+/** The members of a `snap` but `t`, `id` and `seq`. */
+export function snapBody(snap: {
+  readonly view: ViewSpec;
+  readonly nowMs: number;
+  readonly next: string;
+  readonly rows: readonly Row[];
+  readonly info: unknown;
+}): string {
+  const cols = JSON.stringify(viewCols(snap.view));
+  const info = snap.info === undefined ? "" : `,"info":${JSON.stringify(snap.info)}`;
+  return `"ts":${snap.nowMs},"next":${JSON.stringify(snap.next)},"cols":${cols},"rows":${JSON.stringify(snap.rows)}${info}`;
+}
+
+function deltaBody(
+  nowMs: number,
+  change: { readonly rows: readonly Row[]; readonly gone: readonly string[]; readonly info: unknown },
+): string {
+  const gone = change.gone.length === 0 ? "" : `,"gone":${JSON.stringify(change.gone)}`;
+  const info = change.info === undefined ? "" : `,"info":${JSON.stringify(change.info)}`;
+  return `"ts":${nowMs},"rows":${JSON.stringify(change.rows)}${gone}${info}`;
+}
