@@ -1,4 +1,4 @@
-import { PROFILES } from "../../packages/sim/src/profiles.ts";
+import { PROFILES } from "../../packages/sim/src/faults/profiles.ts";
 import { runCommand } from "../run-command.ts";
 import { type TestResult, withExitStatus } from "./test-result.ts";
 

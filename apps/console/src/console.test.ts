@@ -12,10 +12,10 @@ import { defaultPreferences, parsePreferences } from "./prefs/preferences.ts";
 import { curl } from "./rest/curl.ts";
 import { summariseEvents } from "./shell/announcement.ts";
 import { rankCommands } from "./shell/command-rank.ts";
-import { secondTicks, secondTickText } from "./ui/second-ticks.ts";
-import { summary } from "./ui/series-summary.ts";
-import { sparklinePath } from "./ui/sparkline-path.ts";
-import { visibleColumns } from "./ui/visible-columns.ts";
+import { secondTicks, secondTickText } from "./ui/charts/second-ticks.ts";
+import { summary } from "./ui/charts/series-summary.ts";
+import { sparklinePath } from "./ui/charts/sparkline-path.ts";
+import { visibleColumns } from "./ui/table/visible-columns.ts";
 
 const origin = "http://127.0.0.1:8080";
 

@@ -1,5 +1,5 @@
 /** The lab's failure scenarios, which run against the live cluster, and the progress lines that a run reports. */
-import type { PreflightSeverity } from "./preflight.ts";
+import type { PreflightSeverity } from "./health/preflight.ts";
 import type { Problem } from "./problem.ts";
 import type { ProcessAction } from "./rest/process-control.ts";
 

@@ -1,5 +1,5 @@
 import type { Actor } from "@vitrine/core";
-import { actionNote } from "@vitrine/broker";
+import { actionNote } from "../src/controller/audit-entries.ts";
 import {
   ApiKey,
   jsonTag,

@@ -3,9 +3,9 @@ import { METADATA_LOG } from "@vitrine/log";
 import { emptyImage, MetadataLoader, sameCluster, type MetadataImage } from "@vitrine/metadata";
 import { ApiKey, newDeleteTopicsRequest } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
-import { readMetadataBatch } from "../src/metadata-batches.ts";
-import { MetadataHistory } from "../src/metadata-history.ts";
-import { QuorumGaps } from "../src/quorum-gaps.ts";
+import { readMetadataBatch } from "../src/quorum/metadata-batches.ts";
+import { MetadataHistory } from "../src/quorum/metadata-history.ts";
+import { QuorumGaps } from "../src/quorum/quorum-gaps.ts";
 import { AdminClient, ask } from "./admin-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 

@@ -1,4 +1,5 @@
-import { HTTP_CLIENT_ID, onBehalf } from "@vitrine/broker";
+import { HTTP_CLIENT_ID } from "@vitrine/broker";
+import { onBehalf } from "../src/requests/forwarding.ts";
 import { ANONYMOUS, errorFromCode, type Principal, ZERO_UUID } from "@vitrine/core";
 import { buildBatch } from "@vitrine/protocol";
 import {

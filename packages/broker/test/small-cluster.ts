@@ -7,7 +7,6 @@ import { MemoryLogStore } from "@vitrine/log";
 import { newestVersion, PEER_ADVERTISED, recordFormat } from "@vitrine/protocol";
 import {
   Broker,
-  checksInThisThread,
   type ApiRequest,
   type BrokerConfig,
   type BrokerOptions,
@@ -15,6 +14,7 @@ import {
   type PeerResult,
   type RequestContext,
 } from "@vitrine/broker";
+import { checksInThisThread } from "../src/log/arriving-batches.ts";
 
 /** One way between two nodes, and a client's way, in milliseconds. */
 const HOP_MS = 0.2;

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import type { Socket } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
 import { ConnectionQuotas } from "../../broker/src/quotas/connection-quotas.ts";
-import { type ClientQuota, quotaKey } from "../../metadata/src/image.ts";
+import { type ClientQuota, quotaKey } from "../../metadata/src/image/image.ts";
 import { askFrame, cluster, Inbox, Opened } from "./support.ts";
 
 let opened = new Opened();

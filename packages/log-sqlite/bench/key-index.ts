@@ -9,10 +9,10 @@ import { join } from "node:path";
 import { Offset } from "@vitrine/core";
 import { buildBatch, type Compression, hashOfKeyText } from "@vitrine/protocol";
 import Database from "better-sqlite3";
-import { findKey } from "../src/find-key.ts";
-import { keyIndexPath } from "../src/file-names.ts";
-import { KeyIndexBuilder } from "../src/key-index-builder.ts";
-import { ReadFiles } from "../src/read-files.ts";
+import { findKey } from "../src/key-index/find-key.ts";
+import { keyIndexPath } from "../src/files/file-names.ts";
+import { KeyIndexBuilder } from "../src/key-index/key-index-builder.ts";
+import { ReadFiles } from "../src/reading/read-files.ts";
 
 const records = Number(process.argv[2] ?? 1) * 1e6;
 

@@ -9,7 +9,7 @@ import type { Batch } from "@vitrine/log";
 import { BATCH_AT, buildBatch, buildControlBatch, readRecords, sealBatch } from "@vitrine/protocol";
 import Database from "better-sqlite3";
 import { expect, test } from "vitest";
-import { batchOf } from "./batch-header.ts";
+import { batchOf } from "./writing/batch-header.ts";
 import { compact } from "../test/compact.ts";
 import { descriptor, openInFreshDir, type TestStore } from "../test/open-store.ts";
 

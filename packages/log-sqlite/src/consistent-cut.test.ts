@@ -6,10 +6,15 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { makeBatch } from "../test/batches.ts";
 import { compact } from "../test/compact.ts";
 import { descriptor, freshDir, removeDir, type TestOptions, TestStore } from "../test/open-store.ts";
-import { BACKUP_REPLY_FILE, BACKUP_REQUEST_FILE, readBackupMessage, writeBackupMessage } from "./backup-pause.ts";
-import { batchOf } from "./batch-header.ts";
+import {
+  BACKUP_REPLY_FILE,
+  BACKUP_REQUEST_FILE,
+  readBackupMessage,
+  writeBackupMessage,
+} from "./backup/backup-pause.ts";
+import { batchOf } from "./writing/batch-header.ts";
 import { takeConsistentCut } from "./consistent-cut.ts";
-import { DirectorySnapshot, type HeldFile } from "./directory-snapshot.ts";
+import { DirectorySnapshot, type HeldFile } from "./backup/directory-snapshot.ts";
 
 let root: string;
 const opened: TestStore[] = [];

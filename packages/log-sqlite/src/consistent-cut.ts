@@ -12,10 +12,10 @@ import {
   PAUSE_MS_MAX,
   readBackupMessage,
   writeBackupMessage,
-} from "./backup-pause.ts";
-import { DirectorySnapshot, type HeldFile, readLogEnds } from "./directory-snapshot.ts";
+} from "./backup/backup-pause.ts";
+import { DirectorySnapshot, type HeldFile, readLogEnds } from "./backup/directory-snapshot.ts";
 
-export { syncDirectory } from "./synced-files.ts";
+export { syncDirectory } from "./recovery/synced-files.ts";
 
 const ATTEMPTS = 8;
 /** A running node checks for a request every 500 ms. */

@@ -5,8 +5,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import Database from "better-sqlite3";
-import { sqliteCode } from "./disk-errors.ts";
-import { LOCK_FILE } from "./file-names.ts";
+import { sqliteCode } from "./disk/disk-errors.ts";
+import { LOCK_FILE } from "./files/file-names.ts";
 
 /** Takes the lock until the result is closed or garbage collected; null if it is already held. Throws disk errors. */
 export function tryLockDirectory(dir: string, timeoutMs = 0): Database.Database | null {

@@ -9,7 +9,7 @@ import { Offset } from "@vitrine/core";
 import { buildBatch, buildControlBatch, readRecords } from "@vitrine/protocol";
 import { expect, test } from "vitest";
 import { descriptor, openInFreshDir, type TestStore } from "../test/open-store.ts";
-import { batchOf } from "./batch-header.ts";
+import { batchOf } from "./writing/batch-header.ts";
 
 let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));

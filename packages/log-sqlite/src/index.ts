@@ -1,4 +1,4 @@
-export type { DiskStats } from "./commit-times.ts";
+export type { DiskStats } from "./writing/commit-times.ts";
 export { openSqliteLogStore } from "./open-log-store.ts";
 export type { Logger, LogLevel, SqliteDiskOptions } from "./options.ts";
 export { openSqliteDisk, type SqliteDisk } from "./sqlite-disk.ts";

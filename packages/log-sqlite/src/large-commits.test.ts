@@ -5,7 +5,12 @@ import Database from "better-sqlite3";
 import { expect, test, vi } from "vitest";
 import { makeBatch } from "../test/batches.ts";
 import { descriptor, freshDir, openInFreshDir, removeDir, type TestStore } from "../test/open-store.ts";
-import { BACKUP_REPLY_FILE, BACKUP_REQUEST_FILE, readBackupMessage, writeBackupMessage } from "./backup-pause.ts";
+import {
+  BACKUP_REPLY_FILE,
+  BACKUP_REQUEST_FILE,
+  readBackupMessage,
+  writeBackupMessage,
+} from "./backup/backup-pause.ts";
 import { takeConsistentCut } from "./consistent-cut.ts";
 
 let dir: string;

@@ -1,6 +1,6 @@
 import { type LogStore, QueuedStore, type QueuedStoreOptions } from "@vitrine/log";
 import { newestTimestamp } from "@vitrine/protocol";
-import type { DiskStats } from "./commit-times.ts";
+import type { DiskStats } from "./writing/commit-times.ts";
 import type { SqliteDiskOptions } from "./options.ts";
 import { openSqliteDisk } from "./sqlite-disk.ts";
 

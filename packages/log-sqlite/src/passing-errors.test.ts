@@ -6,10 +6,10 @@ import Database from "better-sqlite3";
 import { expect, test, vi } from "vitest";
 import { makeBatch } from "../test/batches.ts";
 import { descriptor, openInFreshDir } from "../test/open-store.ts";
-import type { FromStorage } from "./messages.ts";
-import { openDirectory } from "./open-directory.ts";
+import type { FromStorage } from "./transfer/messages.ts";
+import { openDirectory } from "./recovery/open-directory.ts";
 import { settleOptions } from "./options.ts";
-import { ShardFile } from "./shard-file.ts";
+import { ShardFile } from "./files/shard-file.ts";
 
 let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));

@@ -20,7 +20,7 @@ import { Offset, ZERO_UUID } from "@vitrine/core";
 import Database from "better-sqlite3";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { makeBatch } from "../test/batches.ts";
-import { whySqliteRefused } from "./shard-file.ts";
+import { whySqliteRefused } from "./files/shard-file.ts";
 import { descriptor, freshDir, removeDir, type TestOptions, TestStore } from "../test/open-store.ts";
 
 let dir: string;

@@ -16,18 +16,18 @@ import type {
   SurveySpec,
   Ticket,
 } from "@vitrine/log";
-import { readDirectoryIdentity } from "./directory-identity.ts";
-import { type DiskStats, CommitTimes } from "./commit-times.ts";
-import { FileTurns } from "./file-turns.ts";
-import { FreeSpace } from "./free-space.ts";
-import { KeyIndexer } from "./key-indexer.ts";
-import type { FromStorage, OpenedDirectory, StorageThreadData, ToStorage } from "./messages.ts";
+import { readDirectoryIdentity } from "./recovery/directory-identity.ts";
+import { type DiskStats, CommitTimes } from "./writing/commit-times.ts";
+import { FileTurns } from "./files/file-access.ts";
+import { FreeSpace } from "./disk/free-space.ts";
+import { KeyIndexer } from "./key-index/key-indexer.ts";
+import type { FromStorage, OpenedDirectory, StorageThreadData, ToStorage } from "./transfer/messages.ts";
 import { type Logger, settleOptions, type SettledOptions, type SqliteDiskOptions } from "./options.ts";
-import { postedFrom } from "./posted-hand-over.ts";
-import { ProcessorRest } from "./processor-rest.ts";
-import { ReadPool } from "./read-pool.ts";
-import { Slabs } from "./slabs.ts";
-import { fromSharedMs } from "./thread-clock.ts";
+import { postedFrom } from "./transfer/posted-hand-over.ts";
+import { ProcessorRest } from "./key-index/idle-cpu.ts";
+import { ReadPool } from "./reading/read-pool.ts";
+import { Slabs } from "./transfer/slabs.ts";
+import { fromSharedMs } from "./transfer/thread-clock.ts";
 
 /** This much data is sent without delay, because it is enough work for the storage thread. */
 const HELD_BYTES_MAX = 256 * 1024;

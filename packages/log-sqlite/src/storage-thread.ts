@@ -4,13 +4,13 @@
 import { closeSync, fsyncSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { parentPort, workerData } from "node:worker_threads";
-import { BackupPause } from "./backup-pause.ts";
-import { whyNotOpened } from "./disk-errors.ts";
-import { CLEAN_SHUTDOWN_FILE } from "./file-names.ts";
-import { FileTurns } from "./file-turns.ts";
-import type { FromStorage, PostedHandOver, StorageThreadData, ToStorage } from "./messages.ts";
-import { hasOldTimes } from "./timestamp-repair.ts";
-import { describeDirectory, DirectoryRefused, openDirectory, type OpenStorage } from "./open-directory.ts";
+import { BackupPause } from "./backup/backup-pause.ts";
+import { whyNotOpened } from "./disk/disk-errors.ts";
+import { CLEAN_SHUTDOWN_FILE } from "./files/file-names.ts";
+import { FileTurns } from "./files/file-access.ts";
+import type { FromStorage, PostedHandOver, StorageThreadData, ToStorage } from "./transfer/messages.ts";
+import { hasOldTimes } from "./recovery/timestamp-repair.ts";
+import { describeDirectory, DirectoryRefused, openDirectory, type OpenStorage } from "./recovery/open-directory.ts";
 
 /** Quiet for so long: the WAL is moved into the files. */
 const IDLE_MS = 200;

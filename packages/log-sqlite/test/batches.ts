@@ -1,7 +1,7 @@
 /** Record batches with a valid header and checksum and a meaningless payload. */
 import { crc32c } from "@node-rs/crc32";
 import type { Batch } from "@vitrine/log";
-import { batchOf } from "../src/batch-header.ts";
+import { batchOf } from "../src/writing/batch-header.ts";
 
 export interface BatchSpec {
   readonly baseOffset: number;

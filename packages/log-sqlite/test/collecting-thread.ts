@@ -1,6 +1,6 @@
 /** Runs its first garbage collection as soon as the gate opens, then reports the result. */
 import { parentPort, workerData } from "node:worker_threads";
-import { PassingGarbage } from "../src/shared-garbage.ts";
+import { PassingGarbage } from "../src/transfer/shared-garbage.ts";
 
 const gate = workerData as Int32Array;
 parentPort!.postMessage("ready");

@@ -1,19 +1,24 @@
-export { abortedAfter, abortedAmong, abortedIn, type AbortedTransaction } from "./aborted-transactions.ts";
-export * from "./cleanable.ts";
-export * from "./cleaning-run.ts";
-export { type CompactionCounts, type CompactionPlan, lastOffsetsOf, type RecordFormat } from "./compaction.ts";
-export * from "./disk-space.ts";
-export * from "./epoch-cache.ts";
-export * from "./filed-time.ts";
-export { KEY_SLOT_BYTES } from "./key-offsets.ts";
-export * from "./key-search.ts";
-export * from "./log-disk.ts";
-export * from "./log-op.ts";
-export * from "./memory-cleaner.ts";
-export * from "./memory-disk.ts";
-export * from "./memory-log.ts";
+export { abortedAfter, abortedAmong, abortedIn, type AbortedTransaction } from "./producers/aborted-transactions.ts";
+export * from "./compaction/cleanable.ts";
+export * from "./compaction/cleaning-run.ts";
+export {
+  type CompactionCounts,
+  type CompactionPlan,
+  lastOffsetsOf,
+  type RecordFormat,
+} from "./compaction/compaction.ts";
+export * from "./store/disk-space.ts";
+export * from "./store/epoch-cache.ts";
+export * from "./store/index-timestamp.ts";
+export { KEY_SLOT_BYTES } from "./compaction/key-offsets.ts";
+export * from "./store/key-search.ts";
+export * from "./store/log-disk.ts";
+export * from "./store/log-op.ts";
+export * from "./memory/memory-cleaner.ts";
+export * from "./memory/memory-disk.ts";
+export * from "./memory/memory-log.ts";
 export * from "./partition-log.ts";
-export * from "./producer-state.ts";
-export * from "./queued-store.ts";
-export * from "./transaction-marker.ts";
-export * from "./virtual-segments.ts";
+export * from "./producers/producer-state.ts";
+export * from "./store/queued-store.ts";
+export * from "./producers/transaction-marker.ts";
+export * from "./compaction/virtual-segments.ts";

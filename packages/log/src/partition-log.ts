@@ -7,12 +7,12 @@
  * ahead of this node's disk, so only highWatermark <= logEndOffset holds.
  */
 import type { BatchFacts, Brand, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
-import type { AbortedTransaction } from "./aborted-transactions.ts";
-import type { CleanError, CleanRequest, CleanStep } from "./cleaning-run.ts";
-import type { EpochCache } from "./epoch-cache.ts";
-import type { KeyPlaces, KeySearch } from "./key-search.ts";
-import type { ProducerState } from "./producer-state.ts";
-import type { Survey, SurveySpec } from "./virtual-segments.ts";
+import type { AbortedTransaction } from "./producers/aborted-transactions.ts";
+import type { CleanError, CleanRequest, CleanStep } from "./compaction/cleaning-run.ts";
+import type { EpochCache } from "./store/epoch-cache.ts";
+import type { KeyPlaces, KeySearch } from "./store/key-search.ts";
+import type { ProducerState } from "./producers/producer-state.ts";
+import type { Survey, SurveySpec } from "./compaction/virtual-segments.ts";
 
 /** The sequence number of a hand-over to the storage thread; 0 = nothing has been handed over yet. */
 export type Ticket = Brand<number, "Ticket">;

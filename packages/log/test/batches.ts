@@ -1,6 +1,6 @@
 import { type BatchFacts, Offset } from "@vitrine/core";
 import type { Batch, PartitionLog } from "../src/partition-log.ts";
-import type { TransactionMarker } from "../src/transaction-marker.ts";
+import type { TransactionMarker } from "../src/producers/transaction-marker.ts";
 
 /** Sizes of the header of a record batch, format v2; and where its CRC begins to count. */
 const HEADER_BYTES = 61;

@@ -1,8 +1,8 @@
 /** A log that is compacted in the test's thread, to test which records survive. */
 import { Offset, Uuid } from "@vitrine/core";
-import type { CleanStep } from "../src/cleaning-run.ts";
-import { type CompactionPlan, lastOffsetsOf } from "../src/compaction.ts";
-import { MemoryLogStore } from "../src/memory-log.ts";
+import type { CleanStep } from "../src/compaction/cleaning-run.ts";
+import { type CompactionPlan, lastOffsetsOf } from "../src/compaction/compaction.ts";
+import { MemoryLogStore } from "../src/memory/memory-log.ts";
 import type { Batch, LogEvent, PartitionLog, ReadSpec, TailRead } from "../src/partition-log.ts";
 import { jsonFormat, keyedBatch, type KeyedBatch, recordsOf, type TestRecord } from "./keyed-batches.ts";
 import { descriptorOf } from "./store-driver.ts";

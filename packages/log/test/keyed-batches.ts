@@ -1,9 +1,9 @@
 /** Batches with keys and values in a JSON test format. Compaction decisions do not depend on the record encoding. */
 import { hash } from "node:crypto";
 import { type BatchFacts, Offset } from "@vitrine/core";
-import type { RecordFormat } from "../src/compaction.ts";
+import type { RecordFormat } from "../src/compaction/compaction.ts";
 import type { Batch } from "../src/partition-log.ts";
-import { type TransactionMarker, transactionMarkerIn } from "../src/transaction-marker.ts";
+import { type TransactionMarker, transactionMarkerIn } from "../src/producers/transaction-marker.ts";
 import { testBatch } from "./batches.ts";
 
 export interface TestRecord {

@@ -1,6 +1,6 @@
 import { Offset, type PartitionIndex, Uuid, ZERO_UUID } from "@vitrine/core";
 import { expect } from "vitest";
-import type { AbortedTransaction } from "../src/aborted-transactions.ts";
+import type { AbortedTransaction } from "../src/producers/aborted-transactions.ts";
 import { METADATA_LOG } from "../src/partition-log.ts";
 import type {
   Batch,
@@ -12,7 +12,7 @@ import type {
   ReadSpec,
   Ticket,
 } from "../src/partition-log.ts";
-import type { Survey, SurveySpec } from "../src/virtual-segments.ts";
+import type { Survey, SurveySpec } from "../src/compaction/virtual-segments.ts";
 
 /** One life of a store under test. */
 export interface LogStoreHarness {

@@ -2,7 +2,7 @@ import { errorCode, Uuid } from "@vitrine/core";
 import { newBrokerHeartbeatRequest, newBrokerRegistrationRequest } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { supportedFeatures } from "./features.ts";
-import { brokerRegistrationChangeRecord, partitionChangeRecord } from "./records.ts";
+import { brokerRegistrationChangeRecord, partitionChangeRecord } from "./image/records.ts";
 import { CLUSTER_ID, TestCluster } from "./test-cluster.ts";
 
 const T = "t";

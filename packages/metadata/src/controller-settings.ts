@@ -1,5 +1,5 @@
 /** Controller settings, read with the names and defaults of the broker settings table. */
-import { brokerConfigDef } from "./broker-configs.ts";
+import { brokerConfigDef } from "./configs/broker-configs.ts";
 import type { ControllerSettings } from "./controller-types.ts";
 
 /** Reads the start-up settings, with Kafka's defaults for the rest. */

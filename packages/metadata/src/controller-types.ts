@@ -1,6 +1,6 @@
 /** The types exchanged between the active controller and its driver. */
 import type { ActionChange, ActionType, Actor, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
-import type { MetadataRecord } from "./records.ts";
+import type { MetadataRecord } from "./image/records.ts";
 import type * as wire from "@vitrine/protocol/types";
 
 /** Settings of a controller; names of Kafka's settings in the comments, defaults in `controller-settings.ts`. */

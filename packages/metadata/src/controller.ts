@@ -28,7 +28,7 @@ import { alterPartitionReassignments, listPartitionReassignments } from "./contr
 import { alterUserScramCredentials } from "./control/scram-credentials.ts";
 import { createPartitions, deleteTopics } from "./control/topics.ts";
 import type { At, Command, CommandType, ControllerSettings, Decision, ReplyOf } from "./controller-types.ts";
-import type { MetadataImage } from "./image.ts";
+import type { MetadataImage } from "./image/image.ts";
 
 export interface ControllerOptions {
   readonly settings: ControllerSettings;

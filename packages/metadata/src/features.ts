@@ -2,7 +2,7 @@
  * The cluster features (KIP-584) that this version supports, under Kafka's names. Clients discover them through
  * ApiVersions.
  */
-import type { BrokerRegistration, FeatureRange } from "./image.ts";
+import type { BrokerRegistration, FeatureRange } from "./image/image.ts";
 
 export const METADATA_VERSION = "metadata.version";
 

@@ -2,7 +2,7 @@ import { Offset, randomUuid, seededRandom } from "@vitrine/core";
 import { newCreateTopicsRequest, newCreateTopicsRequestCreatableTopic } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { Draft } from "./control/draft.ts";
-import { topicRecord } from "./records.ts";
+import { topicRecord } from "./image/records.ts";
 import { repeated } from "./repeated.ts";
 import { TestCluster } from "./test-cluster.ts";
 

@@ -10,12 +10,11 @@ import {
 import fc from "fast-check";
 import { test } from "vitest";
 import { clusterConfigs } from "./control/draft.ts";
-import { minIsrOf } from "./effective-configs.ts";
-import { sameCluster } from "./diff.ts";
+import { minIsrOf } from "./configs/effective-configs.ts";
+import { sameCluster } from "./image/diff.ts";
 import type { ControllerEvent } from "./controller-types.ts";
-import type { MetadataImage, PartitionImage } from "./image.ts";
-import { elrEnabled, isActive } from "./image.ts";
-import { imageFromSnapshot, snapshotRecords } from "./snapshot.ts";
+import { type MetadataImage, type PartitionImage, elrEnabled, isActive } from "./image/image.ts";
+import { imageFromSnapshot, snapshotRecords } from "./image/snapshot.ts";
 import { CLUSTER_ID, TestCluster } from "./test-cluster.ts";
 
 const BROKERS: readonly NodeId[] = [1, 2, 3, 4];

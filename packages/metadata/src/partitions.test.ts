@@ -2,7 +2,7 @@ import type { ErrorName, NodeId } from "@vitrine/core";
 import { errorCode, errorFromCode } from "@vitrine/core";
 import { newElectLeadersRequest } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
-import { partitionChangeRecord } from "./records.ts";
+import { partitionChangeRecord } from "./image/records.ts";
 import { TestCluster } from "./test-cluster.ts";
 
 const T = "t";

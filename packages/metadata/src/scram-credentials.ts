@@ -6,7 +6,7 @@ import type {
   DescribeUserScramCredentialsResponseCredentialInfo,
 } from "@vitrine/protocol/types";
 import { refuse } from "./control/draft.ts";
-import type { MetadataImage } from "./image.ts";
+import type { MetadataImage } from "./image/image.ts";
 import { repeated } from "./repeated.ts";
 
 /** The credentials of the listed users, or of all users if none is listed. */

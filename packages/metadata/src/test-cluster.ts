@@ -10,7 +10,7 @@ import {
   newCreateTopicsRequestCreatableTopic,
   newIncrementalAlterConfigsRequest,
 } from "@vitrine/protocol/types";
-import { applyRecords } from "./apply.ts";
+import { applyRecords } from "./image/apply.ts";
 import type {
   Command,
   CommandType,
@@ -21,11 +21,10 @@ import type {
 } from "./controller-types.ts";
 import { defaultControllerSettings } from "./controller-settings.ts";
 import { Controller } from "./controller.ts";
-import { sameCluster } from "./diff.ts";
+import { sameCluster } from "./image/diff.ts";
 import { supportedFeatures } from "./features.ts";
-import type { MetadataImage, PartitionImage } from "./image.ts";
-import { emptyImage } from "./image.ts";
-import type { MetadataRecord } from "./records.ts";
+import { type MetadataImage, type PartitionImage, emptyImage } from "./image/image.ts";
+import type { MetadataRecord } from "./image/records.ts";
 
 export const CLUSTER_ID = "Vd5cXyTtQ7W8DqTzA0Ib3g";
 

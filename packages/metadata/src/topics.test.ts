@@ -6,7 +6,7 @@ import {
   newDeleteTopicsRequest,
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
-import { configRecord, partitionRecord, removeTopicRecord, topicRecord } from "./records.ts";
+import { configRecord, partitionRecord, removeTopicRecord, topicRecord } from "./image/records.ts";
 import { TestCluster } from "./test-cluster.ts";
 
 const T = "t";

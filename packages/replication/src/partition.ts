@@ -1,7 +1,7 @@
 /**
  * One partition on one node. Metadata alone determines its role:
  *
- *   leader   : this node is the leader     (leader.ts)
+ *   leader   : this node is the leader     (leader/leader.ts)
  *   follower : another node is the leader  (follower.ts)
  *   offline  : there is no leader, this node is no longer a replica, or the leader is its previous incarnation
  *
@@ -10,10 +10,10 @@
  */
 import { type ErrorName, type NodeId, Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type { PartitionLog } from "@vitrine/log";
-import { checkFetch, readableEnd } from "./check-fetch.ts";
+import { checkFetch, readableEnd } from "./fetch/check-fetch.ts";
 import type { EffectSink } from "./effects.ts";
 import { Follower } from "./follower.ts";
-import { Leader } from "./leader.ts";
+import { Leader } from "./leader/leader.ts";
 import { endOfEpoch, latestEpoch } from "./log-epochs.ts";
 import { PartitionContext } from "./partition-context.ts";
 import type { PartitionTimers } from "./partition-timers.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { readArguments } from "./arguments.ts";
-import { PROFILES } from "./profiles.ts";
+import { PROFILES } from "./faults/profiles.ts";
 
 test.each([
   [[], { from: 1, to: 2000, profiles: PROFILES, threads: 2, replay: false }],

@@ -1,5 +1,5 @@
 /** The command line of the simulator. */
-import { PROFILES, type Profile } from "./profiles.ts";
+import { PROFILES, type Profile } from "./faults/profiles.ts";
 
 export interface Arguments {
   readonly from: number;

@@ -1,9 +1,9 @@
 /** `pnpm sim`: runs seeds, replays one, or checks that planted bugs are caught. Exits with 1 if anything failed. */
 import { availableParallelism } from "node:os";
 import { readArguments, USAGE, type Arguments } from "./arguments.ts";
-import { PLANTED_BUGS } from "./planted-bugs.ts";
+import { PLANTED_BUGS } from "./faults/planted-bugs.ts";
 import { runJobs } from "./pool.ts";
-import type { Profile } from "./profiles.ts";
+import type { Profile } from "./faults/profiles.ts";
 import { runSeed, type RunReport } from "./run.ts";
 import type { Job } from "./worker.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { PLANTED_BUGS } from "./planted-bugs.ts";
-import { PROFILES } from "./profiles.ts";
+import { PLANTED_BUGS } from "./faults/planted-bugs.ts";
+import { PROFILES } from "./faults/profiles.ts";
 import { runSeed } from "./run.ts";
 
 test.each(PROFILES)("S6 profile %s: a seed ends well, with records acknowledged", (profile) => {

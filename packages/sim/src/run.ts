@@ -3,16 +3,16 @@
  * always produces the same events.
  */
 import { invariant } from "@vitrine/core";
-import { Chance } from "./chance.ts";
+import { Chance } from "./seeded-random.ts";
 import { Checkers } from "./checkers/index.ts";
-import { Cluster } from "./cluster.ts";
-import { Faults } from "./faults.ts";
+import { Cluster } from "./cluster/cluster.ts";
+import { Faults } from "./faults/faults.ts";
 import { checkHistory } from "./history.ts";
-import type { Bugs } from "./planted-bugs.ts";
-import { planRun, type Profile } from "./profiles.ts";
-import { VirtualTime } from "./scheduler.ts";
-import type { SimNode } from "./sim-node.ts";
-import { Workload } from "./workload.ts";
+import type { Bugs } from "./faults/planted-bugs.ts";
+import { planRun, type Profile } from "./faults/profiles.ts";
+import { VirtualTime } from "./cluster/scheduler.ts";
+import type { SimNode } from "./cluster/sim-node.ts";
+import { Workload } from "./clients/workload.ts";
 
 export interface RunOptions {
   readonly seed: number;

@@ -1,7 +1,7 @@
 /** A worker thread that runs the seeds it receives, one at a time. */
 import { parentPort } from "node:worker_threads";
-import type { PlantedBug } from "./planted-bugs.ts";
-import type { Profile } from "./profiles.ts";
+import type { PlantedBug } from "./faults/planted-bugs.ts";
+import type { Profile } from "./faults/profiles.ts";
 import { runSeed } from "./run.ts";
 
 export interface Job {

@@ -4,10 +4,10 @@
  * is time that writes spend waiting for each other.
  */
 import { ANONYMOUS, invariant, type NodeId } from "@vitrine/core";
-import { Chance } from "./chance.ts";
-import { createTopic, createTopicError, produce, produceOutcome } from "./client-requests.ts";
-import { Cluster } from "./cluster.ts";
-import { VirtualTime } from "./scheduler.ts";
+import { Chance } from "./seeded-random.ts";
+import { createTopic, createTopicError, produce, produceOutcome } from "./clients/client-requests.ts";
+import { Cluster } from "./cluster/cluster.ts";
+import { VirtualTime } from "./cluster/scheduler.ts";
 
 export interface LatencySpec {
   /** One record each, over six partitions. */

@@ -4,7 +4,7 @@ import { useMoment } from "../live/moment.ts";
 import { nodeSeriesName } from "../live/sampler.ts";
 import type { NodeSeries } from "../live/sampler.ts";
 import { liveStore } from "../live/store.ts";
-import { Sparkline } from "../ui/sparkline.tsx";
+import { Sparkline } from "../ui/charts/sparkline.tsx";
 
 /** The last two minutes of a node's rate, redrawn when the cluster view moves (1 Hz). */
 export function RateSparkline({

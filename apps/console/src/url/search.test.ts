@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { cursorOf, parseStart, startText } from "../features/topic/start-choice.ts";
+import { cursorOf, parseStart, startText } from "../features/topic/messages/start-choice.ts";
 import { oneOf, parseSearch, parseSorting, stringifySearch, stringifySorting, wholeNumber } from "./search.ts";
 
 test("a view state survives the way through the URL", () => {

@@ -1,7 +1,7 @@
 /** Body of /cluster/history. */
 import Type from "typebox";
 import type { Static } from "typebox";
-import type { LiveEvent } from "../events.ts";
+import type { LiveEvent } from "../views/events.ts";
 import { OffsetSchema } from "./common.ts";
 
 const Moment = Type.Object({

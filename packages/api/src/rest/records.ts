@@ -4,7 +4,7 @@
  */
 import Type from "typebox";
 import type { Static } from "typebox";
-import { DECODED_KEY, DECODED_VALUE } from "../decoded-fields.ts";
+import { DECODED_KEY, DECODED_VALUE } from "../records/decoded-fields.ts";
 import { OffsetSchema, PartitionSchema, ProblemSchema } from "./common.ts";
 
 /** Names repeat and have an order; what is no text is base64. */

@@ -10,8 +10,8 @@ import { Offset, type ErrorName } from "@vitrine/core";
 import { buildBatch, type RecordToWrite } from "@vitrine/protocol";
 import { isBatchError, readBatchFacts } from "@vitrine/protocol/batch";
 import type { Partition } from "@vitrine/replication";
-import { partitionLogKey } from "../partitions.ts";
-import type { Runtime } from "../runtime.ts";
+import { partitionLogKey } from "../replicas/partitions.ts";
+import type { Runtime } from "../runtime/runtime.ts";
 import type {
   At,
   CoordinatorKind,

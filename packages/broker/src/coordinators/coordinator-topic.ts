@@ -2,8 +2,8 @@
 import { errorCode, type PartitionIndex } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { ApiKey, newCreateTopicsRequest, type CreateTopicsResponse } from "@vitrine/protocol/types";
-import type { ControllerChannel } from "../controller-channel.ts";
-import type { Runtime } from "../runtime.ts";
+import type { ControllerChannel } from "../controller/controller-channel.ts";
+import type { Runtime } from "../runtime/runtime.ts";
 
 /** How long the controller may take. */
 const CREATION_TIMEOUT_MS = 10_000;

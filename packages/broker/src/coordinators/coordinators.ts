@@ -5,8 +5,8 @@
  */
 import type { ErrorName, PartitionIndex } from "@vitrine/core";
 import type { Partition } from "@vitrine/replication";
-import type { BrokerPart } from "../broker-part.ts";
-import type { Runtime } from "../runtime.ts";
+import type { BrokerPart } from "../runtime/broker-part.ts";
+import type { Runtime } from "../runtime/runtime.ts";
 import { CoordinatedPartition } from "./coordinated-partition.ts";
 import type { CoordinatorKind, CoordinatorMachine, Decided } from "./coordinator-machine.ts";
 

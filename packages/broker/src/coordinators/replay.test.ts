@@ -3,7 +3,7 @@ import { type LogKey, MemoryLogStore } from "@vitrine/log";
 import { buildBatch, readBatchFacts } from "@vitrine/protocol";
 import { isBatchError } from "@vitrine/protocol/batch";
 import { expect, test } from "vitest";
-import type { ColdRead } from "../runtime.ts";
+import type { ColdRead } from "../runtime/runtime.ts";
 import { Replay } from "./replay.ts";
 
 test("B41 a log that cannot be read is tried again ever more rarely, and loaded once it can", () => {

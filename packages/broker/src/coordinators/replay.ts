@@ -2,7 +2,7 @@
 import { Offset } from "@vitrine/core";
 import type { Batch, PartitionLog } from "@vitrine/log";
 import { iterateRecords, readControlBatch } from "@vitrine/protocol";
-import type { Runtime } from "../runtime.ts";
+import type { Runtime } from "../runtime/runtime.ts";
 import type { TransactionMarker, TransactionProducer } from "./coordinator-machine.ts";
 
 /** Read and replayed in one turn: others must not wait long for it. */

@@ -10,7 +10,7 @@ import {
   type TopicImage,
 } from "@vitrine/metadata";
 import { groupMetadataHash, topicHash } from "@vitrine/protocol";
-import type { BrokerConfig } from "../config.ts";
+import type { BrokerConfig } from "../config/config.ts";
 
 export class GroupSurroundings implements ClusterView {
   readonly #config: BrokerConfig;

@@ -17,11 +17,11 @@ import {
   type ReplyOf,
 } from "@vitrine/group-coordinator";
 import type { MetadataDelta, MetadataImage } from "@vitrine/metadata";
-import type { ControllerChannel } from "../controller-channel.ts";
+import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { CoordinatedPartition } from "../coordinators/coordinated-partition.ts";
 import { CoordinatorTopic } from "../coordinators/coordinator-topic.ts";
 import { Coordinators } from "../coordinators/coordinators.ts";
-import type { Runtime } from "../runtime.ts";
+import type { Runtime } from "../runtime/runtime.ts";
 import { GROUP_LOG, OFFSETS_TOPIC } from "./group-log.ts";
 import { GroupSurroundings } from "./group-surroundings.ts";
 

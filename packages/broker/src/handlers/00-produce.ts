@@ -28,9 +28,9 @@ import {
 } from "@vitrine/protocol/types";
 import { ATTRIBUTE, BATCH_AT, BATCH_HEADER_BYTES, isBatchError, readBatchFacts } from "@vitrine/protocol/batch";
 import type { Acks, Partition } from "@vitrine/replication";
-import type { ArrivingBatch } from "../arriving-batches.ts";
+import type { ArrivingBatch } from "../log/arriving-batches.ts";
 import type { ApiRequest, RequestContext } from "../ports.ts";
-import type { BrokerParts, Handler, Reply } from "../request.ts";
+import type { BrokerParts, Handler, Reply } from "../requests/request.ts";
 import { writeErrorOf } from "../transactions/write-errors.ts";
 import type { FollowedWrite } from "../write-stages/write-stages.ts";
 import { nodeEndpointsOf } from "./leader-hint.ts";

@@ -24,14 +24,14 @@ import {
   type FetchResponsePartitionData,
 } from "@vitrine/protocol/types";
 import { fetcherId, toFetchOpening, type FetchContext, type FetchSpec, type Partition } from "@vitrine/replication";
-import { joinBatches, piecesOf } from "../joined-batches.ts";
-import { isMetadataFetch } from "../metadata-topic.ts";
-import { partitionLogKey } from "../partitions.ts";
+import { joinBatches, piecesOf } from "../log/joined-batches.ts";
+import { isMetadataFetch } from "../quorum/metadata-topic.ts";
+import { partitionLogKey } from "../replicas/partitions.ts";
 import type { QuotaClient } from "../quotas/client-limits.ts";
 import { isMetered, quotaClient as quotaClientOf } from "../quotas/request-meter.ts";
-import { preferredReadReplica } from "../replica-selector.ts";
+import { preferredReadReplica } from "../replicas/replica-selector.ts";
 import type { ApiRequest, RequestContext } from "../ports.ts";
-import type { BrokerParts, Handler, Reply } from "../request.ts";
+import type { BrokerParts, Handler, Reply } from "../requests/request.ts";
 import type { Reader } from "../write-stages/record-traces.ts";
 import {
   type Found,

@@ -25,9 +25,9 @@ import {
   type ListOffsetsResponseListOffsetsPartitionResponse,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
-import type { BrokerParts, Handler } from "../request.ts";
-import { changesAsked, previewRetention } from "../retention-preview.ts";
-import type { SearchRange } from "../runtime.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
+import { changesAsked, previewRetention } from "../log/retention-preview.ts";
+import type { SearchRange } from "../runtime/runtime.ts";
 import { tellKeyPlaces } from "./key-places.ts";
 
 const READ_COMMITTED = 1;

@@ -15,7 +15,7 @@ import {
   type OffsetCommitRequestOffsetCommitRequestTopic as RequestTopic,
   type OffsetCommitResponse,
 } from "@vitrine/protocol/types";
-import type { BrokerParts, Handler } from "../request.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
 import { groupClient } from "./group-client.ts";
 
 /** From here on topics are named by id. */

@@ -18,7 +18,7 @@ import {
   type OffsetFetchResponseOffsetFetchResponseGroup as Group,
   type OffsetFetchResponseOffsetFetchResponseTopics as Topic,
 } from "@vitrine/protocol/types";
-import type { BrokerParts, Handler } from "../request.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
 
 /** From here on topics are named by id. */
 const TOPIC_IDS_SINCE = 10;

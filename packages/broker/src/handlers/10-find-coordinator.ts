@@ -16,7 +16,7 @@ import {
   type FindCoordinatorResponseCoordinator as Coordinator,
 } from "@vitrine/protocol/types";
 import type { Groups } from "../groups/groups.ts";
-import type { BrokerParts, Handler } from "../request.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
 import type { Transactions } from "../transactions/transactions.ts";
 import { TOPICS_KEY } from "./03-metadata.ts";
 

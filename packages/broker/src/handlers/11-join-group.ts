@@ -10,7 +10,7 @@
  */
 import { errorCode } from "@vitrine/core";
 import { newJoinGroupResponse, type JoinGroupRequest } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 import { groupClient } from "./group-client.ts";
 
 export const joinGroup: Handler = (parts, request, from, reply) => {

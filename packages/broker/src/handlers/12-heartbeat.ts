@@ -6,7 +6,7 @@
  */
 import { errorCode } from "@vitrine/core";
 import { newHeartbeatResponse, type HeartbeatRequest } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 
 export const heartbeat: Handler = (parts, request, _from, reply) => {
   const body = request.body as HeartbeatRequest;

@@ -11,7 +11,7 @@ import {
   newLeaveGroupResponse,
   type LeaveGroupRequest,
 } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 
 export const leaveGroup: Handler = (parts, request, _from, reply) => {
   const body = request.body as LeaveGroupRequest;

@@ -6,7 +6,7 @@
  */
 import { errorCode } from "@vitrine/core";
 import { newSyncGroupResponse, type SyncGroupRequest } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 
 export const syncGroup: Handler = (parts, request, from, reply) => {
   const body = request.body as SyncGroupRequest;

@@ -11,7 +11,7 @@ import {
   newDescribeGroupsResponseDescribedGroup as newDescribed,
   type DescribeGroupsRequest,
 } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 import { GROUP_OPERATIONS } from "./authorized-operations.ts";
 import { groupClient } from "./group-client.ts";
 

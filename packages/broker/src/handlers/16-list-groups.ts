@@ -10,7 +10,7 @@ import {
   type ListGroupsRequest,
   type ListGroupsResponseListedGroup,
 } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 
 export const listGroups: Handler = (parts, request, _from, reply) => {
   const { statesFilter, typesFilter } = request.body as ListGroupsRequest;

@@ -17,9 +17,9 @@ import {
   type DeleteRecordsResponseDeleteRecordsPartitionResult,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
-import { noteAction } from "../action-notes.ts";
-import { partitionLogKey } from "../partitions.ts";
-import type { BrokerParts, Handler } from "../request.ts";
+import { noteAction } from "../controller/audit-entries.ts";
+import { partitionLogKey } from "../replicas/partitions.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
 
 interface Waiting {
   readonly partition: Partition;

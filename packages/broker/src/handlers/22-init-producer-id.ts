@@ -10,7 +10,7 @@
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { newInitProducerIdResponse, type InitProducerIdRequest } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 import { versionOf } from "./request-version.ts";
 
 export const initProducerId: Handler = (parts, request, _from, reply) => {

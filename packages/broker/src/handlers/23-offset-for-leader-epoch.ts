@@ -9,7 +9,7 @@ import {
   newOffsetForLeaderEpochResponseEpochEndOffset,
   type OffsetForLeaderEpochRequest,
 } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 
 export const offsetForLeaderEpoch: Handler = (parts, request, _from, reply) => {
   const body = request.body as OffsetForLeaderEpochRequest;

@@ -14,7 +14,7 @@ import {
   type AddPartitionsToTxnRequestAddPartitionsToTxnTransaction as Transaction,
   type AddPartitionsToTxnResponseAddPartitionsToTxnResult as Result,
 } from "@vitrine/protocol/types";
-import type { BrokerParts, Handler } from "../request.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
 import { versionOf } from "./request-version.ts";
 
 /** From here on brokers ask. */

@@ -8,7 +8,7 @@
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { newAddOffsetsToTxnResponse, type AddOffsetsToTxnRequest } from "@vitrine/protocol/types";
 import { OFFSETS_TOPIC } from "../groups/group-log.ts";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 import { TOPICS_KEY } from "./03-metadata.ts";
 import { versionOf } from "./request-version.ts";
 

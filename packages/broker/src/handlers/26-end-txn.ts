@@ -4,7 +4,7 @@
  */
 import { errorCode } from "@vitrine/core";
 import { newEndTxnResponse, type EndTxnRequest } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 import { versionOf } from "./request-version.ts";
 
 export const endTxn: Handler = (parts, request, _from, reply) => {

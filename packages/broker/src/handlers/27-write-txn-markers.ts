@@ -15,7 +15,7 @@ import {
 import type { Partition } from "@vitrine/replication";
 import type { TransactionMarker } from "../coordinators/coordinator-machine.ts";
 import { OFFSETS_TOPIC } from "../groups/group-log.ts";
-import type { BrokerParts, Handler } from "../request.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
 
 export const writeTxnMarkers: Handler = (parts, request, _from, reply) => {
   const { markers } = request.body as WriteTxnMarkersRequest;

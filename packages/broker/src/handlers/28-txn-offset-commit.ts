@@ -14,7 +14,7 @@ import {
   type TxnOffsetCommitRequest,
   type TxnOffsetCommitResponse,
 } from "@vitrine/protocol/types";
-import type { BrokerParts, Handler } from "../request.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
 import { writeErrorOf } from "../transactions/write-errors.ts";
 import { versionOf } from "./request-version.ts";
 

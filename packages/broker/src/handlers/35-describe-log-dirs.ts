@@ -12,7 +12,7 @@ import {
   type DescribeLogDirsRequest,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 
 export const describeLogDirs: Handler = (parts, request, _from, reply) => {
   const { topics: asked } = request.body as DescribeLogDirsRequest;

@@ -4,7 +4,7 @@
  */
 import { describeUserScramCredentials } from "@vitrine/metadata";
 import type { DescribeUserScramCredentialsRequest } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 
 export const describeScram: Handler = (parts, request, _from, reply) =>
   reply(describeUserScramCredentials(parts.image(), request.body as DescribeUserScramCredentialsRequest));

@@ -10,8 +10,8 @@ import {
   newDescribeQuorumResponseReplicaState,
   type DescribeQuorumRequest,
 } from "@vitrine/protocol/types";
-import { METADATA_TOPIC } from "../metadata-topic.ts";
-import type { Handler } from "../request.ts";
+import { METADATA_TOPIC } from "../quorum/metadata-topic.ts";
+import type { Handler } from "../requests/request.ts";
 
 const FORWARD_TIMEOUT_MS = 30_000;
 

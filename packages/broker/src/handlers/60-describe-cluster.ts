@@ -5,7 +5,7 @@
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { clientEndpointOf } from "@vitrine/metadata";
 import { newDescribeClusterResponse, type DescribeClusterRequest } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 import { CLUSTER_OPERATIONS } from "./authorized-operations.ts";
 import { aliveBrokers, controllerFor } from "./03-metadata.ts";
 

@@ -10,7 +10,7 @@ import {
   newDescribeProducersResponseProducerState,
   type DescribeProducersRequest,
 } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 
 export const describeProducers: Handler = (parts, request, _from, reply) => {
   const body = request.body as DescribeProducersRequest;

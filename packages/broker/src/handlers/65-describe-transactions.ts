@@ -6,7 +6,7 @@ import {
   type DescribeTransactionsRequest,
   type DescribeTransactionsResponseTransactionState as State,
 } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 
 export const describeTransactions: Handler = (parts, request, _from, reply) => {
   const { transactionalIds } = request.body as DescribeTransactionsRequest;

@@ -13,7 +13,7 @@ import {
 } from "@vitrine/protocol/types";
 import type { CompileTopicRegex } from "@vitrine/group-coordinator";
 import { isTransactionState } from "@vitrine/transaction-coordinator";
-import type { BrokerParts, Handler } from "../request.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
 
 export const listTransactions: Handler = (parts, request, _from, reply) => {
   const body = request.body as ListTransactionsRequest;

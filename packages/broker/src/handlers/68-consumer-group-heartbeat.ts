@@ -6,7 +6,7 @@
  */
 import { errorCode } from "@vitrine/core";
 import { newConsumerGroupHeartbeatResponse, type ConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
-import type { BrokerParts, Handler } from "../request.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
 import { groupClient } from "./group-client.ts";
 
 /** Whether groups of the consumer protocol are served: the whole cluster must know them. */

@@ -11,7 +11,7 @@ import {
   newConsumerGroupDescribeResponseDescribedGroup as newDescribed,
   type ConsumerGroupDescribeRequest,
 } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 import { servesConsumerGroups } from "./68-consumer-group-heartbeat.ts";
 import { GROUP_OPERATIONS } from "./authorized-operations.ts";
 

@@ -5,7 +5,7 @@
 import { errorCode } from "@vitrine/core";
 import { newGetTelemetrySubscriptionsResponse, type GetTelemetrySubscriptionsRequest } from "@vitrine/protocol/types";
 import type { ApiRequest, RequestContext } from "../ports.ts";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 import type { ClientFacts } from "../telemetry/subscriptions.ts";
 
 /** zstd, lz4, gzip, snappy: clients take the first that they know. */

@@ -5,7 +5,7 @@
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { type ClientMetric, ProtocolError, readClientMetrics } from "@vitrine/protocol";
 import { newPushTelemetryResponse, type PushTelemetryRequest } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 import { clientFacts } from "./71-get-telemetry-subscriptions.ts";
 
 export const pushTelemetry: Handler = ({ runtime, telemetry }, request, from, reply) => {

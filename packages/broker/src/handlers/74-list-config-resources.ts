@@ -5,7 +5,7 @@
 import { errorCode } from "@vitrine/core";
 import { newListConfigResourcesResponse, type ListConfigResourcesRequest } from "@vitrine/protocol/types";
 import { resourceOf } from "@vitrine/metadata";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 import { aliveBrokers } from "./03-metadata.ts";
 
 /** Kafka's numbers of resource types (`ConfigResource.Type`). */

@@ -15,7 +15,7 @@ import {
   type DescribeTopicPartitionsRequest,
   type DescribeTopicPartitionsResponseDescribeTopicPartitionsResponseTopic as TopicAnswer,
 } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 import { TOPIC_OPERATIONS } from "./authorized-operations.ts";
 
 interface Cursor {

@@ -10,7 +10,7 @@ import {
   type CreateAclsRequest,
   type DeleteAclsRequest,
 } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 
 const NO_AUTHORIZER = {
   errorCode: errorCode("SECURITY_DISABLED"),

@@ -3,7 +3,7 @@ import type { AbortedTransaction, Batch, LogKey } from "@vitrine/log";
 import { newFetchResponse, newFetchResponsePartitionData, type FetchRequest } from "@vitrine/protocol/types";
 import type { DivergingEpoch, FetchSpec, Partition } from "@vitrine/replication";
 import { type ApiRequest, HTTP_CLIENT_ID, type RequestContext } from "../ports.ts";
-import type { BrokerParts } from "../request.ts";
+import type { BrokerParts } from "../requests/request.ts";
 import type { Reader } from "../write-stages/record-traces.ts";
 
 /** One partition of a fetch, from its arrival to its answer. */

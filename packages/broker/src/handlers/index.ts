@@ -1,6 +1,6 @@
 import { ApiKey } from "@vitrine/protocol/types";
-import { CONTROLLER_APIS } from "../controller-channel.ts";
-import type { Handler } from "../request.ts";
+import { CONTROLLER_APIS } from "../controller/controller-channel.ts";
+import type { Handler } from "../requests/request.ts";
 import { produce } from "./00-produce.ts";
 import { fetch } from "./01-fetch.ts";
 import { listOffsets } from "./02-list-offsets.ts";

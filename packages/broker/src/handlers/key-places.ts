@@ -9,7 +9,7 @@ import {
   type ListOffsetsResponseListOffsetsPartitionResponse,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
-import type { Runtime } from "../runtime.ts";
+import type { Runtime } from "../runtime/runtime.ts";
 
 /** An answer without the tag: it cannot be told. */
 export function tellKeyPlaces(

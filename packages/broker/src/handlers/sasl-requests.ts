@@ -4,7 +4,7 @@
  */
 import { errorCode } from "@vitrine/core";
 import { newSaslAuthenticateResponse, newSaslHandshakeResponse } from "@vitrine/protocol/types";
-import type { Handler } from "../request.ts";
+import type { Handler } from "../requests/request.ts";
 
 const ILLEGAL = errorCode("ILLEGAL_SASL_STATE");
 

@@ -2,7 +2,7 @@ import { ANONYMOUS } from "@vitrine/core";
 import { quotaKey, type QuotaEntityType } from "@vitrine/metadata";
 import { ApiKey, newMetadataRequest, newMetadataResponse, type MetadataResponse } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
-import type { BrokerParts, Reply } from "../request.ts";
+import type { BrokerParts, Reply } from "../requests/request.ts";
 import { ClientQuotas } from "./client-quotas.ts";
 import { metered } from "./request-meter.ts";
 

@@ -5,7 +5,7 @@
  */
 import { ApiKey, type ProduceRequest } from "@vitrine/protocol/types";
 import { HTTP_CLIENT_ID, type ApiRequest, type RequestContext } from "../ports.ts";
-import type { BrokerParts, Reply } from "../request.ts";
+import type { BrokerParts, Reply } from "../requests/request.ts";
 import type { QuotaClient } from "./client-limits.ts";
 
 /** Q18: requests of clients, and those that came over HTTP, here or at another node. */

@@ -7,9 +7,9 @@ import { errorFromCode, type ErrorName, type NodeId } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { ApiKey, newWriteTxnMarkersRequest, type WriteTxnMarkersResponse } from "@vitrine/protocol/types";
 import type { TopicPartition, TransactionEffect } from "@vitrine/transaction-coordinator";
-import type { BrokerCalls } from "../broker-calls.ts";
-import type { BrokerPart } from "../broker-part.ts";
-import type { Runtime } from "../runtime.ts";
+import type { BrokerCalls } from "../requests/broker-calls.ts";
+import type { BrokerPart } from "../runtime/broker-part.ts";
+import type { Runtime } from "../runtime/runtime.ts";
 
 export type MarkersToWrite = Extract<TransactionEffect, { readonly type: "writeMarkers" }>;
 

@@ -14,10 +14,10 @@ import {
   type AddPartitionsToTxnResponse,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
-import type { BrokerCalls } from "../broker-calls.ts";
-import type { BrokerPart } from "../broker-part.ts";
+import type { BrokerCalls } from "../requests/broker-calls.ts";
+import type { BrokerPart } from "../runtime/broker-part.ts";
 import type { TransactionMarker } from "../coordinators/coordinator-machine.ts";
-import type { Runtime } from "../runtime.ts";
+import type { Runtime } from "../runtime/runtime.ts";
 import { FirstSequences, producerKey, type ProducerAt } from "./first-sequences.ts";
 
 export interface TransactionWriter {

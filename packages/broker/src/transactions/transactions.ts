@@ -12,12 +12,12 @@ import {
   type TransactionEffect,
   type TransactionEvent,
 } from "@vitrine/transaction-coordinator";
-import type { ControllerChannel } from "../controller-channel.ts";
+import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { CoordinatedPartition } from "../coordinators/coordinated-partition.ts";
 import { CoordinatorTopic } from "../coordinators/coordinator-topic.ts";
 import { Coordinators } from "../coordinators/coordinators.ts";
-import type { ProducerIds } from "../producer-ids.ts";
-import type { Runtime } from "../runtime.ts";
+import type { ProducerIds } from "../controller/producer-ids.ts";
+import type { Runtime } from "../runtime/runtime.ts";
 import type { MarkerDelivery } from "./marker-delivery.ts";
 import { TRANSACTION_LOG, TRANSACTIONS_TOPIC } from "./transaction-log.ts";
 

@@ -1,6 +1,6 @@
 /** The connector's position in the write-ahead log, and whether a replication slot can resume from it (IO58). */
 import { type Position, jsonOf } from "@vitrine/connect/plugin";
-import { lsnNumber, lsnText } from "./lsn.ts";
+import { lsnNumber, lsnText } from "./database/lsn.ts";
 
 export interface LogPosition {
   /** Transactions that committed before it are done. */

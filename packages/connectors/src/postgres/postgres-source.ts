@@ -2,9 +2,9 @@
 import { type SettingFault, defineSource } from "@vitrine/connect/plugin";
 import { withoutStaleExactValues } from "../jdbc/exact-values.ts";
 import { typeHeader } from "../jdbc/type-headers.ts";
-import { snapshotSelects } from "./capture-rules.ts";
-import { maskOf } from "./column-masks.ts";
-import { listFilter } from "./name-lists.ts";
+import { snapshotSelects } from "./records/capture-rules.ts";
+import { maskOf } from "./records/column-masks.ts";
+import { listFilter } from "./records/name-lists.ts";
 import { PostgresSourceTask } from "./postgres-task.ts";
 import { POSTGRES_SETTINGS, type PostgresSourceConfig, topicPart, topicPrefix } from "./settings.ts";
 

@@ -3,15 +3,15 @@ import { randomUUID } from "node:crypto";
 import type { SourceContext, SourceOffset, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
 import { firstOf } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
-import { type CaptureRules, captureRules } from "./capture-rules.ts";
-import { ChangeRecords, type RecordContext } from "./change-records.ts";
-import { Connections, codeOf, isTransient } from "./connection.ts";
-import { envelopeFormat } from "./envelope.ts";
-import type { Relation } from "./pgoutput.ts";
+import { type CaptureRules, captureRules } from "./records/capture-rules.ts";
+import { ChangeRecords, type RecordContext } from "./records/change-records.ts";
+import { Connections, codeOf, isTransient } from "./database/connection.ts";
+import { envelopeFormat } from "./records/envelope.ts";
+import type { Relation } from "./database/pgoutput.ts";
 import { type LogPosition, hasLegacyTypes, offsetOf, positionOf } from "./position.ts";
 import { type Session, openSession } from "./session.ts";
 import { type PostgresSourceConfig, topicPrefix } from "./settings.ts";
-import { tableShape } from "./table-shape.ts";
+import { tableShape } from "./records/table-shape.ts";
 
 /** A position that moves without records is stored at most this often. */
 const CHECKPOINT_MS = 1_000;

@@ -1,15 +1,15 @@
 /** Connects to the database, checks the position against it, and starts a snapshot or the replication stream. */
 import type { SourceRecord } from "@vitrine/connect/plugin";
-import type { CaptureRules } from "./capture-rules.ts";
-import { Catalog, listPartitions } from "./catalog.ts";
-import type { RecordContext } from "./change-records.ts";
-import type { Connections } from "./connection.ts";
-import { lsnNumber } from "./lsn.ts";
+import type { CaptureRules } from "./records/capture-rules.ts";
+import { Catalog, listPartitions } from "./database/catalog.ts";
+import type { RecordContext } from "./records/change-records.ts";
+import type { Connections } from "./database/connection.ts";
+import { lsnNumber } from "./database/lsn.ts";
 import { type LogPosition, resumeProblem } from "./position.ts";
-import { preparePublication } from "./publication.ts";
-import { ReplicationStream } from "./replication-stream.ts";
-import { createSlot, dropSlot, inspectServer, lockSlot, replicationName } from "./slot.ts";
-import { beginSnapshot, readSnapshot } from "./snapshot-reader.ts";
+import { preparePublication } from "./database/publication.ts";
+import { ReplicationStream } from "./database/replication-stream.ts";
+import { createSlot, dropSlot, inspectServer, lockSlot, replicationName } from "./database/slot.ts";
+import { beginSnapshot, readSnapshot } from "./database/snapshot-reader.ts";
 
 export interface SessionPlan {
   readonly connector: string;

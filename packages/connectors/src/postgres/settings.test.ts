@@ -1,6 +1,6 @@
 import { parseSettings } from "@vitrine/connect";
 import { expect, test } from "vitest";
-import { captureRules } from "./capture-rules.ts";
+import { captureRules } from "./records/capture-rules.ts";
 import { positionOf } from "./position.ts";
 import { postgresSource } from "./postgres-source.ts";
 import { topicPrefix } from "./settings.ts";

@@ -1,7 +1,7 @@
 /** The settings of the PostgreSQL CDC source, named as in Debezium. */
 import { type ConfigOf, type SettingDefs, unsupportedSetting } from "@vitrine/connect/plugin";
 import { UNAVAILABLE } from "../unavailable-value.ts";
-import { keyColumnsError, listError } from "./name-lists.ts";
+import { keyColumnsError, listError } from "./records/name-lists.ts";
 
 export const DEFAULT_SLOT = "debezium";
 

@@ -1,11 +1,9 @@
 /** Describes the changes in a decision's records for the audit log, with the old and new values. */
 import type { ActionChange, NodeId, Uuid } from "@vitrine/core";
-import { brokerConfigDef } from "../broker-configs.ts";
-import { quotaEntity } from "../client-quotas.ts";
-import type { MetadataImage, ResourceType } from "../image.ts";
-import { configOf, quotaKey, scramKey } from "../image.ts";
-import type { MetadataRecord, RecordOf } from "../records.ts";
-import { NO_LEADER_CHANGE, resourceTypeOf } from "../records.ts";
+import { brokerConfigDef } from "../configs/broker-configs.ts";
+import { quotaEntity } from "../configs/client-quotas.ts";
+import { type MetadataImage, type ResourceType, configOf, quotaKey, scramKey } from "../image/image.ts";
+import { type MetadataRecord, type RecordOf, NO_LEADER_CHANGE, resourceTypeOf } from "../image/records.ts";
 
 /** Characters of a value that are kept. */
 const VALUE_CHARACTERS_MAX = 1_000;

@@ -3,7 +3,7 @@
  */
 import type { Action } from "@vitrine/core";
 import { ACTION_TAG, jsonTag, tagJson } from "@vitrine/protocol/types";
-import type { MetadataRecord, RecordOf } from "../records.ts";
+import type { MetadataRecord, RecordOf } from "../image/records.ts";
 
 export function actionRecord(action: Action): MetadataRecord {
   return { type: "NoOpRecord", version: 0, unknownTags: [jsonTag(ACTION_TAG, action)] };

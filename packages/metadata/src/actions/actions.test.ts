@@ -10,9 +10,9 @@ import {
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import type { Command } from "../controller-types.ts";
-import { sameCluster } from "../diff.ts";
-import { ACTIONS_MAX } from "../image.ts";
-import { imageFromSnapshot, snapshotRecords } from "../snapshot.ts";
+import { sameCluster } from "../image/diff.ts";
+import { ACTIONS_MAX } from "../image/image.ts";
+import { imageFromSnapshot, snapshotRecords } from "../image/snapshot.ts";
 import { CLUSTER_ID, TestCluster } from "../test-cluster.ts";
 
 const TOPIC = 2;

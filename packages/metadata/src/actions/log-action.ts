@@ -4,7 +4,7 @@
 import type { ActionType } from "@vitrine/core";
 import type { Draft } from "../control/draft.ts";
 import type { Asked, Command, CommandType } from "../controller-types.ts";
-import type { MetadataImage } from "../image.ts";
+import type { MetadataImage } from "../image/image.ts";
 import { actionRecord } from "./action-record.ts";
 import { changesOf } from "./action-changes.ts";
 

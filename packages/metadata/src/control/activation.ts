@@ -1,8 +1,7 @@
 /** The controller's activation and its periodic tasks. */
 import type { Command, ReplyOf } from "../controller-types.ts";
-import type { MetadataRecord } from "../records.ts";
+import { type MetadataRecord, BROKER_RESOURCE, configRecord, featureLevelRecord } from "../image/records.ts";
 import { METADATA_VERSION, SUPPORTED_FEATURES, UNWRITTEN_METADATA_VERSION } from "../features.ts";
-import { BROKER_RESOURCE, configRecord, featureLevelRecord } from "../records.ts";
 import type { Control, Draft } from "./draft.ts";
 
 /**

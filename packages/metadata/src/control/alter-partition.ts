@@ -1,12 +1,11 @@
 /** AlterPartition: a leader proposes its new ISR (KIP-497, KIP-841, KIP-903). The order of the checks is part of the protocol. */
 import type { ErrorName, NodeId } from "@vitrine/core";
 import { errorCode } from "@vitrine/core";
-import { changedPartition } from "../apply.ts";
+import { changedPartition } from "../image/apply.ts";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import type { MetadataImage, PartitionImage, TopicImage } from "../image.ts";
-import { elrEnabled, isActive } from "../image.ts";
-import { changePartition } from "../leader-election.ts";
-import { NO_LEADER_CHANGE } from "../records.ts";
+import { type MetadataImage, type PartitionImage, type TopicImage, elrEnabled, isActive } from "../image/image.ts";
+import { changePartition } from "../partitions/leader-election.ts";
+import { NO_LEADER_CHANGE } from "../image/records.ts";
 import type {
   AlterPartitionRequest,
   AlterPartitionRequestPartitionData,
@@ -14,7 +13,7 @@ import type {
 } from "@vitrine/protocol/types";
 import type { Control, Draft } from "./draft.ts";
 import { clusterConfigs, checkBrokerEpoch, uncleanElectionOf } from "./draft.ts";
-import { minIsrOf } from "../effective-configs.ts";
+import { minIsrOf } from "../configs/effective-configs.ts";
 
 export function alterPartition(
   control: Control,

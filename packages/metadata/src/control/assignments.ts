@@ -1,11 +1,9 @@
 /** Validates manual replica assignments and turns assignments into records for new partitions. */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";
-import type { MetadataImage } from "../image.ts";
-import { isActive } from "../image.ts";
-import type { PlacementBroker } from "../placement.ts";
-import type { MetadataRecord } from "../records.ts";
-import { partitionRecord } from "../records.ts";
+import { type MetadataImage, isActive } from "../image/image.ts";
+import type { PlacementBroker } from "../partitions/placement.ts";
+import { type MetadataRecord, partitionRecord } from "../image/records.ts";
 import type { Refusal } from "./draft.ts";
 import { refuse } from "./draft.ts";
 

@@ -1,12 +1,10 @@
 /** AlterClientQuotas (KIP-546, KIP-612). Each entity changes atomically, and only changed values are written. */
 import type { AlterClientQuotasRequestEntryData } from "@vitrine/protocol/types";
-import { CLIENT_QUOTAS, IP_QUOTAS, isQuotaEntityType, type QuotaKind, wireEntity } from "../client-quotas.ts";
+import { CLIENT_QUOTAS, IP_QUOTAS, isQuotaEntityType, type QuotaKind, wireEntity } from "../configs/client-quotas.ts";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import type { QuotaEntity, QuotaEntityType } from "../image.ts";
-import { quotaKey } from "../image.ts";
-import { canonicalAddress } from "../ip-address.ts";
-import type { MetadataRecord } from "../records.ts";
-import { clientQuotaRecord } from "../records.ts";
+import { type QuotaEntity, type QuotaEntityType, quotaKey } from "../image/image.ts";
+import { canonicalAddress } from "../configs/ip-address.ts";
+import { type MetadataRecord, clientQuotaRecord } from "../image/records.ts";
 import type { Control, Refusal } from "./draft.ts";
 import { Draft, errorFields, refuse } from "./draft.ts";
 

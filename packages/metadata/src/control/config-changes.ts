@@ -10,17 +10,21 @@ import type {
   IncrementalAlterConfigsRequestAlterConfigsResource,
   IncrementalAlterConfigsRequestAlterableConfig,
 } from "@vitrine/protocol/types";
-import { brokerConfigDef, isOfCluster } from "../broker-configs.ts";
-import { clientMetricsConfigDef } from "../client-metrics-configs.ts";
+import { brokerConfigDef, isOfCluster } from "../configs/broker-configs.ts";
+import { clientMetricsConfigDef } from "../configs/client-metrics-configs.ts";
 import type { Command, ControllerSettings, ReplyOf } from "../controller-types.ts";
-import { effectiveBrokerValue, effectiveTopicValue, minIsrOf } from "../effective-configs.ts";
-import { groupConfigBounds, groupConfigDef } from "../group-configs.ts";
-import type { MetadataImage, ResourceType } from "../image.ts";
-import { configOf, elrEnabled } from "../image.ts";
-import type { MetadataRecord } from "../records.ts";
-import { BROKER_LOGGER_RESOURCE, configRecord, partitionChangeRecord, resourceTypeOf } from "../records.ts";
+import { effectiveBrokerValue, effectiveTopicValue, minIsrOf } from "../configs/effective-configs.ts";
+import { groupConfigBounds, groupConfigDef } from "../configs/group-configs.ts";
+import { type MetadataImage, type ResourceType, configOf, elrEnabled } from "../image/image.ts";
+import {
+  type MetadataRecord,
+  BROKER_LOGGER_RESOURCE,
+  configRecord,
+  partitionChangeRecord,
+  resourceTypeOf,
+} from "../image/records.ts";
 import { repeated } from "../repeated.ts";
-import { TOPIC_CONFIGS, checkTopicConfigs, topicConfigDef } from "../topic-configs.ts";
+import { TOPIC_CONFIGS, checkTopicConfigs, topicConfigDef } from "../configs/topic-configs.ts";
 import type { Control, Refusal } from "./draft.ts";
 import { Draft, clusterConfigs, errorFields, refuse } from "./draft.ts";
 import { electLeaderless } from "./elections.ts";

@@ -5,11 +5,10 @@
 import type { NodeId, PartitionIndex } from "@vitrine/core";
 import { ZERO_UUID, checkTopicName, errorCode, metricTopicName, randomUuid } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import { CONFIG_SOURCE_CODES, topicConfigEntries } from "../describe-configs.ts";
-import type { MetadataImage } from "../image.ts";
-import { placeReplicas } from "../placement.ts";
-import type { MetadataRecord } from "../records.ts";
-import { TOPIC_RESOURCE, configRecord, topicRecord } from "../records.ts";
+import { CONFIG_SOURCE_CODES, topicConfigEntries } from "../configs/describe-configs.ts";
+import type { MetadataImage } from "../image/image.ts";
+import { placeReplicas } from "../partitions/placement.ts";
+import { type MetadataRecord, TOPIC_RESOURCE, configRecord, topicRecord } from "../image/records.ts";
 import { repeated } from "../repeated.ts";
 import type {
   CreateTopicsRequestCreatableTopic,

@@ -1,13 +1,12 @@
 /** A decision in progress. Records are applied to the working image as they are added, so that later steps see them. */
 import type { ErrorName, NodeId, Offset, Random } from "@vitrine/core";
 import { Offset as toOffset, errorCode } from "@vitrine/core";
-import { applyRecord } from "../apply.ts";
+import { applyRecord } from "../image/apply.ts";
 import type { At, ControllerEvent, ControllerSettings } from "../controller-types.ts";
-import type { NodeConfigs } from "../effective-configs.ts";
-import { effectiveTopicValue } from "../effective-configs.ts";
-import type { MetadataImage } from "../image.ts";
-import { ImageDraft } from "../image-draft.ts";
-import type { MetadataRecord } from "../records.ts";
+import { type NodeConfigs, effectiveTopicValue } from "../configs/effective-configs.ts";
+import type { MetadataImage } from "../image/image.ts";
+import { ImageDraft } from "../image/image-draft.ts";
+import type { MetadataRecord } from "../image/records.ts";
 import type { BrokerSessions } from "./broker-sessions.ts";
 
 /** What the controller has besides the image: settings, chance, and soft state that a new controller starts without. */

@@ -6,15 +6,12 @@ import type {
   ElectLeadersResponseReplicaElectionResult,
 } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import type { PartitionImage, TopicImage } from "../image.ts";
-import { elrEnabled, isActive } from "../image.ts";
-import type { PartitionOutcome } from "../leader-election.ts";
-import { changePartition } from "../leader-election.ts";
-import type { MetadataRecord } from "../records.ts";
-import { NO_LEADER } from "../records.ts";
+import { type PartitionImage, type TopicImage, elrEnabled, isActive } from "../image/image.ts";
+import { type PartitionOutcome, changePartition } from "../partitions/leader-election.ts";
+import { type MetadataRecord, NO_LEADER } from "../image/records.ts";
 import type { Control, Draft, Refusal } from "./draft.ts";
 import { clusterConfigs, errorFields, refuse, uncleanElectionOf } from "./draft.ts";
-import { minIsrOf } from "../effective-configs.ts";
+import { minIsrOf } from "../configs/effective-configs.ts";
 
 /** Elections of one automatic round; the rest waits for the next. Bounds the batch and the movement. */
 const REBALANCE_MAX = 1_000;

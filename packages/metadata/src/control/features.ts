@@ -5,10 +5,14 @@
 import type { UpdateFeaturesRequestFeatureUpdateKey } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { losesMetadata, METADATA_VERSION, SUPPORTED_FEATURES, supportedBy } from "../features.ts";
-import type { MetadataImage } from "../image.ts";
-import { configOf } from "../image.ts";
-import type { MetadataRecord } from "../records.ts";
-import { BROKER_RESOURCE, configRecord, featureLevelRecord, partitionChangeRecord } from "../records.ts";
+import { type MetadataImage, configOf } from "../image/image.ts";
+import {
+  type MetadataRecord,
+  BROKER_RESOURCE,
+  configRecord,
+  featureLevelRecord,
+  partitionChangeRecord,
+} from "../image/records.ts";
 import type { Control, Refusal } from "./draft.ts";
 import { Draft, errorFields, refuse } from "./draft.ts";
 

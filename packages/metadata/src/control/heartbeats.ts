@@ -8,9 +8,8 @@
  */
 import { errorCode, unreachable } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import type { BrokerRegistration } from "../image.ts";
-import { isActive } from "../image.ts";
-import { brokerRegistrationChangeRecord } from "../records.ts";
+import { type BrokerRegistration, isActive } from "../image/image.ts";
+import { brokerRegistrationChangeRecord } from "../image/records.ts";
 import type { BrokerHeartbeatRequest } from "@vitrine/protocol/types";
 import { fenceBrokers, unfenceBroker } from "./brokers.ts";
 import type { Control, Draft } from "./draft.ts";

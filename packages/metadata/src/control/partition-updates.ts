@@ -1,14 +1,11 @@
 /** Updates many partitions at once when brokers join or leave. */
 import type { NodeId } from "@vitrine/core";
-import { elrEnabled, isActive } from "../image.ts";
-import type { PartitionImage } from "../image.ts";
-import type { PartitionChange } from "../leader-election.ts";
-import { changePartition } from "../leader-election.ts";
-import type { MetadataRecord } from "../records.ts";
-import { NO_LEADER } from "../records.ts";
+import { elrEnabled, isActive, type PartitionImage } from "../image/image.ts";
+import { type PartitionChange, changePartition } from "../partitions/leader-election.ts";
+import { type MetadataRecord, NO_LEADER } from "../image/records.ts";
 import type { Control, Draft } from "./draft.ts";
 import { clusterConfigs, uncleanElectionOf } from "./draft.ts";
-import { minIsrOf } from "../effective-configs.ts";
+import { minIsrOf } from "../configs/effective-configs.ts";
 
 export interface BrokerMoves {
   /** They leave every ISR and lead nothing. All that go at the same time, so that no leader is chosen that goes too (KAFKA-13173). */

@@ -1,7 +1,7 @@
 /** Allocates blocks of producer ids that never overlap (KIP-730). */
 import { errorCode } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import { producerIdsRecord } from "../records.ts";
+import { producerIdsRecord } from "../image/records.ts";
 import type { Control, Draft } from "./draft.ts";
 import { checkBrokerEpoch } from "./draft.ts";
 

@@ -10,14 +10,12 @@ import type {
   ListPartitionReassignmentsResponseOngoingPartitionReassignment,
 } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import type { PartitionImage, TopicImage } from "../image.ts";
-import { elrEnabled, isActive } from "../image.ts";
-import type { PartitionChange } from "../leader-election.ts";
-import { changePartition } from "../leader-election.ts";
+import { type PartitionImage, type TopicImage, elrEnabled, isActive } from "../image/image.ts";
+import { type PartitionChange, changePartition } from "../partitions/leader-election.ts";
 import { checkAssignment } from "./assignments.ts";
 import type { Control, Draft, Refusal } from "./draft.ts";
 import { clusterConfigs, errorFields, refuse, uncleanElectionOf } from "./draft.ts";
-import { minIsrOf } from "../effective-configs.ts";
+import { minIsrOf } from "../configs/effective-configs.ts";
 
 /** Partitions of one request: they are one batch of the metadata log. Beyond it the whole request is refused. */
 const PARTITIONS_MAX = 10_000;

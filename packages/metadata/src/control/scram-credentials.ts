@@ -8,10 +8,8 @@ import type {
   AlterUserScramCredentialsResponseAlterUserScramCredentialsResult,
 } from "@vitrine/protocol/types";
 import type { Command, ReplyOf, ScramKeys } from "../controller-types.ts";
-import type { MetadataImage } from "../image.ts";
-import { scramKey } from "../image.ts";
-import type { MetadataRecord } from "../records.ts";
-import { removeUserScramCredentialRecord, userScramCredentialRecord } from "../records.ts";
+import { type MetadataImage, scramKey } from "../image/image.ts";
+import { type MetadataRecord, removeUserScramCredentialRecord, userScramCredentialRecord } from "../image/records.ts";
 import type { Control, Draft, Refusal } from "./draft.ts";
 import { errorFields, refuse } from "./draft.ts";
 

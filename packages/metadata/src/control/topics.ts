@@ -7,10 +7,9 @@ import type {
   DeleteTopicsResponseDeletableTopicResult,
 } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import type { MetadataImage, TopicImage } from "../image.ts";
-import { placeReplicas } from "../placement.ts";
-import type { MetadataRecord } from "../records.ts";
-import { removeTopicRecord } from "../records.ts";
+import type { MetadataImage, TopicImage } from "../image/image.ts";
+import { placeReplicas } from "../partitions/placement.ts";
+import { type MetadataRecord, removeTopicRecord } from "../image/records.ts";
 import { repeated } from "../repeated.ts";
 import { checkAssignment, newPartitionRecord, placementBrokers } from "./assignments.ts";
 import { NEW_PARTITIONS_MAX } from "./create-topics.ts";

@@ -2,7 +2,7 @@
 import { invariant, type NodeId } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";
 import { readRecords } from "@vitrine/protocol";
-import type { SimNode } from "../sim-node.ts";
+import type { SimNode } from "../cluster/sim-node.ts";
 import type { Ledger } from "./ledger.ts";
 import type { World } from "./world.ts";
 

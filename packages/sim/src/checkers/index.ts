@@ -1,8 +1,8 @@
 /** Runs all checkers: after every turn, at every acknowledgement and at the end of the run. */
 import { invariant } from "@vitrine/core";
 import { METADATA_LOG } from "@vitrine/log";
-import type { Cluster } from "../cluster.ts";
-import type { SimNode } from "../sim-node.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import type { SimNode } from "../cluster/sim-node.ts";
 import { type Acknowledged, checkAcknowledged } from "./acknowledged.ts";
 import { checkImage } from "./controller-rules.ts";
 import { CompactionRules } from "./compaction-rules.ts";

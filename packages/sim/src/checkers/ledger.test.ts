@@ -2,9 +2,9 @@ import { Offset, ZERO_UUID } from "@vitrine/core";
 import { type Batch, type LogKey, QueuedStore } from "@vitrine/log";
 import { expect, test } from "vitest";
 import { bareBatch } from "../../test/bare-batch.ts";
-import { Chance } from "../chance.ts";
-import { VirtualTime } from "../scheduler.ts";
-import { SimDisk } from "../sim-disk.ts";
+import { Chance } from "../seeded-random.ts";
+import { VirtualTime } from "../cluster/scheduler.ts";
+import { SimDisk } from "../cluster/sim-disk.ts";
 import { batchesOf } from "./ledger.ts";
 
 const KEY = "t-0" as LogKey;

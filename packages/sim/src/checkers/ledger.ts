@@ -4,7 +4,7 @@
 import { invariant, Offset } from "@vitrine/core";
 import type { Batch, LogKey, LogStore, PartitionLog } from "@vitrine/log";
 import { readRecords, type StoredRecord } from "@vitrine/protocol";
-import type { SimDisk } from "../sim-disk.ts";
+import type { SimDisk } from "../cluster/sim-disk.ts";
 
 interface Entry {
   readonly baseOffset: number;

@@ -1,7 +1,7 @@
 /** Checks S21 to S35 after every turn, for the partitions that the turn changed. */
 import { invariant, type NodeId } from "@vitrine/core";
 import { METADATA_LOG, type LogKey, type PartitionLog } from "@vitrine/log";
-import type { SimNode } from "../sim-node.ts";
+import type { SimNode } from "../cluster/sim-node.ts";
 import { batchesOf } from "./ledger.ts";
 import type { Image, PartitionImage, World } from "./world.ts";
 

@@ -2,7 +2,7 @@
 import type { Broker } from "@vitrine/broker";
 import type { NodeId } from "@vitrine/core";
 import { METADATA_LOG, type LogKey } from "@vitrine/log";
-import type { Cluster } from "../cluster.ts";
+import type { Cluster } from "../cluster/cluster.ts";
 import { Ledger } from "./ledger.ts";
 
 export type Image = Broker["image"];

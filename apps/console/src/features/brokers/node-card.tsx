@@ -12,7 +12,7 @@ import { NodeStateBadge } from "../../nodes/node-state.tsx";
 import { RateSparkline } from "../../nodes/rate-sparkline.tsx";
 import type { NodeSeries } from "../../live/sampler.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
-import { ChangedMark } from "../../ui/changed-mark.tsx";
+import { ChangedMark } from "../../ui/table/changed-mark.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { Fact } from "../../ui/panel.tsx";
 import { Tag } from "../../ui/status.tsx";

@@ -1,7 +1,7 @@
 /** Converts the gateway's stored metrics to chart samples. A missing step becomes a gap in the line. */
 import type { HistoryStep, LiveEvent } from "@vitrine/api";
 import { topicOf } from "@vitrine/api";
-import type { ChartMark, Sample } from "../../ui/time-chart.tsx";
+import type { ChartMark, Sample } from "../../ui/charts/time-chart.tsx";
 
 /** What `/cluster/metrics` and its like answer. */
 export interface KeptFigures<Name extends string> {

@@ -1,5 +1,5 @@
 import { formatByteRate, formatRate } from "../../format/numbers.ts";
-import type { ChartSpec } from "../../ui/time-chart.tsx";
+import type { ChartSpec } from "../../ui/charts/time-chart.tsx";
 import { KeptCharts } from "./kept-charts.tsx";
 import { SpanPicker, useSpan } from "./span-picker.tsx";
 

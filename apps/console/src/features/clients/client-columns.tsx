@@ -2,7 +2,7 @@ import type { ClientFields } from "@vitrine/api";
 import { formatByteRate, formatRate, unknown } from "../../format/numbers.ts";
 import { formatAge, formatDuration } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
-import type { Column } from "../../ui/data-table.tsx";
+import type { Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 
 /** `1/17` as a part of a test id. */

@@ -6,7 +6,7 @@ import { serverNow } from "../../live/clock.ts";
 import { useLiveView, useRows } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { Sparkline } from "../../ui/sparkline.tsx";
+import { Sparkline } from "../../ui/charts/sparkline.tsx";
 import { attributeLabel, metricLabel, type MetricLabel } from "./metric-labels.ts";
 import { ownReport } from "./own-report.ts";
 

@@ -2,8 +2,7 @@ import { clientColumns } from "@vitrine/api";
 import type { ClientFields, Row } from "@vitrine/api";
 import { useMemo } from "react";
 import { useRows } from "../../live/selectors.ts";
-import { useRowOrder } from "../../ui/use-row-order.ts";
-import type { SortableColumn } from "../../ui/use-row-order.ts";
+import { useRowOrder, type SortableColumn } from "../../ui/table/use-row-order.ts";
 import type { Sorting } from "../../url/search.ts";
 
 const get = (name: keyof ClientFields) => (row: Row) => clientColumns.get(row, name);

@@ -4,8 +4,7 @@ import { formatLagSeconds } from "../../format/time.ts";
 import { useGroupInfo } from "../../live/selectors.ts";
 import { KeptCharts } from "../charts/kept-charts.tsx";
 import { SpanPicker, useSpan } from "../charts/span-picker.tsx";
-import { TimeChart } from "../../ui/time-chart.tsx";
-import type { ChartSpec } from "../../ui/time-chart.tsx";
+import { TimeChart, type ChartSpec } from "../../ui/charts/time-chart.tsx";
 
 const minutes = 15;
 

@@ -6,7 +6,7 @@ import { shownOf } from "../../format/numbers.ts";
 import { useLiveView, useRow } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
-import { DataTable } from "../../ui/data-table.tsx";
+import { DataTable } from "../../ui/table/data-table.tsx";
 import { FilterBar, FilterSearch, FilterSelect } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { parseSorting, stringifySorting } from "../../url/search.ts";

@@ -8,7 +8,7 @@ import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useLasting } from "../../ui/use-lasting.ts";
 import { wholeNumber } from "../../url/search.ts";
-import { PartitionFacts, Producers } from "../topic/partition-drawer.tsx";
+import { PartitionFacts, Producers } from "../topic/partitions/partition-drawer.tsx";
 import { LeaderEpochsTable } from "./leader-epochs.tsx";
 import { ReplicaCellLanes } from "./replica-cells.tsx";
 import { TracePanel } from "./trace-panel.tsx";

@@ -5,7 +5,7 @@ import { formatByteRate, formatInteger, formatRate } from "../../format/numbers.
 import { useClusterInfo, useRows } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { classNames } from "../../ui/class-names.ts";
-import { Sparkline } from "../../ui/sparkline.tsx";
+import { Sparkline } from "../../ui/charts/sparkline.tsx";
 import { toneIcons } from "../../ui/status.tsx";
 import { samplesOf, seriesOf } from "./metrics.ts";
 

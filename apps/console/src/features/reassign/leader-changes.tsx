@@ -1,8 +1,7 @@
 import type { ElectionReply } from "@vitrine/api";
 import { ArrowRight } from "lucide-react";
 import { useMemo } from "react";
-import { DataTable } from "../../ui/data-table.tsx";
-import type { Column } from "../../ui/data-table.tsx";
+import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 
 type Change = ElectionReply["elected"][number];
 

@@ -1,8 +1,7 @@
 import type { PlannedPartition, ReassignmentPlan } from "@vitrine/api";
 import { useMemo } from "react";
 import { formatBytes } from "../../format/numbers.ts";
-import { DataTable } from "../../ui/data-table.tsx";
-import type { Column } from "../../ui/data-table.tsx";
+import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { BrokerShares } from "./broker-shares.tsx";
 import { ReplicaChange } from "./replica-change.tsx";

@@ -20,16 +20,16 @@ import { useViewState } from "../../url/use-search.ts";
 import { TopicLeadersAway } from "../reassign/leaders-away.tsx";
 import { NotKept } from "../past/not-kept.tsx";
 import { IsrState } from "../topics/isr-state.tsx";
-import { AddPartitionsDialog } from "./add-partitions-dialog.tsx";
-import { CompactionFacts } from "./compaction-facts.tsx";
-import { ConfigTab } from "./config-tab.tsx";
-import { DeleteRecordsDialog } from "./delete-records-dialog.tsx";
+import { AddPartitionsDialog } from "./partitions/add-partitions-dialog.tsx";
+import { CompactionFacts } from "./config/compaction-facts.tsx";
+import { ConfigTab } from "./config/config-tab.tsx";
+import { DeleteRecordsDialog } from "./messages/delete-records-dialog.tsx";
 import { DeleteTopicDialog } from "./delete-topic-dialog.tsx";
 import { GroupsTab } from "./groups-tab.tsx";
-import { Leaderless } from "./leaderless.tsx";
-import { MessagesTab } from "./messages-tab.tsx";
-import { PartitionsTab } from "./partitions-tab.tsx";
-import { ProduceTab } from "./produce-tab.tsx";
+import { Leaderless } from "./partitions/leaderless.tsx";
+import { MessagesTab } from "./messages/messages-tab.tsx";
+import { PartitionsTab } from "./partitions/partitions-tab.tsx";
+import { ProduceTab } from "./produce/produce-tab.tsx";
 
 /** The map is drawn by code of its own. */
 const TopicMap = lazy(async () => ({ default: (await import("../live-map/live-map-page.tsx")).TopicMap }));

@@ -6,7 +6,7 @@ import { lazy, Suspense, useState } from "react";
 import { plural } from "../../format/numbers.ts";
 import { liveStore } from "../../live/store.ts";
 import { Button } from "../../ui/button.tsx";
-import { PickedBar } from "../../ui/picked-bar.tsx";
+import { PickedBar } from "../../ui/table/picked-bar.tsx";
 import type { TopicActKind } from "./many/topic-act.ts";
 
 const ManyTopicsDialog = lazy(async () => {

@@ -3,8 +3,7 @@ import { isBookkeeping } from "./bookkeeping.ts";
 import type { Row, TopicFields } from "@vitrine/api";
 import { useMemo } from "react";
 import { useRows } from "../../live/selectors.ts";
-import { useRowOrder } from "../../ui/use-row-order.ts";
-import type { SortableColumn } from "../../ui/use-row-order.ts";
+import { useRowOrder, type SortableColumn } from "../../ui/table/use-row-order.ts";
 import type { Sorting } from "../../url/search.ts";
 
 const get = (name: Exclude<keyof TopicFields, "topic_id" | "cleanup">) => (row: Row) => topicColumns.get(row, name);

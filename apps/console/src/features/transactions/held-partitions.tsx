@@ -1,8 +1,7 @@
 import type { HeldPartition, TransactionFields } from "@vitrine/api";
 import { useMemo } from "react";
 import { formatInteger } from "../../format/numbers.ts";
-import { DataTable } from "../../ui/data-table.tsx";
-import type { Column } from "../../ui/data-table.tsx";
+import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { useLasting } from "../../ui/use-lasting.ts";
 import { holdersOf } from "./holders.ts";

@@ -3,7 +3,7 @@ import { Ban } from "lucide-react";
 import { formatInteger, unknown } from "../../format/numbers.ts";
 import { formatAge, formatDuration } from "../../format/time.ts";
 import { Button } from "../../ui/button.tsx";
-import type { Column } from "../../ui/data-table.tsx";
+import type { Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { AgeBar } from "./age-bar.tsx";
 import { heldBackBy, openMs, partitionText } from "./holders.ts";

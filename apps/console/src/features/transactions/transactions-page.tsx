@@ -8,7 +8,7 @@ import { useLiveView, useRow, useRows, useServerSecond, useTransactionsInfo } fr
 import { curl } from "../../rest/curl.ts";
 import { Page } from "../../shell/page.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { DataTable } from "../../ui/data-table.tsx";
+import { DataTable } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";

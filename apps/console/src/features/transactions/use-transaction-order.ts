@@ -1,7 +1,6 @@
 import { transactionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
-import { useRowOrder } from "../../ui/use-row-order.ts";
-import type { SortableColumn } from "../../ui/use-row-order.ts";
+import { useRowOrder, type SortableColumn } from "../../ui/table/use-row-order.ts";
 import type { Sorting } from "../../url/search.ts";
 import { heldBackBy } from "./holders.ts";
 

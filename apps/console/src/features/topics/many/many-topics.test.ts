@@ -1,7 +1,7 @@
 import { topicColumns } from "@vitrine/api";
 import type { TopicFields } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { pickAll, pickRow } from "../../../ui/picking.ts";
+import { pickAll, pickRow } from "../../../ui/table/picking.ts";
 import { blankDraft, draftFault, draftOf } from "./act-form.tsx";
 import { runAll } from "./run-all.ts";
 import type { Outcome } from "./run-all.ts";

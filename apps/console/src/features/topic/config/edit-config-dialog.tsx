@@ -1,0 +1,108 @@
+import type { ConfigEntry } from "@vitrine/api";
+import type { FormEvent } from "react";
+import { useState } from "react";
+import { plural } from "../../../format/numbers.ts";
+import { settingFault, settingValue, type TopicFacts } from "../../../format/setting-labels.ts";
+import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
+import { curl } from "../../../rest/curl.ts";
+import { http } from "../../../rest/http.ts";
+import { kafkaConfigs } from "../../../rest/kafka-tools.ts";
+import { useAct } from "../../../rest/use-act.ts";
+import { Button } from "../../../ui/button.tsx";
+import { Dialog } from "../../../ui/dialog.tsx";
+import { SettingInput } from "../../../ui/setting-input.tsx";
+import { ShellLines } from "../../../ui/shell-lines.tsx";
+import { RetentionLossNote, useRetentionLoss } from "./retention-loss.tsx";
+
+/** Changes or resets one setting, and previews the records that a shorter retention would delete. */
+export function EditConfigDialog({
+  topic,
+  facts,
+  entry,
+  proposed,
+  reset,
+  onClose,
+}: {
+  topic: string;
+  facts: TopicFacts;
+  entry: ConfigEntry;
+  /** What the field begins with, instead of the value in effect. */
+  proposed?: string | undefined;
+  reset: boolean;
+  onClose: () => void;
+}) {
+  const { name } = entry;
+  const [typed, setTyped] = useState(proposed ?? entry.value ?? "");
+  const servers = useBootstrapServers();
+  const value = reset ? null : settingValue(name, typed);
+  const isSame = reset ? entry.source !== "topic" : value === entry.value;
+  const loss = useRetentionLoss(topic, name, isSame || settingFault(name, typed) !== null ? "" : value);
+  const lost = loss.state === "known" ? loss.loss.records : 0;
+  const change = { [name]: value };
+  const act = useAct({
+    refresh: ["topic", topic],
+    act: () => http.setTopicConfig(topic, change),
+    done: () => (reset ? `Reset ${name} of ${topic} to its default` : `Set ${name} of ${topic} to ${value}`),
+    onDone: onClose,
+  });
+  const reason = isSame
+    ? "No changes to save."
+    : !reset && settingFault(name, typed) !== null
+      ? settingFault(name, typed)
+      : act.isPending
+        ? "Saving."
+        : loss.state === "asking"
+          ? "Still counting the records that this change would delete."
+          : null;
+  const submit = (event: FormEvent) => {
+    event.preventDefault();
+    if (reason === null) act.mutate();
+  };
+  const does = reset ? "Reset to default" : "Save";
+  return (
+    <Dialog
+      open
+      onClose={onClose}
+      title={<span className="mono">{name}</span>}
+      description={entry.doc ?? (reset ? "Resets the setting to its default." : `Type: ${entry.type}`)}
+      testId="config-dialog"
+      footer={
+        <>
+          <Button onClick={onClose}>Cancel</Button>
+          <Button
+            tone={lost > 0 ? "danger" : "primary"}
+            type="submit"
+            form="config-form"
+            disabledReason={reason}
+            data-testid="config-save"
+          >
+            {lost > 0 ? `${does} and delete ${plural(lost, "record")}` : does}
+          </Button>
+        </>
+      }
+    >
+      <form id="config-form" onSubmit={submit} className="flex flex-col gap-4">
+        {reset ? (
+          <p className="text-sm text-ink-2">
+            The topic override <code className="mono text-ink">{entry.value}</code> is removed, and the cluster default
+            applies again.
+          </p>
+        ) : (
+          <SettingInput
+            name={name}
+            type={entry.type}
+            value={typed}
+            topic={facts}
+            onChange={setTyped}
+            testId="config-value"
+          />
+        )}
+        <RetentionLossNote found={loss} />
+        <ShellLines
+          curl={curl({ method: "PATCH", path: `/topics/${topic}/config`, json: change })}
+          kafka={kafkaConfigs(servers, { type: "topics", name: topic }, change)}
+        />
+      </form>
+    </Dialog>
+  );
+}

@@ -1,0 +1,333 @@
+import { FilteredRecord, parseRecordFilter } from "@vitrine/api";
+import { ArrowDownToLine, CircleX, Inbox, Pause, Play, Search } from "lucide-react";
+import { useDeferredValue, useEffect, useMemo, useRef, useState, useSyncExternalStore } from "react";
+import { formatInteger, plural } from "../../../format/numbers.ts";
+import { useFreshness } from "../../../live/selectors.ts";
+import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
+import { TailSession, type TailRequest, type TailState } from "../../../live/tail-session.ts";
+import { problemText } from "../../../rest/problem-error.ts";
+import { curl } from "../../../rest/curl.ts";
+import { Button } from "../../../ui/button.tsx";
+import { EmptyState } from "../../../ui/empty-state.tsx";
+import { Panel } from "../../../ui/panel.tsx";
+import { Status } from "../../../ui/status.tsx";
+import { wholeNumber } from "../../../url/search.ts";
+import { useViewState } from "../../../url/use-search.ts";
+import { BlockingTransactions, useHeldPartitions } from "../partitions/blocking-transactions.tsx";
+import { ColumnPicker } from "./column-picker.tsx";
+import { RecordDrawer } from "../record/record-drawer.tsx";
+import { cursorOf, parseStart, rangeOf, type Start } from "./start-choice.ts";
+import { SearchResults } from "./search-results.tsx";
+import { StartPicker, useStartForm } from "./start-picker.tsx";
+import { TailTable } from "./tail-table.tsx";
+import { useHeldTail } from "./use-held-tail.ts";
+
+const none: TailState = { version: 0, status: "opening", records: [], dropped: 0, gaps: [], problem: null };
+
+/**
+ * A topic's records: history page by page, then live. The start position, partition, filter, columns and open record
+ * are in the URL.
+ */
+export function MessagesTab({ topic, partitions }: { topic: string; partitions: number }) {
+  const [search, change] = useViewState();
+  const { from: fromText, until } = search;
+  const start = useMemo(() => parseStart(fromText), [fromText]);
+  const wanted = wholeNumber(search["p"], { min: 0, max: 999_999 });
+  const partition = start.kind === "offset" ? (wanted ?? 0) : wanted;
+  const from = cursorOf(start, partition);
+  const range = useMemo(() => rangeOf(start, until, partition), [start, until, partition]);
+  const form = useStartForm(start, range);
+  const held = useHeldPartitions(topic, partition);
+  const isMerged = start.kind === "time" || (start.kind === "earliest" && partition === null);
+  const hasColumns = search["cols"] !== undefined;
+  const [hasLongPreviews, setLongPreviews] = useState(hasColumns);
+  const [wantsFields, setWantsFields] = useState(false);
+  const session = useTail({ topic, range, from, isMerged, previewBytes: hasLongPreviews ? 16_384 : 1_024 });
+  const state = useSyncExternalStore(session?.subscribe ?? subscribeNothing, () => session?.state ?? none);
+  // Fields may lie beyond a short preview. Longer ones restart the tail, so they are requested only when needed.
+  if (
+    !hasLongPreviews &&
+    (wantsFields || hasColumns) &&
+    state.records.some(({ cutFromBytes }) => cutFromBytes !== null)
+  )
+    setLongPreviews(true);
+  const [isHeld, setHeld] = useState(false);
+  const [isAttended, setAttended] = useState(false);
+  const [jumps, setJumps] = useState(0);
+  useEffect(() => setHeld(false), [session]);
+  const isPaused = useFreshness() === "paused";
+  const openKey = search["record"] ?? null;
+  // History comes when it is asked for, and is awaited.
+  const isWatched = state.status === "live" && (isAttended || openKey !== null);
+  const standsStill = isHeld || isPaused || isWatched;
+  const {
+    shown: { records },
+    fresh,
+  } = useHeldTail(state, standsStill);
+  const typed = search["q"] ?? "";
+  const filter = useDeferredValue(typed);
+  const parsed = useMemo(() => parseRecordFilter(filter), [filter]);
+  const shown = useMemo(
+    () => (filter === "" || !parsed.ok ? records : records.filter((record) => parsed.matches(filtered(record)))),
+    [records, filter, parsed],
+  );
+  const openRecord =
+    openKey === null
+      ? null
+      : (session?.record(openKey) ?? shown.find((record) => recordKey(record) === openKey) ?? null);
+  const find = search["find"];
+  const line = curl({
+    method: "GET",
+    path:
+      start.kind === "offset"
+        ? `/topics/${topic}/partitions/${partition ?? 0}/records?offset=${start.offset}`
+        : `/topics/${topic}/records?follow=1${start.kind === "earliest" ? "&offset=earliest" : start.kind === "last" ? "&offset=-50" : ""}`,
+    headers: { Accept: "application/x-ndjson" },
+  }).replace("curl", "curl -N");
+
+  return (
+    <div className="flex flex-col gap-3">
+      <div className="flex flex-wrap items-center gap-2">
+        <StartPicker
+          start={start}
+          form={form}
+          partitions={partitions}
+          onChange={(next) => change({ ...next, record: undefined })}
+        />
+        <form
+          className="flex min-w-0 grow basis-64 gap-2 sm:max-w-md"
+          onSubmit={(event) => {
+            event.preventDefault();
+            // The faults shown may be those of what stood there a moment ago.
+            if (typed.trim() !== "" && parseRecordFilter(typed).ok && form.change !== null)
+              change({ ...form.change, find: typed, record: undefined }, { push: true });
+          }}
+        >
+          <div className="relative min-w-0 grow">
+            <Search aria-hidden size={14} className="absolute top-2.5 left-2.5 text-ink-3" />
+            <input
+              data-page-search
+              type="search"
+              aria-label="Filter by text or condition"
+              placeholder="alice, key = 42, value.total > 100"
+              value={typed}
+              aria-invalid={!parsed.ok}
+              aria-describedby="tail-filter-fault"
+              onChange={(event) => change({ q: event.target.value, find: undefined })}
+              className="field w-full pl-8"
+              data-testid="tail-filter"
+            />
+          </div>
+          <Button
+            type="submit"
+            disabledReason={
+              typed.trim() === ""
+                ? "Enter text or a condition to search for."
+                : parsed.ok
+                  ? form.fault
+                  : `${upperFirst(parsed.detail)}.`
+            }
+            data-testid="tail-search"
+          >
+            {form.fields.kind === "time" || form.fields.kind === "offset" ? "Search range" : "Search all"}
+          </Button>
+        </form>
+        {find === undefined && (
+          <>
+            <ColumnPicker records={shown} onOpen={() => setWantsFields(true)} />
+            <Button
+              aria-pressed={isHeld}
+              icon={isHeld ? <Play aria-hidden size={14} /> : <Pause aria-hidden size={14} />}
+              onClick={() => setHeld(!isHeld)}
+              data-testid="tail-pause"
+            >
+              {isHeld ? (fresh > 0 ? `Resume (${formatInteger(fresh)} new)` : "Resume") : "Pause list"}
+            </Button>
+            <TailStatus state={state} held={isHeld ? "held" : isPaused ? "paused" : null} />
+            {isWatched && !isHeld && !isPaused && fresh > 0 && (
+              <Button
+                tone="primary"
+                icon={<ArrowDownToLine aria-hidden size={14} />}
+                title="The list pauses while you hover over it, focus it, scroll up or select records."
+                onClick={() => setJumps(jumps + 1)}
+                data-testid="tail-new"
+              >
+                {formatInteger(fresh)} new
+              </Button>
+            )}
+            <span className="text-xs text-ink-3" data-testid="tail-count">
+              {plural(shown.length, "record")}
+              {state.dropped > 0 ? `, ${formatInteger(state.dropped)} older no longer shown` : ""}
+            </span>
+          </>
+        )}
+      </div>
+      {!parsed.ok && (
+        <p id="tail-filter-fault" role="alert" className="text-xs text-bad" data-testid="tail-filter-fault">
+          {upperFirst(parsed.detail)}, at character {parsed.at + 1}.
+        </p>
+      )}
+      <BlockingTransactions held={held} />
+      {state.gaps.length > 0 && (
+        <ul className="rounded-md bg-warn-soft px-3 py-2 text-xs text-ink" data-testid="tail-gaps">
+          {state.gaps.slice(-3).map((gap, at) => (
+            <li key={`${at}-${gap}`}>{gap}</li>
+          ))}
+        </ul>
+      )}
+      {find !== undefined ? (
+        <SearchResults
+          topic={topic}
+          filter={find}
+          range={range}
+          openKey={openKey}
+          onOpen={(key) => change({ record: key }, { push: key !== undefined })}
+          onClose={() => change({ find: undefined, record: undefined })}
+        />
+      ) : (
+        <Panel flush>
+          {state.status === "failed" && state.problem ? (
+            <EmptyState icon={CircleX} title={state.problem.title} testId="tail-problem" command={line}>
+              {problemText(state.problem)}
+            </EmptyState>
+          ) : shown.length === 0 ? (
+            <EmptyState
+              icon={Inbox}
+              title={
+                records.length > 0
+                  ? "No loaded records match this filter"
+                  : emptyTitle(state.status, start, held.length > 0)
+              }
+              testId="tail-empty"
+              {...(records.length > 0 || state.status !== "live" || held.length > 0
+                ? {}
+                : { command: curl({ method: "POST", path: `/topics/${topic}/values`, data: "hello" }) })}
+            >
+              {records.length > 0
+                ? "The filter applies to the loaded records. Search all scans the whole topic; " +
+                  "Search range scans the selected range."
+                : state.status === "live"
+                  ? "Records appear here as soon as they are committed."
+                  : undefined}
+            </EmptyState>
+          ) : (
+            <TailTable
+              topic={topic}
+              records={shown}
+              follow={!standsStill && state.status === "live"}
+              selected={openKey}
+              jumps={jumps}
+              onAttended={setAttended}
+              onOpen={(key) => change({ record: key }, { push: true })}
+            />
+          )}
+          {state.status === "full" && !isHeld && !isPaused && (
+            <div className="flex flex-wrap items-center justify-center gap-3 border-t border-line px-4 py-2">
+              <span className="text-xs text-ink-3">More records are available.</span>
+              <Button
+                size="small"
+                icon={<ArrowDownToLine aria-hidden size={13} />}
+                onClick={() => session?.more()}
+                data-testid="tail-more"
+              >
+                Load next 500
+              </Button>
+            </div>
+          )}
+        </Panel>
+      )}
+      {find === undefined && (
+        <RecordDrawer
+          topic={topic}
+          wanted={openKey}
+          record={openRecord}
+          onClose={() => change({ record: undefined })}
+        />
+      )}
+    </div>
+  );
+}
+
+function emptyTitle(status: TailState["status"], start: Start, isBlocked: boolean): string {
+  if (status !== "live" && status !== "ended") return "Loading records";
+  if (isBlocked) return "An open transaction blocks reading";
+  if (status === "ended") return "No records in this range";
+  return start.kind === "latest" ? "Waiting for the next record" : "No records yet";
+}
+
+function subscribeNothing(): () => void {
+  return () => undefined;
+}
+
+/** One session per request; a new request closes the old session. */
+function useTail({ topic, range, from, isMerged, previewBytes }: TailRequest): TailSession | null {
+  const [session, setSession] = useState<TailSession | null>(null);
+  const latest = useRef<TailSession | null>(null);
+  useEffect(() => {
+    const opened = new TailSession({ topic, range, from, isMerged, previewBytes });
+    latest.current = opened;
+    setSession(opened);
+    return () => {
+      opened.close();
+      if (latest.current === opened) latest.current = null;
+    };
+  }, [topic, range, from, isMerged, previewBytes]);
+  return session;
+}
+
+function filtered({ partition, offset, key, keyJson, value, headers, schema }: TailRecord): FilteredRecord {
+  const isDecoded = schema !== null || keyJson !== undefined;
+  return new FilteredRecord({
+    partition,
+    offset,
+    isDecoded,
+    key: () => keyJson ?? key,
+    value: () => value,
+    headers: () => headers,
+  });
+}
+
+function upperFirst(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+function TailStatus({ state, held }: { state: TailState; held: "held" | "paused" | null }) {
+  if (held !== null)
+    return (
+      <Status tone="note" soft testId="tail-status">
+        paused
+      </Status>
+    );
+  switch (state.status) {
+    case "live":
+      return (
+        <Status tone="good" soft testId="tail-status">
+          live
+        </Status>
+      );
+    case "full":
+      return (
+        <Status tone="quiet" soft testId="tail-status">
+          page loaded
+        </Status>
+      );
+    case "ended":
+      return (
+        <Status tone="quiet" soft testId="tail-status">
+          end of range
+        </Status>
+      );
+    case "failed":
+      return (
+        <Status tone="bad" soft testId="tail-status">
+          failed
+        </Status>
+      );
+    default:
+      return (
+        <Status tone="accent" soft testId="tail-status">
+          loading
+        </Status>
+      );
+  }
+}

@@ -1,0 +1,73 @@
+import { formatRecordPlaces } from "@vitrine/api";
+import { Send } from "lucide-react";
+import { useState } from "react";
+import { plural } from "../../../format/numbers.ts";
+import type { TailRecord } from "../../../live/tail-record.ts";
+import { wholeLine } from "../../../rest/found-envelopes.ts";
+import { addressCharacters, foundPath } from "../../../rest/search-records.ts";
+import { Button } from "../../../ui/button.tsx";
+import { CopyButton } from "../../../ui/command-line.tsx";
+import { DownloadLink } from "../../../ui/download-link.tsx";
+import { PickedBar } from "../../../ui/table/picked-bar.tsx";
+import { SendRecordsDialog } from "../produce/send-records-dialog.tsx";
+
+const readMs = 30_000;
+
+/** Actions on the selected records. They are read again in full, because the list holds only previews. */
+export function PickedRecords({
+  topic,
+  records,
+  onNone,
+}: {
+  topic: string;
+  records: readonly TailRecord[];
+  onNone: () => void;
+}) {
+  const [isSending, setSending] = useState(false);
+  const places = formatRecordPlaces(records);
+  const search = { topic, filter: "", partition: null, places };
+  const count = plural(records.length, "record");
+  return (
+    <>
+      <PickedBar label="Selected records" count={count} onNone={onNone} testId="picked-records" className="my-2">
+        {places.length > addressCharacters ? (
+          <span className="text-xs text-ink-2">
+            The selection is too scattered for one request. Use a search instead.
+          </span>
+        ) : (
+          <>
+            <Button
+              act
+              size="small"
+              icon={<Send aria-hidden size={12} />}
+              onClick={() => setSending(true)}
+              data-testid="picked-send"
+            >
+              Resend
+            </Button>
+            <DownloadLink path={foundPath(search, "csv")} testId="picked-csv">
+              CSV
+            </DownloadLink>
+            <DownloadLink path={foundPath(search, "ndjson")} testId="picked-ndjson">
+              NDJSON
+            </DownloadLink>
+            <CopyButton
+              label="Copy as curl"
+              isLabelShown
+              text={() => wholeLine(search, AbortSignal.timeout(readMs))}
+              testId="picked-curl"
+            />
+          </>
+        )}
+      </PickedBar>
+      {isSending && (
+        <SendRecordsDialog
+          search={search}
+          count={records.length}
+          title={`Resend ${count} from ${topic}`}
+          onClose={() => setSending(false)}
+        />
+      )}
+    </>
+  );
+}

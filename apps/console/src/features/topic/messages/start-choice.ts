@@ -1,0 +1,81 @@
+import { formatInteger } from "../../../format/numbers.ts";
+import { formatDateTime } from "../../../format/time.ts";
+import type { SearchRange } from "../../../rest/search-records.ts";
+import { wholeNumber } from "../../../url/search.ts";
+
+/** Where reading begins, as the URL holds it: `latest`, `last`, `earliest`, an offset (digits) or a time (ISO or epoch with `@`). */
+export type Start =
+  | { readonly kind: "latest" }
+  | { readonly kind: "last" }
+  | { readonly kind: "earliest" }
+  | { readonly kind: "offset"; readonly offset: number }
+  | { readonly kind: "time"; readonly timeMs: number };
+
+/** How many records per partition `last` begins before the end. */
+export const lastCount = 50;
+
+/** Parses the `from` parameter. An invalid value selects the default, the last records. */
+export function parseStart(text: string | undefined): Start {
+  if (text === "latest") return { kind: "latest" };
+  if (text === "earliest") return { kind: "earliest" };
+  const offset = wholeNumber(text, { min: 0, max: Number.MAX_SAFE_INTEGER });
+  if (offset !== null) return { kind: "offset", offset };
+  if (text !== undefined && text.startsWith("@")) {
+    const written = text.slice(1);
+    const epoch = /^\d{10}(\d{3})?$/.exec(written);
+    const timeMs = epoch === null ? Date.parse(written) : Number(written) * (epoch[1] === undefined ? 1_000 : 1);
+    if (!Number.isNaN(timeMs)) return { kind: "time", timeMs };
+  }
+  return { kind: "last" };
+}
+
+/** The inverse; the default leaves the URL clean. */
+export function startText(start: Start): string | undefined {
+  switch (start.kind) {
+    case "last":
+      return undefined;
+    case "latest":
+    case "earliest":
+      return start.kind;
+    case "offset":
+      return String(start.offset);
+    case "time":
+      return `@${new Date(start.timeMs).toISOString()}`;
+  }
+}
+
+/** `from` of the subscription. An offset needs its partition. */
+export function cursorOf(start: Start, partition: number | null): string {
+  switch (start.kind) {
+    case "latest":
+    case "earliest":
+      return start.kind;
+    case "last":
+      return `-${lastCount}`;
+    case "offset":
+      return `${partition ?? 0}:${start.offset}`;
+    case "time":
+      return new Date(start.timeMs).toISOString();
+  }
+}
+
+/** What the start picker selects, for a search. `until` is written like a start time and counts only beside one. */
+export function rangeOf(start: Start, until: string | undefined, partition: number | null): SearchRange {
+  if (start.kind === "offset") return { partition, fromOffset: start.offset };
+  if (start.kind !== "time") return { partition };
+  const end = parseStart(until);
+  return { partition, fromMs: Math.max(0, start.timeMs), ...(end.kind === "time" && { untilMs: end.timeMs }) };
+}
+
+/** Empty for the whole topic. */
+export function rangeText(
+  { partition, fromOffset, fromMs, untilMs }: SearchRange,
+  zone: Parameters<typeof formatDateTime>[1],
+): string {
+  return [
+    ...(partition === null ? [] : [`in partition ${partition}`]),
+    ...(fromOffset === undefined ? [] : [`from offset ${formatInteger(fromOffset)}`]),
+    ...(fromMs === undefined ? [] : [`from ${formatDateTime(fromMs, zone)}`]),
+    ...(untilMs === undefined ? [] : [`until ${formatDateTime(untilMs, zone)}`]),
+  ].join(" ");
+}

@@ -1,0 +1,164 @@
+import { useEffect, useState } from "react";
+import { MOMENT_EXAMPLES, describeMoment, parseMoment, type TypedAt } from "../../../format/moment.ts";
+import { usePreference } from "../../../prefs/preferences.ts";
+import type { SearchRange } from "../../../rest/search-records.ts";
+import { Button } from "../../../ui/button.tsx";
+import { wholeNumber } from "../../../url/search.ts";
+import { lastCount, startText } from "./start-choice.ts";
+import type { Start } from "./start-choice.ts";
+
+const kinds: readonly { readonly id: Start["kind"]; readonly label: string }[] = [
+  { id: "last", label: `Last ${lastCount}, then live` },
+  { id: "latest", label: "From latest" },
+  { id: "earliest", label: "From beginning" },
+  { id: "offset", label: "From offset" },
+  { id: "time", label: "From timestamp" },
+];
+
+type RangeChange = Record<"from" | "until" | "p", string | undefined>;
+
+/** What is typed into the picker. A search reads it too, so that it never ignores a time that is visible. */
+export function useStartForm(start: Start, { partition, untilMs }: SearchRange) {
+  const initial = {
+    kind: start.kind,
+    text: initialText(start),
+    until: untilMs === undefined ? "" : new Date(untilMs).toISOString(),
+  };
+  const [fields, setFields] = useState(initial);
+  // Only a change of the URL resets what is being typed.
+  // eslint-disable-next-line react-hooks/exhaustive-deps
+  useEffect(() => setFields(initial), [startText(start), untilMs]);
+  const at = { zone: usePreference("zone"), nowMs: Date.now() };
+  const { kind, text, until } = fields;
+  const next = kind === "offset" ? offsetStart(text) : kind === "time" ? timeStart(text, at) : { kind };
+  const hasEnd = kind === "time" && until.trim() !== "";
+  const end = hasEnd ? timeStart(until, at) : null;
+  const p = partition === null ? undefined : String(partition);
+  let fault: string | null = null;
+  if (next === null && kind === "offset") fault = "The offset must be an integer.";
+  else if (next === null || (hasEnd && end === null))
+    fault = `Enter a time such as ${MOMENT_EXAMPLES}, or an epoch timestamp.`;
+  else if (next.kind === "time" && end !== null && end.timeMs <= next.timeMs)
+    fault = "The end must be after the start.";
+  const change: RangeChange | null =
+    next === null || fault !== null
+      ? null
+      : {
+          from: startText(next),
+          until: end === null ? undefined : startText(end),
+          p: kind === "offset" ? (p ?? "0") : p,
+        };
+  const understood = [next, end]
+    .flatMap((one) => (one?.kind === "time" ? describeMoment(one.timeMs, at) : []))
+    .join(" to ");
+  return { fields, setFields, change, fault, understood, p };
+}
+
+/** Where to begin and in which partition. Offset and times are typed and then gone to. */
+export function StartPicker({
+  start,
+  form: { fields, setFields, change, fault, understood, p },
+  partitions,
+  onChange,
+}: {
+  start: Start;
+  form: ReturnType<typeof useStartForm>;
+  partitions: number;
+  onChange: (change: Partial<RangeChange>) => void;
+}) {
+  const { kind, text } = fields;
+  const typed = kind === "offset" || kind === "time";
+  const pick = (picked: Start["kind"]) => {
+    setFields({ kind: picked, text: "", until: "" });
+    if (picked !== "offset" && picked !== "time") onChange({ from: startText({ kind: picked }), until: undefined, p });
+  };
+  return (
+    <form
+      className="flex max-w-full flex-wrap items-center gap-2"
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (change) onChange(change);
+      }}
+    >
+      <select
+        aria-label="Start position"
+        value={kind}
+        onChange={(event) => pick(kinds.find(({ id }) => id === event.target.value)?.id ?? "last")}
+        className="field"
+        data-testid="tail-start"
+      >
+        {kinds.map(({ id, label }) => (
+          <option key={id} value={id}>
+            {label}
+          </option>
+        ))}
+      </select>
+      {typed && (
+        <>
+          <input
+            aria-label={kind === "offset" ? "Offset" : "Time"}
+            autoFocus
+            value={text}
+            onChange={(event) => setFields({ ...fields, text: event.target.value })}
+            placeholder={kind === "offset" ? "42" : "yesterday 9:00"}
+            className={`field ${kind === "offset" ? "w-28" : "w-52"}`}
+            data-testid="tail-start-value"
+          />
+          {kind === "time" && (
+            <label className="flex items-center gap-2 text-sm text-ink-2">
+              to
+              <input
+                aria-label="End time, exclusive"
+                value={fields.until}
+                onChange={(event) => setFields({ ...fields, until: event.target.value })}
+                placeholder="no end"
+                className="field w-52"
+                data-testid="tail-until"
+              />
+            </label>
+          )}
+          <Button type="submit" disabledReason={fault} data-testid="tail-start-go">
+            Go
+          </Button>
+          {understood !== "" && (
+            <span className="order-last text-xs text-ink-3" data-testid="tail-start-understood">
+              {understood}
+            </span>
+          )}
+        </>
+      )}
+      <select
+        aria-label="Partition"
+        value={p ?? ""}
+        onChange={(event) => onChange({ p: event.target.value === "" ? undefined : event.target.value })}
+        className="field"
+        data-testid="tail-partition"
+      >
+        {start.kind !== "offset" && <option value="">All partitions</option>}
+        {Array.from({ length: Math.min(partitions, 1_000) }, (_, at) => (
+          <option key={at} value={String(at)}>
+            Partition {at}
+          </option>
+        ))}
+      </select>
+    </form>
+  );
+}
+
+function initialText(start: Start): string {
+  return start.kind === "offset"
+    ? String(start.offset)
+    : start.kind === "time"
+      ? new Date(start.timeMs).toISOString()
+      : "";
+}
+
+function offsetStart(text: string): Start | null {
+  const offset = wholeNumber(text.replaceAll(",", "").trim(), { min: 0, max: Number.MAX_SAFE_INTEGER });
+  return offset === null ? null : { kind: "offset", offset };
+}
+
+function timeStart(text: string, at: TypedAt): Extract<Start, { kind: "time" }> | null {
+  const timeMs = parseMoment(text, at);
+  return timeMs === null ? null : { kind: "time", timeMs };
+}

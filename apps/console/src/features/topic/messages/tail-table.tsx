@@ -1,0 +1,228 @@
+import { useEffect, useMemo, useRef, useState } from "react";
+import { unquoted } from "../../../format/json-fields.ts";
+import { formatBytes, formatInteger } from "../../../format/numbers.ts";
+import { formatTime } from "../../../format/time.ts";
+import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
+import { usePreference } from "../../../prefs/preferences.ts";
+import { DataTable, type Column } from "../../../ui/table/data-table.tsx";
+import { Tag } from "../../../ui/status.tsx";
+import { useAttention } from "../../../ui/table/use-attention.ts";
+import { useViewState } from "../../../url/use-search.ts";
+import { fieldCell, parseFieldColumns } from "./field-columns.ts";
+import { PickedRecords } from "./selected-records.tsx";
+
+/**
+ * The record table, newest at the bottom. It scrolls with new records while `follow` is set, and reports when the user
+ * hovers, focuses, scrolls up or selects rows, so that the list can pause.
+ */
+export function TailTable({
+  topic,
+  records,
+  follow,
+  selected,
+  jumps,
+  onOpen,
+  onAttended,
+}: {
+  topic: string;
+  records: readonly TailRecord[];
+  follow: boolean;
+  selected: string | null;
+  /** Goes to the newest record whenever it grows. */
+  jumps: number;
+  onOpen: (key: string) => void;
+  /** With a stable identity. */
+  onAttended: (isAttended: boolean) => void;
+}) {
+  const byKey = useMemo(() => new Map(records.map((record) => [recordKey(record), record])), [records]);
+  const keys = useMemo(() => [...byKey.keys()], [byKey]);
+  const useRecord = useMemo(() => (key: string) => byKey.get(key), [byKey]);
+  const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
+  /** `jumps` when the last was picked: who goes to the newest record afterwards lets the list move again. */
+  const [pickedAt, setPickedAt] = useState(0);
+  // What a filter hides is not acted on.
+  const pickedRecords = useMemo(
+    () => (picked.size === 0 ? [] : records.filter((record) => picked.has(recordKey(record)))),
+    [records, picked],
+  );
+  const pick = (next: ReadonlySet<string>) => {
+    setPicked(next);
+    setPickedAt(jumps);
+  };
+  const hasHeaders = useMemo(() => records.some(({ headers }) => headers.length > 0), [records]);
+  const hasCut = useMemo(() => records.some(({ cutFromBytes }) => cutFromBytes !== null), [records]);
+  const [{ cols }] = useViewState();
+  const shown = useMemo(() => {
+    // Empty columns would take room from the values.
+    const filled = columns.filter(({ id }) => (id !== "headers" || hasHeaders) && (id !== "size" || hasCut));
+    return withFieldColumns(filled, parseFieldColumns(cols));
+  }, [hasHeaders, hasCut, cols]);
+  const boxRef = useRef<HTMLDivElement>(null);
+  const atBottom = useRef(true);
+  const { isAttended, handlers, setScrolled } = useAttention();
+  const mustStay = isAttended || (pickedRecords.length > 0 && pickedAt === jumps);
+  useEffect(() => onAttended(mustStay), [mustStay, onAttended]);
+  useEffect(() => () => onAttended(false), [onAttended]);
+  useEffect(() => {
+    const table = boxRef.current?.querySelector<HTMLElement>("[role=table]");
+    if (!table) return undefined;
+    const onScroll = () => {
+      atBottom.current = table.scrollHeight - table.scrollTop - table.clientHeight < 40;
+      setScrolled(!atBottom.current);
+    };
+    table.addEventListener("scroll", onScroll, { passive: true });
+    return () => table.removeEventListener("scroll", onScroll);
+  }, [setScrolled]);
+  useEffect(() => {
+    const table = boxRef.current?.querySelector<HTMLElement>("[role=table]");
+    if (!table || jumps === 0) return;
+    atBottom.current = true;
+    table.scrollTop = table.scrollHeight;
+  }, [jumps]);
+  useEffect(() => {
+    const table = boxRef.current?.querySelector<HTMLElement>("[role=table]");
+    if (table && follow && atBottom.current) table.scrollTop = table.scrollHeight;
+  }, [keys, follow]);
+  return (
+    <>
+      <div ref={boxRef} {...handlers}>
+        <DataTable
+          label="Records"
+          testId="tail-table"
+          columns={shown}
+          keys={keys}
+          useRow={useRecord}
+          rowTestId={() => "tail-row"}
+          selected={selected}
+          onActivate={onOpen}
+          picking={{ picked, onPick: pick, noun: "record", canPick: always }}
+          height="calc(100dvh - 22rem)"
+        />
+      </div>
+      {pickedRecords.length > 0 && (
+        <PickedRecords topic={topic} records={pickedRecords} onNone={() => setPicked(new Set())} />
+      )}
+    </>
+  );
+}
+
+/** Inserts the fields before the value. If the table is too narrow, the standard columns are hidden first. */
+function withFieldColumns(
+  standard: readonly Column<TailRecord>[],
+  fields: readonly string[],
+): readonly Column<TailRecord>[] {
+  if (fields.length === 0) return standard;
+  const added = fields.map((field, at): Column<TailRecord> => ({
+    id: field,
+    header: field,
+    hint: field,
+    min: 80,
+    preferred: 240,
+    grow: 0.5,
+    priority: Math.min(at, 1),
+    cell: (record) => <FieldCell record={record} field={field} />,
+  }));
+  return standard.flatMap((column) => {
+    if (column.id === "value") return [...added, { ...column, priority: 6 }];
+    return column.priority === undefined ? column : { ...column, priority: column.priority + 1 };
+  });
+}
+
+function FieldCell({ record, field }: { record: TailRecord; field: string }) {
+  const cell = fieldCell(record, field);
+  if (cell === "missing") return null;
+  if (cell === "truncated")
+    return (
+      <span
+        className="text-ink-3"
+        title="The field is not in the loaded part of the value. Open the record to see all of it."
+      >
+        truncated
+      </span>
+    );
+  const text = cell.json === '""' ? cell.json : unquoted(cell.json);
+  return (
+    <span className={cell.json === "null" ? "mono text-ink-3" : "mono"} title={text}>
+      {text}
+    </span>
+  );
+}
+
+function always(): boolean {
+  return true;
+}
+
+function TimeCell({ record }: { record: TailRecord }) {
+  const zone = usePreference("zone");
+  return <span className="mono text-xs text-ink-2">{formatTime(record.timestampMs, zone)}</span>;
+}
+
+const previewCharacters = 400; // more than any screen shows in one line
+
+const columns: readonly Column<TailRecord>[] = [
+  {
+    id: "p",
+    header: "P",
+    min: 28,
+    align: "end",
+    hint: "Partition",
+    cell: (record) => <span className="text-ink-2">{record.partition}</span>,
+  },
+  {
+    id: "offset",
+    header: "Offset",
+    min: 72,
+    align: "end",
+    cell: (record) => <span className="font-medium">{formatInteger(record.offset)}</span>,
+  },
+  { id: "time", header: "Time", min: 116, priority: 2, cell: (record) => <TimeCell record={record} /> },
+  {
+    id: "key",
+    header: "Key",
+    min: 90,
+    grow: 0.4,
+    priority: 1,
+    cell: (record) =>
+      record.key === null ? (
+        <span className="text-ink-3">none</span>
+      ) : (
+        <span className="mono">{record.keyJson ?? record.key}</span>
+      ),
+  },
+  {
+    id: "value",
+    header: "Value",
+    min: 110,
+    grow: 2,
+    cell: (record) =>
+      record.value === null ? (
+        <Tag tone="note">tombstone</Tag>
+      ) : record.value === "" ? (
+        <span className="text-ink-3">empty</span>
+      ) : (
+        <span className="mono">{record.value.slice(0, previewCharacters)}</span>
+      ),
+  },
+  {
+    id: "headers",
+    header: "Headers",
+    min: 84,
+    grow: 0.8,
+    priority: 4,
+    cell: (record) => (
+      <span className="mono text-ink-2">
+        {record.headers.map(([name, value]) => `${name}=${value ?? "null"}`).join(" ")}
+      </span>
+    ),
+  },
+  {
+    id: "size",
+    header: "Full size",
+    min: 64,
+    align: "end",
+    priority: 3,
+    hint: "Size of the full value, if the preview is truncated",
+    cell: (record) =>
+      record.cutFromBytes === null ? "" : <span className="text-ink-2">{formatBytes(record.cutFromBytes)}</span>,
+  },
+];

@@ -1,0 +1,16 @@
+import type { TailState } from "../../../live/tail-session.ts";
+import { useHeld } from "../../../ui/use-held.ts";
+
+export interface HeldTail {
+  /** What the list shows. */
+  readonly shown: TailState;
+  /** Records that came since it stands still. */
+  readonly fresh: number;
+}
+
+/** Freezes the displayed records while `isHeld` is set. The tail keeps running in the background. */
+export function useHeldTail(state: TailState, isHeld: boolean): HeldTail {
+  const shown = useHeld(state, isHeld);
+  const fresh = state.records.length + state.dropped - shown.records.length - shown.dropped;
+  return { shown, fresh: Math.max(0, fresh) };
+}

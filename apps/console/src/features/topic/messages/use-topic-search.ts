@@ -1,0 +1,116 @@
+import type { Problem } from "@vitrine/api";
+import { useCallback, useEffect, useRef, useState } from "react";
+import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
+import { explain } from "../../../rest/problem-error.ts";
+import { type Search, type SearchProgress, searchRecords } from "../../../rest/search-records.ts";
+
+export interface TopicSearchState {
+  readonly records: readonly TailRecord[];
+  readonly state: SearchProgress["state"] | "stopped";
+  /** Offsets looked at, and all there are. */
+  readonly looked: number;
+  readonly total: number;
+  /** Of those that cannot be read. */
+  readonly skipped: number;
+  /** Records whose decoding ran out of time. */
+  readonly undecoded: number;
+  /** An index knew where the key is. */
+  readonly isIndexed: boolean;
+  /** Offsets a second. */
+  readonly rate: number;
+  /** Where the searched range ends; null: not known yet. */
+  readonly end: string | null;
+  readonly fault: { readonly title: string; readonly text: string } | null;
+}
+
+const nothing: TopicSearchState = {
+  records: [],
+  state: "looking",
+  looked: 0,
+  total: 0,
+  skipped: 0,
+  undecoded: 0,
+  isIndexed: false,
+  rate: 0,
+  end: null,
+  fault: null,
+};
+
+const previewBytes = 16_384;
+
+/**
+ * Runs a search that can be stopped and resumed, and restarts it when `question` changes. `question` must be memoized.
+ */
+export function useTopicSearch(question: Search) {
+  const [search, setSearch] = useState<TopicSearchState>(nothing);
+  const running = useRef<AbortController | null>(null);
+  /** Where the next part begins, and what was looked at before it. */
+  const place = useRef<{ cursor: string | null; looked: number }>({ cursor: null, looked: 0 });
+
+  const goOn = useCallback(() => {
+    running.current?.abort();
+    const stop = new AbortController();
+    running.current = stop;
+    const startedMs = performance.now();
+    const before = place.current.looked;
+    setSearch((known) => ({ ...known, state: "looking", fault: null }));
+    const failed = (fault: TopicSearchState["fault"]) => setSearch((known) => ({ ...known, state: "failed", fault }));
+    const progress = ({
+      state,
+      looked,
+      total,
+      skipped,
+      undecoded = 0,
+      indexed,
+      next,
+      end,
+      problem,
+    }: SearchProgress) => {
+      place.current = { cursor: next, looked: before + looked };
+      const rate = (looked * 1_000) / Math.max(1, performance.now() - startedMs);
+      setSearch((known) => ({
+        ...known,
+        state,
+        looked: before + looked,
+        total: before + total,
+        skipped,
+        undecoded,
+        isIndexed: known.isIndexed || indexed > 0,
+        rate,
+        end: known.end ?? end,
+      }));
+      if (problem !== undefined) failed(errorMessageOf(problem));
+    };
+    const found = (records: readonly TailRecord[]) =>
+      setSearch((known) => {
+        // Where it broke off between the records and the place behind them, they come again.
+        const seen = new Set(known.records.map(recordKey));
+        return { ...known, records: [...known.records, ...records.filter((record) => !seen.has(recordKey(record)))] };
+      });
+    searchRecords(
+      question,
+      { order: "newest", cursor: place.current.cursor, previewBytes },
+      { found, progress },
+      stop.signal,
+    ).catch((error: unknown) => {
+      if (!stop.signal.aborted) failed(explain(error));
+    });
+  }, [question]);
+
+  useEffect(() => {
+    place.current = { cursor: null, looked: 0 };
+    setSearch(nothing);
+    goOn();
+    return () => running.current?.abort();
+  }, [goOn]);
+
+  const stop = useCallback(() => {
+    running.current?.abort();
+    setSearch((known) => ({ ...known, state: "stopped" }));
+  }, []);
+  return { search, stop, goOn };
+}
+
+function errorMessageOf({ title, detail }: Problem): { title: string; text: string } {
+  return { title, text: detail ?? "" };
+}

@@ -1,0 +1,89 @@
+import type { FormEvent } from "react";
+import { useState } from "react";
+import { plural } from "../../../format/numbers.ts";
+import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
+import { curl } from "../../../rest/curl.ts";
+import { http } from "../../../rest/http.ts";
+import { kafkaAddPartitions } from "../../../rest/kafka-tools.ts";
+import { Button } from "../../../ui/button.tsx";
+import { Dialog } from "../../../ui/dialog.tsx";
+import { Field } from "../../../ui/field.tsx";
+import { ShellLines } from "../../../ui/shell-lines.tsx";
+import { wholeNumber } from "../../../url/search.ts";
+import { useAct } from "../../../rest/use-act.ts";
+
+const most = 10_000;
+
+/** Increases a topic's partition count, and warns that keys may map to other partitions. */
+export function AddPartitionsDialog({
+  topic,
+  present,
+  onClose,
+}: {
+  topic: string;
+  present: number;
+  onClose: () => void;
+}) {
+  const servers = useBootstrapServers();
+  const [text, setText] = useState(String(present + 1));
+  const count = wholeNumber(text, { min: 1, max: most });
+  const error =
+    count === null
+      ? `Enter an integer up to ${most.toLocaleString("en-US")}.`
+      : count <= present
+        ? `Enter more than the current ${present}. The partition count can only increase.`
+        : null;
+  const act = useAct({
+    refresh: ["topic", topic],
+    act: () => http.setPartitions(topic, count ?? present),
+    done: () => `Topic ${topic} now has ${plural(count ?? 0, "partition")}`,
+    onDone: onClose,
+  });
+  const submit = (event: FormEvent) => {
+    event.preventDefault();
+    if (error === null && !act.isPending) act.mutate();
+  };
+  return (
+    <Dialog
+      open
+      onClose={onClose}
+      title={`Add partitions to ${topic}`}
+      description="New records may go to a different partition than existing records with the same key."
+      testId="add-partitions-dialog"
+      footer={
+        <>
+          <Button onClick={onClose}>Cancel</Button>
+          <Button
+            tone="primary"
+            type="submit"
+            form="add-partitions-form"
+            disabledReason={error}
+            data-testid="add-partitions-submit"
+          >
+            Add {count !== null && count > present ? plural(count - present, "partition") : ""}
+          </Button>
+        </>
+      }
+    >
+      <form id="add-partitions-form" onSubmit={submit} className="flex flex-col gap-4">
+        <Field label="New partition count" error={error}>
+          {(aria) => (
+            <input
+              {...aria}
+              autoFocus
+              inputMode="numeric"
+              className="field w-32"
+              value={text}
+              onChange={(event) => setText(event.target.value)}
+              data-testid="add-partitions-count"
+            />
+          )}
+        </Field>
+        <ShellLines
+          curl={curl({ method: "PATCH", path: `/topics/${topic}`, json: { partitions: count ?? present + 1 } })}
+          kafka={kafkaAddPartitions(servers, [topic], count ?? present + 1)}
+        />
+      </form>
+    </Dialog>
+  );
+}

@@ -1,0 +1,52 @@
+import { type HeldPartition, transactionColumns } from "@vitrine/api";
+import { Link } from "@tanstack/react-router";
+import { formatInteger, plural } from "../../../format/numbers.ts";
+import { useLiveView, useRows, useTransactionsInfo } from "../../../live/selectors.ts";
+import { useClusterId } from "../../../shell/cluster-id.ts";
+import { useLasting } from "../../../ui/use-lasting.ts";
+import { holdersOf } from "../../transactions/holders.ts";
+
+const shownMax = 3;
+/** A busy transactional producer always has a transaction open; only one that stays open is worth a notice. */
+const lastingMs = 1_500;
+
+/** Partitions of a topic in which an open transaction hides records. `partition` null: all. */
+export function useHeldPartitions(topic: string, partition: number | null): readonly HeldPartition[] {
+  useLiveView("transactions");
+  return (useTransactionsInfo()?.held ?? []).filter((held) => held.topic === topic && (partition ?? held.p) === held.p);
+}
+
+/** Names the transactions that block read_committed consumers, and so this page. */
+export function BlockingTransactions({ held }: { held: readonly HeldPartition[] }) {
+  return (
+    <ul className="rounded-md bg-warn-soft px-3 py-2 text-xs text-ink empty:hidden" data-testid="tail-blocked">
+      {held.slice(0, shownMax).map((at, index) => (
+        <Blocked key={`${at.p}:${at.lso}`} held={at} others={index === shownMax - 1 ? held.length - shownMax : 0} />
+      ))}
+    </ul>
+  );
+}
+
+function Blocked({ held, others }: { held: HeldPartition; others: number }) {
+  const id = useClusterId();
+  const [holder] = holdersOf(
+    held,
+    useRows("transactions").map((row) => transactionColumns.fields(row)),
+  );
+  if (!useLasting(true, lastingMs)) return null;
+  const { topic, p, lso } = held;
+  return (
+    <li>
+      Partition {p} cannot be read from offset {formatInteger(lso)} until{" "}
+      <Link
+        to="/c/$id/transactions"
+        params={{ id }}
+        search={{ held: `${topic}/${p}` }}
+        className="link font-medium underline"
+      >
+        {holder === undefined ? "an open transaction" : `transaction ${holder.id}`}
+      </Link>{" "}
+      commits or aborts.{others > 0 && ` Also blocked: ${plural(others, "more partition")}.`}
+    </li>
+  );
+}

@@ -1,0 +1,49 @@
+import { partitionColumns } from "@vitrine/api";
+import { useStore } from "zustand";
+import { formatInteger, plural } from "../../../format/numbers.ts";
+import { liveStore } from "../../../live/store.ts";
+import { useOfflineNodes } from "../../../nodes/offline-nodes.ts";
+import { Status } from "../../../ui/status.tsx";
+import { useViewState } from "../../../url/use-search.ts";
+
+const namedMax = 12;
+
+/** Lists the offline partitions, which could otherwise be far down the table. */
+export function Leaderless({ topic }: { topic: string }) {
+  const offline = useOfflineNodes();
+  const [, change] = useViewState();
+  const text = useStore(liveStore, ({ views }) =>
+    [...(views.get(`topic:${topic}`)?.rows ?? [])]
+      .filter(
+        ([, { row }]) => partitionColumns.get(row, "leader") < 0 || offline.has(partitionColumns.get(row, "leader")),
+      )
+      .map(([partition]) => partition)
+      .toSorted((a, b) => Number(a) - Number(b))
+      .join(),
+  );
+  if (text === "") return null;
+  const partitions = text.split(",");
+  return (
+    <section
+      aria-label="Partitions without a leader"
+      className="panel flex flex-wrap items-center gap-x-3 gap-y-1 px-4 py-2 text-sm"
+      data-testid="leaderless"
+    >
+      <Status tone="bad">{plural(partitions.length, "partition")} without a leader:</Status>
+      {partitions.slice(0, namedMax).map((partition) => (
+        <button
+          key={partition}
+          type="button"
+          className="link min-h-6 min-w-6 font-medium num"
+          aria-label={`Partition ${partition}`}
+          onClick={() => change({ partition }, { push: true })}
+        >
+          {partition}
+        </button>
+      ))}
+      {partitions.length > namedMax && (
+        <span className="text-ink-2">and {formatInteger(partitions.length - namedMax)} more</span>
+      )}
+    </section>
+  );
+}

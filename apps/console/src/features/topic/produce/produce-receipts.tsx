@@ -1,0 +1,80 @@
+import { Link } from "@tanstack/react-router";
+import { CircleCheck, CircleX } from "lucide-react";
+import { formatInteger } from "../../../format/numbers.ts";
+import { formatTime } from "../../../format/time.ts";
+import { usePreference } from "../../../prefs/preferences.ts";
+import { useClusterId } from "../../../shell/cluster-id.ts";
+
+export interface Receipt {
+  readonly n: number;
+  readonly at: number;
+  readonly tookMs: number;
+  readonly outcome:
+    | { readonly ok: true; readonly partition: number | null; readonly offset: number | null }
+    | { readonly ok: false; readonly title: string; readonly text: string };
+}
+
+export function Receipts({ topic, receipts }: { topic: string; receipts: readonly Receipt[] }) {
+  const id = useClusterId();
+  const zone = usePreference("zone");
+  if (receipts.length === 0)
+    return (
+      <p className="px-4 py-6 text-sm text-ink-3">
+        The partition and offset of each produced record appear here, or the error.
+      </p>
+    );
+  return (
+    <ol className="divide-y divide-line" aria-live="polite">
+      {receipts.map((receipt) => (
+        <li
+          key={receipt.n}
+          data-testid="produce-receipt"
+          data-ok={receipt.outcome.ok}
+          className="flex items-start gap-2.5 px-4 py-2 text-sm"
+        >
+          {receipt.outcome.ok ? (
+            <CircleCheck aria-hidden size={15} className="mt-0.5 shrink-0 text-good" />
+          ) : (
+            <CircleX aria-hidden size={15} className="mt-0.5 shrink-0 text-bad" />
+          )}
+          <div className="min-w-0 flex-1">
+            {receipt.outcome.ok ? (
+              receipt.outcome.offset === null || receipt.outcome.partition === null ? (
+                <p>Sent with acks=0; the broker does not acknowledge it.</p>
+              ) : (
+                <p>
+                  Written to partition <strong data-testid="receipt-partition">{receipt.outcome.partition}</strong> at
+                  offset{" "}
+                  <Link
+                    to="/c/$id/topics/$topic"
+                    params={{ id, topic }}
+                    search={{
+                      tab: "messages",
+                      from: String(receipt.outcome.offset),
+                      p: String(receipt.outcome.partition),
+                      record: `${receipt.outcome.partition}:${receipt.outcome.offset}`,
+                    }}
+                    className="link font-semibold num"
+                    data-testid="receipt-offset"
+                  >
+                    {formatInteger(receipt.outcome.offset)}
+                  </Link>
+                </p>
+              )
+            ) : (
+              <>
+                <p className="font-medium text-bad">{receipt.outcome.title}</p>
+                <p className="text-ink-2">{receipt.outcome.text}</p>
+              </>
+            )}
+          </div>
+          <span className="text-right text-xs whitespace-nowrap text-ink-3 num">
+            {receipt.tookMs.toFixed(receipt.tookMs < 10 ? 1 : 0)} ms
+            <br />
+            {formatTime(receipt.at, zone)}
+          </span>
+        </li>
+      ))}
+    </ol>
+  );
+}

@@ -1,0 +1,316 @@
+import { useMutation } from "@tanstack/react-query";
+import { Plus, Send, X } from "lucide-react";
+import type { FormEvent, KeyboardEvent } from "react";
+import { useReadOnlyReason } from "../../../clusters/read-only.tsx";
+import { useState } from "react";
+import { curl } from "../../../rest/curl.ts";
+import { http } from "../../../rest/http.ts";
+import { explain } from "../../../rest/problem-error.ts";
+import { Button } from "../../../ui/button.tsx";
+import { CommandLine } from "../../../ui/command-line.tsx";
+import { Field } from "../../../ui/field.tsx";
+import { Panel } from "../../../ui/panel.tsx";
+import { isUntouched, newPart, type Part, type PartFormat, withFormat } from "./draft-part.ts";
+import { blankDraft, checkDraft, envelopeText } from "./envelope.ts";
+import type { Draft } from "./envelope.ts";
+import { keepDraft, keptDraft } from "./stored-drafts.ts";
+import { FormatSelect, PartText, PartWarning, SchemaSelect } from "./part-fields.tsx";
+import { type Receipt, Receipts } from "./produce-receipts.tsx";
+import { encodePart, withEncoded } from "./record-draft.ts";
+import { useEncodedPart } from "./use-encoded-part.ts";
+
+/** How long the cluster may try before it says why it could not: a person waits, so less than Kafka's 30 s. */
+const ackTimeout = "10s";
+
+const receiptsKept = 50; // the page is a form, not a log; older ones fall off
+
+const kinds: readonly { id: string; format: PartFormat; label: string }[] = [
+  { id: "text", format: "text", label: "Text" },
+  { id: "json", format: "json", label: "JSON" },
+  { id: "schema", format: "schema", label: "Schema" },
+  { id: "base64", format: "base64", label: "Base64" },
+  { id: "tombstone", format: "null", label: "Tombstone" },
+];
+
+/** Produces one record at a time, and shows the result and the equivalent curl command. */
+export function ProduceTab({ topic, partitions }: { topic: string; partitions: number }) {
+  const [draft, setTyped] = useState<Draft>(() => keptDraft(topic));
+  const setDraft = (typed: Draft) => {
+    keepDraft(topic, typed);
+    setTyped(typed);
+  };
+  const [acks, setAcks] = useState("all");
+  const [receipts, setReceipts] = useState<readonly Receipt[]>([]);
+  const errors = checkDraft(draft);
+  const key = useEncodedPart(topic, draft, "key");
+  const value = useEncodedPart(topic, draft, "value");
+  const body = key.encoded && value.encoded && envelopeText(withEncoded(draft, key.encoded, value.encoded));
+  const path = `/topics/${encodeURIComponent(topic)}/records`;
+  const query = { ...(acks === "all" ? {} : { acks }), timeout: ackTimeout };
+  const encoded = async (name: "key" | "value") => {
+    const result = await encodePart(topic, draft, name);
+    if ("fault" in result) throw new Error(`Nothing was sent: ${result.fault}`);
+    return result;
+  };
+  const produce = async () =>
+    http.produce(topic, envelopeText(withEncoded(draft, await encoded("key"), await encoded("value"))), query);
+  const send = useMutation({
+    mutationFn: async () => {
+      const started = performance.now();
+      const outcome = await produce().then(
+        (reply) => ({
+          ok: true as const,
+          partition: reply?.offsets?.[0]?.partition ?? null,
+          offset: reply?.offsets?.[0]?.first_offset ?? null,
+        }),
+        (error: unknown) => ({ ok: false as const, ...explain(error) }),
+      );
+      return { outcome, at: Date.now(), tookMs: performance.now() - started };
+    },
+    onSuccess: (receipt) =>
+      setReceipts((before) => [{ n: (before[0]?.n ?? 0) + 1, ...receipt }, ...before].slice(0, receiptsKept)),
+  });
+  const reason = useReadOnlyReason() ?? errors.key ?? errors.headers ?? errors.value ?? key.fault ?? value.fault;
+  const submit = (event: FormEvent) => {
+    event.preventDefault();
+    if (reason === null && !send.isPending) send.mutate();
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) submit(event);
+  };
+  const setHeader = (at: number, change: Partial<Draft["headers"][number]>) =>
+    setDraft({
+      ...draft,
+      headers: draft.headers.map((header, index) => (index === at ? { ...header, ...change } : header)),
+    });
+  // Emptying the field means no key; an empty key is chosen with the format Text.
+  const typeKey = (typed: Part) =>
+    setDraft({
+      ...draft,
+      key: typed.format === "text" && typed.text === "" && !isUntouched(typed) ? { ...typed, format: "null" } : typed,
+    });
+  const setKey = (changed: Part) => setDraft({ ...draft, key: changed });
+  const setValue = (changed: Part) => setDraft({ ...draft, value: changed });
+  const offered = Array.from({ length: Math.min(partitions, 1_000) }, (_, p) => String(p));
+
+  return (
+    <div className="grid items-start gap-4 xl:grid-cols-[minmax(0,3fr)_minmax(0,2fr)]">
+      <Panel title="Record">
+        <form onSubmit={submit} onKeyDown={onKeyDown} className="flex flex-col gap-4">
+          {draft.source !== null && (
+            <div className="flex items-center justify-between gap-3 text-xs text-ink-2">
+              <p data-testid="produce-source">
+                Editing a copy of {draft.source}. The key, value and headers that you do not change keep their bytes.
+              </p>
+              <Button size="small" onClick={() => setDraft(blankDraft)} data-testid="produce-clear">
+                Clear
+              </Button>
+            </div>
+          )}
+          <div className="grid gap-4 sm:grid-cols-[1fr_7rem_9rem]">
+            <Field
+              label="Key"
+              error={errors.key ?? key.fault}
+              help={
+                draft.partition === ""
+                  ? "Records with the same key go to the same partition"
+                  : `Goes to partition ${draft.partition} regardless of the key`
+              }
+            >
+              {(aria) => (
+                <div className="flex items-start gap-2">
+                  <PartText
+                    {...aria}
+                    part={draft.key}
+                    onChange={typeKey}
+                    placeholder={draft.key.format === "null" ? "none" : "empty"}
+                    testId="produce-key"
+                  />
+                  <FormatSelect
+                    label="Key format"
+                    formats={["null", "text", "schema", "base64"]}
+                    part={draft.key}
+                    onChange={setKey}
+                    testId="produce-key-format"
+                  />
+                </div>
+              )}
+            </Field>
+            <Field label="Partition">
+              {(aria) => (
+                <select
+                  {...aria}
+                  className="field"
+                  value={draft.partition}
+                  onChange={(event) => setDraft({ ...draft, partition: event.target.value })}
+                  data-testid="produce-partition"
+                >
+                  <option value="">By key</option>
+                  {[...new Set([...offered, draft.partition || "0"])].map((p) => (
+                    <option key={p} value={p}>
+                      {p}
+                    </option>
+                  ))}
+                </select>
+              )}
+            </Field>
+            <Field label="Acks">
+              {(aria) => (
+                <select
+                  {...aria}
+                  className="field"
+                  value={acks}
+                  onChange={(event) => setAcks(event.target.value)}
+                  data-testid="produce-acks"
+                >
+                  <option value="all">acks=all</option>
+                  <option value="1">acks=1</option>
+                  <option value="0">acks=0</option>
+                </select>
+              )}
+            </Field>
+          </div>
+          {draft.key.format === "schema" && (
+            <SchemaSelect
+              label="Key schema"
+              subject={`${topic}-key`}
+              part={draft.key}
+              onChange={setKey}
+              testId="produce-key-schema"
+            />
+          )}
+          <PartWarning part={draft.key} />
+          <fieldset className="flex flex-col gap-1.5">
+            <legend className="mb-1 text-xs font-medium text-ink-2">Headers</legend>
+            {draft.headers.map((header, at) => (
+              <div key={at} className="flex items-start gap-2">
+                <input
+                  aria-label={`Name of header ${at + 1}`}
+                  className="field mono w-24 shrink-0 sm:w-40"
+                  placeholder="name"
+                  value={header.name}
+                  onChange={(event) => setHeader(at, { name: event.target.value })}
+                  data-testid={`produce-header-${at}-name`}
+                />
+                <PartText
+                  aria-label={`Value of header ${at + 1}`}
+                  placeholder={header.value.format === "null" ? "null" : "empty"}
+                  part={header.value}
+                  onChange={(part) => setHeader(at, { value: part })}
+                  testId={`produce-header-${at}-value`}
+                />
+                <FormatSelect
+                  label={`Format of header ${at + 1}`}
+                  formats={["null", "text", "base64"]}
+                  part={header.value}
+                  onChange={(part) => setHeader(at, { value: part })}
+                  testId={`produce-header-${at}-format`}
+                />
+                <Button
+                  tone="ghost"
+                  aria-label={`Remove header ${at + 1}`}
+                  icon={<X aria-hidden size={14} />}
+                  onClick={() => setDraft({ ...draft, headers: draft.headers.filter((_, index) => index !== at) })}
+                />
+              </div>
+            ))}
+            <div>
+              <Button
+                size="small"
+                icon={<Plus aria-hidden size={13} />}
+                onClick={() =>
+                  setDraft({ ...draft, headers: [...draft.headers, { name: "", value: newPart("text") }] })
+                }
+                data-testid="produce-add-header"
+              >
+                Add header
+              </Button>
+            </div>
+            {errors.headers !== null && <p className="text-xs font-medium text-bad">{errors.headers}</p>}
+          </fieldset>
+          <div className="flex flex-col gap-1.5">
+            <div
+              role="radiogroup"
+              aria-label="Value format"
+              className="inline-flex w-fit flex-wrap rounded-md border border-line-strong p-0.5"
+            >
+              {kinds.map(({ id, format, label }) => (
+                <button
+                  key={id}
+                  type="button"
+                  role="radio"
+                  aria-checked={draft.value.format === format}
+                  onClick={() => setValue(withFormat(draft.value, format))}
+                  data-testid={`produce-kind-${id}`}
+                  className="h-6 rounded px-2.5 text-xs text-ink-2 aria-checked:bg-accent-soft aria-checked:font-medium aria-checked:text-accent"
+                >
+                  {label}
+                </button>
+              ))}
+            </div>
+            {draft.value.format === "schema" && (
+              <SchemaSelect
+                label="Value schema"
+                subject={`${topic}-value`}
+                part={draft.value}
+                onChange={setValue}
+                testId="produce-value-schema"
+              />
+            )}
+            <PartWarning part={draft.value} />
+            {draft.value.format === "null" ? (
+              <p className="rounded-md border border-dashed border-line-strong px-3 py-4 text-sm text-ink-2">
+                A null value. On a compacted topic, a tombstone deletes the earlier records with its key.
+              </p>
+            ) : (
+              <Field label="Value" error={draft.value.text === "" ? null : (errors.value ?? value.fault)}>
+                {(aria) => (
+                  <PartText
+                    {...aria}
+                    rows={8}
+                    part={draft.value}
+                    onChange={setValue}
+                    placeholder={
+                      draft.value.format === "text"
+                        ? "hello"
+                        : draft.value.format === "base64"
+                          ? "aGVsbG8="
+                          : '{"id": 7}'
+                    }
+                    testId="produce-value"
+                  />
+                )}
+              </Field>
+            )}
+          </div>
+          <div className="flex items-center gap-3">
+            <Button
+              act
+              tone="primary"
+              type="submit"
+              icon={<Send aria-hidden size={14} />}
+              disabledReason={reason}
+              data-testid="produce-send"
+            >
+              {send.isPending ? "Producing" : "Produce"}
+            </Button>
+            <span className="hidden text-xs text-ink-3 sm:inline">or press Ctrl+Enter in any field</span>
+          </div>
+          {body !== null && (
+            <CommandLine
+              command={curl({
+                method: "POST",
+                path: `${path}?${new URLSearchParams(query).toString()}`,
+                jsonText: body,
+              })}
+              testId="produce-curl"
+            />
+          )}
+        </form>
+      </Panel>
+      <Panel title="Results" flush>
+        <Receipts topic={topic} receipts={receipts} />
+      </Panel>
+    </div>
+  );
+}

@@ -1,0 +1,235 @@
+import { PencilLine, Send, Square } from "lucide-react";
+import { useEffect, useMemo, useRef, useState } from "react";
+import { formatInteger, plural } from "../../../format/numbers.ts";
+import { usePreference } from "../../../prefs/preferences.ts";
+import { fewEnvelopes, foundEnvelopes, sendLine, writeLine } from "../../../rest/found-envelopes.ts";
+import { explain } from "../../../rest/problem-error.ts";
+import type { Search } from "../../../rest/search-records.ts";
+import { type Sent, sendEnvelopes } from "../../../rest/send-envelopes.ts";
+import { Button } from "../../../ui/button.tsx";
+import { CommandLine } from "../../../ui/command-line.tsx";
+import { Dialog } from "../../../ui/dialog.tsx";
+import { Field } from "../../../ui/field.tsx";
+import { readEnvelopes } from "./edited-envelopes.ts";
+import { decodeEnvelopes, encodeEnvelopes } from "./schema-envelopes.ts";
+import { rangeText } from "../messages/start-choice.ts";
+import { TargetTopic } from "./target-topic.tsx";
+import { usePartitionCount } from "../use-partition-count.ts";
+
+type Run =
+  | { readonly state: "ready" | "sending" | "sent" | "stopped" }
+  | { readonly state: "failed"; readonly why: string };
+
+const none: Sent = { written: 0, refused: 0, reason: null };
+const ready: Run = { state: "ready" };
+
+/** Produces all matching records to a topic, optionally after editing. Used to replay a dead letter queue. */
+export function SendRecordsDialog({
+  search: matched,
+  count,
+  title,
+  onClose,
+}: {
+  search: Search;
+  /** Records that match; null: the search has not finished. */
+  count: number | null;
+  title: string;
+  onClose: () => void;
+}) {
+  const [target, setTarget] = useState("");
+  const [choseToKeep, setChoseToKeep] = useState<boolean | null>(null);
+  const [partitions, targetPartitions] = [usePartitionCount(matched.topic), usePartitionCount(target)];
+  const hasFewer = (targetPartitions ?? Infinity) < (partitions ?? 0);
+  const keepsPartition = !hasFewer && (choseToKeep ?? (target === "" || partitions === targetPartitions));
+  const search = { ...matched, keepsPartition };
+  const scope = rangeText(matched, usePreference("zone"));
+  const [run, setRun] = useState<Run>(ready);
+  const [sent, setSent] = useState(none);
+  /** null: they go as they are. */
+  const [text, setText] = useState<string | null>(null);
+  const [editFault, setEditFault] = useState<string | null>(null);
+  const edited = useMemo(() => (text === null ? null : readEnvelopes(text)), [text]);
+  const running = useRef<AbortController | null>(null);
+  useEffect(() => () => running.current?.abort(), []);
+  const hasSchemas = /"(?:key|value)_schema"/.test(text ?? "");
+  const isSending = run.state === "sending";
+  const begin = () => {
+    running.current?.abort();
+    running.current = new AbortController();
+    return running.current.signal;
+  };
+  const send = async () => {
+    const signal = begin();
+    setSent(none);
+    setEditFault(null);
+    setRun({ state: "sending" });
+    let envelopes;
+    try {
+      envelopes =
+        edited?.ok === true ? [await encodeEnvelopes(target, edited.lines, signal)] : foundEnvelopes(search, signal);
+    } catch (error) {
+      if (!signal.aborted) setEditFault(`Nothing was sent. ${explain(error).text}`);
+      return setRun(ready);
+    }
+    sendEnvelopes(envelopes, target, setSent, signal).then(
+      () => setRun({ state: "sent" }),
+      (error: unknown) => setRun(signal.aborted ? { state: "stopped" } : { state: "failed", why: explain(error).text }),
+    );
+  };
+  const edit = async () => {
+    const signal = begin();
+    setEditFault(null);
+    try {
+      const lines = await fewEnvelopes(search, signal);
+      if (lines === null)
+        setEditFault("Too many records to edit here. Download them as NDJSON, edit the file and import it.");
+      else setText((await decodeEnvelopes(search.topic, lines, signal)).join("\n"));
+    } catch (error) {
+      if (!signal.aborted) setEditFault(explain(error).text);
+    }
+  };
+  return (
+    <Dialog
+      open
+      onClose={onClose}
+      title={title}
+      description="Produces a copy of each record, oldest first, with its key, headers and value. The originals are not changed."
+      width={text === null ? "normal" : "wide"}
+      testId="send-records"
+      footer={
+        isSending ? (
+          <Button
+            icon={<Square aria-hidden size={13} />}
+            onClick={() => running.current?.abort()}
+            data-testid="send-records-stop"
+          >
+            Stop
+          </Button>
+        ) : (
+          <Button
+            tone="primary"
+            icon={<Send aria-hidden size={13} />}
+            disabledReason={
+              target === ""
+                ? "Select a target topic."
+                : edited?.ok === false
+                  ? edited.fault
+                  : run.state === "sent"
+                    ? "The records have been sent."
+                    : null
+            }
+            onClick={() => void send()}
+            data-testid="send-records-go"
+          >
+            Send all
+          </Button>
+        )
+      }
+    >
+      {text === null && (
+        <p className="text-sm" data-testid="send-records-scope">
+          {count === null ? "Sends every match" : `Sends ${plural(count, "record")}`}
+          {scope === "" ? "" : ` ${scope}`}
+          {count === null ? ", including those that are not listed yet." : "."}
+        </p>
+      )}
+      <div className="flex flex-wrap items-center gap-2">
+        <TargetTopic
+          here={search.topic}
+          value={target}
+          isFixed={isSending || text !== null}
+          onChange={(topic) => {
+            setTarget(topic);
+            setRun(ready);
+          }}
+          testId="send-records-target"
+        />
+        {text === null && !isSending && (
+          <Button
+            icon={<PencilLine aria-hidden size={13} />}
+            disabledReason={target === "" ? "Select a target topic." : null}
+            onClick={() => void edit()}
+            data-testid="send-records-edit"
+          >
+            Edit before sending
+          </Button>
+        )}
+      </div>
+      {text === null && (
+        <label className="flex items-center gap-2 text-sm">
+          <input
+            type="checkbox"
+            checked={keepsPartition}
+            disabled={isSending || hasFewer}
+            onChange={(event) => setChoseToKeep(event.target.checked)}
+            data-testid="send-records-keep"
+          />
+          {hasFewer
+            ? `${target} has fewer partitions, so records are partitioned by key`
+            : "Keep each record's partition"}
+        </label>
+      )}
+      {text !== null && (
+        <Field
+          label="Records, one per line"
+          help={
+            hasSchemas ? "Keys and values next to key_schema or value_schema are encoded with that schema." : undefined
+          }
+          error={edited?.ok === false ? edited.fault : null}
+          className="mt-3 flex flex-col gap-1"
+        >
+          {(aria) => (
+            <textarea
+              {...aria}
+              className="field w-full"
+              rows={12}
+              wrap="off"
+              spellCheck={false}
+              value={text}
+              readOnly={isSending}
+              onChange={(event) => {
+                setText(event.target.value);
+                setRun(ready);
+              }}
+              data-testid="send-records-text"
+            />
+          )}
+        </Field>
+      )}
+      <div role="status" className="mt-3 min-h-10 text-sm" data-testid="send-records-status">
+        {run.state !== "ready" && (
+          <p>
+            {plural(sent.written, "record")} written to {target}
+            {run.state === "sent"
+              ? "."
+              : isSending
+                ? " so far"
+                : ", and possibly some that were in flight. Sending again creates duplicates."}
+          </p>
+        )}
+        {run.state !== "ready" && sent.refused > 0 && (
+          <p className="text-bad">
+            {formatInteger(sent.refused)} rejected: {sent.reason}
+          </p>
+        )}
+        {run.state === "sent" && text === null && count !== null && sent.written + sent.refused < count && (
+          <p className="text-warn">
+            {plural(count - sent.written - sent.refused, "record")} could no longer be found in {search.topic}.
+          </p>
+        )}
+        {run.state === "failed" && <p className="text-bad">{run.why}</p>}
+        {editFault !== null && <p className="text-bad">{editFault}</p>}
+      </div>
+      {text === null ? (
+        <CommandLine command={sendLine(search, target || "TOPIC")} />
+      ) : (
+        !hasSchemas && (
+          <CommandLine
+            command={writeLine(target || "TOPIC", "records.ndjson")}
+            label="Equivalent command, with these lines in a file"
+          />
+        )
+      )}
+    </Dialog>
+  );
+}

@@ -1,0 +1,43 @@
+import { useLiveView, useRowKeys } from "../../../live/selectors.ts";
+import { classNames } from "../../../ui/class-names.ts";
+
+const topicsMax = 1_000;
+
+/** The topic that records are sent to. */
+export function TargetTopic({
+  here,
+  value,
+  onChange,
+  isFixed = false,
+  className,
+  testId,
+}: {
+  /** Always offered, also beyond the first thousand. */
+  here: string;
+  value: string;
+  onChange: (topic: string) => void;
+  /** It cannot be changed now. */
+  isFixed?: boolean;
+  className?: string;
+  testId: string;
+}) {
+  useLiveView("topics");
+  const topics = useRowKeys("topics");
+  return (
+    <select
+      aria-label="Target topic"
+      value={value}
+      disabled={isFixed}
+      onChange={(event) => onChange(event.target.value)}
+      className={classNames("field", className)}
+      data-testid={testId}
+    >
+      {value === "" && <option value="">Select a topic</option>}
+      {[...new Set([here, ...topics.slice(0, topicsMax)])].sort().map((name) => (
+        <option key={name} value={name}>
+          {name}
+        </option>
+      ))}
+    </select>
+  );
+}

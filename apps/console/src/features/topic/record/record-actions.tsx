@@ -1,0 +1,86 @@
+import { useNavigate } from "@tanstack/react-router";
+import { ArrowLeft, ArrowRight, PencilLine } from "lucide-react";
+import { useState } from "react";
+import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
+import { recordAfter, recordBefore } from "../../../rest/neighbour-record.ts";
+import { explain } from "../../../rest/problem-error.ts";
+import { useClusterId } from "../../../shell/cluster-id.ts";
+import { Button } from "../../../ui/button.tsx";
+import { useViewState } from "../../../url/use-search.ts";
+import { keepDraft } from "../produce/stored-drafts.ts";
+import { readDraft } from "../produce/record-draft.ts";
+import { TargetTopic } from "../produce/target-topic.tsx";
+import { usePartitionCount } from "../use-partition-count.ts";
+
+/** Buttons that go to the previous or next record, or open this one in the produce form. */
+export function RecordActs({ topic, record }: { topic: string; record: TailRecord }) {
+  const [, change] = useViewState();
+  const navigate = useNavigate();
+  const id = useClusterId();
+  const [target, setTarget] = useState(topic);
+  const [edge, setEdge] = useState<"first" | "last" | null>(null);
+  const { partition, offset } = record;
+  const [fault, setFault] = useState<string | null>(null);
+  const act = (run: () => Promise<void>) => {
+    setFault(null);
+    run().catch((error: unknown) => setFault(explain(error).text));
+  };
+  const step = async (where: "before" | "after") => {
+    const place = { topic, partition, offset, signal: AbortSignal.timeout(10_000) };
+    const next = await (where === "after" ? recordAfter(place) : recordBefore(place));
+    if (next === null) setEdge(where === "after" ? "last" : "first");
+    else change({ record: recordKey(next) });
+  };
+  // In a topic with another partition count, the same number would hold other keys.
+  const keepsPartition = usePartitionCount(topic) === usePartitionCount(target);
+  const send = async () => {
+    const draft = await readDraft(topic, partition, offset);
+    keepDraft(target, keepsPartition ? draft : { ...draft, partition: "" });
+    await navigate({ to: "/c/$id/topics/$topic", params: { id, topic: target }, search: { tab: "produce" } });
+  };
+  return (
+    <div className="flex flex-wrap items-center gap-2">
+      <Button
+        size="small"
+        icon={<ArrowLeft aria-hidden size={13} />}
+        disabledReason={edge === "first" ? "This is the first record in the partition." : null}
+        onClick={() => act(() => step("before"))}
+        data-testid="record-before"
+      >
+        Previous
+      </Button>
+      <Button
+        size="small"
+        icon={<ArrowRight aria-hidden size={13} />}
+        disabledReason={edge === "last" ? "This is the latest record in the partition." : null}
+        onClick={() => act(() => step("after"))}
+        data-testid="record-after"
+      >
+        Next
+      </Button>
+      <span className="ml-auto flex items-center gap-2">
+        <TargetTopic
+          here={topic}
+          value={target}
+          onChange={setTarget}
+          className="h-6 max-w-40 py-0 text-xs"
+          testId="record-target"
+        />
+        <Button
+          act
+          size="small"
+          icon={<PencilLine aria-hidden size={13} />}
+          onClick={() => act(send)}
+          data-testid="record-again"
+        >
+          Edit and resend
+        </Button>
+      </span>
+      {fault !== null && (
+        <p role="alert" className="w-full text-xs text-bad">
+          {fault}
+        </p>
+      )}
+    </div>
+  );
+}

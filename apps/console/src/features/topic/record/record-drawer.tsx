@@ -1,0 +1,215 @@
+import { useQuery } from "@tanstack/react-query";
+import { FileText } from "lucide-react";
+import { lazy, Suspense, useState } from "react";
+import { formatBytes, formatInteger } from "../../../format/numbers.ts";
+import { formatDateTime } from "../../../format/time.ts";
+import { prettyJson } from "../../../format/pretty-json.ts";
+import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
+import { usePreference } from "../../../prefs/preferences.ts";
+import { curl } from "../../../rest/curl.ts";
+import { http } from "../../../rest/http.ts";
+import { explain } from "../../../rest/problem-error.ts";
+import { readRecords } from "../../../rest/read-records.ts";
+import { Button } from "../../../ui/button.tsx";
+import { CommandLine, CopyButton } from "../../../ui/command-line.tsx";
+import { Drawer } from "../../../ui/dialog.tsx";
+import { DownloadLink } from "../../../ui/download-link.tsx";
+import { JsonView } from "../../../ui/json-view.tsx";
+import { Tag } from "../../../ui/status.tsx";
+import { RecordActs } from "./record-actions.tsx";
+import { RecordKey } from "./record-key.tsx";
+import { SchemaValue, mayHaveSchema } from "./schema-value.tsx";
+
+const BytesView = lazy(() => import("./bytes-view.tsx"));
+
+const wholeMax = 262_144; // characters put into the page; the rest is a download
+
+/** Details of one record. If the list does not hold it, it is read by its offset. */
+export function RecordDrawer({
+  topic,
+  wanted,
+  record: listed,
+  onClose,
+}: {
+  topic: string;
+  wanted: string | null;
+  record: TailRecord | null;
+  onClose: () => void;
+}) {
+  // A list shows it as its schema reads it; here its bytes matter too.
+  const record = listed?.schema === null ? listed : null;
+  const place = /^(\d+):(\d+)$/.exec(wanted ?? "");
+  const partition = Number(place?.[1] ?? -1);
+  const offset = Number(place?.[2] ?? -1);
+  const read = useQuery({
+    queryKey: ["record", topic, partition, offset],
+    enabled: place !== null && record === null,
+    queryFn: ({ signal }) => readRecords({ topic, partition, offset, limit: 1, signal }),
+  });
+  if (place === null) return null;
+  const shown = record ?? read.data?.find((found) => found.offset === offset) ?? null;
+  return (
+    <Drawer
+      open
+      onClose={onClose}
+      testId="record-drawer"
+      title={
+        <span className="num">
+          {topic}-{partition} @ {formatInteger(offset)}
+        </span>
+      }
+    >
+      {shown ? (
+        <RecordBody key={recordKey(shown)} topic={topic} record={shown} />
+      ) : (
+        <p className="text-sm text-ink-2">
+          {read.isError
+            ? `${explain(read.error).title}. ${explain(read.error).text}`
+            : read.isPending
+              ? "Loading the record."
+              : "No record at this offset: it was deleted, removed by compaction, or is a control record."}
+        </p>
+      )}
+    </Drawer>
+  );
+}
+
+function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
+  const zone = usePreference("zone");
+  const [pretty, setPretty] = useState(true);
+  const path = `/topics/${encodeURIComponent(topic)}/partitions/${record.partition}/records/${record.offset}/value`;
+  const whole = useQuery({
+    queryKey: ["value", topic, record.partition, record.offset],
+    enabled: false,
+    // What is no text comes in the form in which its beginning is shown.
+    queryFn: async ({ signal }) => {
+      if (record.encoding !== "base64") return http.text("GET", path, { accept: "*/*", signal });
+      const { partition, offset } = record;
+      const [found] = await readRecords({ topic, partition, offset, limit: 1, signal });
+      return found?.value ?? "";
+    },
+  });
+  /** Also where the page has only its beginning. */
+  const readWhole = async () => {
+    const { data, error } = await whole.refetch();
+    if (data === undefined) throw error ?? new Error("the value was not read");
+    return data;
+  };
+  const text = whole.data ?? record.value;
+  const looksJson = record.encoding === "json" || (whole.data !== undefined && /^\s*[[{]/.test(whole.data));
+  const body = text === null ? null : (looksJson && pretty ? prettyJson(text) : text).slice(0, wholeMax);
+  const isCut =
+    text !== null && (whole.data === undefined ? record.cutFromBytes !== null : whole.data.length > wholeMax);
+  const asWritten = (written: string) =>
+    record.encoding === "base64" ? (
+      <Suspense>
+        <BytesView base64={text ?? ""} isCut={isCut} />
+      </Suspense>
+    ) : (
+      <pre
+        tabIndex={0}
+        data-testid="record-value"
+        className="max-h-[50vh] overflow-auto rounded-md border border-line bg-ground p-3 text-xs leading-5 break-words whitespace-pre-wrap"
+      >
+        {looksJson && pretty ? <JsonView text={written} /> : written}
+      </pre>
+    );
+  return (
+    <div className="flex flex-col gap-4">
+      <RecordActs topic={topic} record={record} />
+      <dl className="grid grid-cols-[6rem_1fr] gap-x-3 gap-y-1.5 text-sm">
+        <dt className="text-ink-3">Partition</dt>
+        <dd data-testid="record-partition">{record.partition}</dd>
+        <dt className="text-ink-3">Offset</dt>
+        <dd className="num" data-testid="record-offset">
+          {record.offset}
+        </dd>
+        <dt className="text-ink-3">Timestamp</dt>
+        <dd className="mono">
+          {formatDateTime(record.timestampMs, zone)} <span className="text-ink-3">({record.timestampMs})</span>
+        </dd>
+        <RecordKey topic={topic} record={record} />
+      </dl>
+      <section>
+        <h3 className="mb-1 text-xs font-medium text-ink-3">Headers</h3>
+        {record.headers.length === 0 ? (
+          <p className="text-sm text-ink-3">none</p>
+        ) : (
+          <dl
+            className="grid grid-cols-[minmax(6rem,auto)_1fr] gap-x-3 gap-y-1 rounded-md border border-line bg-ground px-3 py-2 text-xs"
+            data-testid="record-headers"
+          >
+            {record.headers.map(([name, value, encoding]: readonly (string | null)[], at) => (
+              <div key={`${at}-${name}`} className="contents">
+                <dt className="mono text-ink-2">{name}</dt>
+                <dd className="mono break-all">
+                  {value ?? <span className="text-ink-3">null</span>} {encoding === "base64" && <Tag>base64</Tag>}
+                </dd>
+              </div>
+            ))}
+          </dl>
+        )}
+      </section>
+      <section>
+        <div className="mb-1 flex items-center gap-2">
+          <h3 className="text-xs font-medium text-ink-3">Value</h3>
+          {record.value !== null && <Tag>{record.encoding}</Tag>}
+          {isCut && record.cutFromBytes !== null && (
+            <span className="text-xs text-warn">
+              the first {formatBytes(new Blob([whole.data?.slice(0, wholeMax) ?? record.value ?? ""]).size)} of{" "}
+              {formatBytes(record.cutFromBytes)}
+              {whole.data !== undefined && "; download the full value"}
+            </span>
+          )}
+          <span className="ml-auto flex items-center gap-1">
+            {looksJson && (
+              <Button size="small" tone="ghost" aria-pressed={pretty} onClick={() => setPretty(!pretty)}>
+                {pretty ? "Raw" : "Formatted"}
+              </Button>
+            )}
+            {text !== null && (
+              <CopyButton
+                text={whole.data === undefined && record.cutFromBytes !== null ? readWhole : text}
+                label="Copy value"
+              />
+            )}
+          </span>
+        </div>
+        {body === null ? (
+          <p
+            data-testid="record-tombstone"
+            className="rounded-md border border-dashed border-line-strong px-3 py-3 text-sm"
+          >
+            <Tag tone="note">tombstone</Tag>{" "}
+            <span className="ml-1 text-ink-2">A null value, which deletes the key on a compacted topic.</span>
+          </p>
+        ) : mayHaveSchema(record, "value") ? (
+          <SchemaValue topic={topic} record={record}>
+            {asWritten(body)}
+          </SchemaValue>
+        ) : (
+          asWritten(body)
+        )}
+        {record.value !== null && (
+          <div className="mt-2 flex flex-wrap gap-2">
+            {record.cutFromBytes !== null && whole.data === undefined && (
+              <Button
+                size="small"
+                icon={<FileText aria-hidden size={13} />}
+                disabledReason={whole.isFetching ? "Loading." : null}
+                onClick={() => void whole.refetch()}
+                data-testid="record-whole"
+              >
+                Load full value
+              </Button>
+            )}
+            <DownloadLink path={path} testId="record-download">
+              Download
+            </DownloadLink>
+          </div>
+        )}
+      </section>
+      <CommandLine command={curl({ method: "GET", path })} />
+    </div>
+  );
+}

@@ -1,0 +1,77 @@
+import { FILTER_CHARS_MAX, quotedWord } from "@vitrine/api";
+import { ChevronDown, ChevronUp, History } from "lucide-react";
+import { useState } from "react";
+import { type TailRecord, recordKey } from "../../../live/tail-record.ts";
+import { explain } from "../../../rest/problem-error.ts";
+import { nextOfKey } from "../../../rest/same-key.ts";
+import { Button } from "../../../ui/button.tsx";
+import { useViewState } from "../../../url/use-search.ts";
+
+/** Without an index a whole partition may have to be looked through. */
+const WAIT_TIMEOUT_MS = 60_000;
+
+const DIRECTIONS = {
+  back: { label: "Previous", testId: "record-key-previous", none: "This is the first record with this key." },
+  on: { label: "Next", testId: "record-key-next", none: "This is the latest record with this key." },
+} as const;
+type Direction = keyof typeof DIRECTIONS;
+
+/** Buttons that go to the previous or next record with the same key, or search for all of them. */
+export function SameKey({ topic, record, text }: { topic: string; record: TailRecord; text: string }) {
+  const [, change] = useViewState();
+  const [ends, setEnds] = useState<readonly Direction[]>([]);
+  const [asked, setAsked] = useState<Direction | null>(null);
+  const [fault, setFault] = useState<string | null>(null);
+  const filter = `key = ${quotedWord(text)}`;
+  const { partition, offset } = record;
+  const go = async (direction: Direction) => {
+    setAsked(direction);
+    setFault(null);
+    try {
+      const place = { topic, key: text, partition, offset };
+      const found = await nextOfKey(place, direction, AbortSignal.timeout(WAIT_TIMEOUT_MS));
+      if (found === null) setEnds((known) => [...known, direction]);
+      else change({ record: recordKey(found) });
+    } catch (error) {
+      setFault(explain(error).text);
+    }
+    setAsked(null);
+  };
+  const tooLong = filter.length > FILTER_CHARS_MAX ? "The key is too long to search for." : null;
+  return (
+    <div className="flex flex-wrap items-center gap-2" role="group" aria-label="Records with this key">
+      {(["back", "on"] as const).map((direction) => {
+        const { label, testId, none } = DIRECTIONS[direction];
+        const Icon = direction === "back" ? ChevronUp : ChevronDown;
+        return (
+          <Button
+            key={direction}
+            size="small"
+            icon={<Icon aria-hidden size={13} />}
+            disabledReason={tooLong ?? (ends.includes(direction) ? none : asked === null ? null : "Searching.")}
+            aria-label={`${label} record with this key`}
+            onClick={() => void go(direction)}
+            data-testid={testId}
+          >
+            {label}
+          </Button>
+        );
+      })}
+      <Button
+        size="small"
+        tone="ghost"
+        icon={<History aria-hidden size={13} />}
+        disabledReason={tooLong}
+        onClick={() => change({ find: filter, q: filter, record: undefined }, { push: true })}
+        data-testid="record-same-key"
+      >
+        All with this key
+      </Button>
+      {fault !== null && (
+        <p role="alert" className="w-full text-xs text-bad">
+          {fault}
+        </p>
+      )}
+    </div>
+  );
+}

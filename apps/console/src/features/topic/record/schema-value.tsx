@@ -1,0 +1,84 @@
+import { useQuery } from "@tanstack/react-query";
+import { Link } from "@tanstack/react-router";
+import type { ReactNode } from "react";
+import { prettyJson } from "../../../format/pretty-json.ts";
+import type { TailRecord } from "../../../live/tail-record.ts";
+import { explain } from "../../../rest/problem-error.ts";
+import { type DecodedPart, readDecoded, type RecordPart, schemaHeaderName } from "../../../rest/schemas.ts";
+import { useClusterId } from "../../../shell/cluster-id.ts";
+import { CopyButton } from "../../../ui/command-line.tsx";
+import { JsonView } from "../../../ui/json-view.tsx";
+
+/** Whether a header names its schema, or it begins with the 0 or 1 of a prefix. Small ids make that look like text. */
+export function mayHaveSchema({ key, keyBase64, value, encoding, headers }: TailRecord, part: RecordPart): boolean {
+  const [text, isBase64] = part === "key" ? [key, keyBase64] : [value, encoding === "base64"];
+  if (text === null) return false;
+  if (headers.some(([name]) => name === schemaHeaderName(part))) return true;
+  return isBase64 ? /^A[AQ-Za-f]/.test(text) : text.charCodeAt(0) <= 1;
+}
+
+/** One request for the key and the value. */
+export function useDecodedRecord(topic: string, record: TailRecord, part: RecordPart) {
+  const { partition, offset } = record;
+  return useQuery({
+    queryKey: ["decoded", topic, partition, offset],
+    queryFn: ({ signal }) => readDecoded({ topic, partition, offset }, signal),
+    select: ({ key, value }) => (part === "key" ? key : value),
+    enabled: mayHaveSchema(record, part),
+    retry: false,
+  });
+}
+
+/** A value as its schema decodes it, with the schema's name; or why it is not decoded, and its bytes. */
+export function SchemaValue({ topic, record, children }: { topic: string; record: TailRecord; children: ReactNode }) {
+  const read = useDecodedRecord(topic, record, "value");
+  if (read.isPending) return <p className="text-sm text-ink-2">Loading the schema.</p>;
+  const fault = read.isError ? explain(read.error).text : read.data.fault;
+  const { schema = null, text = "" } = read.data ?? {};
+  if (schema === null)
+    return (
+      <>
+        {fault !== null && (
+          <p className="mb-2 text-xs text-warn" role="status" data-testid="record-schema-fault">
+            Schema decoding failed: {fault}
+          </p>
+        )}
+        {children}
+      </>
+    );
+  return (
+    <>
+      <div className="mb-2 flex items-center gap-1 text-xs text-ink-2">
+        <p data-testid="record-schema">
+          <SchemaName schema={schema} />
+        </p>
+        <CopyButton text={text} label="Copy as JSON" />
+      </div>
+      <pre
+        tabIndex={0}
+        data-testid="record-value"
+        className="max-h-[50vh] overflow-auto rounded-md border border-line bg-ground p-3 text-xs leading-5 break-words whitespace-pre-wrap"
+      >
+        <JsonView text={prettyJson(text)} />
+      </pre>
+    </>
+  );
+}
+
+export function SchemaName({ schema }: { schema: NonNullable<DecodedPart["schema"]> }) {
+  const id = useClusterId();
+  return (
+    <>
+      Decoded as{" "}
+      <Link
+        to="/c/$id/schemas/$subject"
+        params={{ id, subject: schema.subject }}
+        search={{ version: String(schema.version) }}
+        className="text-accent hover:underline"
+      >
+        {schema.name ?? schema.subject}
+      </Link>
+      {`: ${schema.subject}, version ${schema.version}, ID ${schema.id}`}
+    </>
+  );
+}

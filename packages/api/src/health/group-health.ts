@@ -1,0 +1,157 @@
+/** A consumer group's health status and its message, determined by the group's worst partition (V7 to V9). */
+import { unreachable } from "@vitrine/core";
+import { isRebalancing, type GroupState } from "../views/group-rows.ts";
+import type { PartitionJudgement } from "./partition-health.ts";
+import { durationText, type VerdictLevel } from "./cluster-health.ts";
+
+/**
+ * caught_up: nothing waits, or nothing but what came a moment ago. draining: behind, and the lag shrinks. behind: it neither shrinks nor grows.
+ * growing: commits move, the lag grows. stalled: it has a reader, but no commit moved. stopped: records wait and nobody is there to read them.
+ * rewound: a committed offset went back. rebalancing: partitions change hands. idle: no reader, nothing waits. unknown: not seen for long enough.
+ */
+export const GROUP_VERDICTS = [
+  "caught_up",
+  "idle",
+  "draining",
+  "behind",
+  "growing",
+  "rebalancing",
+  "rewound",
+  "stalled",
+  "stopped",
+  "unknown",
+] as const;
+export type GroupVerdictKind = (typeof GROUP_VERDICTS)[number];
+
+export interface GroupJudgement {
+  readonly verdict: GroupVerdictKind;
+  readonly level: VerdictLevel;
+  readonly text: string;
+  /** Seconds until the lag is gone at the speed of the window; null: it does not shrink. */
+  readonly drainS: number | null;
+}
+
+export interface GroupLook {
+  readonly state: GroupState;
+  readonly members: number;
+  readonly coordinator: number;
+  /** Since when it is in its state; null: not known. */
+  readonly stateSinceMs: number | null;
+  readonly partitions: readonly (PartitionJudgement & { readonly name: string; readonly lag: number | null })[];
+  readonly lag: number | null;
+  readonly commitMs: number | null;
+  readonly nowMs: number;
+}
+
+/** What is worst decides for the group; earlier is worse. */
+const WORST_FIRST: readonly GroupVerdictKind[] = [
+  "stalled",
+  "stopped",
+  "rewound",
+  "growing",
+  "behind",
+  "draining",
+  "unknown",
+  "rebalancing",
+  "caught_up",
+  "idle",
+];
+
+/** Judges a group by its partitions. */
+export function judgeGroup(look: GroupLook): GroupJudgement {
+  const worst = WORST_FIRST.find((kind) => look.partitions.some((partition) => partition.verdict === kind));
+  const drainS = worst === "draining" ? drainOf(look) : null;
+  if (look.coordinator < 0) {
+    return of("unknown", "warning", "Coordinator unreachable: showing the last known state", drainS);
+  }
+  if (isRebalancing(look.state)) {
+    const since = look.stateSinceMs === null ? "" : ` for ${durationText(look.nowMs - look.stateSinceMs)}`;
+    return of(
+      "rebalancing",
+      "ok",
+      `Rebalancing${since}: partitions are being reassigned among ${members(look.members)}`,
+      drainS,
+    );
+  }
+  if (worst === undefined) return of("idle", "ok", noPartitions(look), null);
+  if (worst === "stalled" && look.commitMs === null)
+    return of("unknown", "ok", "No committed offsets: only the group's members know their positions", null);
+  return of(worst, levelOf(worst, look), sentence(worst, look, drainS), drainS);
+}
+
+const LEVELS: Record<GroupVerdictKind, VerdictLevel> = {
+  caught_up: "ok",
+  idle: "ok",
+  draining: "ok",
+  behind: "warning",
+  growing: "warning",
+  rebalancing: "ok",
+  rewound: "warning",
+  stalled: "critical",
+  stopped: "critical",
+  unknown: "ok",
+};
+
+/** Partitions that nobody reads, of a group that reads others, are often of a topic it has left. */
+function levelOf(worst: GroupVerdictKind, { members: count }: GroupLook): VerdictLevel {
+  return worst === "stopped" && count > 0 ? "warning" : LEVELS[worst];
+}
+
+function of(verdict: GroupVerdictKind, level: VerdictLevel, text: string, drainS: number | null): GroupJudgement {
+  return { verdict, level, text, drainS };
+}
+
+function sentence(kind: GroupVerdictKind, look: GroupLook, drainS: number | null): string {
+  const which = look.partitions.filter((partition) => partition.verdict === kind);
+  const where = which.length === 1 ? which[0]!.name : `${which.length} partitions`;
+  const count = which.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
+  const waiting = `lag of ${records(count)} on ${where}`;
+  switch (kind) {
+    case "stopped": {
+      const last = look.commitMs === null ? "" : `; last commit ${durationText(look.nowMs - look.commitMs)} ago`;
+      const unread = which.length === 1 ? "no member is assigned to it" : "no member is assigned to them";
+      return `Stopped: ${waiting}, and ${look.members === 0 ? "the group has no members" : unread}${last}`;
+    }
+    case "stalled":
+      return `Stalled: ${waiting}, and no offsets are being committed there`;
+    case "rewound":
+      return `Rewound: the committed offset of ${where} moved backwards; ${waiting}`;
+    case "growing":
+      return `Falling behind: records arrive faster than they are committed; ${waiting}`;
+    case "behind":
+      return `Behind: steady ${waiting}`;
+    case "draining":
+      return `Draining: ${waiting}${drainS === null ? "" : `, about ${durationText(drainS * 1_000)} remaining`}`;
+    case "caught_up":
+      return look.lag === 0 ? "Caught up: no lag" : `Keeping up: lag of ${records(look.lag ?? 0)}`;
+    case "idle":
+      return "Idle: no consumers and no lag";
+    case "unknown":
+      return `Not enough data yet: ${waiting}`;
+    case "rebalancing":
+      return `Rebalancing: ${waiting}`;
+    default:
+      return unreachable(kind);
+  }
+}
+
+function noPartitions(look: GroupLook): string {
+  if (look.members === 0) return "No members and no committed offsets";
+  return "No partitions assigned yet";
+}
+
+/** Partitions drain side by side: the slowest one decides. */
+function drainOf({ partitions }: GroupLook): number | null {
+  const seconds = partitions.flatMap(({ verdict, lag, lagRate }) =>
+    verdict === "draining" && lag !== null && lagRate < 0 ? [lag / -lagRate] : [],
+  );
+  return seconds.length === 0 ? null : Math.ceil(Math.max(...seconds));
+}
+
+function members(count: number): string {
+  return count === 1 ? "1 member" : `${count} members`;
+}
+
+function records(count: number): string {
+  return count === 1 ? "1 record" : `${count.toLocaleString("en-US")} records`;
+}

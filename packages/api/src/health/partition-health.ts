@@ -1,0 +1,141 @@
+/**
+ * A group's health status on one partition, based on how the committed and end offsets moved in the last minute (V1 to
+ * V6). Most consumers commit every five seconds, so a healthy consumer's lag is a sawtooth. The status therefore
+ * depends on averages and on how long ago the end offset was at the group's current position.
+ */
+import type { GroupVerdictKind } from "./group-health.ts";
+
+/** One look at a partition. */
+export interface LagSample {
+  readonly atMs: number;
+  /** -1: nothing is committed. */
+  readonly committed: number;
+  readonly lag: number;
+}
+
+/** The window a verdict looks at. */
+export const VERDICT_WINDOW_MS = 60_000;
+/** Less history than this says nothing about movement. */
+const ENOUGH_MS = 10_000;
+/** A commit that moved so lately is of somebody who reads: twice the interval at which consumers commit by themselves. */
+const COMMITTING_MS = 10_000;
+/** Who is where the end was so lately keeps up: three commits of such a consumer. */
+const KEEPS_UP_MS = 15_000;
+/** A reader that has committed nothing for so long stands still, unless it was seen to commit more seldom. */
+const STALLED_MS = 30_000;
+
+/** Who reads a partition: a member that it is assigned to, nobody, or it is just being handed on. */
+export type PartitionReader = "member" | "nobody" | "changing";
+
+export interface PartitionJudgement {
+  readonly verdict: GroupVerdictKind;
+  /** Records committed per second over the window. */
+  readonly rate: number;
+  /** Change of the lag per second, between the averages of the window's halves; negative: it shrinks. */
+  readonly lagRate: number;
+}
+
+/** Judges one partition by its samples, oldest first, the newest being now. */
+export function judgePartition(samples: readonly LagSample[], reader: PartitionReader): PartitionJudgement {
+  const first = samples[0];
+  const last = samples.at(-1);
+  if (first === undefined || last === undefined) return { verdict: "unknown", rate: 0, lagRate: 0 };
+  const spanMs = last.atMs - first.atMs;
+  const committed = first.committed < 0 ? 0 : last.committed - first.committed;
+  const rate = spanMs <= 0 ? 0 : Math.max(0, (committed * 1_000) / spanMs);
+  const trend = trendOf(samples);
+  const commits = commitsIn(samples);
+  const isRead = reader !== "nobody" || goesOn(commits, last.atMs);
+  const verdict = verdictOf(samples, { first, last, spanMs, reader, isRead, commits, trend });
+  return { verdict, rate: isRead ? rate : 0, lagRate: trend.perSecond };
+}
+
+interface Trend {
+  /** How much larger the lag is on average in the newer half. */
+  readonly change: number;
+  readonly perSecond: number;
+}
+
+interface Window {
+  readonly first: LagSample;
+  readonly last: LagSample;
+  readonly spanMs: number;
+  readonly reader: PartitionReader;
+  /** By a member, or by somebody who commits without being one. */
+  readonly isRead: boolean;
+  readonly commits: Commits;
+  readonly trend: Trend;
+}
+
+function verdictOf(
+  samples: readonly LagSample[],
+  { first, last, spanMs, reader, isRead, commits, trend }: Window,
+): GroupVerdictKind {
+  if (commits.wentBack) return "rewound";
+  if (last.lag === 0) return reader === "member" ? "caught_up" : "idle";
+  if (reader === "changing") return "rebalancing";
+  if (!isRead) return "stopped";
+  if (behindMs(samples, last) <= Math.max(KEEPS_UP_MS, 2 * commits.apartMs)) return "caught_up";
+  if (spanMs < ENOUGH_MS) return "unknown";
+  if (last.atMs - (commits.lastMs ?? first.atMs) >= Math.max(STALLED_MS, 2 * commits.apartMs)) return "stalled";
+  if (commits.lastMs === null) return first.lag === 0 ? "caught_up" : "unknown";
+  // What comes between two commits is the height of the saw, and half of it may be in one half of the window alone.
+  const inflow = (last.committed + last.lag - Math.max(0, first.committed) - first.lag) / spanMs;
+  const tolerance = (inflow * Math.max(commits.apartMs, KEEPS_UP_MS / 3)) / 2;
+  if (Math.abs(trend.change) <= tolerance) return "behind";
+  return trend.change < 0 ? "draining" : "growing";
+}
+
+/** Somebody without membership reads: a single commit may be a reset of the offsets. */
+function goesOn({ count, lastMs }: Commits, nowMs: number): boolean {
+  return count > 1 && lastMs !== null && nowMs - lastMs <= COMMITTING_MS;
+}
+
+interface Commits {
+  readonly count: number;
+  /** When the newest was seen; null: none was. */
+  readonly lastMs: number | null;
+  /** The longest time from one to the next. */
+  readonly apartMs: number;
+  readonly wentBack: boolean;
+}
+
+function commitsIn(samples: readonly LagSample[]): Commits {
+  let count = 0;
+  let lastMs: number | null = null;
+  let apartMs = 0;
+  let wentBack = false;
+  for (let i = 1; i < samples.length; i++) {
+    const { atMs, committed } = samples[i]!;
+    const before = samples[i - 1]!.committed;
+    if (committed === before) continue;
+    if (committed < before) wentBack = true;
+    if (lastMs !== null) apartMs = Math.max(apartMs, atMs - lastMs);
+    lastMs = atMs;
+    count++;
+  }
+  return { count, lastMs, apartMs, wentBack };
+}
+
+/** How long ago the end was where the group is now; Infinity: longer than the window. */
+function behindMs(samples: readonly LagSample[], { atMs, committed }: LagSample): number {
+  const there = samples.findLast((sample) => Math.max(0, sample.committed) + sample.lag <= committed);
+  return there === undefined ? Infinity : atMs - there.atMs;
+}
+
+function trendOf(samples: readonly LagSample[]): Trend {
+  const [first, last] = [samples[0]!, samples.at(-1)!];
+  const middleMs = (first.atMs + last.atMs) / 2;
+  const older = average(samples.filter(({ atMs }) => atMs < middleMs));
+  const newer = average(samples.filter(({ atMs }) => atMs >= middleMs));
+  const change = newer.lag - older.lag;
+  return newer.atMs > older.atMs
+    ? { change, perSecond: (change * 1_000) / (newer.atMs - older.atMs) }
+    : { change: 0, perSecond: 0 };
+}
+
+function average(samples: readonly LagSample[]): Pick<LagSample, "atMs" | "lag"> {
+  const of = (value: (sample: LagSample) => number) =>
+    samples.reduce((sum, sample) => sum + value(sample), 0) / Math.max(1, samples.length);
+  return { atMs: of(({ atMs }) => atMs), lag: of(({ lag }) => lag) };
+}

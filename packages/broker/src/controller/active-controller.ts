@@ -1,0 +1,245 @@
+/**
+ * Runs the cluster's controller while this node leads the metadata quorum. It decides commands, appends the resulting
+ * records through raft, and sends each reply once the high watermark has passed its records.
+ *
+ * The controller starts only after all records of earlier epochs are committed and applied (KAFKA-15345). When
+ * leadership ends it is discarded, never rolled back: the outcome of its uncommitted decisions is unknown, and their
+ * callers receive NOT_CONTROLLER.
+ */
+import { invariant, type NodeId, type Offset } from "@vitrine/core";
+import {
+  Controller,
+  controllerSettings,
+  type Command,
+  type CommandType,
+  type ControllerEvent,
+  type ControllerSettings,
+  type MetadataImage,
+  type ReplyOf,
+} from "@vitrine/metadata";
+import { LateTurns } from "../runtime/late-turns.ts";
+import { buildMetadataBatch } from "../quorum/metadata-batches.ts";
+import type { MetadataLog } from "../quorum/metadata-log.ts";
+import type { Quorum } from "../quorum/quorum.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+
+interface ParkedReply {
+  readonly endOffset: Offset;
+  readonly answer: (committed: boolean) => void;
+}
+
+/** Decisions that wait for the high watermark at once. At the bound a command is refused as if this were not the controller: the caller tries again. */
+const PARKED_MAX = 20_000;
+/** A node that has run for longer was not started together with the cluster. */
+const START_MS_MAX = 60_000;
+
+export class ActiveController {
+  readonly #runtime: Runtime;
+  readonly #quorum: Quorum;
+  readonly #metadata: MetadataLog;
+  readonly #settings: ControllerSettings;
+  readonly #onProbe: (nodes: readonly NodeId[]) => void;
+  readonly #startedMs: number;
+  /** How long this node took to catch up; null while it has not. */
+  #startupMs: number | null = null;
+  #controller: Controller | null = null;
+  #epoch = -1;
+  readonly #parked: ParkedReply[] = [];
+  /** The last other node that led the metadata quorum; -1 = none yet. */
+  #predecessor: NodeId = -1;
+  /** This node leads the quorum, and may act once it has applied what earlier epochs left. */
+  #ready: { readonly epoch: number; readonly epochStartOffset: Offset } | null = null;
+  #hasRetired = false;
+  #suspect: { readonly brokerId: NodeId; readonly activeSinceMs: number; readonly deadlineMs: number } | null = null;
+
+  readonly #sessionEnds: LateTurns;
+  readonly #suspectEnds: LateTurns;
+
+  constructor(runtime: Runtime, quorum: Quorum, metadata: MetadataLog, onProbe: (nodes: readonly NodeId[]) => void) {
+    this.#runtime = runtime;
+    this.#quorum = quorum;
+    this.#metadata = metadata;
+    this.#settings = controllerSettings(runtime.config.properties);
+    this.#onProbe = onProbe;
+    this.#startedMs = runtime.nowMs;
+    this.#sessionEnds = new LateTurns(runtime.settings.heartbeatIntervalMs);
+    this.#suspectEnds = new LateTurns(runtime.settings.heartbeatIntervalMs);
+  }
+
+  get isActive(): boolean {
+    return this.#controller !== null;
+  }
+
+  /** With everything this controller has decided, committed or not: what it goes by itself. null where it is not active. */
+  get image(): MetadataImage | null {
+    return this.#controller?.image ?? null;
+  }
+
+  onLeaderChanged(leaderId: NodeId): void {
+    if (leaderId >= 0 && leaderId !== this.#runtime.config.nodeId) this.#predecessor = leaderId;
+  }
+
+  /** Everything of earlier epochs is committed; what of it is not applied yet lies below `epochStartOffset`. */
+  onLeaderReady(epoch: number, epochStartOffset: Offset): void {
+    this.#ready = { epoch, epochStartOffset };
+    this.onApplied();
+  }
+
+  /** Decides nothing any more, whoever leads the quorum. */
+  retire(): void {
+    this.#hasRetired = true;
+    this.onLostLeadership();
+  }
+
+  onLostLeadership(): void {
+    this.#ready = null;
+    this.#deactivate();
+  }
+
+  /** More of the metadata log is applied. */
+  onApplied(): void {
+    const ready = this.#hasRetired ? null : this.#ready;
+    if (!ready || this.isActive || this.#metadata.position <= ready.epochStartOffset) return;
+    this.#ready = null;
+    this.#activate(this.#metadata.image, ready.epoch);
+  }
+
+  /**
+   * If the node that led the quorum before is a broker too and stays silent, its session is not counted from now: the voters that elected this
+   * node have already waited `controller.quorum.fetch.timeout.ms` for it.
+   */
+  #activate(image: MetadataImage, epoch: number): void {
+    const runtime = this.#runtime;
+    const predecessor = this.#predecessor;
+    this.#controller = new Controller({ settings: this.#settings, image, epoch, random: runtime.random });
+    this.#epoch = epoch;
+    runtime.logger("info", `node ${runtime.config.nodeId} is the active controller in epoch ${epoch}`);
+    const { nowMs, settings } = runtime;
+    const isBroker = predecessor !== runtime.config.nodeId && image.brokers.get(predecessor)?.fenced === false;
+    const gracePeriodMs = this.#gracePeriodMs();
+    const deadlineMs = nowMs + gracePeriodMs + Math.max(0, settings.sessionTimeoutMs - settings.quorumFetchTimeoutMs);
+    this.#suspect = isBroker ? { brokerId: predecessor, activeSinceMs: nowMs, deadlineMs } : null;
+    // Last, because it may end this node's leadership, and with it everything above.
+    this.execute<"becameActive">({ type: "becameActive", gracePeriodMs }, (reply) => {
+      if (reply) this.#onProbe(reply.probe);
+    });
+  }
+
+  /** This node has caught up with the cluster metadata for the first time (B101). */
+  onCaughtUp(): void {
+    this.#startupMs = this.#runtime.nowMs - this.#startedMs;
+  }
+
+  /**
+   * When the whole cluster starts, the other brokers have as much to load as this node had, and may need twice its
+   * time. Fencing them meanwhile would rewrite every partition, twice. After that time, silence is a failure.
+   */
+  #gracePeriodMs(): number {
+    const upMs = this.#runtime.nowMs - this.#startedMs;
+    return upMs <= START_MS_MAX ? Math.max(0, 2 * (this.#startupMs ?? upMs) - upMs) : 0;
+  }
+
+  #deactivate(): void {
+    if (!this.#controller) return;
+    this.#controller = null;
+    this.#suspect = null;
+    this.#runtime.logger("info", `node ${this.#runtime.config.nodeId} is no longer the active controller`);
+    for (const parked of this.#parked.splice(0)) parked.answer(false);
+  }
+
+  /** Decides and parks the reply; null = this is not the active controller, or it ceased to be before the decision was committed. */
+  execute<Type extends CommandType>(command: Command<Type>, onReply: (reply: ReplyOf<Type> | null) => void): void {
+    const controller = this.#controller;
+    if (!controller || this.#parked.length >= PARKED_MAX) {
+      onReply(null);
+      return;
+    }
+    const nextOffset = this.#quorum.log.logEndOffset;
+    const decision = controller.decide(command, { nowMs: this.#runtime.nowMs, nextOffset });
+    for (const event of decision.events) this.#tell(event);
+    if (decision.records.length > 0) {
+      const batch = buildMetadataBatch(decision.records, {
+        baseOffset: nextOffset,
+        epoch: this.#epoch,
+        nowMs: this.#runtime.clock.wallMs(),
+      });
+      const proposed = this.#quorum.raft.propose([batch], this.#runtime.nowMs);
+      if (!proposed.ok) {
+        // The working image is ahead of the log now, so this controller may not decide any more.
+        this.#runtime.logger("error", `the metadata log rejected the controller's records: ${proposed.error}`);
+        this.#deactivate();
+        this.#quorum.raft.resign(this.#runtime.nowMs);
+        this.#quorum.drain();
+        onReply(null);
+        return;
+      }
+      invariant(proposed.firstOffset === nextOffset, "the controller's records were appended at an unexpected offset");
+    }
+    const reply = decision.reply as ReplyOf<Type>;
+    this.#parked.push({ endOffset: decision.endOffset, answer: (committed) => onReply(committed ? reply : null) });
+    this.#quorum.drain();
+    this.onHighWatermark(this.#quorum.raft.view().highWatermark);
+  }
+
+  /** Gives out what is committed. Parked replies are in order of their end offset. */
+  onHighWatermark(highWatermark: Offset): void {
+    while (this.#parked.length > 0 && this.#parked[0]!.endOffset <= highWatermark) this.#parked.shift()!.answer(true);
+  }
+
+  tick(): void {
+    this.#judgeSuspect();
+    this.#controller?.hear(this.#runtime.config.nodeId, this.#runtime.nowMs);
+    const deadline = this.#controller?.nextDeadlineMs() ?? null;
+    if (this.#sessionEnds.isOver(deadline, this.#runtime.nowMs)) this.execute({ type: "tick" }, () => {});
+  }
+
+  nextDeadlineMs(): number | null {
+    const deadline = this.#controller?.nextDeadlineMs() ?? null;
+    const own = deadline === null ? null : this.#sessionEnds.nextMs(deadline);
+    if (!this.#suspect) return own;
+    const judgedAtMs = this.#suspectEnds.nextMs(this.#suspect.deadlineMs);
+    return own === null ? judgedAtMs : Math.min(own, judgedAtMs);
+  }
+
+  #judgeSuspect(): void {
+    const suspect = this.#suspect;
+    const isOver = this.#suspectEnds.isOver(suspect?.deadlineMs ?? null, this.#runtime.nowMs);
+    if (!suspect || !isOver || !this.#controller) return;
+    this.#suspect = null;
+    const broker = this.#controller.image.brokers.get(suspect.brokerId);
+    const heardMs = this.#controller.lastContactMs(suspect.brokerId) ?? -Infinity;
+    if (!broker || broker.fenced || heardMs > suspect.activeSinceMs) return;
+    const reason = "it stopped responding as leader of the metadata quorum and has sent no heartbeat since";
+    this.execute({ type: "fenceBroker", brokerId: broker.id, brokerEpoch: broker.epoch, reason }, () => {});
+  }
+
+  #tell(event: ControllerEvent): void {
+    const { logger } = this.#runtime;
+    switch (event.type) {
+      case "broker-registered":
+        logger("info", `broker ${event.brokerId} registered with epoch ${event.brokerEpoch}`, {
+          cleanShutdown: event.cleanShutdown,
+        });
+        return;
+      case "broker-fenced":
+        logger("warn", `broker ${event.brokerId} is fenced: ${event.reason}`);
+        return;
+      case "broker-unfenced":
+        logger("info", `broker ${event.brokerId} is unfenced`);
+        return;
+      case "broker-shutting-down":
+        logger("info", `broker ${event.brokerId} is shutting down`);
+        return;
+      case "unclean-election":
+        logger(
+          "error",
+          `broker ${event.leader} became leader of ${event.topicName}-${event.partition} in an unclean election: ` +
+            "records may be lost",
+        );
+        return;
+      case "leaders-rebalanced":
+        logger("info", `${event.partitions} partitions moved back to their preferred leaders`);
+        return;
+    }
+  }
+}

@@ -1,0 +1,191 @@
+/**
+ * Validates produced batches and appends them to the logs that this broker leads (B64 to B68). Most are validated and
+ * appended while their request is handled. A batch that must be decompressed is validated outside the turn. Later
+ * batches for the same partition queue behind it, so that batches are appended in arrival order.
+ */
+import type { LogKey } from "@vitrine/log";
+import type { TopicConfig } from "@vitrine/metadata";
+import { validateProduceBatch, type ProduceCheck, type ProduceRules, type TopicCompression } from "@vitrine/protocol";
+import { ATTRIBUTE, BATCH_AT, BATCH_HEADER_BYTES } from "@vitrine/protocol/batch";
+import type { Partition } from "@vitrine/replication";
+import type { BrokerOptions } from "../broker-options.ts";
+import type { Partitions } from "../replicas/partitions.ts";
+import type { BatchChecks } from "../ports.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+
+export interface ArrivingBatch {
+  readonly records: Uint8Array | null;
+  readonly topicName: string;
+  /** Of the request; negative between our own nodes and in this process. */
+  readonly apiVersion: number;
+  /** The partition that takes it, as things are at this moment; null: none does, and whoever sent it has been told why. */
+  admit(): Partition | null;
+  /** Its turn has come. Called once, unless `admit` gave null. */
+  append(partition: Partition, check: ProduceCheck): void;
+}
+
+interface Waiting {
+  readonly batch: ArrivingBatch;
+  readonly arrivedMs: number;
+  /** Settings that its check goes by; null: it is quickly checked when its turn comes. */
+  config: TopicConfig | null;
+  check: ProduceCheck | null;
+}
+
+/** Bytes of batches that wait, all partitions together; beyond it connections are not read for more. */
+const WAITING_BYTES_MAX = 64 * 1024 * 1024;
+/** A small batch may unpack to a large one. What is checked within the turn unpacks to at most so many times `leastBytes`. */
+const QUICK_RATIO_MAX = 8;
+
+export class ArrivingBatches {
+  readonly #runtime: Runtime;
+  readonly #partitions: Partitions;
+  readonly #checks: BatchChecks;
+  /** In order of arrival; there is one only while something waits. The first is under check. */
+  readonly #lines = new Map<LogKey, Waiting[]>();
+  #waitingBytes = 0;
+
+  constructor(
+    runtime: Runtime,
+    partitions: Partitions,
+    { batchChecks, scheduler }: Pick<BrokerOptions, "batchChecks" | "scheduler">,
+  ) {
+    this.#runtime = runtime;
+    this.#partitions = partitions;
+    this.#checks = batchChecks ?? checksInThisThread((run) => scheduler.soon(run));
+  }
+
+  get isFull(): boolean {
+    return this.#waitingBytes >= WAITING_BYTES_MAX;
+  }
+
+  arrive(batch: ArrivingBatch): void {
+    const partition = batch.admit();
+    if (partition === null) return;
+    const config = this.#partitions.topicConfig(partition.topicName);
+    const arrivedMs = this.#runtime.clock.wallMs();
+    const { key } = partition.log.descriptor;
+    const line = this.#lines.get(key);
+    const check = line ? null : this.#checkAtOnce(batch, config, arrivedMs);
+    if (check !== null) {
+      batch.append(partition, check);
+      return;
+    }
+    const waiting: Waiting = { batch, arrivedMs, config: null, check: null };
+    if (line) line.push(waiting);
+    else this.#lines.set(key, [waiting]);
+    this.#waitingBytes += sizeOf(batch);
+    // Those of one partition are checked side by side.
+    if (
+      !line ||
+      needsLooking(batch, config) ||
+      (isCompressing(batch.records, config) && sizeOf(batch) > this.#checks.leastBytes)
+    )
+      this.#checkOutside(key, waiting, config);
+  }
+
+  #checkOutside(key: LogKey, waiting: Waiting, config: TopicConfig): void {
+    const { batch, arrivedMs } = waiting;
+    waiting.config = config;
+    waiting.check = null;
+    this.#checks.check(batch.records!, rulesOf(batch, config, arrivedMs), (check) =>
+      this.#runtime.enqueue(() => {
+        waiting.check = check;
+        this.#advance(key);
+      }),
+    );
+  }
+
+  /** Appends what is first in line and checked, and all behind it that need not wait. */
+  #advance(key: LogKey): void {
+    const line = this.#lines.get(key)!;
+    for (let first = line[0]; first !== undefined; first = line[0]) {
+      if (first.config !== null && first.check === null) return;
+      if (!this.#settle(key, first)) return;
+      line.shift();
+      this.#waitingBytes -= sizeOf(first.batch);
+    }
+    this.#lines.delete(key);
+  }
+
+  /** Decides anew, because leader, topic and settings may have changed while it waited. False: it has to be checked again. */
+  #settle(key: LogKey, waiting: Waiting): boolean {
+    const { batch, arrivedMs } = waiting;
+    const partition = batch.admit();
+    if (partition === null) return true;
+    const config = this.#partitions.topicConfig(partition.topicName);
+    const check = waiting.config === config ? waiting.check : this.#checkAtOnce(batch, config, arrivedMs);
+    if (check === null) {
+      this.#checkOutside(key, waiting, config);
+      return false;
+    }
+    batch.append(partition, check);
+    return true;
+  }
+
+  /** null: that would take too long. */
+  #checkAtOnce(batch: ArrivingBatch, config: TopicConfig, nowMs: number): ProduceCheck | null {
+    const { records } = batch;
+    if (needsLooking(batch, config)) return null;
+    const rules = rulesOf(batch, config, nowMs);
+    if (!isCompressing(records, config)) return validateProduceBatch(records, rules);
+    const { leastBytes } = this.#checks;
+    if (records!.length > leastBytes) return null;
+    const check = validateProduceBatch(records, { ...rules, decompressedBytesMax: QUICK_RATIO_MAX * leastBytes });
+    return check.ok || check.error !== "MESSAGE_TOO_LARGE" ? check : null;
+  }
+}
+
+/**
+ * Validates batches on the current thread, for single-threaded setups (tests, the simulator) and nodes without writes.
+ * `later` must defer its callback.
+ */
+export function checksInThisThread(later: (run: () => void) => void): BatchChecks {
+  return {
+    leastBytes: 0,
+    check: (records, rules, onChecked) => later(() => onChecked(validateProduceBatch(records, rules))),
+  };
+}
+
+function sizeOf({ records }: ArrivingBatch): number {
+  return records?.length ?? 0;
+}
+
+/** Whether its records have to name schemas, which are looked up elsewhere (B88). What is too short for a batch is refused anyway. */
+function needsLooking({ records, topicName }: ArrivingBatch, { needsSchemas: { keys, values } }: TopicConfig): boolean {
+  const isBatch = records !== null && records.length >= BATCH_HEADER_BYTES;
+  // The registry's own topic would wait for itself.
+  return (keys || values) && isBatch && topicName !== SCHEMAS_TOPIC;
+}
+
+const SCHEMAS_TOPIC = "_schemas";
+
+/** Whether its check unpacks or packs. What is too short for a batch does neither. */
+function isCompressing(records: Uint8Array | null, { compressionType }: TopicConfig): boolean {
+  if (records === null || records.length < BATCH_HEADER_BYTES) return false;
+  const isCompressed = (records[BATCH_AT.attributes + 1]! & ATTRIBUTE.compressionMask) !== 0;
+  return isCompressed || (compressionType !== "producer" && compressionType !== "uncompressed");
+}
+
+function rulesOf(batch: ArrivingBatch, config: TopicConfig, nowMs: number): ProduceRules {
+  const { apiVersion, topicName } = batch;
+  return {
+    ...(needsLooking(batch, config) ? { schemas: { topic: topicName, ...config.needsSchemas } } : {}),
+    // Requests of this process have no version: they are as new as can be.
+    ...(apiVersion < 0 ? {} : { apiVersion }),
+    maxMessageBytes: config.maxMessageBytes,
+    nowMs,
+    timestampAfterMaxMs: config.messageTimestampAfterMaxMs,
+    timestampBeforeMaxMs: config.messageTimestampBeforeMaxMs,
+    timestampType: config.messageTimestampType,
+    compacted: config.cleanupPolicy.compact,
+    ...(config.compressionType === "producer" ? {} : { compression: codecOf(config) }),
+  };
+}
+
+/** What the topic wants its batches to be in, where that is not what producers send. */
+function codecOf({ compressionType, values }: TopicConfig): TopicCompression {
+  const type = compressionType as TopicCompression["type"];
+  const level = values.get(`compression.${type}.level`);
+  return level === undefined ? { type } : { type, level: Number(level) };
+}

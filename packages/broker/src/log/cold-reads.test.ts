@@ -1,0 +1,57 @@
+import { Offset, randomUuid, seededRandom } from "@vitrine/core";
+import { type LogKey, MemoryLogStore } from "@vitrine/log";
+import { buildBatch, readBatchFacts } from "@vitrine/protocol";
+import { isBatchError } from "@vitrine/protocol/batch";
+import { expect, test } from "vitest";
+import { ColdReads } from "./cold-reads.ts";
+import type { ColdRead } from "../runtime/runtime.ts";
+
+/** A log of one record that only the disk has; the disk answers when it is told to. */
+function logOnDisk() {
+  const topicId = randomUuid(seededRandom(1));
+  const store = new MemoryLogStore(topicId, { tailBytesMax: 0 });
+  const key = `${topicId}-0` as LogKey;
+  const log = store.create({ key, topicId, partition: 0, topicName: "t", retentionClass: "delete" });
+  const reads = new ColdReads();
+  store.onEvent((event) => "id" in event && reads.deliver(event));
+  const bytes = buildBatch([{ key: null, value: new Uint8Array(9), timestampMs: 1 }]);
+  const facts = readBatchFacts(bytes);
+  if (isBatchError(facts)) throw new Error(facts.message);
+  log.append({ bytes, facts });
+  store.handOver();
+  store.disk.settle();
+  return { log, reads, disk: store.disk };
+}
+
+test("B73 a fetch that comes back for what the disk is still reading waits for the same read", () => {
+  const { log, reads, disk } = logOnDisk();
+  const answers: ColdRead[] = [];
+  const ask = (from: number, maxBytes: number) =>
+    reads.readCold(log, { from: Offset(from), upTo: Offset(1), maxBytes }, (read) => answers.push(read));
+  ask(0, 100);
+  ask(0, 100);
+  ask(0, 200);
+  expect(disk.pendingReads).toBe(1);
+  // Less was asked for than that read may bring.
+  ask(0, 50);
+  expect(disk.pendingReads).toBe(2);
+  disk.settle();
+  expect(answers.map((read) => read.ok && read.batches.length)).toEqual([1, 1, 1, 1]);
+  ask(0, 100);
+  expect(disk.pendingReads).toBe(1);
+});
+
+test("B73 those who wait for a disk that hangs are bounded, and are let in again when it answers", () => {
+  const { log, reads, disk } = logOnDisk();
+  const errors: string[] = [];
+  const ask = () =>
+    reads.readCold(log, { from: Offset(0), upTo: Offset(1), maxBytes: 100 }, (read) => {
+      if (!read.ok) errors.push(read.error);
+    });
+  for (let i = 0; i < 10_001; i++) ask();
+  expect(errors).toEqual(["KAFKA_STORAGE_ERROR"]);
+  disk.settle();
+  ask();
+  disk.settle();
+  expect(errors).toHaveLength(1);
+});

@@ -1,0 +1,150 @@
+import type { Offset } from "@vitrine/core";
+import type {
+  CleanRequest,
+  KeyPlaces,
+  KeySearch,
+  LogEvent,
+  PartitionLog,
+  ReadSpec,
+  Survey,
+  SurveySpec,
+} from "@vitrine/log";
+import type { CleanAnswer, ColdRead, SearchRange, TimestampSearch } from "../runtime/runtime.ts";
+
+/** Cold reads and searches in flight, and those who wait for reads. Whoever comes beyond the bound is answered at once with KAFKA_STORAGE_ERROR. */
+const COLD_READS_MAX = 10_000;
+
+/** A read under way, and who waits for it. */
+interface SharedRead {
+  readonly spec: ReadSpec;
+  readonly cuts: number;
+  readonly onRead: ((read: ColdRead) => void)[];
+}
+
+/** Tracks pending disk reads of batches that are no longer in memory, and the requests that wait for them. */
+export class ColdReads {
+  readonly #waiting = new Map<number, (event: LogEvent) => void>();
+  /** The newest read of each log. */
+  readonly #shared = new Map<PartitionLog, SharedRead>();
+  /** Of all reads. Fetches come back every few seconds while a disk hangs, and each leaves one. */
+  #readers = 0;
+  #lastId = 0;
+
+  nextId(): number {
+    this.#lastId += 1;
+    return this.#lastId;
+  }
+
+  /**
+   * A fetch whose time was over asks again for what the disk is still reading: it waits for the same read, so that a batch which takes long is read once
+   * and gets there.
+   */
+  readCold(log: PartitionLog, spec: ReadSpec, onRead: (read: ColdRead) => void): void {
+    if (this.#waiting.size >= COLD_READS_MAX || this.#readers >= COLD_READS_MAX) {
+      onRead({ ok: false, error: "KAFKA_STORAGE_ERROR", reason: "too many disk reads are pending" });
+      return;
+    }
+    this.#readers += 1;
+    const known = this.#shared.get(log);
+    if (known && known.cuts === log.cuts && answers(known.spec, spec)) {
+      known.onRead.push(onRead);
+      return;
+    }
+    const id = this.nextId();
+    const shared: SharedRead = { spec, cuts: log.cuts, onRead: [onRead] };
+    this.#shared.set(log, shared);
+    const answer = (read: ColdRead) => {
+      if (this.#shared.get(log) === shared) this.#shared.delete(log);
+      this.#readers -= shared.onRead.length;
+      for (const each of shared.onRead) each(read);
+    };
+    this.#waiting.set(id, (event) => {
+      if (event.type === "read") {
+        const { batches, aborted = [] } = event;
+        answer({ ok: true, batches, aborted });
+      } else if (event.type === "read-failed") answer({ ok: false, error: event.error, reason: event.reason });
+    });
+    log.readCold(id, spec);
+  }
+
+  findTimestamp(
+    log: PartitionLog,
+    timestampMs: number,
+    { from, upTo }: SearchRange,
+    onFound: (found: TimestampSearch) => void,
+  ): void {
+    if (this.#waiting.size >= COLD_READS_MAX) {
+      onFound({ ok: false, error: "KAFKA_STORAGE_ERROR" });
+      return;
+    }
+    const id = this.nextId();
+    this.#waiting.set(id, (event) => {
+      if (event.type === "found") onFound({ ok: true, batch: event.batch });
+      else if (event.type === "read-failed") onFound({ ok: false, error: event.error });
+    });
+    log.findTimestamp(id, timestampMs, upTo, from);
+  }
+
+  findKept(log: PartitionLog, bytes: number, onKept: (offset: Offset | null) => void): void {
+    this.#askKept((id) => log.findKept(id, bytes), onKept);
+  }
+
+  findYoung(log: PartitionLog, sinceMs: number, onFound: (offset: Offset | null) => void): void {
+    this.#askKept((id) => log.findYoung(id, sinceMs), onFound);
+  }
+
+  #askKept(ask: (id: number) => void, onKept: (offset: Offset | null) => void): void {
+    if (this.#waiting.size >= COLD_READS_MAX) {
+      onKept(null);
+      return;
+    }
+    const id = this.nextId();
+    this.#waiting.set(id, (event) => onKept(event.type === "kept" ? event.offset : null));
+    ask(id);
+  }
+
+  findKey(log: PartitionLog, search: KeySearch, onFound: (places: KeyPlaces | null) => void): void {
+    if (this.#waiting.size >= COLD_READS_MAX) {
+      onFound(null);
+      return;
+    }
+    const id = this.nextId();
+    this.#waiting.set(id, (event) => onFound(event.type === "key-found" ? event.places : null));
+    log.findKey(id, search);
+  }
+
+  /** The cleaner has at most one question for each log; others are bounded as reads are. */
+  survey(log: PartitionLog, spec: SurveySpec, onSurvey: (survey: Survey | null) => void): void {
+    if (this.#waiting.size >= COLD_READS_MAX) {
+      onSurvey(null);
+      return;
+    }
+    const id = this.nextId();
+    this.#waiting.set(id, (event) => onSurvey(event.type === "surveyed" ? event.survey : null));
+    log.survey(id, spec);
+  }
+
+  clean(log: PartitionLog, request: CleanRequest, onStep: (answer: CleanAnswer) => void): void {
+    const id = this.nextId();
+    this.#waiting.set(id, (event) => {
+      if (event.type === "cleaned") onStep({ ok: true, step: event.step });
+      else if (event.type === "clean-failed") onStep({ ok: false, error: event.error, reason: event.reason });
+    });
+    log.clean(id, request);
+  }
+
+  /** Returns false when nobody here asked: then the read is raft's. */
+  deliver(event: LogEvent & { readonly id: number }): boolean {
+    const waiting = this.#waiting.get(event.id);
+    if (!waiting) return false;
+    this.#waiting.delete(event.id);
+    waiting(event);
+    return true;
+  }
+}
+
+/** Whether what one read brings is an answer to another question: from the same offset, no more than that allows, and no less than it must tell. */
+function answers(known: ReadSpec, asked: ReadSpec): boolean {
+  if (asked.tellsAborted && !known.tellsAborted) return false;
+  return known.from === asked.from && known.upTo <= asked.upTo && known.maxBytes <= asked.maxBytes;
+}

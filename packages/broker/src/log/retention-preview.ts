@@ -1,0 +1,56 @@
+/**
+ * Previews what a partition would lose immediately under different retention settings, using the rules of
+ * `log/retention.ts`. The query is a ListOffsets request for the earliest offset with a private tag. A broker that does not
+ * know the tag returns the log start offset.
+ */
+import { Offset } from "@vitrine/core";
+import type { TopicConfig } from "@vitrine/metadata";
+import {
+  jsonTag,
+  RETENTION_TAG,
+  tagJson,
+  type ListOffsetsRequest,
+  type ListOffsetsResponseListOffsetsPartitionResponse,
+} from "@vitrine/protocol/types";
+import type { Partition } from "@vitrine/replication";
+import type { Runtime } from "../runtime/runtime.ts";
+
+/** Settings of the topic as they would be; null: without it. */
+export type SettingChanges = readonly (readonly [name: string, value: string | null])[];
+
+const ONE_SEGMENT = { segmentBytes: Number.MAX_SAFE_INTEGER, segmentMs: Number.MAX_SAFE_INTEGER };
+
+/** The settings that a request wants to be told of; null: it is like others. */
+export function changesAsked(request: ListOffsetsRequest): SettingChanges | null {
+  return request.unknownTags === undefined ? null : (tagJson(request, RETENTION_TAG) as SettingChanges | null);
+}
+
+/** Fills in where the log would begin, and in the tag where it begins now and the bytes between; -1 bytes: they could not be counted. */
+export function previewRetention(
+  runtime: Runtime,
+  { log }: Partition,
+  config: TopicConfig,
+  answer: ListOffsetsResponseListOffsetsPartitionResponse,
+  done: () => void,
+): void {
+  const { logStartOffset: logStart, highWatermark } = log;
+  const settle = (offset: number, bytes: number) => {
+    answer.offset = offset;
+    answer.unknownTags = [jsonTag(RETENTION_TAG, { log_start: logStart, bytes })];
+    done();
+  };
+  if (!config.cleanupPolicy.delete || logStart >= highWatermark) return settle(logStart, 0);
+  const weigh = (offset: number) => {
+    const upTo = Offset(Math.min(offset, highWatermark));
+    if (upTo <= logStart) return settle(logStart, 0);
+    runtime.survey(log, { from: logStart, upTo, rules: ONE_SEGMENT, last: null }, (survey) =>
+      settle(upTo, survey === null ? -1 : survey.segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)),
+    );
+  };
+  const bySize = (young: number) => {
+    if (config.retentionBytes < 0 || log.sizeBytes <= config.retentionBytes) weigh(young);
+    else runtime.findKept(log, config.retentionBytes, (kept) => weigh(Math.max(young, kept ?? logStart)));
+  };
+  if (config.retentionMs < 0) bySize(logStart);
+  else runtime.findYoung(log, runtime.clock.wallMs() - config.retentionMs, (young) => bySize(young ?? logStart));
+}

@@ -1,0 +1,95 @@
+/**
+ * Periodically checks every partition that this broker leads and advances its log start offset according to
+ * `retention.ms` and `retention.bytes`. Followers adopt the new offset with their next fetch. Retention is exact to the
+ * batch, but disk space is freed only in whole files.
+ */
+import { Offset } from "@vitrine/core";
+import type { MetadataDelta } from "@vitrine/metadata";
+import type { Partition } from "@vitrine/replication";
+import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+
+/** `log.initial.task.delay.ms`: the first look after a start. */
+const FIRST_CHECK_MS = 30_000;
+/** Questions at a time: there may be ten thousand partitions, and whoever reads from disk waits behind them. */
+const ASKED_MAX = 20;
+
+export class Retention {
+  readonly #runtime: Runtime;
+  readonly #partitions: Partitions;
+  #nextMs: number;
+  /** Partitions that this look has still to come to; null: none is under way. */
+  #left: Iterator<Partition> | null = null;
+  /** Questions without an answer. */
+  #asked = 0;
+
+  constructor(runtime: Runtime, partitions: Partitions) {
+    this.#runtime = runtime;
+    this.#partitions = partitions;
+    this.#nextMs = runtime.nowMs + Math.min(FIRST_CHECK_MS, runtime.settings.retentionCheckIntervalMs);
+  }
+
+  nextDeadlineMs(): number {
+    return this.#left ? Infinity : this.#nextMs;
+  }
+
+  /** A setting that lets records go has changed: the next look is now. */
+  applyDelta({ configs }: MetadataDelta): void {
+    if (configs.some(({ name }) => name.includes("retention."))) this.#nextMs = this.#runtime.nowMs;
+  }
+
+  tick(): void {
+    const { nowMs, settings } = this.#runtime;
+    this.#goOn();
+    if (this.#left || nowMs < this.#nextMs) return;
+    this.#nextMs = nowMs + settings.retentionCheckIntervalMs;
+    const wallMs = this.#runtime.clock.wallMs();
+    const producerExpirationMs =
+      this.#partitions.size > 0 ? this.#partitions.brokerNumber("producer.id.expiration.ms") : 0;
+    // Every replica forgets idle producers by its own clock, leader or not.
+    for (const { log } of this.#partitions.all()) log.producers.expire(wallMs, producerExpirationMs);
+    this.#left = this.#partitions.all()[Symbol.iterator]();
+    this.#goOn();
+  }
+
+  /** Each answer comes in a turn of its own, at whose end this is called again. */
+  #goOn(): void {
+    while (this.#left && this.#asked < ASKED_MAX) {
+      const next = this.#left.next();
+      if (next.done) this.#left = null;
+      else if (next.value.isLeader) this.#check(next.value);
+    }
+  }
+
+  #check(partition: Partition): void {
+    const { log } = partition;
+    const config = this.#partitions.topicConfig(partition.topicName);
+    if (!config.cleanupPolicy.delete || log.logStartOffset >= log.highWatermark) return;
+    // The first batch that is young enough stays, with all that follow it.
+    if (config.retentionMs >= 0)
+      this.#runtime.findYoung(
+        log,
+        this.#runtime.clock.wallMs() - config.retentionMs,
+        this.#answerFor(partition, "retention.ms"),
+      );
+    if (config.retentionBytes >= 0 && log.sizeBytes > config.retentionBytes)
+      this.#runtime.findKept(log, config.retentionBytes, this.#answerFor(partition, "retention.bytes"));
+  }
+
+  #answerFor(partition: Partition, setting: string): (offset: Offset | null) => void {
+    this.#asked += 1;
+    return (offset) => {
+      this.#asked -= 1;
+      if (offset !== null) this.#deleteBefore(partition, offset, setting);
+    };
+  }
+
+  #deleteBefore(partition: Partition, offset: number, setting: string): void {
+    const before = partition.log.logStartOffset;
+    const target = Math.min(offset, partition.log.highWatermark);
+    if (!partition.isLeader || target <= before) return;
+    partition.deleteRecordsBefore(Offset(target));
+    this.#runtime.touch(partitionLogKey(partition.topicId, partition.index));
+    this.#runtime.logger("info", `${partition.label}: deleted records [${before}, ${target}) due to ${setting}`);
+  }
+}

@@ -1,0 +1,88 @@
+/**
+ * Executes the effects that partitions produced while they were stepped, and notifies the coordinators of those
+ * partitions.
+ */
+import { invariant } from "@vitrine/core";
+import type { LogKey } from "@vitrine/log";
+import type { ReplicationEffect } from "@vitrine/replication";
+import type { CoordinatorHost } from "../coordinators/coordinators.ts";
+import type { IsrChannel } from "./isr-channel.ts";
+import { partitionLogKey, type Partitions } from "./partitions.ts";
+import type { ReplicaFetcher } from "./replica-fetcher.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+
+/** Each round answers what the last one caused, so a few are many; at the bound the broker ends instead of turning for ever. */
+const ROUNDS_MAX = 1_000;
+
+export interface EffectReceivers {
+  readonly partitions: Partitions;
+  readonly coordinators: readonly CoordinatorHost[];
+  readonly isr: IsrChannel;
+  readonly fetcher: ReplicaFetcher;
+}
+
+export class PartitionEffects {
+  readonly #runtime: Runtime;
+  readonly #receivers: EffectReceivers;
+
+  constructor(runtime: Runtime, receivers: EffectReceivers) {
+    this.#runtime = runtime;
+    this.#receivers = receivers;
+  }
+
+  /** Until nothing is left: carrying one out may lead to more. */
+  follow(): void {
+    const { partitions, coordinators, isr, fetcher } = this.#receivers;
+    const { effects } = partitions;
+    for (let round = 0; effects.length > 0 || coordinators.some((host) => host.hasQueued); round++) {
+      for (const host of coordinators) host.flush();
+      invariant(round < ROUNDS_MAX, "partitions keep producing effects within one turn");
+      for (const effect of effects.splice(0)) {
+        this.#carryOut(effect);
+        this.#runtime.touch(keyOf(effect));
+      }
+      isr.poll();
+      fetcher.poll();
+    }
+    isr.poll();
+    fetcher.poll();
+  }
+
+  #carryOut(effect: ReplicationEffect): void {
+    const { partitions, coordinators, isr } = this.#receivers;
+    const { partition } = effect;
+    switch (effect.type) {
+      case "alterPartition":
+        isr.push(effect);
+        return;
+      case "failed":
+        this.#runtime.logger(
+          "error",
+          `replica ${partition.label} stopped following: ${effect.reason}. Its log is left unchanged. If the ` +
+            "leader's records are correct, reassign the replica to another broker and back to copy it again",
+        );
+        return;
+      case "truncated":
+        this.#runtime.logger(
+          "info",
+          `replica ${partition.label} truncated offsets [${effect.to}, ${effect.from}): they diverge from the ` +
+            "leader's log",
+        );
+        return;
+      case "roleChanged":
+        partitions.plans.sync(partition);
+        for (const host of coordinators) host.onRoleChanged(partition);
+        return;
+      case "highWatermark":
+        for (const host of coordinators) host.onHighWatermark(partition);
+        return;
+      case "isrChanged":
+      case "logStart":
+        return;
+    }
+  }
+}
+
+function keyOf({ partition }: ReplicationEffect): LogKey {
+  return partitionLogKey(partition.topicId, partition.index);
+}

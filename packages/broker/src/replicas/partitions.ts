@@ -1,0 +1,371 @@
+/**
+ * The partitions with a replica on this broker. They are created, updated and removed according to metadata, and looked
+ * up once per request.
+ */
+import { Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
+import type { CommitSpan, LogKey } from "@vitrine/log";
+import {
+  configOf,
+  effectiveBrokerValue,
+  effectiveTopicConfig,
+  type MetadataDelta,
+  type MetadataImage,
+  type NodeConfigs,
+  type PartitionImage,
+  type TopicConfig,
+} from "@vitrine/metadata";
+import { buildControlBatch } from "@vitrine/protocol";
+import {
+  DEFAULT_REPLICATION_SETTINGS,
+  FetchPlans,
+  Partition,
+  PartitionTimers,
+  type Liveness,
+  type MetadataView,
+  type ReplicationEffect,
+  type ReplicationSettings,
+  type TransactionMarkerSpec,
+} from "@vitrine/replication";
+import { type ChangedPartition, ChangedPartitions } from "./changed-partitions.ts";
+import { ReplicationThrottle } from "../quotas/replication-throttle.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+
+/** Key of a partition's log, and of what waits for the partition in the purgatory. */
+export function partitionLogKey(topicId: Uuid, partition: PartitionIndex): LogKey {
+  return `${topicId}-${partition}` as LogKey;
+}
+
+/** As a coordinator's word stands in a log. */
+function transactionMarkerBatch(marker: TransactionMarkerSpec, wallMs: number): Uint8Array {
+  const { producerId, producerEpoch, coordinatorEpoch, commits } = marker;
+  const options = { producerId, producerEpoch, isTransactional: true };
+  return buildControlBatch([{ type: commits ? "COMMIT" : "ABORT", coordinatorEpoch }], wallMs, options);
+}
+
+export class Partitions {
+  readonly effects: ReplicationEffect[] = [];
+  readonly plans: FetchPlans;
+  /** Holds back replicas that catch up, in both directions. */
+  readonly throttle: ReplicationThrottle;
+  readonly #runtime: Runtime;
+  readonly #nodeConfigs: NodeConfigs;
+  readonly #brokerEpoch: () => number;
+  readonly #settings: ReplicationSettings;
+  readonly #timers = new PartitionTimers();
+  readonly #markerBatch = (marker: TransactionMarkerSpec) =>
+    transactionMarkerBatch(marker, this.#runtime.clock.wallMs());
+  readonly #byKey = new Map<LogKey, Partition>();
+  readonly #byTopic = new Map<Uuid, Map<PartitionIndex, Partition>>();
+  readonly #configs = new Map<string, TopicConfig>();
+  /** Logs that are nobody's any more, and go once metadata is of the present. A partition that comes back in the meantime keeps its own. */
+  readonly #doomed = new Set<LogKey>();
+  readonly #changes: ChangedPartitions;
+  #straysRemoved = false;
+  #image: MetadataImage | null = null;
+  /** Up to here every partition has taken up what metadata says. */
+  #takenUpTo = Offset(0);
+  #liveness: Liveness = new Map();
+  /** Registration by which partitions were told last whether metadata is of the present. */
+  #toldEpoch = -1;
+
+  /** `brokerEpoch`: of this process's own registration, -1 before it; metadata older than that is history and gives nobody a role. */
+  constructor(runtime: Runtime, brokerEpoch: () => number, changesPerTurn?: number) {
+    this.#runtime = runtime;
+    this.#brokerEpoch = brokerEpoch;
+    const { settings, config } = runtime;
+    this.#settings = {
+      ...DEFAULT_REPLICATION_SETTINGS,
+      replicaLagTimeMaxMs: settings.replicaLagTimeMaxMs,
+      replicaFetchWaitMaxMs: settings.replicaFetchWaitMaxMs,
+      replicaFetchBackoffMs: settings.replicaFetchBackoffMs,
+      replicaFetchMaxBytes: settings.replicaFetchMaxBytes,
+      replicaFetchResponseMaxBytes: settings.replicaFetchResponseMaxBytes,
+    };
+    this.#nodeConfigs = { brokerId: config.nodeId, staticConfigs: config.properties };
+    this.throttle = new ReplicationThrottle(config.nodeId, settings.replicationQuotaWindows, {
+      rate: (side) => effectiveBrokerValue(this.#image!, `${side}.replication.throttled.rate`, this.#nodeConfigs),
+      replicas: (topicName, side) => this.topicConfig(topicName).values.get(`${side}.replication.throttled.replicas`),
+    });
+    this.plans = new FetchPlans(this.#settings, this.throttle);
+    const taker = {
+      change: (key: LogKey, changed: ChangedPartition) => this.#change(key, changed),
+      review: (partition: Partition) => {
+        partition.updateView(this.#viewFor(partition));
+        this.#fileByRetention(partition);
+      },
+    };
+    this.#changes = new ChangedPartitions(runtime, taker, changesPerTurn);
+  }
+
+  /** Up to where all partitions have taken up metadata; null: everything that is applied here. */
+  get takenUpTo(): Offset | null {
+    return this.#changes.isEmpty ? null : this.#takenUpTo;
+  }
+
+  get size(): number {
+    return this.#byKey.size;
+  }
+
+  all(): Iterable<Partition> {
+    return this.#byKey.values();
+  }
+
+  /** Those of topics whose settings are so; of all others none is looked at. */
+  *whose(isMeant: (config: TopicConfig) => boolean): Iterable<Partition> {
+    for (const ofTopic of this.#byTopic.values()) {
+      const [first] = ofTopic.values();
+      if (first && isMeant(this.topicConfig(first.topicName))) yield* ofTopic.values();
+    }
+  }
+
+  /** By two maps, because a key put together for each request would be hashed each time. */
+  get(topicId: Uuid, partition: PartitionIndex): Partition | undefined {
+    return this.#byTopic.get(topicId)?.get(partition);
+  }
+
+  /** For a request that arrives: where a change of metadata waits for its turn, it is taken up now. */
+  current(topicId: Uuid, partition: PartitionIndex): Partition | undefined {
+    this.takeUpNow(topicId, partition);
+    return this.get(topicId, partition);
+  }
+
+  takeUpNow(topicId: Uuid, partition: PartitionIndex): void {
+    if (!this.#changes.isEmpty) this.#changes.takeUpNow(partitionLogKey(topicId, partition));
+  }
+
+  byKey(key: LogKey): Partition | undefined {
+    return this.#byKey.get(key);
+  }
+
+  /** Settings in effect of a topic; computed once per change. */
+  topicConfig(topicName: string): TopicConfig {
+    let config = this.#configs.get(topicName);
+    if (!config) {
+      config = effectiveTopicConfig(this.#image!, topicName, this.#nodeConfigs);
+      this.#configs.set(topicName, config);
+    }
+    return config;
+  }
+
+  /** The same as it would be with other settings on the topic; null takes one away. */
+  topicConfigWith(topicName: string, changes: readonly (readonly [string, string | null])[]): TopicConfig {
+    const image = this.#image!;
+    const own = new Map(configOf(image, "topic", topicName));
+    for (const [name, value] of changes)
+      if (value === null) own.delete(name);
+      else own.set(name, value);
+    const configs = new Map(image.configs).set(`topic:${topicName}`, own);
+    return effectiveTopicConfig({ ...image, configs }, topicName, this.#nodeConfigs);
+  }
+
+  /** A broker setting in effect here and now. */
+  brokerNumber(name: string): number {
+    return Number(effectiveBrokerValue(this.#image!, name, this.#nodeConfigs));
+  }
+
+  /** A broker setting that is true or false, in effect here and now; false while no metadata is applied, and so nothing is led. */
+  brokerFlag(name: string): boolean {
+    return this.#image !== null && effectiveBrokerValue(this.#image, name, this.#nodeConfigs) === "true";
+  }
+
+  /** Begins to become what the new image says: at once where little has changed (`replicas/changed-partitions.ts`). */
+  applyDelta(delta: MetadataDelta): void {
+    const image = delta.after;
+    if (this.#changes.isEmpty) this.#takenUpTo = delta.before.offset;
+    this.#image = image;
+    const { nodeId } = this.#runtime.config;
+    this.#forgetConfigs(delta);
+    if (delta.configs.length > 0 || delta.topicsDeleted.length > 0) this.throttle.update();
+    for (const partition of this.#withSettingsOf(delta)) this.#indexKeys(partition);
+    if (delta.brokers.length > 0) this.#liveness = livenessOf(image);
+    for (const { topicId, topicName, partition, before, after } of delta.partitions) {
+      const key = partitionLogKey(topicId, partition);
+      if (!after?.replicas.includes(nodeId) && !this.#byKey.has(key)) continue;
+      const isAwaited = after?.leader === nodeId && before?.leader !== nodeId;
+      this.#changes.add(key, { topicId, topicName, partition }, isAwaited);
+    }
+    this.#changes.review(this.#concernedBy(delta));
+    this.#changes.review(
+      this.#withSettingsOf(delta).filter((partition) => this.#newRetentionClass(partition) !== null),
+    );
+    this.#changes.takeUp();
+    this.#removeDoomed();
+  }
+
+  /** Partitions that play their role by what has changed of brokers and settings. A follower learns of it when it becomes leader. */
+  #concernedBy(delta: MetadataDelta): Iterable<Partition> {
+    return notFollowing(delta.brokers.length > 0 ? this.#byKey.values() : this.#withSettingsOf(delta));
+  }
+
+  /** Those of topics whose settings have changed; all where a broker's have. */
+  *#withSettingsOf({ configs, after }: MetadataDelta): Generator<Partition, void> {
+    if (configs.some(({ resourceType }) => resourceType === "broker")) return yield* this.#byKey.values();
+    const names = new Set(
+      configs.flatMap(({ resourceType, resourceName }) => (resourceType === "topic" ? [resourceName] : [])),
+    );
+    for (const name of names) {
+      const topic = after.topicsByName.get(name);
+      if (topic) yield* this.#byTopic.get(topic.id)?.values() ?? [];
+    }
+  }
+
+  #change(key: LogKey, { topicId, topicName, partition: index }: ChangedPartition): void {
+    const assigned = this.#image!.topicsById.get(topicId)?.partitions.get(index);
+    if (!assigned?.replicas.includes(this.#runtime.config.nodeId)) return this.#remove(key);
+    const partition = this.#byKey.get(key) ?? this.#open(topicId, topicName, index);
+    partition.applyMetadata(assignmentOf(assigned), this.#viewFor(partition));
+    this.plans.sync(partition);
+  }
+
+  /**
+   * Removes, once, the logs that no image knows any more: replicas of topics deleted while this broker was away. Only an image that holds this
+   * broker's own registration is new enough to say that a replica is nobody's.
+   */
+  removeStrays(image: MetadataImage): void {
+    if (this.#straysRemoved || !this.#isOfThePresent(image)) return;
+    this.#straysRemoved = true;
+    for (const key of this.#runtime.store.logs.keys()) {
+      if (this.#byKey.has(key) || !/^.{22}-\d+$/.test(key)) continue;
+      const topicId = key.slice(0, 22) as Uuid;
+      const assigned = image.topicsById.get(topicId)?.partitions.get(Number(key.slice(23)));
+      if (assigned?.replicas.includes(this.#runtime.config.nodeId)) continue;
+      this.#runtime.logger("info", `removing the stray replica ${key}: its topic was deleted or moved away`);
+      this.#runtime.store.remove(key);
+    }
+  }
+
+  /** The disk has confirmed writes of these logs. */
+  onCommitted(keys: readonly LogKey[], span: CommitSpan | undefined): void {
+    const { nowMs } = this.#runtime;
+    if (span) this.plans.disk.committed(span, nowMs);
+    for (const key of keys) {
+      const partition = this.#byKey.get(key);
+      if (!partition) continue;
+      partition.onCommitted(nowMs);
+      this.plans.onCommitted(partition);
+    }
+  }
+
+  tick(): void {
+    // The controller's answer may come after the record that it is about.
+    if (this.#toldEpoch !== this.#brokerEpoch()) {
+      this.#toldEpoch = this.#brokerEpoch();
+      this.#changes.review(notFollowing(this.#byKey.values()));
+    }
+    this.#changes.takeUp();
+    this.#removeDoomed();
+    this.#timers.tick(this.#runtime.nowMs);
+  }
+
+  nextDeadlineMs(): number {
+    return Math.min(this.plans.nextDeadlineMs ?? Infinity, this.#timers.nextDeadlineMs);
+  }
+
+  #viewFor(partition: Partition): MetadataView {
+    const { minInsyncReplicas: minIsr, uncleanLeaderElection } = this.topicConfig(partition.topicName);
+    const { nowMs } = this.#runtime;
+    return { liveness: this.#liveness, minIsr, nowMs, uncleanLeaderElection, localBrokerEpoch: this.#brokerEpoch() };
+  }
+
+  #open(topicId: Uuid, topicName: string, index: PartitionIndex): Partition {
+    const key = partitionLogKey(topicId, index);
+    this.#doomed.delete(key);
+    const retentionClass = retentionClassOf(this.topicConfig(topicName));
+    const log = this.#runtime.store.create({ key, topicId, topicName, partition: index, retentionClass });
+    const localId = this.#runtime.config.nodeId;
+    const partition = new Partition({
+      topicId,
+      topicName,
+      index,
+      localId,
+      log,
+      settings: this.#settings,
+      markerBatch: this.#markerBatch,
+      effects: this.effects,
+      timers: this.#timers,
+    });
+    this.#byKey.set(key, partition);
+    this.#indexKeys(partition);
+    const ofTopic = this.#byTopic.get(topicId) ?? new Map<PartitionIndex, Partition>();
+    this.#byTopic.set(topicId, ofTopic.set(index, partition));
+    return partition;
+  }
+
+  /** What it writes from now on goes to the files of those that go at the same time. */
+  #fileByRetention(partition: Partition): void {
+    const { descriptor } = partition.log;
+    // One that was removed while it waited must not come back.
+    const retentionClass = this.#byKey.get(descriptor.key) === partition ? this.#newRetentionClass(partition) : null;
+    if (retentionClass !== null) this.#runtime.store.create({ ...descriptor, retentionClass });
+  }
+
+  /** null: it is as it was. */
+  #newRetentionClass({ topicName, log }: Partition): string | null {
+    const retentionClass = retentionClassOf(this.topicConfig(topicName));
+    return retentionClass === log.descriptor.retentionClass ? null : retentionClass;
+  }
+
+  #indexKeys({ topicName, log }: Partition): void {
+    const isWanted = this.topicConfig(topicName).values.get("vitrine.key.index.enable") !== "false";
+    this.#runtime.store.indexKeys(log.descriptor.key, isWanted);
+  }
+
+  #remove(key: LogKey): void {
+    const partition = this.#byKey.get(key);
+    if (!partition) return;
+    partition.close();
+    this.plans.sync(partition);
+    this.#byKey.delete(key);
+    const ofTopic = this.#byTopic.get(partition.topicId);
+    ofTopic?.delete(partition.index);
+    if (ofTopic?.size === 0) this.#byTopic.delete(partition.topicId);
+    this.#doomed.add(key);
+    this.#runtime.touch(key);
+  }
+
+  /**
+   * A starting broker reads the metadata log from its beginning: there it may see a replica of its go that has long come back since, and holds
+   * what was acknowledged. Only an image with this life's registration is of the present.
+   */
+  #removeDoomed(): void {
+    if (this.#doomed.size === 0 || !this.#isOfThePresent(this.#image!)) return;
+    for (const key of this.#doomed) this.#runtime.store.remove(key);
+    this.#doomed.clear();
+  }
+
+  /** Whether it holds the registration of this life of the broker; what is older is history. */
+  #isOfThePresent(image: MetadataImage): boolean {
+    const epoch = this.#brokerEpoch();
+    return epoch >= 0 && image.brokers.get(this.#runtime.config.nodeId)?.epoch === epoch;
+  }
+
+  #forgetConfigs(delta: MetadataDelta): void {
+    for (const topic of delta.topicsDeleted) this.#configs.delete(topic.name);
+    for (const change of delta.configs) {
+      if (change.resourceType === "topic") this.#configs.delete(change.resourceName);
+      else this.#configs.clear();
+    }
+  }
+}
+
+/** They lead, or have no role yet. */
+function* notFollowing(partitions: Iterable<Partition>): Iterable<Partition> {
+  for (const partition of partitions) if (partition.state.role !== "follower") yield partition;
+}
+
+/** Partitions that may be dropped at the same time share files. */
+export function retentionClassOf(config: TopicConfig): string {
+  const policy = config.cleanupPolicy.compact ? "compact" : "delete";
+  return `${policy}:${config.retentionMs}:${config.retentionBytes}`;
+}
+
+function assignmentOf(image: PartitionImage) {
+  return { ...image, leaderRecoveryState: image.leaderRecoveryState === "RECOVERING" ? 1 : 0 };
+}
+
+function livenessOf(image: MetadataImage): Liveness {
+  const liveness = new Map<number, { epoch: number; fenced: boolean; shuttingDown: boolean }>();
+  for (const broker of image.brokers.values())
+    liveness.set(broker.id, { epoch: broker.epoch, fenced: broker.fenced, shuttingDown: broker.inControlledShutdown });
+  return liveness;
+}

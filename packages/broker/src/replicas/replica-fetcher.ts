@@ -1,0 +1,65 @@
+/** The follower side of replication: sends the requests that the fetch plans produce and passes the responses back. */
+import type { LogKey } from "@vitrine/log";
+import { verifyBatchCrc } from "@vitrine/protocol";
+import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";
+import {
+  type PlannedFetch,
+  type PlannedFetchAnswer,
+  REPLICA_FETCH_VERSION,
+  toFetchRequest,
+  toPlannedAnswer,
+} from "@vitrine/replication";
+import type { Partitions } from "./partitions.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+import type { WriteStages } from "../write-stages/write-stages.ts";
+
+export class ReplicaFetcher {
+  readonly #runtime: Runtime;
+  readonly #partitions: Partitions;
+  readonly #brokerEpoch: () => number;
+
+  readonly #writeStages: WriteStages;
+
+  constructor(runtime: Runtime, partitions: Partitions, brokerEpoch: () => number, writeStages: WriteStages) {
+    this.#runtime = runtime;
+    this.#partitions = partitions;
+    this.#brokerEpoch = brokerEpoch;
+    this.#writeStages = writeStages;
+  }
+
+  /** Sends every fetch whose time has come. Waits while the disk is behind: fetched batches would only pile up (T12). */
+  poll(): void {
+    const { store, nowMs } = this.#runtime;
+    if (this.#brokerEpoch() < 0) return;
+    if (store.health.uncommittedBytes >= store.health.uncommittedBytesMax) return;
+    for (const planned of this.#partitions.plans.next(nowMs)) this.#send(planned);
+  }
+
+  #send(planned: PlannedFetch): void {
+    const { config, network, settings, store } = this.#runtime;
+    const identity = { replicaId: config.nodeId, brokerEpoch: this.#brokerEpoch(), directoryId: store.directoryId };
+    const request = {
+      apiKey: ApiKey.Fetch,
+      apiVersion: REPLICA_FETCH_VERSION,
+      clientId: `replica-${config.nodeId}`,
+      body: toFetchRequest(planned, identity),
+    };
+    const lane = planned.maxWaitMs > 0 ? "follow" : "replication";
+    const timeoutMs = Math.min(settings.peerRequestTimeoutMs, settings.sessionTimeoutMs) + planned.maxWaitMs;
+    const { leader, requestId } = planned;
+    this.#writeStages.told(planned.partitions);
+    network.request(leader, lane, request, timeoutMs, (result) => {
+      this.#runtime.enqueue(() => {
+        if (result.ok) this.#take({ leader, requestId }, toPlannedAnswer(result.body as FetchResponse));
+        else this.#partitions.plans.onFailure({ leader, requestId }, this.#runtime.nowMs);
+      });
+    });
+  }
+
+  #take(request: Pick<PlannedFetch, "leader" | "requestId">, answer: PlannedFetchAnswer): void {
+    this.#partitions.plans.onAnswer(request, answer, verifyBatchCrc, this.#runtime.nowMs);
+    const written = answer.partitions.find(({ records }) => records !== null && records.length > 0);
+    const partition = written && this.#partitions.byKey(written.key as string as LogKey);
+    if (partition) this.#writeStages.copied(partition);
+  }
+}

@@ -1,0 +1,38 @@
+/**
+ * Sends requests from this broker to any broker, including itself, because this broker may be the partition's leader.
+ */
+import type { NodeId } from "@vitrine/core";
+import type { ApiRequest, Lane } from "../ports.ts";
+import type { Reply } from "./request.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+
+export class BrokerCalls {
+  readonly #runtime: Runtime;
+  readonly #serve: (request: ApiRequest, reply: Reply) => void;
+
+  /** `serve` has a request of this process answered, inside the turn. */
+  constructor(runtime: Runtime, serve: (request: ApiRequest, reply: Reply) => void) {
+    this.#runtime = runtime;
+    this.#serve = serve;
+  }
+
+  /** null: there is no answer, and nobody knows whether it was carried out. The result comes once, in a later turn. */
+  call<Body>(
+    to: NodeId,
+    lane: Lane,
+    ask: Pick<ApiRequest, "apiKey" | "body">,
+    onResult: (body: Body | null) => void,
+  ): void {
+    const { config, settings, network } = this.#runtime;
+    const enqueue = (run: () => void) => this.#runtime.enqueue(run);
+    const request = { ...ask, apiVersion: -1, clientId: `node-${config.nodeId}` };
+    if (to === config.nodeId)
+      enqueue(() =>
+        this.#serve(request, (body) => enqueue(() => onResult(body === "close" ? null : (body as Body | null)))),
+      );
+    else
+      network.request(to, lane, request, settings.peerRequestTimeoutMs, (result) =>
+        enqueue(() => onResult(result.ok ? (result.body as Body) : null)),
+      );
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * The handler interface: a handler receives a decoded request and replies exactly once, immediately or later. It is
+ * never awaited.
+ */
+import type { CompileTopicRegex } from "@vitrine/group-coordinator";
+import type { MetadataImage, ScramKeys } from "@vitrine/metadata";
+import type { FetchSessions } from "@vitrine/replication";
+import type { ArrivingBatches } from "../log/arriving-batches.ts";
+import type { ControllerChannel } from "../controller/controller-channel.ts";
+import type { Groups } from "../groups/groups.ts";
+import type { Lifecycle } from "../controller/lifecycle.ts";
+import type { Partitions } from "../replicas/partitions.ts";
+import type { ApiRequest, RequestContext } from "../ports.ts";
+import type { ProducerIds } from "../controller/producer-ids.ts";
+import type { Purgatory } from "../runtime/purgatory.ts";
+import type { Quorum } from "../quorum/quorum.ts";
+import type { ClientQuotas } from "../quotas/client-quotas.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+import type { ClientTelemetry } from "../telemetry/client-telemetry.ts";
+import type { Traffic } from "../observability/traffic.ts";
+import type { TransactionGate } from "../transactions/transaction-gate.ts";
+import type { Transactions } from "../transactions/transactions.ts";
+import type { RecordTraces } from "../write-stages/record-traces.ts";
+import type { WriteStages } from "../write-stages/write-stages.ts";
+
+/**
+ * null: no response is sent (acks=0). "close": the connection must be closed, because no correct response exists.
+ * `muteMs`: how long the connection is muted after the response because a quota is exceeded.
+ */
+export type Reply = (body: object | null | "close", muteMs?: number) => void;
+
+/** The parts of a broker that handlers use. */
+export interface BrokerParts {
+  readonly runtime: Runtime;
+  readonly quorum: Quorum;
+  readonly channel: ControllerChannel;
+  readonly partitions: Partitions;
+  readonly arriving: ArrivingBatches;
+  readonly purgatory: Purgatory;
+  readonly sessions: FetchSessions;
+  readonly lifecycle: Lifecycle | null;
+  /** null on nodes without the broker role. */
+  readonly producerIds: ProducerIds | null;
+  readonly groups: Groups;
+  readonly transactions: Transactions;
+  /** All transactional writes to this broker pass through it. */
+  readonly gate: TransactionGate;
+  readonly traffic: Traffic;
+  readonly writeStages: WriteStages;
+  readonly traces: RecordTraces;
+  readonly quotas: ClientQuotas;
+  readonly telemetry: ClientTelemetry;
+  /** null: this node has no hash functions and accepts no new SCRAM credentials. */
+  readonly scramKeys: ScramKeys | null;
+  /** null: this node has no RE2 engine and rejects regular expressions. */
+  readonly compileRegex: CompileTopicRegex | null;
+  image(): MetadataImage;
+}
+
+export type Handler = (parts: BrokerParts, request: ApiRequest, from: RequestContext, reply: Reply) => void;

@@ -1,0 +1,155 @@
+/**
+ * Creates the publication and keeps its tables in step with the settings (IO59). Connectors may share one, so its
+ * comment records which connector reads which tables through which slot.
+ */
+import type { Client } from "pg";
+import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
+import { listTables } from "./catalog.ts";
+import { codeOf, quoted } from "./connection.ts";
+import type { TableName } from "./pgoutput.ts";
+import type { PostgresSourceConfig } from "../settings.ts";
+
+interface Claim {
+  readonly slot: string;
+  readonly connector: string;
+  readonly tables: readonly number[];
+}
+
+export interface PublicationPlan {
+  readonly config: PostgresSourceConfig;
+  readonly rules: CaptureRules;
+  readonly connector: string;
+  readonly warn: (message: string) => void;
+}
+
+interface PublicationRow {
+  readonly oid: string;
+  readonly all_tables: string;
+  readonly via_root: string;
+  readonly writable: string;
+  readonly comment: string | null;
+}
+
+const COMMENT_PREFIX = "Read by Vitrine Connect: ";
+const INSUFFICIENT_PRIVILEGE = "42501";
+const NAMES_SHOWN_MAX = 20;
+
+/** null: the comment is a user's own. */
+function claimsOf(comment: string | null): readonly Claim[] | null {
+  if (comment === null) return [];
+  try {
+    return comment.startsWith(`${COMMENT_PREFIX}[`)
+      ? (JSON.parse(comment.slice(COMMENT_PREFIX.length)) as Claim[])
+      : null;
+  } catch {
+    return null;
+  }
+}
+
+async function allClaims(client: Client): Promise<Claim[]> {
+  const { rows } = await client.query<{ comment: string | null }>(
+    "SELECT obj_description(oid, 'pg_publication') AS comment FROM pg_publication",
+  );
+  return rows.flatMap(({ comment }) => claimsOf(comment) ?? []);
+}
+
+/** The connectors that have used this slot, as far as publications record it. */
+export async function slotUsers(client: Client, slot: string): Promise<string[]> {
+  return (await allClaims(client)).filter((claim) => claim.slot === slot).map(({ connector }) => connector);
+}
+
+/** Whether another slot may read the publication, whose claims are `others`, without having recorded its tables. */
+async function hasUnknownReader(client: Client, ownSlot: string, others: readonly Claim[]): Promise<boolean> {
+  const { rows } = await client.query<{ name: string }>(
+    `SELECT slot_name AS name FROM pg_replication_slots
+      WHERE plugin = 'pgoutput' AND database = current_database() AND slot_name <> $1`,
+    [ownSlot],
+  );
+  const known = new Set((await allClaims(client)).map(({ slot }) => slot));
+  return rows.some(
+    ({ name }) => !known.has(name) || others.some(({ slot, tables }) => slot === name && tables.length === 0),
+  );
+}
+
+/** Returns whether the changes of partitions are published as changes of their partitioned table. */
+export async function preparePublication(client: Client, plan: PublicationPlan): Promise<boolean> {
+  const name = plan.config["publication.name"];
+  await client.query("BEGIN");
+  await client.query("SELECT pg_advisory_xact_lock(hashtext('vitrine-connect publication'), hashtext($1))", [name]);
+  try {
+    const publication = (await find(client, name)) ?? (await create(client, plan));
+    await updateTables(client, publication, plan);
+    await client.query("COMMIT");
+    return publication.via_root === "t";
+  } catch (error) {
+    if (codeOf(error) !== INSUFFICIENT_PRIVILEGE) throw error;
+    throw new Error(
+      `the user may not create or alter the publication ${name}: ${(error as Error).message}; use publication.autocreate.mode=filtered as the owner of the tables, or create the publication yourself and use disabled`,
+      { cause: error },
+    );
+  }
+}
+
+async function find(client: Client, name: string): Promise<PublicationRow | undefined> {
+  const { rows } = await client.query<PublicationRow>(
+    `SELECT oid, puballtables AS all_tables, pubviaroot AS via_root, obj_description(oid, 'pg_publication') AS comment,
+            pg_has_role(pubowner, 'USAGE') AND current_setting('transaction_read_only') = 'off' AS writable
+       FROM pg_publication WHERE pubname = $1`,
+    [name],
+  );
+  return rows[0];
+}
+
+async function create(client: Client, { config }: PublicationPlan): Promise<PublicationRow> {
+  const { "publication.name": name, "publication.autocreate.mode": mode } = config;
+  if (mode === "disabled")
+    throw new Error(`the publication ${name} does not exist; create it, or set publication.autocreate.mode=filtered`);
+  const options = `publish_via_partition_root = ${config["publish.via.partition.root"]}`;
+  const tables = mode === "all_tables" ? "FOR ALL TABLES" : "";
+  await client.query(`CREATE PUBLICATION ${quoted(name)} ${tables} WITH (${options})`);
+  return (await find(client, name))!;
+}
+
+async function updateTables(client: Client, publication: PublicationRow, plan: PublicationPlan): Promise<void> {
+  const { config, rules, connector } = plan;
+  const { "publication.name": name, "publication.autocreate.mode": mode, "slot.name": slot } = config;
+  const claims = claimsOf(publication.comment);
+  const isWritable = publication.writable === "t" && mode !== "disabled";
+  const others = (claims ?? []).filter((claim) => claim.slot !== slot);
+  let claimed: number[] = [];
+  if (publication.all_tables !== "t") {
+    const tables = await listTables(client, publication.via_root === "t");
+    const wanted = tables.filter(rules.isCaptured);
+    const oids = async (sql: string, value: string) =>
+      new Set((await client.query<{ oid: string }>(sql, [value])).rows.map(({ oid }) => Number(oid)));
+    const published = await oids("SELECT relid AS oid FROM pg_get_publication_tables($1)", name);
+    const missing = wanted.filter(({ oid }) => !published.has(oid));
+    if (mode === "filtered" && wanted.length === 0 && published.size === 0)
+      throw new Error("no table matches the schema and table lists, so there is nothing to publish");
+    // A publication that a user has filled is left alone, unless the mode is filtered.
+    const isManaged = mode === "filtered" || (mode === "all_tables" && claims?.some((one) => one.tables.length > 0));
+    if (isManaged) {
+      const listed = await oids("SELECT prrelid AS oid FROM pg_publication_rel WHERE prpubid = $1", publication.oid);
+      const released = new Set(claims?.find((claim) => claim.slot === slot)?.tables);
+      claimed = wanted.map(({ oid }) => oid);
+      for (const oid of [...claimed, ...others.flatMap((claim) => claim.tables)]) released.delete(oid);
+      const mayDrop = isWritable && released.size > 0 && !(await hasUnknownReader(client, slot, others));
+      const unused = mayDrop ? tables.filter(({ oid }) => released.has(oid) && listed.has(oid)) : [];
+      await alter(client, name, "ADD", missing);
+      await alter(client, name, "DROP", unused);
+    } else if (missing.length > 0) {
+      const names = missing.slice(0, NAMES_SHOWN_MAX).map(qualifiedName).join(", ");
+      plan.warn(`the publication ${name} lacks ${names}, so their changes are not captured; add them to it`);
+    }
+  }
+  if (claims === null || !isWritable) return;
+  const all = [...others, { slot, connector, tables: claimed }].toSorted((a, b) => (a.slot < b.slot ? -1 : 1));
+  const comment = COMMENT_PREFIX + JSON.stringify(all);
+  if (comment !== publication.comment)
+    await client.query(`COMMENT ON PUBLICATION ${quoted(name)} IS ${client.escapeLiteral(comment)}`);
+}
+
+async function alter(client: Client, name: string, verb: "ADD" | "DROP", tables: readonly TableName[]): Promise<void> {
+  const list = tables.map((table) => `ONLY ${quoted(table.schema)}.${quoted(table.name)}`).join(", ");
+  if (tables.length > 0) await client.query(`ALTER PUBLICATION ${quoted(name)} ${verb} TABLE ${list}`);
+}

@@ -1,0 +1,83 @@
+/** Inspects, creates and drops the connector's replication slot. */
+import type { Client } from "pg";
+import { RetriableError } from "../../retriable-error.ts";
+import { APPLICATION_NAME, quoted } from "./connection.ts";
+import { lsnNumber } from "./lsn.ts";
+import type { ServerState } from "../position.ts";
+import { slotUsers } from "./publication.ts";
+import { DEFAULT_SLOT } from "../settings.ts";
+
+export interface SlotUser {
+  readonly slot: string;
+  readonly connector: string;
+  /** It has no position, so nothing shows that an existing slot is its own. */
+  readonly isNew: boolean;
+}
+
+interface SlotRow {
+  readonly lsn: string | null;
+  readonly plugin: string | null;
+  readonly database: string | null;
+  readonly is_here: string | null;
+  readonly wal_status: string | null;
+  readonly active_pid: string | null;
+  readonly application_name: string | null;
+}
+
+/** Identifies the connector in `pg_stat_replication`, within what PostgreSQL keeps of a name. */
+export const replicationName = (connector: string): string =>
+  `${APPLICATION_NAME} ${connector.replaceAll(/[^ -~]/g, "?")}`.slice(0, 63);
+
+/** Until it is unlocked or `client` closes, no other connector prepares a slot of this name. */
+export async function lockSlot(client: Client, slot: string): Promise<() => Promise<unknown>> {
+  await client.query("SELECT pg_advisory_lock(hashtext('vitrine-connect slot'), hashtext($1))", [slot]);
+  return () => client.query("SELECT pg_advisory_unlock_all()");
+}
+
+/** Throws if the slot exists but is not this connector's to read (IO59). */
+export async function inspectServer(client: Client, replication: Client, user: SlotUser): Promise<ServerState> {
+  const { rows } = await client.query<SlotRow>(
+    `SELECT confirmed_flush_lsn AS lsn, plugin, database, database = current_database() AS is_here, wal_status,
+            active_pid, application_name
+       FROM pg_replication_slots LEFT JOIN pg_stat_activity ON pid = active_pid WHERE slot_name = $1`,
+    [user.slot],
+  );
+  const [slot] = rows;
+  if (slot !== undefined) await checkOwner(client, slot, user);
+  const [identity] = (await replication.query<{ systemid: string; xlogpos: string }>("IDENTIFY_SYSTEM")).rows;
+  return {
+    system: identity!.systemid,
+    endLsn: lsnNumber(identity!.xlogpos),
+    slot:
+      slot === undefined ? null : { confirmedLsn: lsnNumber(slot.lsn ?? "0/0"), isLost: slot.wal_status === "lost" },
+  };
+}
+
+async function checkOwner(client: Client, row: SlotRow, { slot, connector, isNew }: SlotUser): Promise<void> {
+  const taken = (reason: string) => `the replication slot ${slot} ${reason}; give this connector its own slot.name`;
+  if (row.plugin !== "pgoutput") throw new Error(taken(`uses ${row.plugin ?? "physical replication"}, not pgoutput`));
+  if (row.is_here !== "t") throw new Error(taken(`belongs to the database ${row.database}`));
+  if (row.active_pid !== null) {
+    const reader = row.application_name ?? APPLICATION_NAME;
+    const message = taken(`is in use by process ${row.active_pid} (${reader})`);
+    // PostgreSQL takes a while to notice that the previous task is gone.
+    const mayBeOwn = !isNew || reader === APPLICATION_NAME || reader === replicationName(connector);
+    throw mayBeOwn ? new RetriableError(message) : new Error(message);
+  }
+  if (!isNew || slot !== DEFAULT_SLOT) return;
+  const users = await slotUsers(client, slot);
+  if (users.length > 0 && !users.includes(connector))
+    throw new Error(`${taken(`belongs to the connector ${users[0]}`)}, or drop the slot if that connector is gone`);
+}
+
+/** The exported snapshot is that of exactly `lsn`. It lasts until the next command on `replication`. */
+export async function createSlot(replication: Client, slot: string): Promise<{ lsn: bigint; snapshot: string }> {
+  const { rows } = await replication.query<{ consistent_point: string; snapshot_name: string }>(
+    `CREATE_REPLICATION_SLOT ${quoted(slot)} LOGICAL pgoutput EXPORT_SNAPSHOT`,
+  );
+  return { lsn: lsnNumber(rows[0]!.consistent_point), snapshot: rows[0]!.snapshot_name };
+}
+
+export async function dropSlot(replication: Client, slot: string): Promise<void> {
+  await replication.query(`DROP_REPLICATION_SLOT ${quoted(slot)}`);
+}

@@ -1,0 +1,163 @@
+/** Turns the rows and changes of one table into records (IO53). */
+import { isDeepStrictEqual } from "node:util";
+import type { ConnectHeader, Position, Schema, SchemaAndValue, SourceRecord } from "@vitrine/connect/plugin";
+import { ownValue } from "@vitrine/core";
+import { EXACT_HEADER, type ExactValue, exactHeader } from "../../jdbc/exact-values.ts";
+import { qualifiedName } from "./capture-rules.ts";
+import type { EnvelopeFormat, EventSource } from "./envelope.ts";
+import { type RowChange, type Tuple, UNCHANGED } from "../database/pgoutput.ts";
+import { type Field, type Row, RowFormat } from "./row-format.ts";
+import type { PostgresSourceConfig } from "../settings.ts";
+import type { TableShape } from "./table-shape.ts";
+
+export interface RecordContext {
+  readonly config: PostgresSourceConfig;
+  readonly envelope: EnvelopeFormat;
+  readonly sourcePartition: Position;
+  /** Every record has these. */
+  readonly headers: readonly ConnectHeader[];
+  readonly warn: (message: string) => void;
+}
+
+const NOTHING: SchemaAndValue = { value: null };
+
+export class ChangeRecords {
+  readonly shape: TableShape;
+  readonly #context: RecordContext;
+  readonly #keys: RowFormat;
+  readonly #values: RowFormat;
+  readonly #envelopes = new WeakMap<Schema, Schema>();
+  readonly #alterable: readonly Field[];
+  readonly #reportedAsAltered = new Set<string>();
+  #hasWarned = false;
+
+  constructor(shape: TableShape, context: RecordContext) {
+    this.shape = shape;
+    this.#context = context;
+    const { config, warn } = context;
+    const common = { warn, placeholder: config["unavailable.value.placeholder"] };
+    const onFailure = config["event.converting.failure.handling.mode"];
+    const name = shape.schemaPrefix;
+    this.#keys = new RowFormat(shape.key, { ...common, name: `${name}.Key`, isOptional: false, onFailure: null });
+    this.#values = new RowFormat(shape.value, { ...common, name: `${name}.Value`, isOptional: true, onFailure });
+    this.#alterable = shape.value.filter(({ isAltered }) => isAltered !== null);
+  }
+
+  /** A row of a snapshot. */
+  read(row: Tuple, source: EventSource, offset: Position): SourceRecord {
+    return this.#withExactValues(
+      this.#record(this.#key(row) ?? NOTHING, this.#value("r", null, row, source), source, offset),
+      row,
+    );
+  }
+
+  of({ op, before, after, lsn, transaction }: RowChange, offset: Position): SourceRecord[] {
+    const { config, headers } = this.#context;
+    const skipped = config["skipped.operations"];
+    const source: EventSource = { lsn, timeUs: transaction.commitTimeUs, transaction, snapshot: null };
+    const [oldKey, newKey] = [before && this.#key(before), after && this.#key(after)];
+    if (oldKey !== null && newKey !== null && !isDeepStrictEqual(oldKey.value, newKey.value)) {
+      const deleted = [{ key: "__debezium.newkey", ...newKey }, ...headers];
+      const created = [{ key: "__debezium.oldkey", ...oldKey }, ...headers];
+      return [
+        ...(skipped.includes("d") ? [] : this.#deletion(oldKey, before, source, offset, deleted)),
+        ...(skipped.includes("c")
+          ? []
+          : [
+              this.#withExactValues(
+                this.#record(newKey, this.#value("c", null, after, source), source, offset, created),
+                after,
+              ),
+            ]),
+      ];
+    }
+    if (skipped.includes(op)) return [];
+    if (op === "d") return this.#deletion(oldKey, before, source, offset, headers);
+    if (op === "u" && config["skip.messages.without.change"] && this.#isUnchanged(before, after)) return [];
+    if (op === "u" && newKey === null) this.#warnOfMissingKey();
+    return [
+      this.#withExactValues(
+        this.#record(newKey ?? NOTHING, this.#value(op, before, after, source), source, offset),
+        after,
+      ),
+    ];
+  }
+
+  #withExactValues(record: SourceRecord, after: Tuple | null): SourceRecord {
+    if (this.#alterable.length === 0 || after === null) return record;
+    const row = (record.value.value as Row)["after"] as Row;
+    const values: ExactValue[] = [];
+    for (const { name, column, index, isAltered } of this.#alterable) {
+      const [text, sent] = [after[index], ownValue(row, name)];
+      // A value that its schema cannot hold is text already, or null on purpose.
+      if (typeof text !== "string" || sent === text || sent === null || !isAltered!(text)) continue;
+      values.push([name, text]);
+      if (this.#reportedAsAltered.has(column)) continue;
+      this.#reportedAsAltered.add(column);
+      this.#context.warn(
+        `the exact values of ${column} are only in the header ${EXACT_HEADER}; for an interval, set interval.handling.mode=string`,
+      );
+    }
+    return values.length === 0 ? record : { ...record, headers: [...record.headers!, exactHeader(row, values)] };
+  }
+
+  #deletion(
+    key: SchemaAndValue | null,
+    row: Tuple | null,
+    source: EventSource,
+    offset: Position,
+    headers: readonly ConnectHeader[],
+  ): SourceRecord[] {
+    const deletion = this.#record(key ?? NOTHING, this.#value("d", row, null, source), source, offset, headers);
+    if (key === null) this.#warnOfMissingKey();
+    const hasTombstone = key !== null && this.#context.config["tombstones.on.delete"];
+    return hasTombstone ? [deletion, { ...deletion, value: NOTHING }] : [deletion];
+  }
+
+  #isUnchanged(before: Tuple | null, after: Tuple | null): boolean {
+    if (before === null || before.includes(undefined)) return false;
+    const rows = this.#values.convert(before, after);
+    return (
+      isDeepStrictEqual(rows.before, rows.after) &&
+      this.#alterable.every(({ index }) => before[index] === after?.[index])
+    );
+  }
+
+  /** null: PostgreSQL did not log the key. An invented one would address another row. */
+  #key(tuple: Tuple): SchemaAndValue | null {
+    const { key } = this.shape;
+    if (key.length === 0) return NOTHING;
+    if (key.some(({ index }) => tuple[index] === undefined || tuple[index] === UNCHANGED)) return null;
+    const { schema, after } = this.#keys.convert(null, tuple);
+    return { schema, value: after };
+  }
+
+  #value(op: string, before: Tuple | null, after: Tuple | null, source: EventSource): SchemaAndValue {
+    const { envelope } = this.#context;
+    const rows = this.#values.convert(before, after);
+    let schema = this.#envelopes.get(rows.schema);
+    if (schema === undefined)
+      this.#envelopes.set(rows.schema, (schema = envelope.schema(`${this.shape.schemaPrefix}.Envelope`, rows.schema)));
+    return { schema, value: envelope.value(this.shape.table, op, rows.before, rows.after, source) };
+  }
+
+  #record(
+    key: SchemaAndValue,
+    value: SchemaAndValue,
+    { timeUs }: EventSource,
+    sourceOffset: Position,
+    headers = this.#context.headers,
+  ): SourceRecord {
+    const { sourcePartition } = this.#context;
+    const timestampMs = Math.floor(timeUs / 1000);
+    return { topic: this.shape.topic, key, value, headers, timestampMs, sourcePartition, sourceOffset };
+  }
+
+  #warnOfMissingKey(): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    this.#context.warn(
+      `a change of ${qualifiedName(this.shape.table)} is sent without a key, because its replica identity lacks a key column; set REPLICA IDENTITY FULL`,
+    );
+  }
+}

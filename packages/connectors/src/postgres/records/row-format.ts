@@ -1,0 +1,141 @@
+/** Converts tuples to structs. A value that does not fit its field changes the schema of that record only (IO55). */
+import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
+import { objectOf } from "@vitrine/core";
+import { unavailableValue } from "../../unavailable-value.ts";
+import { type Tuple, UNCHANGED } from "../database/pgoutput.ts";
+import { UnrepresentableValue } from "../types/value-kind.ts";
+
+export interface Field {
+  readonly name: string;
+  /** `schema.table.column`, for messages. */
+  readonly column: string;
+  /** Its position in a tuple. */
+  readonly index: number;
+  readonly schema: Schema;
+  readonly read: (text: string) => ConnectValue;
+  /** Used instead of `read` if the schema cannot hold a value. */
+  readonly readText: (text: string) => ConnectValue;
+  /** Whether `read` loses part of this value; null: never, or on purpose, as with a mask. */
+  readonly isAltered: ((text: string) => boolean) | null;
+  readonly ifNull: ConnectValue;
+  readonly ifNotLogged: ConnectValue;
+  /** null: the schema has no room for the placeholder. */
+  readonly ifUnchanged: ConnectValue;
+}
+
+export type Row = Readonly<Record<string, ConnectValue>>;
+
+export interface RowOptions {
+  readonly name: string;
+  readonly isOptional: boolean;
+  /** What to do with a value that its schema cannot hold; null: send PostgreSQL's text. */
+  readonly onFailure: "fail" | "warn" | "skip" | null;
+  readonly placeholder: string;
+  readonly warn: (message: string) => void;
+}
+
+const VARIANTS_MAX = 64;
+const SHOWN_LENGTH_MAX = 100;
+
+export class RowFormat {
+  readonly #fields: readonly Field[];
+  readonly #options: RowOptions;
+  readonly #schema: Schema;
+  /** By the fields that differ, so that converters see the same schema object again. */
+  readonly #variants = new Map<string, RowFormat>();
+
+  constructor(fields: readonly Field[], options: RowOptions) {
+    this.#fields = fields;
+    this.#options = options;
+    this.#schema = {
+      type: "struct",
+      name: options.name,
+      ...(options.isOptional ? { optional: true } : {}),
+      fields: fields.map(({ name, schema }) => ({ field: name, schema })),
+    };
+  }
+
+  /** Both rows have the one schema. */
+  convert(before: Tuple | null, after: Tuple | null): { schema: Schema; before: Row | null; after: Row | null } {
+    try {
+      return { schema: this.#schema, before: this.#row(before), after: this.#row(after) };
+    } catch (error) {
+      if (!(error instanceof UnrepresentableValue)) throw error;
+      const variant = this.#variant([before, after].filter((tuple) => tuple !== null));
+      return { schema: variant.#schema, before: variant.#row(before), after: variant.#row(after) };
+    }
+  }
+
+  #row(tuple: Tuple | null): Row | null {
+    return tuple && objectOf(this.#fields.map((field) => [field.name, valueOf(field, tuple[field.index])]));
+  }
+
+  #variant(tuples: readonly Tuple[]): RowFormat {
+    const problems = this.#fields.map((field) => tuples.map((tuple) => problemOf(field, tuple)).find(Boolean));
+    const needs = this.#fields.map(({ index, schema, ifUnchanged }, at) => {
+      const values = tuples.map((tuple) => tuple[index]);
+      if (ifUnchanged === null && values.includes(UNCHANGED)) return "text";
+      if (problems[at]) return "tolerant";
+      return schema.optional !== true && values.includes(null) ? "nullable" : "";
+    });
+    const signature = needs.join();
+    let variant = this.#variants.get(signature);
+    if (variant === undefined) {
+      const fields = this.#fields.map((field, at) => {
+        if (needs[at] === "text") return this.#asText(field);
+        if (needs[at] === "tolerant") return this.#tolerant(field, problems[at]!);
+        return needs[at] === "nullable" ? nullable(field) : field;
+      });
+      if (this.#variants.size >= VARIANTS_MAX) this.#variants.clear();
+      this.#variants.set(signature, (variant = new RowFormat(fields, this.#options)));
+    }
+    return variant;
+  }
+
+  #tolerant(field: Field, problem: string): Field {
+    const { onFailure, warn } = this.#options;
+    if (onFailure === "fail")
+      throw new Error(`${problem}; remove event.converting.failure.handling.mode=fail to send such values as text`);
+    if (onFailure !== "skip") warn(`${problem}; such values are sent as ${onFailure === null ? "text" : "null"}`);
+    if (onFailure === null) return this.#asText(field);
+    return { ...nullable(field), read: (text) => (readProblem(field, text) === null ? field.read(text) : null) };
+  }
+
+  #asText(field: Field): Field {
+    const schema: Schema = { type: "string", optional: true };
+    const ifUnchanged = unavailableValue(schema, this.#options.placeholder);
+    return { ...field, schema, read: field.readText, ifNotLogged: null, ifUnchanged };
+  }
+}
+
+function valueOf(field: Field, value: Tuple[number]): ConnectValue {
+  if (typeof value === "string") return field.read(value);
+  if (value === undefined) return field.ifNotLogged;
+  if (value === UNCHANGED) {
+    if (field.ifUnchanged === null) throw new UnrepresentableValue("it has no placeholder");
+    return field.ifUnchanged;
+  }
+  // The column became NOT NULL after this change.
+  if (field.ifNull === null && field.schema.optional !== true) throw new UnrepresentableValue("it is null");
+  return field.ifNull;
+}
+
+function nullable(field: Field): Field {
+  const { default: _default, ...schema } = field.schema;
+  return { ...field, schema: { ...schema, optional: true } };
+}
+
+function problemOf(field: Field, tuple: Tuple): string | null {
+  const value = tuple[field.index];
+  return typeof value === "string" ? readProblem(field, value) : null;
+}
+
+function readProblem(field: Field, text: string): string | null {
+  try {
+    field.read(text);
+    return null;
+  } catch (error) {
+    if (!(error instanceof UnrepresentableValue)) throw error;
+    return `the value ${text.slice(0, SHOWN_LENGTH_MAX)} of ${field.column} does not fit its schema: ${error.message}`;
+  }
+}

@@ -1,0 +1,147 @@
+/** The topic, key fields and value fields of a table under a connector's settings. */
+import type { ConnectValue } from "@vitrine/connect/plugin";
+import { unavailableValue } from "../../unavailable-value.ts";
+import { type CaptureRules, qualifiedName } from "./capture-rules.ts";
+import type { TableColumn, TableDescription } from "../database/catalog.ts";
+import { columnDefault } from "../types/column-default.ts";
+import { columnKind } from "../types/column-kind.ts";
+import type { ColumnMask } from "./column-masks.ts";
+import type { TableName } from "../database/pgoutput.ts";
+import type { Field } from "./row-format.ts";
+import { type PostgresSourceConfig, topicPrefix } from "../settings.ts";
+import { UnrepresentableValue, type ValueKind, textKind } from "../types/value-kind.ts";
+
+export interface TableShape {
+  readonly table: TableName;
+  readonly topic: string;
+  /** What the names of its schemas start with. */
+  readonly schemaPrefix: string;
+  /** Empty: the table has no key. */
+  readonly key: readonly Field[];
+  readonly value: readonly Field[];
+}
+
+export function tableShape(table: TableDescription, rules: CaptureRules, config: PostgresSourceConfig): TableShape {
+  const names = table.columns.map(({ name }) => name);
+  const customKey = rules.customKey(table, names);
+  const fullName = (name: string) => `${qualifiedName(table)}.${name}`;
+  const field = (name: string, isKey: boolean): Field[] => {
+    const index = names.indexOf(name);
+    const column = table.columns[index]!;
+    // A key without one of its columns would merge rows.
+    const kind = columnKind(column.type, config) ?? (isKey ? textKind() : null);
+    if (kind === null) return [];
+    const masks = rules.masksOf(fullName(name));
+    if (isKey && masks.some(({ type }) => type === "replace"))
+      throw new Error(
+        `the key column ${fullName(name)} cannot be masked with asterisks; use column.mask.hash, or choose another key with message.key.columns`,
+      );
+    const plain = { ...plainField(column, kind, config), column: fullName(name), index };
+    return [masked(isKey ? unaltered(plain) : plain, column, masks, isKey, config)];
+  };
+  const value = names.filter((name) => rules.isColumnIncluded(fullName(name))).flatMap((name) => field(name, false));
+  const clash = value.find(({ name }, at) => value.findIndex((other) => other.name === name) !== at);
+  if (clash !== undefined)
+    throw new Error(
+      `two columns of ${qualifiedName(table)} become the field ${clash.name}; use field.name.adjustment.mode=avro_unicode`,
+    );
+  const parts = [topicPrefix(config), table.schema, table.name];
+  const topic = parts.join(config["topic.delimiter"]).replaceAll(/[^\w.-]/g, "_");
+  return {
+    table,
+    topic,
+    schemaPrefix: adjustedName(topic, config["schema.name.adjustment.mode"], true),
+    key: (customKey.length > 0 ? customKey : table.key).flatMap((name) => field(name, true)),
+    value,
+  };
+}
+
+function plainField(column: TableColumn, kind: ValueKind, config: PostgresSourceConfig) {
+  const { isRequired, defaultExpression: expression, type } = column;
+  // Converters replace null with the default, so a nullable column has none.
+  // With legacy types, a default would give keys a new schema id, and so another partition.
+  const hasDefault = isRequired && expression !== null && config["legacy.types.enabled"] !== true;
+  const initial = hasDefault ? columnDefault(expression, type, kind) : undefined;
+  const marker = config["unavailable.value.placeholder"];
+  const isHstoreJson = type.name === "hstore" && kind.schema.type === "string";
+  return {
+    name: adjustedName(column.name, config["field.name.adjustment.mode"], false),
+    schema: {
+      ...kind.schema,
+      ...(isRequired ? {} : { optional: true }),
+      ...(initial === undefined ? {} : { default: initial }),
+    },
+    read: kind.read,
+    readText: (text: string) => text,
+    isAltered: kind.isAltered ?? null,
+    ifNull: null,
+    ifNotLogged: isRequired ? (initial ?? kind.zero) : null,
+    ifUnchanged: isHstoreJson ? JSON.stringify({ [marker]: marker }) : unavailableValue(kind.schema, marker),
+  };
+}
+
+/** An altered key could be that of another row. */
+function unaltered(field: Field): Field {
+  const { read, isAltered } = field;
+  if (isAltered === null) return field;
+  return {
+    ...field,
+    read(text) {
+      if (isAltered(text)) throw new UnrepresentableValue("a key must be exact");
+      return read(text);
+    },
+  };
+}
+
+/** A masked column of any type becomes a string. The key is hashed like the value, but never truncated. */
+function masked(
+  field: Field,
+  { type, isRequired }: TableColumn,
+  masks: readonly ColumnMask[],
+  isKey: boolean,
+  config: PostgresSourceConfig,
+): Field {
+  const mask = masks.find((one) => one.type === "replace") ?? masks.find((one) => one.type === "hash");
+  if (mask === undefined) {
+    const lengths = masks.flatMap((one) => (one.type === "truncate" ? [one.length] : []));
+    return isKey || lengths.length === 0 ? field : truncated(field, Math.min(...lengths));
+  }
+  const schema = { type: "string", ...(isRequired ? {} : { optional: true }), parameters: { masked: "true" } } as const;
+  if (mask.type === "replace") {
+    const { text } = mask;
+    return { ...field, schema, read: () => text, isAltered: null, ifNull: text, ifNotLogged: text, ifUnchanged: text };
+  }
+  // Debezium cuts the hash to the column's length.
+  const hasLength = !isKey && (type.name === "varchar" || type.name === "bpchar") && type.modifier > 4;
+  const read = (text: string) => mask.hash(text).slice(0, hasLength ? type.modifier - 4 : undefined);
+  const ifUnchanged = unavailableValue(schema, config["unavailable.value.placeholder"]);
+  return { ...field, schema, read, isAltered: null, ifNotLogged: isRequired ? read("") : null, ifUnchanged };
+}
+
+function truncated(field: Field, length: number): Field {
+  const { schema, read } = field;
+  if (schema.type !== "string" && (schema.type !== "bytes" || schema.name !== undefined)) return field;
+  const cut = (value: ConnectValue): ConnectValue => {
+    if (typeof value !== "string") return value instanceof Uint8Array ? value.subarray(0, length) : value;
+    // Half of a surrogate pair is not text.
+    return value.slice(0, length).replace(/[\uD800-\uDBFF]$/, "");
+  };
+  return {
+    ...field,
+    schema: { ...schema, parameters: { ...schema.parameters, truncateLength: String(length) } },
+    read: (text) => cut(read(text)),
+    readText: cut,
+    isAltered: null,
+    ifNotLogged: cut(field.ifNotLogged),
+  };
+}
+
+/** Replaces what Avro does not allow in names. */
+function adjustedName(name: string, mode: "none" | "avro" | "avro_unicode", keepsDots: boolean): string {
+  if (mode === "none") return name;
+  return name.replaceAll(mode === "avro" ? /^\d|\W/g : /^\d|[\W_]/g, (unit) => {
+    if (unit === "." && keepsDots) return unit;
+    if (mode === "avro") return /\d/.test(unit) ? `_${unit}` : "_";
+    return `_u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  });
+}

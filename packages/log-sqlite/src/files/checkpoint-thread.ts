@@ -1,0 +1,63 @@
+/**
+ * Entry point of the checkpoint thread. It checkpoints WALs on its own connections while the storage thread keeps
+ * committing.
+ */
+import { existsSync } from "node:fs";
+import { parentPort, workerData } from "node:worker_threads";
+import Database from "better-sqlite3";
+import { isBusy, isFull, sqliteCode } from "../disk/disk-errors.ts";
+import type { FromCheckpoint, ToCheckpoint } from "../transfer/messages.ts";
+
+const port = parentPort!;
+const { durability } = workerData as { readonly durability: "fsync" | "os" };
+const files = new Map<string, Database.Database>();
+
+port.on("message", (message: ToCheckpoint) => {
+  switch (message.type) {
+    case "checkpoint":
+      port.postMessage(checkpoint(message.path));
+      return;
+    case "release":
+      release(message.path);
+      return;
+    case "close":
+      for (const path of files.keys()) release(path);
+      port.close();
+      return;
+  }
+});
+
+/** PASSIVE: waits for nobody. What it finds busy, or has no room for, is done next time. */
+function checkpoint(path: string): FromCheckpoint {
+  try {
+    open(path).pragma("wal_checkpoint(PASSIVE)");
+    return { type: "done", path };
+  } catch (error) {
+    // Sealed files are unlinked some time after they were asked for.
+    if (isBusy(error) || isFull(error) || !existsSync(path)) return { type: "done", path };
+    const code = sqliteCode(error);
+    const why = error instanceof Error ? error.message : String(error);
+    return { type: "failed", path, reason: code === null ? why : `${code}: ${why}` };
+  }
+}
+
+function open(path: string): Database.Database {
+  const known = files.get(path);
+  if (known) return known;
+  const db = new Database(path, { fileMustExist: true, timeout: 0 });
+  db.pragma(`synchronous=${durability === "fsync" ? "FULL" : "NORMAL"}`);
+  db.pragma("wal_autocheckpoint=0");
+  if (process.platform === "darwin" && durability === "fsync") db.pragma("checkpoint_fullfsync=1");
+  files.set(path, db);
+  return db;
+}
+
+function release(path: string): void {
+  const db = files.get(path);
+  files.delete(path);
+  try {
+    db?.close();
+  } catch {
+    // Closing moves what is left of the WAL if it can; the file itself is sealed and whole.
+  }
+}

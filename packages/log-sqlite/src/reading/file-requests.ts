@@ -1,0 +1,61 @@
+/**
+ * Code shared by the threads that read files: receiving a request, returning its result or a file error, and shutting
+ * down.
+ */
+import { type MessagePort, workerData } from "node:worker_threads";
+import { FileTurns } from "../files/file-access.ts";
+import type { FromReader, IndexMessage, IndexStep, ReadPlace, ToReader } from "../transfer/messages.ts";
+import type { ReadFiles } from "./read-files.ts";
+
+type Question = Exclude<ToReader, { readonly type: "forget" | "close" | "index-keys" }>;
+
+/** What is wrong with a batch that trying again does not help, in a sentence. */
+export type Fault = Pick<Extract<FromReader, { readonly type: "corrupt" | "no-records" }>, "type" | "reason">;
+
+/** `answerTo` and `indexKeys` give null for what is another thread's; `faultOf` says what is wrong with a batch where an error means that. */
+export function answerQuestions(
+  port: MessagePort,
+  files: ReadFiles,
+  answerTo: (question: Question) => FromReader | null,
+  faultOf: (key: string, error: unknown) => Fault | null,
+  indexKeys: (message: IndexMessage) => IndexStep | null = () => null,
+): void {
+  const turns = new FileTurns(workerData as SharedArrayBuffer);
+  port.on("message", (message: ToReader) => {
+    switch (message.type) {
+      case "forget":
+        files.forget(message.path);
+        return;
+      case "index-keys": {
+        const step = indexKeys(message);
+        if (step) port.postMessage({ type: "keys-indexed", ...step } satisfies FromReader);
+        return;
+      }
+      case "close":
+        files.forgetAll();
+        port.postMessage({ type: "closed" } satisfies FromReader);
+        port.close();
+        return;
+      default: {
+        const reply = answerOr(message, () => answerTo(message));
+        if (reply) port.postMessage(reply);
+      }
+    }
+  });
+
+  function answerOr({ id, key, places }: Question, answer: () => FromReader | null): FromReader | null {
+    try {
+      return places.some(isWritten) ? turns.read(answer) : answer();
+    } catch (error) {
+      const fault = faultOf(key, error);
+      if (fault !== null) return { ...fault, id };
+      files.forgetAll();
+      return { type: "unreadable", id, reason: error instanceof Error ? error.message : String(error) };
+    }
+  }
+}
+
+/** Whether new batches may come to a place: the end of a log. */
+function isWritten({ untilOffset }: ReadPlace): boolean {
+  return untilOffset === Infinity;
+}

@@ -1,0 +1,419 @@
+/**
+ * The core of the storage thread. It writes all pending hand-overs in one transaction per file and returns their
+ * tickets.
+ */
+import { performance } from "node:perf_hooks";
+import { type LogDescriptor, type LogKey, type SizeReport, takesAway, type Ticket } from "@vitrine/log";
+import { releaseBallast } from "../disk/ballast.ts";
+import { Checkpointer } from "../files/checkpointer.ts";
+import { isBusy, isFull, sqliteCode } from "../disk/disk-errors.ts";
+import type { FileTurns } from "../files/file-access.ts";
+import {
+  copyForwardStep,
+  deadActiveFiles,
+  isOutgrown,
+  liveBytesByFile,
+  moveLogs,
+  rotate,
+} from "../files/file-maintenance.ts";
+import { METADATA_SHARD } from "../files/file-names.ts";
+import { Leftovers } from "../files/leftovers.ts";
+import { loadStates } from "../recovery/load-logs.ts";
+import { type LogState, sizeOf } from "./log-state.ts";
+import type { FromStorage, PostedHandOver } from "../transfer/messages.ts";
+import { TimestampRepair } from "../recovery/timestamp-repair.ts";
+import { OpWriter } from "./op-writer.ts";
+import type { ShardFile } from "../files/shard-file.ts";
+import type { Shards } from "../files/shards.ts";
+import { PassingGarbage } from "../transfer/shared-garbage.ts";
+import { pause, sharedNowMs } from "../transfer/thread-clock.ts";
+
+const FULL_RETRY_PAUSE_MS = 100;
+const BUSY_PAUSE_MS = 2;
+const BUSY_TRIES = 500;
+/** A file's size is looked at after so many bytes of batches, besides every `maintenanceIntervalMs`: to ask SQLite after each small commit costs a percent. */
+const LOOK_BYTES = 1024 * 1024;
+/** How long files of an earlier version are looked through at start, and then at a time. */
+const STARTUP_REPAIR_MS = 250;
+const REPAIR_STEP_MS = 10;
+
+/** What is known when it begins. */
+interface StorageStart {
+  readonly logs: Map<string, LogState>;
+  readonly nextPartitionId: number;
+  readonly turns: FileTurns;
+}
+
+export class Storage {
+  readonly shards: Shards;
+  readonly writer: OpWriter;
+  readonly #post: (message: FromStorage) => void;
+  readonly #checkpointer: Checkpointer;
+  readonly #turns: FileTurns;
+  readonly #leftovers: Leftovers;
+  /** A major collection takes 3 ms here. */
+  readonly #garbage = new PassingGarbage(64 * 1024 * 1024);
+  #failed = false;
+  /** Something was cut or removed: a file may have become free of live batches. */
+  #maintenanceDue = true;
+  #wrote = false;
+  /** While files of an earlier version are looked through. */
+  #timestampRepair: TimestampRepair | null = null;
+  /** Bytes of batches since the files' sizes were looked at. */
+  #unlookedBytes = 0;
+
+  constructor(shards: Shards, { logs, nextPartitionId, turns }: StorageStart, post: (message: FromStorage) => void) {
+    this.shards = shards;
+    this.#turns = turns;
+    this.#leftovers = new Leftovers(shards);
+    this.writer = new OpWriter(shards, logs, nextPartitionId);
+    this.#post = post;
+    this.#checkpointer = new Checkpointer(shards.options, (reason) => this.#fail(new Error(reason)));
+    shards.whenSealed((path) => this.#checkpointer.release(path));
+    shards.whenRemovalFails((error) => this.#fail(error));
+  }
+
+  get failed(): boolean {
+    return this.#failed;
+  }
+
+  /** Commits a group of hand-overs and reports it. A failure is reported once, and nothing is taken after it (T10). */
+  commit(group: readonly PostedHandOver[]): void {
+    if (this.#failed) return;
+    try {
+      const beganMs = sharedNowMs();
+      const { sizes, files } = this.#commitWithRetry(group);
+      let bytes = 0;
+      for (const handOver of group) bytes += handOver.bytes;
+      this.#garbage.note(bytes);
+      this.#wrote = true;
+      if (sizes.length > 0) this.#noteCut();
+      this.#post({
+        type: "committed",
+        ticket: group.at(-1)!.ticket,
+        sizes,
+        layouts: this.writer.takeLayouts(),
+        removed: this.writer.takeRemoved(),
+        stats: { beganMs, endedMs: sharedNowMs(), bytes, files },
+      });
+    } catch (error) {
+      this.#fail(error);
+      return;
+    }
+    for (const handOver of group) this.#unlookedBytes += handOver.bytes;
+    if (this.#unlookedBytes < Math.min(LOOK_BYTES, this.shards.options.segmentBytes / 16)) return;
+    try {
+      this.#rotateWhatIsLarge();
+    } catch (error) {
+      this.#failUnlessPassing(error);
+    }
+  }
+
+  /** Now and then: the marker reaches the disk also under steady load, when nothing is ever idle. */
+  syncMarker(): void {
+    if (this.#failed) return;
+    try {
+      this.shards.marker.sync();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /** Does a bounded piece of the work that nobody waits for. True when more is left. */
+  maintain(): boolean {
+    if (this.#failed) return false;
+    try {
+      this.#rotateWhatIsLarge();
+      const nowMs = performance.now();
+      const isLookDue = this.#leftovers.isDue(nowMs);
+      if (!this.#maintenanceDue && !this.#timestampRepair && !isLookDue) return false;
+      const live = liveBytesByFile(this.writer.logs);
+      if (isLookDue) this.#leftovers.look(live, nowMs);
+      this.#sealWhatIsDead(live);
+      this.#unlinkDead(live);
+      // Before anything is copied: what is copied must have its own time.
+      if (this.#repairFor(REPAIR_STEP_MS)) return true;
+      const copied = copyForwardStep(this.shards, this.writer, live, this.#leftovers.emptied, () => this.#commitOpen());
+      this.#maintenanceDue = copied;
+      if (copied) this.#postMoved([]);
+      return copied;
+    } catch (error) {
+      // Housekeeping can wait until there is room.
+      this.#failUnlessPassing(error);
+      return false;
+    }
+  }
+
+  /** Puts right under which times earlier versions filed batches: what can be done soon before anybody asks, the rest with `maintain`. */
+  repairTimestamps(newestTimestamp: (batch: Uint8Array) => number): void {
+    this.#timestampRepair = new TimestampRepair(this.shards, this.writer, newestTimestamp);
+    try {
+      this.#repairFor(STARTUP_REPAIR_MS);
+    } catch (error) {
+      this.#failUnlessPassing(error);
+    }
+  }
+
+  /** True while there are more timestamps to repair. */
+  #repairFor(budgetMs: number): boolean {
+    if (!this.#timestampRepair) return false;
+    if (!this.#timestampRepair.step(budgetMs, () => this.#commitOpen())) this.#timestampRepair = null;
+    this.#postMoved([]);
+    return this.#timestampRepair !== null;
+  }
+
+  /** With nothing to write: moves the WAL into the files, so that it is small when somebody comes. */
+  idle(): void {
+    if (this.#failed || !this.#wrote) return;
+    this.#wrote = false;
+    try {
+      for (const file of this.shards.active) file.checkpoint("PASSIVE");
+      this.shards.marker.sync();
+    } catch (error) {
+      if (isBusy(error)) return;
+      // A full disk is survived here as everywhere; the WAL is moved when there is room again.
+      this.#wrote = true;
+      this.#failUnlessPassing(error);
+    }
+  }
+
+  /**
+   * Switches the open files, and their successors, to a write-ahead log. With a rollback journal, continuous commits on
+   * a slow disk lock a backup out, and its read transaction blocks commits.
+   */
+  prepareForReaders(): void {
+    if (this.#failed) return;
+    try {
+      for (const file of this.shards.active) {
+        file.preferWal();
+        file.beginWal();
+      }
+    } catch (error) {
+      this.#failUnlessPassing(error);
+    }
+  }
+
+  /** Ends the checkpoint thread; nothing is committed after this. */
+  closeCheckpointer(): Promise<void> {
+    return this.#checkpointer.close();
+  }
+
+  /** At start: removes rows that a newer file contradicts, and gives up segments whose file is gone. True when something was lost. */
+  repairLayout(
+    stale: readonly { readonly file: ShardFile; readonly id: number }[],
+    lost: boolean,
+    say: (message: string) => void,
+  ): boolean {
+    const { writer, shards } = this;
+    writer.done.clear();
+    for (const { file, id } of stale) writer.removeStale(file, id);
+    let gone = false;
+    for (const log of writer.logs.values()) {
+      const missing = log.segments.findLast(({ fileNo }) => !shards.files.has(fileNo));
+      if (!missing) continue;
+      gone = true;
+      const { key, topicName, partition } = log.descriptor;
+      say(
+        `Data file ${missing.fileNo} is missing: ${topicName}-${partition} (${key}) now starts at offset ` +
+          `${missing.untilOffset}.`,
+      );
+      log.segments = log.segments.filter((segment) => segment.fromOffset >= missing.untilOffset);
+      log.logStart = Math.max(log.logStart, missing.untilOffset);
+      log.highWatermark = Math.max(log.highWatermark, log.logStart);
+      writer.markChanged(log);
+    }
+    writer.flush();
+    this.#commitOpen();
+    return gone || lost;
+  }
+
+  /** Something was lost, perhaps the file that knew of others: sealed files without a live batch are renamed, not removed. Returns their new paths. */
+  setOrphansAside(): string[] {
+    const live = liveBytesByFile(this.writer.logs);
+    const orphans = this.shards.sealedFiles.filter(({ fileNo }) => (live.get(fileNo) ?? 0) === 0);
+    return orphans.map(({ fileNo }) => this.shards.setAside(fileNo));
+  }
+
+  #commitWithRetry(group: readonly PostedHandOver[]): { sizes: SizeReport[]; files: number } {
+    const { writer } = this;
+    writer.done.clear();
+    const giveUpMs = performance.now() + this.shards.options.fullRetryMs;
+    /** Files with a rollback journal that somebody reads. */
+    let held: ShardFile[] = [];
+    for (let tries = 1; ; tries++) {
+      try {
+        for (const file of held.splice(0)) this.#leaveToReaders(file);
+        this.#moveShards(group);
+        const sizes = this.#apply(group);
+        const files = writer.open.size + writer.done.size;
+        this.#commitOpen();
+        return { sizes, files };
+      } catch (error) {
+        if (isBusy(error)) held = [...writer.open].filter(({ journal }) => journal === "rollback");
+        this.#rollback();
+        if (isBusy(error) && tries < BUSY_TRIES) pause(BUSY_PAUSE_MS);
+        else if (isFull(error) && performance.now() < giveUpMs) {
+          this.#makeRoom();
+          if (tries > 1) pause(FULL_RETRY_PAUSE_MS);
+        } else throw error;
+      }
+    }
+  }
+
+  /** What can be given up without losing anything: the ballast, and the WALs as far as they fit into their files. */
+  #makeRoom(): void {
+    releaseBallast(this.shards.dir);
+    this.shards.liftPageLimit();
+    for (const file of this.shards.active) {
+      try {
+        file.checkpoint("TRUNCATE");
+      } catch (error) {
+        if (!isFull(error)) throw error;
+      }
+    }
+    this.#post({ type: "full" });
+  }
+
+  /** Outside of a group a full disk is no failure, nor is somebody else's lock: what was begun is undone, and is tried again later. */
+  #failUnlessPassing(error: unknown): void {
+    if (!isFull(error) && !isBusy(error)) {
+      this.#fail(error);
+      return;
+    }
+    try {
+      this.#rollback();
+      if (isFull(error)) this.#makeRoom();
+    } catch (worse) {
+      this.#fail(worse);
+    }
+  }
+
+  #apply(group: readonly PostedHandOver[]): SizeReport[] {
+    const cut = new Set<LogKey>();
+    for (const handOver of group) {
+      const buffers = handOver.slabs.map((slab) => Buffer.from(slab));
+      for (const op of handOver.ops) {
+        this.writer.apply(op, handOver, buffers);
+        if (op.type !== "rows" && takesAway(op)) cut.add(op.key);
+        else if (op.type === "remove") this.#noteCut();
+      }
+    }
+    const ticket = group.at(-1)!.ticket as Ticket;
+    const sizes: SizeReport[] = [];
+    for (const key of cut) {
+      const log = this.writer.logs.get(key);
+      if (log) sizes.push({ key, ticket, sizeBytes: sizeOf(log), maxTimestampMs: log.maxTimestampMs });
+    }
+    this.writer.flush();
+    return sizes;
+  }
+
+  /** metadata.db first: what a node has promised or knows goes before its data. */
+  #commitOpen(): void {
+    const { writer } = this;
+    for (const file of [...writer.open].toSorted((a, b) => a.fileNo - b.fileNo)) {
+      const commit = () => file.commit(writer.nextPartitionId);
+      if (file.journal === "rollback") this.#turns.commit(commit);
+      else this.#checkpointer.noteCommit(file, commit());
+      writer.open.delete(file);
+      writer.done.add(file.fileNo);
+      this.shards.marker.note(file.fileNo, file.commits);
+    }
+  }
+
+  /** Somebody reads a file for long in which nothing can be committed meanwhile: writing goes on in the next one, which has a write-ahead log. */
+  #leaveToReaders(file: ShardFile): void {
+    file.preferWal();
+    rotate(this.shards, this.writer, file);
+    this.#maintenanceDue = true;
+  }
+
+  /** Back to what the files say. */
+  #rollback(): void {
+    const { writer } = this;
+    for (const file of writer.open) file.rollback();
+    writer.forgetChanges();
+    const loaded = loadStates(this.shards);
+    writer.logs = loaded.logs;
+    writer.nextPartitionId = Math.max(writer.nextPartitionId, loaded.nextPartitionId);
+    for (const key of loaded.logs.keys()) writer.relocated.add(key);
+  }
+
+  /** Logs whose retention class changed go to another shard, in transactions of their own, before the group that says so. */
+  #moveShards(group: readonly PostedHandOver[]): void {
+    const moves = new Map<ShardFile, Map<LogState, LogDescriptor>>();
+    for (const { ops } of group) {
+      for (const op of ops) {
+        if (op.type !== "create") continue;
+        const { descriptor } = op;
+        const log = this.writer.logs.get(descriptor.key);
+        if (!log) continue;
+        // Of several words the last one counts.
+        for (const logs of moves.values()) logs.delete(log);
+        const shard = this.shards.shardFor(descriptor.key, descriptor.retentionClass);
+        if (shard === this.shards.truth(log.fileNo).shard) continue;
+        const target = this.shards.writable(shard, this.writer.nextPartitionId);
+        moves.set(target, (moves.get(target) ?? new Map<LogState, LogDescriptor>()).set(log, descriptor));
+      }
+    }
+    for (const [target, logs] of moves) if (logs.size > 0) moveLogs(this.shards, this.writer, logs, target);
+    if (moves.size > 0) this.#maintenanceDue = true;
+  }
+
+  #rotateWhatIsLarge(): void {
+    this.#unlookedBytes = 0;
+    for (const file of this.shards.active) {
+      if (file.shard === METADATA_SHARD) continue;
+      if (file.journal === "rollback" && file.wantedJournal === "wal") file.beginWal();
+      if (!isOutgrown(file, this.shards.options) || !file.hasBatches) continue;
+      rotate(this.shards, this.writer, file);
+      this.#noteCut();
+      this.#postMoved([]);
+    }
+  }
+
+  /** A file may have become free of what is needed, or partly so. */
+  #noteCut(): void {
+    this.#maintenanceDue = true;
+    this.#leftovers.noteCut();
+  }
+
+  #sealWhatIsDead(live: ReadonlyMap<number, number>): void {
+    for (const file of deadActiveFiles(this.shards, live, this.#leftovers)) {
+      rotate(this.shards, this.writer, file);
+      this.#leftovers.noteCut();
+      this.#postMoved([]);
+    }
+  }
+
+  #unlinkDead(live: ReadonlyMap<number, number>): void {
+    const dead = this.shards.sealedFiles.filter(({ fileNo }) => (live.get(fileNo) ?? 0) === 0);
+    if (dead.length === 0) return;
+    // Left to the page cache, a commit may be lost that a removed file cannot be read without: so the truth is synced first.
+    if (this.shards.options.durability === "os" && !this.shards.options.ephemeral)
+      for (const file of this.shards.active) file.sync();
+    for (const { fileNo } of dead) this.shards.unlink(fileNo);
+    this.#postMoved(dead.map(({ fileNo }) => fileNo));
+  }
+
+  #postMoved(unlinked: readonly number[]): void {
+    this.#post({ type: "moved", layouts: this.writer.takeLayouts(), added: [], unlinked });
+  }
+
+  #fail(error: unknown): void {
+    if (this.#failed) return;
+    this.#failed = true;
+    const why = error instanceof Error ? `${sqliteCode(error) ?? error.name}: ${error.message}` : String(error);
+    try {
+      for (const file of this.writer.open) file.rollback();
+    } catch {
+      // The file is broken; nothing of it is used any more.
+    }
+    this.#post({
+      type: "failed",
+      reason:
+        `The log directory ${this.shards.dir} failed (${why}) and accepts no more writes. Check the disk, then ` +
+        "restart the node.",
+    });
+  }
+}

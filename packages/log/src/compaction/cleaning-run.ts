@@ -1,0 +1,136 @@
+/**
+ * One compaction run on one log, in bounded steps. It first builds the key map, then filters the batches piece by
+ * piece, oldest first.
+ */
+import { Offset } from "@vitrine/core";
+import type { AbortedTransaction } from "../producers/aborted-transactions.ts";
+import { Compaction, type CompactionCounts, type CompactionPlan, type RecordFormat } from "./compaction.ts";
+import type { Batch } from "../partition-log.ts";
+
+/** What a step reads; a larger batch is a step of its own. So much is in one transaction when it is put in place: producers' commits wait behind it. */
+const STEP_BYTES = 1 << 20;
+/** Small batches cost by their number: so many are put in place in some 5 ms. */
+const STEP_BATCHES = 500;
+
+/**
+ * A request for the next step of a compaction. The steps of one `run` arrive in order and use the first step's plan.
+ */
+export interface CleanRequest {
+  /** Unique within this node's process. */
+  readonly run: number;
+  readonly plan: CompactionPlan;
+  /** Where filtering continues: the log start at first, then the end of the previous step. */
+  readonly from: Offset;
+}
+
+/** The data that a compaction reads. */
+export interface CleaningSource {
+  /**
+   * Batches whose last offset is in [from, upTo), oldest first, and at least one if any exists. Throws if they are
+   * corrupt.
+   */
+  batches(from: Offset, upTo: Offset, maxBytes: number, maxBatches: number): readonly Batch[];
+  /** Aborted transactions with records in [from, upTo). */
+  aborted(from: Offset, upTo: Offset): readonly AbortedTransaction[];
+}
+
+/**
+ * Why a step failed. CORRUPT_MESSAGE: the bytes differ from what was stored, and another replica has them.
+ * INVALID_RECORD: the bytes are intact but no replica can decode them. Neither is retriable.
+ */
+export type CleanError = "CORRUPT_MESSAGE" | "INVALID_RECORD" | "KAFKA_STORAGE_ERROR";
+
+export type CleanStep =
+  /** Keys were added to the map; nothing changes yet. */
+  | { readonly kind: "noted"; readonly readBytes: number }
+  | {
+      readonly kind: "filtered";
+      /** The batches whose last offset is in [from, upTo) were filtered. */
+      readonly from: Offset;
+      /** Exclusive. */
+      readonly upTo: Offset;
+      /** Their replacement; null = unchanged. */
+      readonly batches: readonly Batch[] | null;
+      readonly readBytes: number;
+      readonly keptBytes: number;
+      /** The exclusive end of the whole run, which is complete when `upTo` reaches it. */
+      readonly end: Offset;
+      /** Totals so far. */
+      readonly counts: CompactionCounts;
+    };
+
+export class CleaningRun {
+  readonly #plan: CompactionPlan;
+  readonly #compaction: Compaction;
+  readonly #format: RecordFormat;
+  /** Where noting goes on; null = all is noted. */
+  #noteFrom: Offset | null;
+
+  constructor(plan: CompactionPlan, format: RecordFormat) {
+    this.#plan = plan;
+    this.#compaction = new Compaction(plan, format);
+    this.#format = format;
+    this.#noteFrom = plan.dirtyFrom;
+  }
+
+  /** `putsAllAnew` also rewrites unchanged batches, to consolidate a log that is spread over many ranges. */
+  step(from: Offset, source: CleaningSource, { putsAllAnew = false } = {}): CleanStep {
+    return this.#noteFrom === null ? this.#filter(from, source, putsAllAnew) : this.#note(this.#noteFrom, source);
+  }
+
+  #note(from: Offset, source: CleaningSource): CleanStep {
+    let readBytes = 0;
+    const batches = source.batches(from, this.#plan.upTo, STEP_BYTES, STEP_BATCHES);
+    const aborted = abortedAround(batches, source);
+    this.#noteFrom = null;
+    for (const batch of batches) {
+      if (!this.#compaction.note(batch, aborted)) return { kind: "noted", readBytes };
+      readBytes += batch.bytes.byteLength;
+      this.#noteFrom = Offset(batch.facts.lastOffset + 1);
+    }
+    if (this.#noteFrom === null || this.#noteFrom >= this.#plan.upTo) {
+      this.#noteFrom = null;
+      this.#compaction.noteEnd();
+    }
+    return { kind: "noted", readBytes };
+  }
+
+  #filter(from: Offset, source: CleaningSource, putsAllAnew: boolean): CleanStep {
+    const { end } = this.#compaction;
+    const batches = source.batches(from, end, STEP_BYTES, STEP_BATCHES);
+    const aborted = abortedAround(batches, source);
+    const last = batches.at(-1);
+    const survivors: Batch[] = [];
+    let isChanged = putsAllAnew && last !== undefined;
+    let readBytes = 0;
+    let keptBytes = 0;
+    for (const batch of batches) {
+      readBytes += batch.bytes.byteLength;
+      const fate = this.#compaction.fateOf(batch, aborted);
+      if (fate !== "same") isChanged = true;
+      if (fate === "gone") continue;
+      const survivor = fate === "same" ? batch : this.#changed(batch, fate);
+      keptBytes += survivor.bytes.byteLength;
+      survivors.push(survivor);
+    }
+    const upTo = last ? Offset(last.facts.lastOffset + 1) : end;
+    const counts = this.#compaction.counts;
+    const batchesNow = isChanged ? survivors : null;
+    return { kind: "filtered", from, upTo, batches: batchesNow, readBytes, keptBytes, end, counts };
+  }
+
+  /** A batch that says no time keeps the one it was taken to have. */
+  #changed(batch: Batch, bytes: Uint8Array): Batch {
+    const facts = this.#format.facts(bytes);
+    return {
+      bytes,
+      facts: facts.maxTimestampMs < 0 ? { ...facts, maxTimestampMs: batch.facts.maxTimestampMs } : facts,
+    };
+  }
+}
+
+/** Most logs have no transactions, and are not asked for aborted ones. */
+function abortedAround(batches: readonly Batch[], source: CleaningSource): readonly AbortedTransaction[] {
+  const first = batches.find(({ facts }) => facts.isTransactional && !facts.isControl);
+  return first ? source.aborted(first.facts.baseOffset, Offset(batches.at(-1)!.facts.lastOffset + 1)) : [];
+}

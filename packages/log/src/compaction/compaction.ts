@@ -1,0 +1,205 @@
+/**
+ * Decides which records survive compaction (Kafka's Cleaner). The newest record of each key below the run's end offset
+ * is retained, with its original offset and timestamp. A tombstone is retained for `delete.retention.ms` after it was
+ * first cleaned (KIP-534). A batch keeps its first and last offset, whichever records are removed. Records of aborted
+ * transactions are removed. A transaction marker is retained for `delete.retention.ms` after the transaction's last
+ * record was removed.
+ *
+ * There are two passes: the first maps every key in the dirty range, and the second filters the whole log below the end
+ * offset. This file does no I/O.
+ */
+import type { BatchFacts, Offset } from "@vitrine/core";
+import type { AbortedTransaction } from "../producers/aborted-transactions.ts";
+import { KeyOffsets } from "./key-offsets.ts";
+import type { Batch } from "../partition-log.ts";
+import type { ProducerEntry } from "../producers/producer-state.ts";
+import { transactionMarkerIn } from "../producers/transaction-marker.ts";
+
+/** Bit 6 of a batch's attributes: its base timestamp says until when its tombstones stay. */
+const DELETE_HORIZON = 0x40;
+
+/** The contents of a batch as compaction sees them, supplied by the package that knows the record format. */
+export interface RecordFormat {
+  /** Throws if the bytes are not valid records. */
+  open(batch: Uint8Array): {
+    readonly records: readonly {
+      readonly offset: number;
+      readonly key: Uint8Array | null;
+      /** False: a tombstone. */
+      readonly hasValue: boolean;
+    }[];
+    /**
+     * Rebuilds the batch in its own codec with only the records at these indexes. `deleteHorizonMs` is set in its
+     * header; null = unchanged.
+     */
+    keep(kept: readonly number[], deleteHorizonMs: number | null): Uint8Array;
+  };
+  /** An empty batch that keeps the offsets, producer and sequence numbers. */
+  withoutRecords(batch: Uint8Array): Uint8Array;
+  /** Reads the header of a rebuilt batch. */
+  facts(batch: Uint8Array): BatchFacts;
+  /** A 16-byte digest of a key. */
+  digest(key: Uint8Array): Uint8Array;
+}
+
+export interface CompactionPlan {
+  /** Everything below is already compacted, except for tombstones. */
+  readonly dirtyFrom: Offset;
+  /** Exclusive: the first offset that must not change. At or below the last stable offset. */
+  readonly upTo: Offset;
+  readonly highWatermark: Offset;
+  /** Wall clock at the start of the run. */
+  readonly nowMs: number;
+  /** `delete.retention.ms` */
+  readonly deleteRetentionMs: number;
+  /** The capacity of the key map. When it is full, the run ends there and the next one continues. */
+  readonly keysMax: number;
+  /**
+   * For each known producer id, the last offset of the batch from which a replica learns its epoch and sequence number.
+   */
+  readonly producers: ReadonlyMap<number, Offset>;
+}
+
+/** For the plan: a producer's last batch in its epoch, or the marker that began the epoch. */
+export function lastOffsetsOf(entries: readonly ProducerEntry[]): Map<number, Offset> {
+  const offsets = new Map<number, Offset>();
+  for (const { producerId, producerEpoch, batches, markers } of entries) {
+    const batch = batches.at(-1);
+    const marker = batch?.producerEpoch === producerEpoch ? undefined : markers.at(-1);
+    const offset = marker?.offset ?? batch?.lastOffset;
+    if (offset !== undefined) offsets.set(producerId, offset);
+  }
+  return offsets;
+}
+
+/** What becomes of a batch: it stays byte for byte, goes, or is these bytes now. */
+export type Fate = "same" | "gone" | Uint8Array;
+
+export interface CompactionCounts {
+  readonly keys: number;
+  readonly recordsRead: number;
+  readonly recordsKept: number;
+  /** Records without a key, from before the topic was compacted. They are removed. */
+  readonly recordsWithoutKey: number;
+}
+
+export class Compaction {
+  readonly #plan: CompactionPlan;
+  readonly #format: RecordFormat;
+  readonly #newest: KeyOffsets;
+  /** Producers of whose transaction a batch was seen, and not yet the marker. */
+  readonly #inTransaction = new Set<number>();
+  #mappedTo: number;
+  #recordsRead = 0;
+  #recordsKept = 0;
+  #recordsWithoutKey = 0;
+
+  constructor(plan: CompactionPlan, format: RecordFormat) {
+    this.#plan = plan;
+    this.#format = format;
+    this.#newest = new KeyOffsets(plan.keysMax);
+    this.#mappedTo = plan.dirtyFrom;
+  }
+
+  get counts(): CompactionCounts {
+    return {
+      keys: this.#newest.size,
+      recordsRead: this.#recordsRead,
+      recordsKept: this.#recordsKept,
+      recordsWithoutKey: this.#recordsWithoutKey,
+    };
+  }
+
+  /** Exclusive: keys up to here are noted, so here the filtering ends. */
+  get end(): Offset {
+    return this.#mappedTo as Offset;
+  }
+
+  /**
+   * Notes the keys of a batch of the dirty part, in order. False: the map is full, and this batch is for the next time. One batch is always taken.
+   * What was aborted overwrites nothing. `aborted`: transactions that concern the batch, perhaps among others.
+   */
+  note({ facts, bytes }: Batch, aborted: readonly AbortedTransaction[]): boolean {
+    if (!facts.isControl && !isAborted(facts, aborted)) {
+      const isFirst = this.#newest.size === 0;
+      if (!isFirst && this.#newest.isFullWith(facts.recordCount)) return false;
+      for (const { offset, key } of this.#format.open(bytes).records)
+        if (key !== null && offset >= this.#plan.dirtyFrom) this.#newest.set(this.#format.digest(key), offset);
+    }
+    this.#mappedTo = facts.lastOffset + 1;
+    return true;
+  }
+
+  /** All of the dirty part is noted, whatever hole there is at its end. */
+  noteEnd(): void {
+    this.#mappedTo = this.#plan.upTo;
+  }
+
+  /** Decides about a batch below the end. */
+  fateOf(batch: Batch, aborted: readonly AbortedTransaction[]): Fate {
+    const { facts, bytes } = batch;
+    if (facts.isControl) return this.#fateOfMarker(batch);
+    if (facts.isTransactional) this.#inTransaction.add(facts.producerId);
+    if (facts.recordCount === 0) return this.#mustStay(facts) ? "same" : "gone";
+    if (isAborted(facts, aborted)) {
+      this.#recordsRead += facts.recordCount;
+      return this.#emptied(batch);
+    }
+    const opened = this.#format.open(bytes);
+    const horizonMs = (facts.attributes & DELETE_HORIZON) === 0 ? null : facts.baseTimestampMs;
+    const kept: number[] = [];
+    let hasTombstones = false;
+    for (const [index, record] of opened.records.entries()) {
+      if (record.key === null) {
+        this.#recordsWithoutKey++;
+        continue;
+      }
+      if (this.#newest.get(this.#format.digest(record.key)) > record.offset) continue;
+      if (!record.hasValue) {
+        if (horizonMs !== null && horizonMs <= this.#plan.nowMs) continue;
+        hasTombstones = true;
+      }
+      kept.push(index);
+    }
+    this.#recordsRead += opened.records.length;
+    this.#recordsKept += kept.length;
+    if (kept.length === 0) return this.#emptied(batch);
+    // Cleaned for the first time: from now on its tombstones have so long to live.
+    const setsHorizon = hasTombstones && horizonMs === null;
+    if (kept.length === opened.records.length && !setsHorizon) return "same";
+    return opened.keep(kept, setsHorizon ? this.#plan.nowMs + this.#plan.deleteRetentionMs : null);
+  }
+
+  /** Markers go by their transaction, never by key (KAFKA-14055). */
+  #fateOfMarker(batch: Batch): Fate {
+    const { facts, bytes } = batch;
+    const hasRecords = this.#inTransaction.delete(facts.producerId);
+    if (facts.recordCount === 0) return this.#mustStay(facts) ? "same" : "gone";
+    if (hasRecords || transactionMarkerIn(bytes) === null) return "same";
+    const { nowMs, deleteRetentionMs } = this.#plan;
+    // Seen without its records for the first time: a follower that has copied them still needs to hear how they ended.
+    if ((facts.attributes & DELETE_HORIZON) === 0) return this.#format.open(bytes).keep([0], nowMs + deleteRetentionMs);
+    return facts.baseTimestampMs <= nowMs ? this.#emptied(batch) : "same";
+  }
+
+  #emptied({ facts, bytes }: Batch): Fate {
+    return this.#mustStay(facts) ? this.#format.withoutRecords(bytes) : "gone";
+  }
+
+  /**
+   * Whether a batch stays although it holds nothing: it has the last sequence or the epoch of a producer that may go on, or it is the last below the high watermark,
+   * from which a replica knows where the log ends (KAFKA-17076).
+   */
+  #mustStay({ producerId, lastOffset }: BatchFacts): boolean {
+    if (lastOffset + 1 === this.#plan.highWatermark) return true;
+    return producerId >= 0 && this.#plan.producers.get(producerId) === lastOffset;
+  }
+}
+
+function isAborted(facts: BatchFacts, aborted: readonly AbortedTransaction[]): boolean {
+  if (!facts.isTransactional || aborted.length === 0) return false;
+  const { producerId, baseOffset, lastOffset } = facts;
+  return aborted.some(
+    (it) => it.producerId === producerId && it.firstOffset <= baseOffset && it.lastOffset > lastOffset,
+  );
+}

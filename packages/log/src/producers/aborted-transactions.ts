@@ -1,0 +1,108 @@
+/** Aborted transactions, whose records `read_committed` consumers skip (KIP-98). Lists are in marker order. */
+import type { Offset } from "@vitrine/core";
+import type { LogOp } from "../store/log-op.ts";
+import type { Batch } from "../partition-log.ts";
+
+export interface AbortedTransaction {
+  readonly producerId: number;
+  readonly firstOffset: Offset;
+  /** The offset of its marker. */
+  readonly lastOffset: Offset;
+  /**
+   * The last stable offset when the marker was written, ignoring the high watermark. Every transaction that ended later
+   * started at or above it.
+   */
+  readonly lastStableOffset: Offset;
+}
+
+const NONE: readonly AbortedTransaction[] = [];
+/** So many are kept before it is looked which of them memory still needs. */
+const LOOKED_AT = 64;
+
+/** The aborted transactions with records in [from, upTo). */
+export function abortedIn(all: readonly AbortedTransaction[], from: number, upTo: number): AbortedTransaction[] {
+  const found: AbortedTransaction[] = [];
+  for (let at = firstEndingAt(all, from); at < all.length; at++) {
+    const transaction = all[at]!;
+    if (transaction.firstOffset < upTo) found.push(transaction);
+    if (transaction.lastStableOffset >= upTo) break;
+  }
+  return found;
+}
+
+/** The aborted transactions that overlap the result of a read. */
+export function abortedAmong(
+  all: readonly AbortedTransaction[],
+  from: Offset,
+  batches: readonly Batch[],
+): readonly AbortedTransaction[] {
+  const last = batches.at(-1);
+  if (all.length === 0 || !last) return NONE;
+  return abortedIn(all, from, last.facts.lastOffset + 1);
+}
+
+/** As readers get them: by first offset. */
+export function byFirstOffset(all: readonly AbortedTransaction[]): readonly AbortedTransaction[] {
+  return all.length < 2 ? all : all.toSorted((a, b) => a.firstOffset - b.firstOffset);
+}
+
+/**
+ * A disk's aborted transactions after an operation. A transaction whose marker compaction removed or emptied has no
+ * records left.
+ */
+export function abortedAfter(all: readonly AbortedTransaction[], op: LogOp): readonly AbortedTransaction[] {
+  switch (op.type) {
+    case "aborted":
+      return [...all, op.transaction];
+    case "restart":
+      return NONE;
+    case "truncate":
+      return all.length === 0 ? all : all.filter(({ lastOffset }) => lastOffset < op.offset);
+    case "log-start":
+      return all.length === 0 ? all : all.filter(({ lastOffset }) => lastOffset >= op.offset);
+    case "replace": {
+      if (all.length === 0) return all;
+      const left = new Set(op.batches.flatMap(({ facts }) => (facts.recordCount > 0 ? [facts.lastOffset] : [])));
+      return all.filter(({ lastOffset }) => lastOffset < op.from || lastOffset >= op.upTo || left.has(lastOffset));
+    }
+    default:
+      return all;
+  }
+}
+
+/** The aborted transactions whose markers are still in memory. Older ones are only on disk. */
+export class RecentAborted {
+  #all: AbortedTransaction[] = [];
+  #lookAt = LOOKED_AT;
+
+  get all(): readonly AbortedTransaction[] {
+    return this.#all;
+  }
+
+  /** `memoryStart`: from where on batches are in memory. */
+  add(transaction: AbortedTransaction, memoryStart: Offset): void {
+    if (this.#all.length >= this.#lookAt) this.dropBelow(memoryStart);
+    this.#all.push(transaction);
+  }
+
+  dropBelow(offset: Offset): void {
+    this.#all.splice(0, firstEndingAt(this.#all, offset));
+    this.#lookAt = Math.max(LOOKED_AT, this.#all.length * 2);
+  }
+
+  truncateTo(offset: Offset): void {
+    this.#all.length = firstEndingAt(this.#all, offset);
+  }
+}
+
+/** Index of the first whose marker is at or above an offset. */
+function firstEndingAt(all: readonly AbortedTransaction[], offset: number): number {
+  let low = 0;
+  let high = all.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (all[middle]!.lastOffset < offset) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

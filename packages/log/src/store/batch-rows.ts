@@ -1,0 +1,182 @@
+import type { BatchFacts, Offset } from "@vitrine/core";
+import type { Batch } from "../partition-log.ts";
+
+/** Numbers of a row, in order. */
+const ROW = {
+  baseOffset: 0,
+  lastOffset: 1,
+  leaderEpoch: 2,
+  /** When it came, in the store's count of time. */
+  age: 3,
+  crc: 4,
+  attributes: 5,
+  baseTimestampMs: 6,
+  maxTimestampMs: 7,
+  producerId: 8,
+  producerEpoch: 9,
+  baseSequence: 10,
+  recordCount: 11,
+  isControl: 12,
+  isTransactional: 13,
+  /** Where the bytes begin in their buffer, and how many they are. */
+  bytesAt: 14,
+  bytesLength: 15,
+} as const;
+const COLUMNS = 16;
+/** What a batch takes in memory beside its bytes: its numbers, and the reference to its buffer. */
+export const ROW_BYTES = COLUMNS * 8 + 8;
+/** A batch that takes this part of its buffer or more does not need one of its own. */
+const WELL_FILLED = 1 / 4;
+
+/**
+ * Stores consecutive batches as rows of numbers next to the buffers that hold their bytes. A batch object is created
+ * only when its row is read. Long-lived objects would be promoted out of V8's young generation, and those garbage
+ * collection pauses delay small acknowledged writes.
+ */
+export class BatchRows {
+  readonly #rows: Float64Array;
+  readonly #buffers: (ArrayBufferLike | null)[];
+  /** Rows [head, end) are in use. */
+  #head = 0;
+  #end = 0;
+
+  constructor(capacity: number) {
+    this.#rows = new Float64Array(capacity * COLUMNS);
+    this.#buffers = Array.from({ length: capacity }, () => null);
+  }
+
+  get capacity(): number {
+    return this.#buffers.length;
+  }
+
+  get head(): number {
+    return this.#head;
+  }
+
+  get end(): number {
+    return this.#end;
+  }
+
+  get isFull(): boolean {
+    return this.#end === this.#buffers.length;
+  }
+
+  get isEmpty(): boolean {
+    return this.#end === this.#head;
+  }
+
+  push({ facts, bytes }: Batch, age: number): void {
+    const rows = this.#rows;
+    const at = this.#end * COLUMNS;
+    rows[at + ROW.baseOffset] = facts.baseOffset;
+    rows[at + ROW.lastOffset] = facts.lastOffset;
+    rows[at + ROW.leaderEpoch] = facts.leaderEpoch;
+    rows[at + ROW.age] = age;
+    rows[at + ROW.crc] = facts.crc;
+    rows[at + ROW.attributes] = facts.attributes;
+    rows[at + ROW.baseTimestampMs] = facts.baseTimestampMs;
+    rows[at + ROW.maxTimestampMs] = facts.maxTimestampMs;
+    rows[at + ROW.producerId] = facts.producerId;
+    rows[at + ROW.producerEpoch] = facts.producerEpoch;
+    rows[at + ROW.baseSequence] = facts.baseSequence;
+    rows[at + ROW.recordCount] = facts.recordCount;
+    rows[at + ROW.isControl] = facts.isControl ? 1 : 0;
+    rows[at + ROW.isTransactional] = facts.isTransactional ? 1 : 0;
+    rows[at + ROW.bytesAt] = bytes.byteOffset;
+    rows[at + ROW.bytesLength] = bytes.byteLength;
+    this.#buffers[this.#end++] = bytes.buffer;
+  }
+
+  dropFirst(): void {
+    this.#buffers[this.#head++] = null;
+    if (this.isEmpty) this.#head = this.#end = 0;
+  }
+
+  dropLast(): void {
+    this.#buffers[--this.#end] = null;
+    if (this.isEmpty) this.#head = this.#end = 0;
+  }
+
+  baseOffset(index: number): Offset {
+    return this.#rows[index * COLUMNS + ROW.baseOffset] as Offset;
+  }
+
+  lastOffset(index: number): Offset {
+    return this.#rows[index * COLUMNS + ROW.lastOffset] as Offset;
+  }
+
+  maxTimestampMs(index: number): number {
+    return this.#rows[index * COLUMNS + ROW.maxTimestampMs]!;
+  }
+
+  age(index: number): number {
+    return this.#rows[index * COLUMNS + ROW.age]!;
+  }
+
+  bytesLength(index: number): number {
+    return this.#rows[index * COLUMNS + ROW.bytesLength]!;
+  }
+
+  /** Index of the first batch whose last offset is at or above; `end` if there is none. */
+  indexOf(offset: number): number {
+    let low = this.#head;
+    let high = this.#end;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (this.lastOffset(middle) < offset) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  batch(index: number): Batch {
+    const rows = this.#rows;
+    const at = index * COLUMNS;
+    const facts: BatchFacts = {
+      baseOffset: rows[at + ROW.baseOffset] as Offset,
+      lastOffset: rows[at + ROW.lastOffset] as Offset,
+      leaderEpoch: rows[at + ROW.leaderEpoch]!,
+      sizeBytes: rows[at + ROW.bytesLength]!,
+      crc: rows[at + ROW.crc]!,
+      attributes: rows[at + ROW.attributes]!,
+      baseTimestampMs: rows[at + ROW.baseTimestampMs]!,
+      maxTimestampMs: rows[at + ROW.maxTimestampMs]!,
+      producerId: rows[at + ROW.producerId]!,
+      producerEpoch: rows[at + ROW.producerEpoch]!,
+      baseSequence: rows[at + ROW.baseSequence]!,
+      recordCount: rows[at + ROW.recordCount]!,
+      isControl: rows[at + ROW.isControl] === 1,
+      isTransactional: rows[at + ROW.isTransactional] === 1,
+    };
+    return { facts, bytes: this.#bytes(index) };
+  }
+
+  /** Copies the bytes of [from, to) into one buffer that holds nothing else; those that fill theirs well stay. Returns how many were copied. */
+  moveOut(from: number, to: number): number {
+    let sizeBytes = 0;
+    for (let i = from; i < to; i++) if (!this.#isWellFilled(i)) sizeBytes += this.bytesLength(i);
+    if (sizeBytes === 0) return 0;
+    const own = new Uint8Array(sizeBytes);
+    let at = 0;
+    for (let i = from; i < to; i++) {
+      if (this.#isWellFilled(i)) continue;
+      own.set(this.#bytes(i), at);
+      this.#buffers[i] = own.buffer;
+      this.#rows[i * COLUMNS + ROW.bytesAt] = at;
+      at += this.bytesLength(i);
+    }
+    return sizeBytes;
+  }
+
+  #isWellFilled(index: number): boolean {
+    return this.bytesLength(index) >= this.#buffers[index]!.byteLength * WELL_FILLED;
+  }
+
+  #bytes(index: number): Uint8Array {
+    return new Uint8Array(
+      this.#buffers[index]!,
+      this.#rows[index * COLUMNS + ROW.bytesAt],
+      this.#rows[index * COLUMNS + ROW.bytesLength],
+    );
+  }
+}

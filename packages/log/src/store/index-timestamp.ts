@@ -1,0 +1,32 @@
+/**
+ * The timestamp under which a batch is indexed, normally that of its newest record. If no record has a timestamp, it is
+ * the append time encoded as a negative number: timestamp searches never find the batch, but it still ages for
+ * retention. (Kafka uses the segment file's modification time.) -1 means unknown.
+ */
+import type { Batch } from "../partition-log.ts";
+
+export const NO_TIME_MS = -1;
+
+/** The indexed time of a batch whose records have no timestamp. `wallMs` is its append time. */
+export function filedAtAppend(wallMs: number): number {
+  return -wallMs;
+}
+
+/** Whether a batch is at or after the given time. A batch with an unknown time counts as young. */
+export function isYoung(filedMs: number, sinceMs: number): boolean {
+  return filedMs >= sinceMs || filedMs === NO_TIME_MS || filedMs <= -sinceMs;
+}
+
+/**
+ * The result of `findYoung` for batches in log order: the offset of the first young batch, or null if that is the first
+ * batch.
+ */
+export function youngFrom(batches: readonly Batch[], sinceMs: number): Batch["facts"]["baseOffset"] | null {
+  const at = batches.findIndex(({ facts }) => isYoung(facts.maxTimestampMs, sinceMs));
+  if (at <= 0) return at === 0 || batches.length === 0 ? null : endOf(batches);
+  return batches[at]!.facts.baseOffset;
+}
+
+function endOf(batches: readonly Batch[]): Batch["facts"]["baseOffset"] {
+  return (batches.at(-1)!.facts.lastOffset + 1) as Batch["facts"]["baseOffset"];
+}

@@ -1,0 +1,121 @@
+/**
+ * The storage backend of a node's logs. It accepts hand-overs in order, reports their commits, and reads batches that
+ * are no longer in memory. There are in-memory and SQLite implementations. QueuedStore (store/queued-store.ts) builds a
+ * LogStore on either, so the broker runs the same code on both.
+ */
+import type { Offset, Uuid } from "@vitrine/core";
+import type { AbortedTransaction } from "../producers/aborted-transactions.ts";
+import type { CleanError, CleanRequest, CleanStep } from "../compaction/cleaning-run.ts";
+import type { KeyPlaces, KeySearch } from "./key-search.ts";
+import type { HandOver, LoadedLog, SizeReport } from "./log-op.ts";
+import type {
+  Batch,
+  CommitSpan,
+  LogKey,
+  QuorumStateRecord,
+  ReadSpec,
+  SnapshotFile,
+  StoreHealth,
+  Ticket,
+} from "../partition-log.ts";
+import type { Survey, SurveySpec } from "../compaction/virtual-segments.ts";
+
+/** The contents of a disk when it was opened. */
+export interface LoadedDisk {
+  readonly directoryId: Uuid;
+  readonly logs: readonly LoadedLog[];
+  readonly quorumState: QuorumStateRecord | null;
+  readonly snapshot: SnapshotFile | null;
+  /** False if the disk has lost acknowledged data. If every commit is synced, a killed process loses nothing. */
+  readonly cleanShutdown: boolean;
+}
+
+export interface OffsetRange {
+  readonly from: Offset;
+  /** Exclusive. */
+  readonly upTo: Offset;
+}
+
+export type DiskReport =
+  /** Everything up to this ticket is on disk; in ticket order. */
+  | {
+      readonly type: "committed";
+      readonly ticket: Ticket;
+      readonly sizes: readonly SizeReport[];
+      readonly span?: CommitSpan;
+    }
+  /** Fail-stop: nothing after this will be committed. */
+  | { readonly type: "failed"; readonly reason: string }
+  | {
+      readonly type: "read";
+      readonly id: number;
+      readonly batches: readonly Batch[];
+      /** The aborted transactions in the data on disk, if requested. */
+      readonly aborted?: readonly AbortedTransaction[];
+    }
+  | {
+      readonly type: "read-failed";
+      readonly id: number;
+      readonly error: "CORRUPT_MESSAGE" | "OFFSET_OUT_OF_RANGE" | "KAFKA_STORAGE_ERROR";
+      readonly reason: string;
+    }
+  | { readonly type: "found"; readonly id: number; readonly batch: Batch | null }
+  | { readonly type: "kept"; readonly id: number; readonly offset: Offset | null }
+  | { readonly type: "key-found"; readonly id: number; readonly places: KeyPlaces }
+  | { readonly type: "surveyed"; readonly id: number; readonly survey: Survey }
+  | { readonly type: "cleaned"; readonly id: number; readonly step: CleanStep }
+  | {
+      readonly type: "clean-failed";
+      readonly id: number;
+      readonly error: CleanError;
+      readonly reason: string;
+    };
+
+export interface LogDisk {
+  readonly loaded: LoadedDisk;
+  /** Allocates memory for one batch, shared with the storage thread. It is valid while a view of it is referenced. */
+  allocate(sizeBytes: number): Uint8Array;
+  /**
+   * Returns the bytes in shared memory. They are used in place if they are already there (a frame that was read into it
+   * and is no longer modified) and retaining them keeps little other memory alive. Otherwise they are copied.
+   */
+  adopt(bytes: Uint8Array): Uint8Array;
+  /**
+   * Submits one turn's writes. It never blocks or throws; failures are reported as events. Bytes must come from
+   * `allocate` or `adopt`.
+   */
+  write(handOver: HandOver): void;
+  /** Reads committed batches. The result is a report with the same id. */
+  read(id: number, key: LogKey, spec: ReadSpec): void;
+  /**
+   * Finds the first batch in [from, upTo) whose newest record is at or after the timestamp. Batches below `from` may
+   * still be stored and are skipped.
+   */
+  findTimestamp(id: number, key: LogKey, timestampMs: number, range: OffsetRange): void;
+  /**
+   * Finds the batch from which the log still holds at least `bytes`; everything before it exceeds `retention.bytes`.
+   * null = the whole log is needed.
+   */
+  findKept(id: number, key: LogKey, bytes: number): void;
+  /**
+   * Finds the offset of the first batch that is young enough (`isYoung`): null if it is the log's first batch, or the
+   * end if there is none.
+   */
+  findYoung(id: number, key: LogKey, sinceMs: number): void;
+  /** Finds the offsets that may contain a key, searching a bounded part of the range. */
+  findKey(id: number, key: LogKey, search: KeySearch): void;
+  /**
+   * Whether the disk may spend space and time on a key index for this log. `findKey` works either way. Default true.
+   */
+  indexKeys(key: LogKey, isWanted: boolean): void;
+  /** Splits the stored batches of a range into segments. A removed log has none. */
+  survey(id: number, key: LogKey, spec: SurveySpec): void;
+  /** Computes the next step of a compaction from the stored batches. */
+  clean(id: number, key: LogKey, request: CleanRequest): void;
+  /** Set once, before the first write. */
+  onReport(listener: (report: DiskReport) => void): void;
+  /** The directory's health, without the pending bytes. */
+  health(): Pick<StoreHealth, "state" | "freeBytes" | "totalBytes" | "nearlyFull" | "durability">;
+  /** Waits for pending writes, records the clean shutdown and closes the files. */
+  close(brokerEpoch: number): Promise<void>;
+}

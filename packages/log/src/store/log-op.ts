@@ -1,0 +1,80 @@
+import type { Offset } from "@vitrine/core";
+import type { AbortedTransaction } from "../producers/aborted-transactions.ts";
+import type { EpochEntry } from "./epoch-cache.ts";
+import type { Batch, LogDescriptor, LogKey, QuorumStateRecord, SnapshotFile, Ticket } from "../partition-log.ts";
+import type { ProducerEntry } from "../producers/producer-state.ts";
+
+/** One pending disk operation. Within a hand-over, operations are in the order in which they were requested. */
+export type LogOp =
+  /** Also reports a changed topic name or retention class of an existing log. */
+  | { readonly type: "create"; readonly descriptor: LogDescriptor }
+  | { readonly type: "remove"; readonly key: LogKey }
+  | { readonly type: "append"; readonly key: LogKey; readonly batch: Batch }
+  /** The marker that was appended just before ended this transaction. */
+  | { readonly type: "aborted"; readonly key: LogKey; readonly transaction: AbortedTransaction }
+  /** Drops every batch that reaches offset, which becomes the log end. */
+  | { readonly type: "truncate"; readonly key: LogKey; readonly offset: Offset; readonly logStartOffset: Offset }
+  /** Drops everything; start and end become offset. */
+  | { readonly type: "restart"; readonly key: LogKey; readonly offset: Offset }
+  | { readonly type: "log-start"; readonly key: LogKey; readonly offset: Offset }
+  /** Compaction: these batches replace those whose last offset is in [from, upTo). */
+  | {
+      readonly type: "replace";
+      readonly key: LogKey;
+      readonly from: Offset;
+      readonly upTo: Offset;
+      readonly batches: readonly Batch[];
+    }
+  | { readonly type: "cleaned-to"; readonly key: LogKey; readonly offset: Offset; readonly cleanings: number }
+  | { readonly type: "high-watermark"; readonly key: LogKey; readonly offset: Offset }
+  /** The whole epoch cache: it is short and changes seldom. */
+  | { readonly type: "epochs"; readonly key: LogKey; readonly entries: readonly EpochEntry[] }
+  | {
+      readonly type: "producers";
+      readonly key: LogKey;
+      readonly changed: readonly ProducerEntry[];
+      readonly removed: readonly number[];
+    }
+  | { readonly type: "quorum-state"; readonly state: QuorumStateRecord }
+  | { readonly type: "snapshot"; readonly snapshot: SnapshotFile };
+
+/** All writes of one turn. */
+export interface HandOver {
+  readonly ticket: Ticket;
+  readonly ops: readonly LogOp[];
+  /** Payload bytes in it. */
+  readonly bytes: number;
+}
+
+/**
+ * The exact stored size of a log after a ticket, reported if data was removed since the last report. It corrects the
+ * estimate made for data outside the tail.
+ */
+export interface SizeReport {
+  readonly key: LogKey;
+  readonly ticket: Ticket;
+  readonly sizeBytes: number;
+  /** Across all stored batches. */
+  readonly maxTimestampMs: number;
+}
+
+/** Whether the operation removes data from a log, so that the log's size must be reported. */
+export function takesAway<Op extends { readonly type: string }>(
+  op: Op,
+): op is Extract<Op, { readonly type: "truncate" | "restart" | "log-start" | "replace" }> {
+  return op.type === "truncate" || op.type === "restart" || op.type === "log-start" || op.type === "replace";
+}
+
+/** The state of a log when the store opens. */
+export interface LoadedLog {
+  readonly descriptor: LogDescriptor;
+  readonly logStartOffset: Offset;
+  readonly logEndOffset: Offset;
+  readonly highWatermark: Offset;
+  readonly sizeBytes: number;
+  readonly maxTimestampMs: number;
+  readonly cleanedTo: Offset;
+  readonly cleanings: number;
+  readonly epochs: readonly EpochEntry[];
+  readonly producers: readonly ProducerEntry[];
+}

@@ -1,0 +1,377 @@
+/**
+ * A LogStore on any disk. It manages the in-memory tails, the tickets and the one hand-over per turn. Memory is
+ * bounded: the tails share a byte budget, and data that is handed over but not committed is reported as
+ * `uncommittedBytes`. The broker stops accepting writes when that reaches its limit (T12).
+ */
+import { invariant, Offset, type Uuid } from "@vitrine/core";
+import { abortedAmong, type AbortedTransaction, byFirstOffset } from "../producers/aborted-transactions.ts";
+import type { CleanRequest } from "../compaction/cleaning-run.ts";
+import { filedAtAppend, NO_TIME_MS } from "./index-timestamp.ts";
+import type { KeySearch } from "./key-search.ts";
+import type { DiskReport, LogDisk, OffsetRange } from "./log-disk.ts";
+import type { LogOp } from "./log-op.ts";
+import type {
+  Batch,
+  HandOverOptions,
+  LogDescriptor,
+  LogEvent,
+  LogKey,
+  LogStore,
+  PartitionLog,
+  QuorumStateRecord,
+  ReadSpec,
+  SnapshotFile,
+  StoreHealth,
+  Ticket,
+} from "../partition-log.ts";
+import { type LogQueue, QueuedLog } from "./queued-log.ts";
+import { TailBudget } from "./tail-budget.ts";
+import type { SurveySpec } from "../compaction/virtual-segments.ts";
+
+export interface QueuedStoreOptions {
+  /** The memory limit of all tails together. Above it, the oldest durable batches of the largest tails are evicted. */
+  readonly tailBytesMax?: number;
+  readonly uncommittedBytesMax?: number;
+  /**
+   * Computes the max timestamp of a batch whose header has none. -1 = no record has one, which is assumed if this
+   * option is omitted.
+   */
+  readonly newestTimestamp?: (batch: Uint8Array) => number;
+}
+
+const TAIL_BYTES_MAX = 64 << 20;
+const UNCOMMITTED_BYTES_MAX = 64 << 20;
+
+/** A read under way. The disk is asked below `asked` only: what lies above was in memory then, and may have left it since. */
+interface ColdQuestion {
+  readonly log: QueuedLog;
+  readonly spec: ReadSpec;
+  readonly asked: Offset;
+  /** Aborted transactions that were in memory then; where they are asked for. */
+  readonly aborted: readonly AbortedTransaction[] | null;
+}
+
+interface FindQuestion {
+  readonly log: QueuedLog;
+  readonly timestampMs: number;
+  readonly range: OffsetRange;
+  readonly asked: Offset;
+}
+
+export class QueuedStore implements LogStore {
+  readonly directoryId: Uuid;
+  readonly cleanShutdown: boolean;
+  readonly #disk: LogDisk;
+  readonly #tails: TailBudget;
+  readonly #uncommittedBytesMax: number;
+  readonly #newestTimestamp: (batch: Uint8Array) => number;
+  readonly #logs = new Map<LogKey, QueuedLog>();
+  #quorumState: QuorumStateRecord | null;
+  #snapshot: SnapshotFile | null;
+  #ops: LogOp[] = [];
+  #opBytes = 0;
+  /** Among what is queued are batches in which no record has a time. */
+  #hasTimeless = false;
+  /** Of the newest hand-over that said it. */
+  #wallMs = 0;
+  readonly #touched = new Set<QueuedLog>();
+  readonly #sides = new Set<QueuedLog>();
+  readonly #pending: { readonly ticket: Ticket; readonly bytes: number; readonly logs: readonly QueuedLog[] }[] = [];
+  #lastTicket = 0 as Ticket;
+  #committedTicket = 0 as Ticket;
+  #uncommittedBytes = 0;
+  #failed = false;
+  #listener: (event: LogEvent) => void = () => {};
+  readonly #coldReads = new Map<number, ColdQuestion>();
+  readonly #finds = new Map<number, FindQuestion>();
+
+  /** One for all logs. */
+  readonly #queue: LogQueue = {
+    push: (log: QueuedLog, op: LogOp) => this.#push(log, op),
+    markSide: (log: QueuedLog) => void this.#sides.add(log),
+    adopt: (bytes: Uint8Array) => this.#disk.adopt(bytes),
+    round: () => this.#tails.round,
+    readCold: (id: number, log: QueuedLog, spec: ReadSpec) => this.#readCold(id, log, spec),
+    findKept: (id: number, log: QueuedLog, bytes: number) => this.#disk.findKept(id, log.descriptor.key, bytes),
+    findYoung: (id: number, log: QueuedLog, sinceMs: number) => this.#disk.findYoung(id, log.descriptor.key, sinceMs),
+    findKey: (id: number, log: QueuedLog, search: KeySearch) => this.#disk.findKey(id, log.descriptor.key, search),
+    newestTimestamp: (batch: Uint8Array) => this.#newestTimestamp(batch),
+    findCold: (id: number, log: QueuedLog, timestampMs: number, range: OffsetRange) =>
+      this.#find(id, log, timestampMs, range),
+    survey: (id: number, log: QueuedLog, spec: SurveySpec) => this.#disk.survey(id, log.descriptor.key, spec),
+    clean: (id: number, log: QueuedLog, request: CleanRequest) => this.#disk.clean(id, log.descriptor.key, request),
+  };
+
+  constructor(disk: LogDisk, options: QueuedStoreOptions = {}) {
+    this.#disk = disk;
+    this.#tails = new TailBudget(options.tailBytesMax ?? TAIL_BYTES_MAX, this.#logs);
+    this.#uncommittedBytesMax = options.uncommittedBytesMax ?? UNCOMMITTED_BYTES_MAX;
+    this.#newestTimestamp = options.newestTimestamp ?? (() => NO_TIME_MS);
+    const { loaded } = disk;
+    this.directoryId = loaded.directoryId;
+    this.cleanShutdown = loaded.cleanShutdown;
+    this.#quorumState = loaded.quorumState;
+    this.#snapshot = loaded.snapshot;
+    for (const log of loaded.logs) this.#logs.set(log.descriptor.key, new QueuedLog(this.#queue, log));
+    disk.onReport((report) => this.#onReport(report));
+  }
+
+  get logs(): ReadonlyMap<LogKey, PartitionLog> {
+    return this.#logs;
+  }
+
+  get quorumState(): QuorumStateRecord | null {
+    return this.#quorumState;
+  }
+
+  get health(): StoreHealth {
+    // Field by field: it is asked with every produce request.
+    const { state, freeBytes, totalBytes, nearlyFull, durability } = this.#disk.health();
+    return {
+      state: this.#failed ? "offline" : state,
+      freeBytes,
+      totalBytes,
+      nearlyFull,
+      durability,
+      uncommittedBytes: this.#uncommittedBytes + this.#opBytes,
+      uncommittedBytesMax: this.#uncommittedBytesMax,
+    };
+  }
+
+  get nextTicket(): Ticket {
+    return (this.#lastTicket + 1) as Ticket;
+  }
+
+  get committedTicket(): Ticket {
+    return this.#committedTicket;
+  }
+
+  create(descriptor: LogDescriptor): PartitionLog {
+    const existing = this.#logs.get(descriptor.key);
+    if (existing) {
+      const { retentionClass, topicName } = existing.descriptor;
+      if (retentionClass !== descriptor.retentionClass || topicName !== descriptor.topicName) {
+        existing.describe(descriptor);
+        this.#push(existing, { type: "create", descriptor });
+      }
+      return existing;
+    }
+    const log = new QueuedLog(this.#queue, {
+      descriptor,
+      logStartOffset: Offset(0),
+      logEndOffset: Offset(0),
+      highWatermark: Offset(0),
+      sizeBytes: 0,
+      maxTimestampMs: -1,
+      cleanedTo: Offset(0),
+      cleanings: 0,
+      epochs: [],
+      producers: [],
+    });
+    this.#logs.set(descriptor.key, log);
+    this.#push(log, { type: "create", descriptor });
+    return log;
+  }
+
+  remove(key: LogKey): void {
+    const log = this.#logs.get(key);
+    if (!log) return;
+    this.#logs.delete(key);
+    this.#tails.removed(log);
+    this.#sides.delete(log);
+    this.#ops.push({ type: "remove", key });
+  }
+
+  indexKeys(key: LogKey, isWanted: boolean): void {
+    this.#disk.indexKeys(key, isWanted);
+  }
+
+  saveQuorumState(state: QuorumStateRecord): void {
+    this.#quorumState = state;
+    this.#ops.push({ type: "quorum-state", state });
+  }
+
+  saveSnapshot(snapshot: SnapshotFile): void {
+    this.#snapshot = snapshot;
+    this.#ops.push({ type: "snapshot", snapshot });
+  }
+
+  latestSnapshot(): SnapshotFile | null {
+    return this.#snapshot;
+  }
+
+  get checkpointPending(): boolean {
+    return this.#sides.size > 0 && !this.#failed;
+  }
+
+  handOver(options: HandOverOptions = {}): Ticket {
+    if (this.#failed) {
+      this.#ops = [];
+      return this.#lastTicket;
+    }
+    // High watermarks ride along: alone they are not worth a write every turn, because a stale one is always safe.
+    const isUrgent = this.#ops.length > 0 || (options.checkpoint === true && this.#sides.size > 0);
+    if (!isUrgent && ![...this.#sides].some((log) => log.epochsChanged)) return this.#lastTicket;
+    for (const log of this.#sides) this.#collectSide(log);
+    this.#sides.clear();
+    const ticket = this.nextTicket;
+    this.#lastTicket = ticket;
+    const logs = [...this.#touched];
+    for (const log of logs) log.handedOver(ticket);
+    const { wallMs } = options;
+    this.#wallMs = wallMs ?? this.#wallMs;
+    const ops = this.#hasTimeless && wallMs !== undefined ? this.#ops.map((op) => withTime(op, wallMs)) : this.#ops;
+    const handOver = { ticket, ops, bytes: this.#opBytes };
+    this.#pending.push({ ticket, bytes: this.#opBytes, logs });
+    this.#uncommittedBytes += this.#opBytes;
+    this.#ops = [];
+    this.#opBytes = 0;
+    this.#hasTimeless = false;
+    this.#touched.clear();
+    this.#disk.write(handOver);
+    return ticket;
+  }
+
+  onEvent(listener: (event: LogEvent) => void): void {
+    this.#listener = listener;
+  }
+
+  async close(brokerEpoch: number): Promise<void> {
+    this.handOver({ checkpoint: true });
+    await this.#disk.close(brokerEpoch);
+  }
+
+  #push(log: QueuedLog, op: LogOp): void {
+    this.#ops.push(op);
+    this.#touched.add(log);
+    if (op.type === "replace") for (const { bytes } of op.batches) this.#opBytes += bytes.byteLength;
+    if (op.type !== "append") return;
+    if (op.batch.facts.maxTimestampMs < 0) this.#hasTimeless = true;
+    const { bytes } = op.batch;
+    this.#opBytes += bytes.byteLength;
+    this.#tails.appended(bytes);
+  }
+
+  #collectSide(log: QueuedLog): void {
+    const { key } = log.descriptor;
+    if (this.#logs.get(key) !== log) return;
+    if (log.epochsChanged) this.#ops.push({ type: "epochs", key, entries: log.epochs.entries });
+    const { changed, removed } = log.producers.takeChanges();
+    if (changed.length > 0 || removed.length > 0) this.#ops.push({ type: "producers", key, changed, removed });
+    if (log.highWatermarkChanged) this.#ops.push({ type: "high-watermark", key, offset: log.highWatermark });
+    log.epochsChanged = false;
+    log.highWatermarkChanged = false;
+    this.#touched.add(log);
+  }
+
+  #readCold(id: number, log: QueuedLog, spec: ReadSpec): void {
+    // Above the tail's start nothing is asked of the disk: queued writes may still change it.
+    const asked = spec.upTo < log.tail.start ? spec.upTo : log.tail.start;
+    this.#coldReads.set(id, { log, spec, asked, aborted: spec.tellsAborted ? log.recentAborted(spec) : null });
+    this.#disk.read(id, log.descriptor.key, { ...spec, upTo: asked });
+  }
+
+  #find(id: number, log: QueuedLog, timestampMs: number, range: OffsetRange): void {
+    const asked = range.upTo < log.tail.start ? range.upTo : log.tail.start;
+    this.#finds.set(id, { log, timestampMs, range, asked });
+    this.#disk.findTimestamp(id, log.descriptor.key, timestampMs, { from: range.from, upTo: asked });
+  }
+
+  #onReport(report: DiskReport): void {
+    switch (report.type) {
+      case "committed":
+        this.#onCommitted(report);
+        return;
+      case "failed":
+        this.#failed = true;
+        this.#ops = [];
+        this.#listener({ type: "failed", reason: report.reason });
+        return;
+      case "read":
+        this.#onRead(report);
+        return;
+      case "read-failed":
+        // Searches fail so as well.
+        this.#coldReads.delete(report.id);
+        this.#finds.delete(report.id);
+        this.#listener(report);
+        return;
+      case "found":
+        this.#onFound(report.id, report.batch);
+        return;
+      case "kept":
+      case "key-found":
+      case "surveyed":
+      case "cleaned":
+      case "clean-failed":
+        this.#listener(report);
+        return;
+    }
+  }
+
+  /** An empty answer is a hole (DeleteRecords, compaction): reading goes on above it, where the disk was not asked. */
+  #onRead({ id, batches, aborted = [] }: DiskReport & { readonly type: "read" }): void {
+    const question = this.#coldReads.get(id);
+    this.#coldReads.delete(id);
+    if (question && batches.length === 0 && question.asked < question.spec.upTo) {
+      const { log, asked } = question;
+      const spec = { ...question.spec, from: asked };
+      if (asked < log.tail.start) this.#readCold(id, log, spec);
+      else this.#listener({ type: "read", id, ...log.readMemory(spec) });
+      return;
+    }
+    // What an unclean truncation has cut off meanwhile is not there any more.
+    const end = question?.log.logEndOffset ?? Infinity;
+    const isWhole = batches.every((batch) => batch.facts.lastOffset < end);
+    const left = isWhole ? batches : batches.filter((batch) => batch.facts.lastOffset < end);
+    if (!question?.aborted) return this.#listener({ type: "read", id, batches: left });
+    const all = joined(aborted, question.aborted).filter(({ lastOffset }) => lastOffset < end);
+    const known = abortedAmong(all, question.spec.from, left);
+    this.#listener({ type: "read", id, batches: left, aborted: byFirstOffset(known) });
+  }
+
+  #onFound(id: number, batch: Batch | null): void {
+    const question = this.#finds.get(id);
+    this.#finds.delete(id);
+    if (question && batch === null && question.asked < question.range.upTo) {
+      const { log, timestampMs, range, asked } = question;
+      if (asked < log.tail.start) this.#find(id, log, timestampMs, range);
+      else this.#listener({ type: "found", id, batch: log.tail.findTimestamp(timestampMs, range.from, range.upTo) });
+      return;
+    }
+    this.#listener({ type: "found", id, batch });
+  }
+
+  #onCommitted({ ticket, sizes, span }: DiskReport & { readonly type: "committed" }): void {
+    invariant(
+      ticket > this.#committedTicket && ticket <= this.#lastTicket,
+      `the disk reported ticket ${ticket} out of order`,
+    );
+    this.#committedTicket = ticket;
+    const sizeOf = new Map(sizes.filter((size) => size.ticket === ticket).map((size) => [size.key, size]));
+    const keys = new Set<LogKey>();
+    while (this.#pending.length > 0 && this.#pending[0]!.ticket <= ticket) {
+      const { bytes, logs, ticket: done } = this.#pending.shift()!;
+      this.#uncommittedBytes -= bytes;
+      for (const log of logs) {
+        log.committed(done, sizeOf.get(log.descriptor.key) ?? null);
+        keys.add(log.descriptor.key);
+      }
+    }
+    this.#tails.settle(this.#wallMs);
+    this.#listener({ type: "committed", ticket, logs: [...keys], ...(span && { span }) });
+  }
+}
+
+/** What the disk and what memory knew, each once; the newer ones were in memory. */
+function joined(onDisk: readonly AbortedTransaction[], inMemory: readonly AbortedTransaction[]): AbortedTransaction[] {
+  const from = inMemory[0]?.lastOffset ?? Infinity;
+  return [...onDisk.filter(({ lastOffset }) => lastOffset < from), ...inMemory];
+}
+
+/** A batch in which no record has a time is filed under that of its append. */
+function withTime(op: LogOp, wallMs: number): LogOp {
+  if (op.type !== "append" || op.batch.facts.maxTimestampMs >= 0) return op;
+  const { facts, bytes } = op.batch;
+  return { ...op, batch: { bytes, facts: { ...facts, maxTimestampMs: filedAtAppend(wallMs) } } };
+}

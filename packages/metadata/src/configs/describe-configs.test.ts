@@ -1,0 +1,138 @@
+import { errorFromCode } from "@vitrine/core";
+import { newDescribeConfigsRequest } from "@vitrine/protocol/types";
+import { expect, test } from "vitest";
+import { BROKER_CONFIGS } from "./broker-configs.ts";
+import { controllerSettings, defaultControllerSettings } from "../controller-settings.ts";
+import { describeConfigs } from "./describe-configs.ts";
+import { sameCluster } from "../image/diff.ts";
+import { GROUP_CONFIGS } from "./group-configs.ts";
+import { imageFromSnapshot, snapshotRecords } from "../image/snapshot.ts";
+import { CLUSTER_ID, TestCluster } from "../test-cluster.ts";
+import { TOPIC_CONFIGS } from "./topic-configs.ts";
+
+const TOPIC = 2;
+const BROKER = 4;
+const [SET, DELETE] = [0, 1];
+const T = "t";
+
+function withTopic(configs: Readonly<Record<string, string>> = {}): TestCluster {
+  const cluster = TestCluster.of(2);
+  cluster.createWith(T, [[1, 2]], configs);
+  return cluster;
+}
+
+test("M55 DescribeConfigs tells value, source, synonyms and documentation of every setting", () => {
+  const cluster = withTopic({ "retention.ms": "5" });
+  const node = { brokerId: 1, staticConfigs: new Map([["log.retention.hours", "2"]]) };
+  const ask = (resourceType: number, resourceName: string, configurationKeys: string[] | null) => {
+    const resources = [{ resourceType, resourceName, configurationKeys }];
+    const request = newDescribeConfigsRequest({ resources, includeSynonyms: true, includeDocumentation: true });
+    return describeConfigs(cluster.image, request, node).results[0]!;
+  };
+  expect(ask(TOPIC, T, ["retention.ms"])).toEqual({
+    errorCode: 0,
+    errorMessage: null,
+    resourceType: TOPIC,
+    resourceName: T,
+    configs: [
+      {
+        name: "retention.ms",
+        value: "5",
+        readOnly: false,
+        configSource: 1,
+        isSensitive: false,
+        synonyms: [{ name: "retention.ms", value: "5", source: 1 }],
+        configType: 5,
+        documentation: expect.stringContaining("milliseconds"),
+      },
+    ],
+  });
+  // As Kafka has it: a stand-in is told behind the setting it stands in for, and never by itself.
+  const synonyms = (type: number, name: string, key: string) =>
+    ask(type, name, [key]).configs.map((one) => [one.value, one.synonyms.map(({ name: at, source }) => [at, source])]);
+  expect(synonyms(BROKER, "1", "log.retention.ms")).toEqual([[null, []]]);
+  cluster.alterConfig(BROKER, "1", "log.retention.ms", SET!, "7");
+  expect(synonyms(BROKER, "1", "log.retention.ms")).toEqual([
+    [
+      "7",
+      [
+        ["log.retention.ms", 2],
+        ["log.retention.hours", 4],
+        ["log.retention.hours", 5],
+      ],
+    ],
+  ]);
+  cluster.alterConfig(BROKER, "1", "log.retention.ms", DELETE!, null);
+  expect(synonyms(TOPIC, T, "segment.ms")).toEqual([["604800000", []]]);
+  expect(synonyms(TOPIC, T, "remote.storage.enable")).toEqual([["false", []]]);
+  expect(synonyms(TOPIC, T, "segment.bytes")).toEqual([["1073741824", [["log.segment.bytes", 5]]]]);
+  expect(ask(TOPIC, T, null).configs).toHaveLength(TOPIC_CONFIGS.length);
+  expect(ask(BROKER, "1", null).configs).toHaveLength(BROKER_CONFIGS.length);
+  expect(ask(BROKER, "1", ["node.id", "log.retention.ms"]).configs.map((one) => [one.name, one.readOnly])).toEqual([
+    ["log.retention.ms", false],
+    ["node.id", true],
+  ]);
+  expect(ask(BROKER, "", null).configs.map((one) => [one.name, one.value, one.configSource])).toEqual([
+    ["min.insync.replicas", "1", 3],
+  ]);
+  expect(errorFromCode(ask(BROKER, "2", null).errorCode).name).toBe("INVALID_REQUEST");
+  expect(errorFromCode(ask(TOPIC, "ghost", null).errorCode).name).toBe("UNKNOWN_TOPIC_OR_PARTITION");
+  expect(errorFromCode(ask(TOPIC, "a b", null).errorCode).name).toBe("INVALID_TOPIC_EXCEPTION");
+  expect(errorFromCode(ask(99, "x", null).errorCode).name).toBe("INVALID_REQUEST");
+});
+
+test("M56 the controller's settings are Kafka's defaults where nothing else was given", () => {
+  expect(defaultControllerSettings()).toEqual({
+    sessionTimeoutMs: 9_000,
+    defaultReplicationFactor: 1,
+    numPartitions: 1,
+    minInsyncReplicas: 1,
+    autoLeaderRebalance: true,
+    leaderImbalanceCheckIntervalMs: 300_000,
+    leaderImbalancePerBrokerPercentage: 10,
+    deleteTopicEnable: true,
+    staticConfigs: new Map(),
+  });
+  const given = new Map([
+    ["broker.session.timeout.ms", "3000"],
+    ["auto.leader.rebalance.enable", "false"],
+  ]);
+  expect(controllerSettings(given)).toMatchObject({ sessionTimeoutMs: 3_000, autoLeaderRebalance: false });
+});
+
+test("M55 every setting that Kafka 4.3 tells is told: number, types and whether it is dynamic are Kafka's", () => {
+  const count = (type: string) => BROKER_CONFIGS.filter((def) => def.type === type).length;
+  // Kafka 4.3's own definitions, without what it keeps to itself: 340, of which 99 are dynamic. Its three dynamic throttles stand apart there,
+  // and one whole number (the imbalance that is put up with) is from Kafka 4.0.
+  const kafka = { boolean: 15, int: 171, short: 6, long: 48, double: 7, string: 50, list: 22, password: 10, class: 11 };
+  expect(Object.fromEntries(Object.keys(kafka).map((type) => [type, count(type)]))).toEqual({
+    ...kafka,
+    // Vitrine's own: the index of keys.
+    boolean: kafka.boolean + 1,
+    int: kafka.int + 1,
+    long: kafka.long + 3,
+  });
+  expect(BROKER_CONFIGS.filter((def) => def.dynamic).length).toBe(99 + 3 + 1);
+  // Vitrine's index of keys, and two of Confluent's.
+  expect(TOPIC_CONFIGS.length).toBe(33 + 1 + 2);
+  expect(GROUP_CONFIGS.length).toBe(17);
+  for (const def of [...BROKER_CONFIGS, ...TOPIC_CONFIGS, ...GROUP_CONFIGS])
+    expect(def.doc, def.name).toMatch(/^\S.*\.$/);
+});
+
+test("M58 a group's own setting lies between the broker's bounds for it", () => {
+  const cluster = TestCluster.of(1);
+  const GROUP = 32;
+  expect(cluster.alterConfig(GROUP, "g", "consumer.heartbeat.interval.ms", SET!, "4999").errorMessage).toContain(
+    "group.consumer.min.heartbeat.interval.ms (5000)",
+  );
+  cluster.alterConfig(GROUP, "g", "consumer.heartbeat.interval.ms", SET!, "6000");
+  expect(cluster.image.configs.get("group:g")).toEqual(new Map([["consumer.heartbeat.interval.ms", "6000"]]));
+  expect(
+    errorFromCode(cluster.alterConfig(GROUP, "", "consumer.heartbeat.interval.ms", SET!, "6000").errorCode).name,
+  ).toBe("INVALID_REQUEST");
+  const position = { offset: cluster.image.offset, epoch: 1 };
+  expect(sameCluster(imageFromSnapshot(CLUSTER_ID, snapshotRecords(cluster.image), position), cluster.image)).toBe(
+    true,
+  );
+});

@@ -1,0 +1,44 @@
+/** A planned fetch request, before fetch-messages.ts converts it to Kafka's message. */
+import type { Brand, NodeId, PartitionIndex, Uuid } from "@vitrine/core";
+import type { FollowerFetchPosition } from "../types.ts";
+
+/** `<topicId>-<partition>`. */
+export type PartitionKey = Brand<string, "PartitionKey">;
+
+export function partitionKey({ topicId, index }: { topicId: Uuid; index: PartitionIndex }): PartitionKey {
+  return `${topicId}-${index}` as PartitionKey;
+}
+
+export interface PlannedPartition extends FollowerFetchPosition {
+  readonly topicId: Uuid;
+  readonly topicName: string;
+  readonly partitionIndex: PartitionIndex;
+  readonly maxBytes: number;
+}
+
+export interface PlannedFetch {
+  readonly leader: NodeId;
+  /** Pass it back with the response. */
+  readonly requestId: number;
+  /**
+   * 0: respond immediately. Above 0 the request may wait at the leader, so send it on a connection that no other
+   * request shares (lane "poll").
+   */
+  readonly maxWaitMs: number;
+  readonly minBytes: number;
+  readonly maxBytes: number;
+  readonly sessionId: number;
+  readonly sessionEpoch: number;
+  readonly partitions: readonly PlannedPartition[];
+  readonly forgotten: readonly Pick<PlannedPartition, "topicId" | "topicName" | "partitionIndex">[];
+}
+
+export function samePosition(a: FollowerFetchPosition, b: FollowerFetchPosition): boolean {
+  return (
+    a.fetchOffset === b.fetchOffset &&
+    a.durableEndOffset === b.durableEndOffset &&
+    a.lastFetchedEpoch === b.lastFetchedEpoch &&
+    a.currentLeaderEpoch === b.currentLeaderEpoch &&
+    a.logStartOffset === b.logStartOffset
+  );
+}

@@ -1,0 +1,67 @@
+/** Converts between the `alterPartition` effects of many partitions and one Kafka AlterPartition message. */
+import { errorFromCode, type NodeId, type Uuid } from "@vitrine/core";
+import {
+  type AlterPartitionRequest,
+  type AlterPartitionResponse,
+  newAlterPartitionRequest,
+  newAlterPartitionRequestBrokerState,
+  newAlterPartitionRequestPartitionData,
+  newAlterPartitionRequestTopicData,
+} from "@vitrine/protocol/types";
+import type { AlterPartitionItem, AlterPartitionOutcome } from "../types.ts";
+
+/** One request for all items of a turn. */
+export function toAlterPartitionRequest(
+  broker: { readonly brokerId: NodeId; readonly brokerEpoch: number },
+  items: readonly AlterPartitionItem[],
+): AlterPartitionRequest {
+  const topics = new Map<Uuid, AlterPartitionItem[]>();
+  for (const item of items) {
+    const ofTopic = topics.get(item.topicId);
+    if (ofTopic) ofTopic.push(item);
+    else topics.set(item.topicId, [item]);
+  }
+  return newAlterPartitionRequest({
+    ...broker,
+    topics: [...topics].map(([topicId, ofTopic]) =>
+      newAlterPartitionRequestTopicData({
+        topicId,
+        partitions: ofTopic.map((item) =>
+          newAlterPartitionRequestPartitionData({
+            partitionIndex: item.partitionIndex,
+            leaderEpoch: item.leaderEpoch,
+            newIsrWithEpochs: item.newIsrWithEpochs.map((state) => newAlterPartitionRequestBrokerState(state)),
+            leaderRecoveryState: item.leaderRecoveryState,
+            partitionEpoch: item.partitionEpoch,
+          }),
+        ),
+      }),
+    ),
+  });
+}
+
+/**
+ * The outcome for each partition. A partition that the response omits counts as unanswered, as do all partitions if the
+ * response is `null`.
+ */
+export function alterPartitionOutcomes(
+  response: AlterPartitionResponse | null,
+): (item: Pick<AlterPartitionItem, "topicId" | "partitionIndex">) => AlterPartitionOutcome {
+  if (!response) return () => NO_ANSWER;
+  if (response.errorCode !== 0) return () => ({ ok: false, error: errorFromCode(response.errorCode).name });
+  const topics = new Map(
+    response.topics.map(({ topicId, partitions }) => [
+      topicId,
+      new Map(partitions.map((data) => [data.partitionIndex, data])),
+    ]),
+  );
+  return ({ topicId, partitionIndex }) => {
+    const data = topics.get(topicId)?.get(partitionIndex);
+    if (!data) return NO_ANSWER;
+    if (data.errorCode !== 0) return { ok: false, error: errorFromCode(data.errorCode).name };
+    const { leaderId, leaderEpoch, isr, partitionEpoch, leaderRecoveryState } = data;
+    return { ok: true, leaderId, leaderEpoch, isr, partitionEpoch, leaderRecoveryState };
+  };
+}
+
+const NO_ANSWER: AlterPartitionOutcome = { ok: false, error: "no-answer" };

@@ -1,0 +1,382 @@
+/**
+ * The leader side of a partition: assigns offsets, tracks followers and advances the high watermark.
+ *
+ * An instance lives for one leader epoch, from the metadata change that makes this node the leader. Invariants: the
+ * log's durable end >= high watermark; the high watermark never decreases; at most one AlterPartition is in flight
+ * (leader/isr.ts).
+ */
+import { type BatchFacts, type ErrorName, type NodeId, Offset, invariant } from "@vitrine/core";
+import { isBatchError, patchBatch, readBatchFacts } from "@vitrine/protocol/batch";
+import { highWatermark } from "./high-watermark.ts";
+import { type IsrVerdict, IsrState } from "./isr.ts";
+import { earliest } from "../deadline.ts";
+import { checkFetch, readableEnd } from "../fetch/check-fetch.ts";
+import { latestEpoch } from "../log-epochs.ts";
+import type { PartitionContext } from "../partition-context.ts";
+import { ReplicaProgress } from "./replica-progress.ts";
+import type {
+  AlterPartitionItem,
+  AlterPartitionOutcome,
+  AppendResult,
+  FetchCheck,
+  FollowerFetch,
+  LeaderAppend,
+  PartitionAssignment,
+  ProduceStatus,
+  TransactionMarkerSpec,
+} from "../types.ts";
+
+const refuse = (error: ErrorName, message: string): AppendResult => ({ ok: false, error, message });
+
+export class Leader {
+  readonly role = "leader";
+  readonly leaderEpoch: number;
+  /**
+   * The log end when this epoch began. Until the high watermark reaches it, the leader does not fully know what is
+   * committed (P11).
+   */
+  readonly epochStartOffset: Offset;
+  readonly isr: IsrState;
+  readonly #context: PartitionContext;
+  readonly #followers = new Map<NodeId, ReplicaProgress>();
+  /** null: nobody is behind, so time changes nothing. */
+  #nextIsrCheckMs: number | null = null;
+  /** After a refusal, wait a little: every fetch would otherwise ask again. null = nothing was refused. */
+  #expandNotBeforeMs: number | null = null;
+
+  constructor(context: PartitionContext, assignment: PartitionAssignment, nowMs: number) {
+    this.#context = context;
+    this.leaderEpoch = assignment.leaderEpoch;
+    this.epochStartOffset = context.log.logEndOffset;
+    this.isr = new IsrState(assignment.isr, assignment.partitionEpoch, assignment.leaderRecoveryState);
+    // Noted also when nothing was ever written: followers find divergence by it (KAFKA-7415).
+    context.log.assignEpochStart(assignment.leaderEpoch, this.epochStartOffset);
+    this.#setReplicas(assignment, nowMs);
+    this.#watchLag(nowMs);
+  }
+
+  /** Applies metadata within the same leader epoch. Replicas, ISR, liveness or configs may have changed. */
+  applyMetadata(assignment: PartitionAssignment, nowMs: number): void {
+    this.#setReplicas(assignment, nowMs);
+    const before = this.isr.committed;
+    if (this.isr.applyMetadata(assignment.isr, assignment.partitionEpoch, assignment.leaderRecoveryState)) {
+      this.#isrMoved(before);
+    }
+    this.settle(nowMs);
+  }
+
+  append(request: LeaderAppend): AppendResult {
+    const { log } = this.#context;
+    if (request.acks === -1 && this.isr.committed.length < this.minIsr) return this.#notEnoughReplicas();
+    const checked = log.producers.check(request.facts);
+    if (checked.kind === "duplicate") {
+      const { baseOffset, lastOffset, timestampMs: maxTimestampMs } = checked;
+      return this.#accepted({ baseOffset, lastOffset, maxTimestampMs, duplicate: true });
+    }
+    if (checked.kind === "error") {
+      const { producerId, producerEpoch, baseSequence } = request.facts;
+      const how =
+        checked.error === "INVALID_TXN_STATE"
+          ? `sent a non-transactional batch to ${this.#context.label} while it has a transaction open there`
+          : `sent sequence ${baseSequence} to ${this.#context.label} out of order`;
+      return refuse(checked.error, `producer ${producerId} (epoch ${producerEpoch}) ${how}`);
+    }
+    return this.#write(request.bytes, request.facts, request.nowMs);
+  }
+
+  appendMarker(marker: TransactionMarkerSpec): AppendResult {
+    const { log, label } = this.#context;
+    if (this.isr.committed.length < this.minIsr) return this.#notEnoughReplicas();
+    const checked = log.producers.checkMarker(marker);
+    if (checked !== "ok") {
+      const { producerId, producerEpoch, coordinatorEpoch } = marker;
+      const of = `producer ${producerId} (epoch ${producerEpoch}, coordinator epoch ${coordinatorEpoch})`;
+      return refuse(checked, `a transaction marker of ${of} is older than that producer's state in ${label}`);
+    }
+    const bytes = this.#context.markerBatch(marker);
+    const facts = readBatchFacts(bytes);
+    invariant(!isBatchError(facts), "a transaction marker must be a valid batch");
+    return this.#write(bytes, facts, marker.nowMs);
+  }
+
+  #notEnoughReplicas(): AppendResult {
+    return refuse(
+      "NOT_ENOUGH_REPLICAS",
+      `${this.#context.label} has ISR [${this.isr.committed.join(", ")}], min.insync.replicas is ` +
+        `${this.minIsr}: acks=all writes are rejected`,
+    );
+  }
+
+  #write(bytes: Uint8Array, asSent: BatchFacts, nowMs: number): AppendResult {
+    const { log } = this.#context;
+    for (const progress of this.#followers.values()) progress.leaderGrows(log.logEndOffset, nowMs);
+    const baseOffset = log.logEndOffset;
+    const lastOffset = Offset(baseOffset + (asSent.lastOffset - asSent.baseOffset));
+    patchBatch(bytes, baseOffset, this.leaderEpoch);
+    const facts: BatchFacts = { ...asSent, baseOffset, lastOffset, leaderEpoch: this.leaderEpoch };
+    log.append({ facts, bytes });
+    this.#watchLag(nowMs);
+    return this.#accepted({ baseOffset, lastOffset, maxTimestampMs: facts.maxTimestampMs, duplicate: false });
+  }
+
+  #accepted(
+    batch: Pick<AppendResult & { ok: true }, "baseOffset" | "lastOffset" | "maxTimestampMs" | "duplicate">,
+  ): AppendResult {
+    return { ok: true, ...batch, requiredOffset: Offset(batch.lastOffset + 1), leaderEpoch: this.leaderEpoch };
+  }
+
+  /**
+   * An uncommitted write keeps waiting however small the ISR is, because replicas may return in time and an early error
+   * makes the client write a duplicate. A small ISR is an error only for a write that was committed before the ISR
+   * shrank (`Partition.checkEnoughReplicasReachOffset`).
+   */
+  produceStatus(requiredOffset: Offset): ProduceStatus {
+    if (this.#context.log.highWatermark < requiredOffset) return { kind: "waiting" };
+    if (this.isr.maximal.length < this.minIsr) return { kind: "error", error: "NOT_ENOUGH_REPLICAS_AFTER_APPEND" };
+    return { kind: "done" };
+  }
+
+  /** Validates a replica's fetch and only then records its progress (KAFKA-13141). */
+  onFollowerFetch(fetch: FollowerFetch, nowMs: number): FetchCheck {
+    const { log } = this.#context;
+    const progress = this.#followers.get(fetch.replicaId);
+    if (!progress) return { kind: "error", error: "NOT_LEADER_OR_FOLLOWER" };
+    const known = this.#context.liveness.get(fetch.replicaId)?.epoch ?? -1;
+    if (fetch.brokerEpoch >= 0 && fetch.brokerEpoch < Math.max(progress.brokerEpoch, known)) {
+      return { kind: "error", error: "NOT_LEADER_OR_FOLLOWER" };
+    }
+    const checked = checkFetch(log, fetch, log.logEndOffset);
+    if (checked.kind !== "ok") return checked;
+    progress.record({
+      brokerEpoch: fetch.brokerEpoch,
+      fetchOffset: fetch.fetchOffset,
+      durableEndOffset: fetch.durableEndOffset ?? fetch.fetchOffset,
+      logStartOffset: fetch.logStartOffset,
+      leaderEndOffset: log.logEndOffset,
+      nowMs,
+    });
+    this.#maybeExpand(nowMs);
+    this.#advanceHighWatermark(nowMs);
+    this.#watchLag(nowMs);
+    return checked;
+  }
+
+  /** A consumer's fetch: committed records only. */
+  onConsumerFetch(fetch: { fetchOffset: Offset; lastFetchedEpoch: number; readsCommitted?: boolean }): FetchCheck {
+    const { log } = this.#context;
+    return checkFetch(log, fetch, readableEnd(log, fetch.readsCommitted));
+  }
+
+  /** False until everything that earlier leaders may have acknowledged is under the high watermark. */
+  get knowsLatest(): boolean {
+    return this.#context.log.highWatermark >= this.epochStartOffset;
+  }
+
+  /** The smallest log start of the live replicas. DeleteRecords completes once it reaches the requested offset. */
+  lowWatermark(): Offset {
+    let low: number = this.#context.log.logStartOffset;
+    for (const [id, progress] of this.#followers) {
+      const alive = this.#context.liveness.get(id);
+      if (alive && !alive.fenced) low = Math.min(low, progress.logStartOffset);
+    }
+    return Offset(low);
+  }
+
+  progressOf(replicaId: NodeId): ReplicaProgress | undefined {
+    return this.#followers.get(replicaId);
+  }
+
+  onCommitted(nowMs: number): void {
+    this.#advanceHighWatermark(nowMs);
+  }
+
+  tick(nowMs: number): void {
+    const { pending } = this.isr;
+    if (pending && pending.retryAtMs !== null && nowMs >= pending.retryAtMs) {
+      pending.retryAtMs = null;
+      pending.attempts++;
+      this.#send(pending.requestId, pending.isr);
+    }
+    if (this.#expandNotBeforeMs !== null && nowMs >= this.#expandNotBeforeMs) {
+      // Over also where nothing can be proposed now: a deadline that stays in the past would be called for again and again.
+      this.#expandNotBeforeMs = null;
+      this.#maybeRecover();
+      this.#maybeExpand(nowMs);
+    }
+    if (this.#nextIsrCheckMs === null || nowMs < this.#nextIsrCheckMs) return;
+    this.#nextIsrCheckMs = null;
+    this.#maybeShrink(nowMs);
+    this.settle(nowMs);
+  }
+
+  get nextDeadlineMs(): number | null {
+    return earliest(this.#nextIsrCheckMs, earliest(this.isr.pending?.retryAtMs ?? null, this.#expandNotBeforeMs));
+  }
+
+  onAlterPartition(requestId: number, outcome: AlterPartitionOutcome, nowMs: number): IsrVerdict {
+    const before = this.isr.committed;
+    const retryMs = this.#context.settings.alterPartitionRetryMs;
+    const verdict = this.isr.answer(requestId, outcome, this.leaderEpoch, nowMs, retryMs);
+    if (verdict === "committed" || verdict === "rolled-back") {
+      this.#isrMoved(before);
+      // After a shrink the slow replica no longer counts: without this look acks=all would hang (KAFKA-13091).
+      this.#advanceHighWatermark(nowMs);
+      if (verdict === "committed") this.#maybeExpand(nowMs);
+      else {
+        this.#expandNotBeforeMs = nowMs + retryMs * 4;
+        this.#context.wake(this.#expandNotBeforeMs);
+      }
+    }
+    const retryAtMs = this.isr.pending?.retryAtMs ?? null;
+    if (retryAtMs !== null) this.#context.wake(retryAtMs);
+    return verdict;
+  }
+
+  /** min.insync.replicas, but never more than there are replicas. */
+  get minIsr(): number {
+    return Math.min(this.#context.minIsr, this.#followers.size + 1);
+  }
+
+  /** Call after any event that may change the ISR or advance the high watermark. */
+  settle(nowMs: number): void {
+    this.#maybeRecover();
+    this.#maybeExpand(nowMs);
+    this.#advanceHighWatermark(nowMs);
+    this.#watchLag(nowMs);
+  }
+
+  /** A replica that has everything cannot fall behind by the passing of time alone: an idle partition asks for no look. */
+  #watchLag(nowMs: number): void {
+    if (this.#nextIsrCheckMs !== null || !this.#isAnyBehind()) return;
+    this.#nextIsrCheckMs = nowMs + this.#context.settings.replicaLagTimeMaxMs / 2;
+    this.#context.wake(this.#nextIsrCheckMs);
+  }
+
+  /** Of those whose lag matters: the ISR, and replicas that may hold the high watermark back (P18). */
+  #isAnyBehind(): boolean {
+    const { logEndOffset } = this.#context.log;
+    for (const progress of this.#followers.values()) {
+      if (progress.hasFetched && progress.durableEndOffset >= logEndOffset) continue;
+      if (this.isr.committed.includes(progress.replicaId) || (progress.hasFetched && this.#isEligible(progress)))
+        return true;
+    }
+    return false;
+  }
+
+  #setReplicas(assignment: PartitionAssignment, nowMs: number): void {
+    for (const id of this.#followers.keys()) if (!assignment.replicas.includes(id)) this.#followers.delete(id);
+    for (const id of assignment.replicas) {
+      if (id === this.#context.localId || this.#followers.has(id)) continue;
+      // In-sync members get the full lag time to show themselves; others have to earn their place.
+      const since = assignment.isr.includes(id) ? nowMs : Number.NEGATIVE_INFINITY;
+      this.#followers.set(id, new ReplicaProgress(id, since));
+    }
+  }
+
+  #advanceHighWatermark(nowMs: number): void {
+    const { log } = this.#context;
+    const ends: number[] = [];
+    for (const progress of this.#followers.values()) {
+      if (this.#countsForHighWatermark(progress, nowMs)) ends.push(progress.durableEndOffset);
+    }
+    const next = highWatermark({
+      highWatermark: log.highWatermark,
+      logEndOffset: log.logEndOffset,
+      ownDurableEndOffset: log.durableEndOffset,
+      isrSize: this.isr.committed.length,
+      minIsr: this.minIsr,
+      followerDurableEndOffsets: ends,
+    });
+    if (next === log.highWatermark) return;
+    log.setHighWatermark(Offset(next));
+    this.#context.highWatermarkMoved();
+  }
+
+  /** Besides the maximal ISR, wait for a replica that keeps up and may join: else it could chase the high watermark for ever under load. */
+  #countsForHighWatermark(progress: ReplicaProgress, nowMs: number): boolean {
+    if (this.isr.maximal.includes(progress.replicaId)) return true;
+    if (!progress.hasFetched || !this.#isEligible(progress)) return false;
+    const leaderEndOffset = this.#context.log.logEndOffset;
+    return progress.isCaughtUp({ leaderEndOffset, nowMs, lagMaxMs: this.#context.settings.replicaLagTimeMaxMs });
+  }
+
+  /** Neither fenced nor stopping (KIP-841), and the incarnation that fetched is the registered one (KIP-903). */
+  #isEligible(progress: ReplicaProgress): boolean {
+    const broker = this.#context.liveness.get(progress.replicaId);
+    if (!broker || broker.fenced || broker.shuttingDown) return false;
+    return progress.brokerEpoch === -1 || progress.brokerEpoch === broker.epoch;
+  }
+
+  #canJoin(progress: ReplicaProgress): boolean {
+    const needed = Math.max(this.#context.log.highWatermark, this.epochStartOffset);
+    return progress.hasFetched && progress.durableEndOffset >= needed && this.#isEligible(progress);
+  }
+
+  #maybeExpand(nowMs: number): void {
+    if (this.isr.pending || this.isr.recoveryState === 1) return;
+    if (this.#expandNotBeforeMs !== null && nowMs < this.#expandNotBeforeMs) return;
+    this.#expandNotBeforeMs = null;
+    const joining: NodeId[] = [];
+    for (const progress of this.#followers.values()) {
+      if (!this.isr.committed.includes(progress.replicaId) && this.#canJoin(progress)) joining.push(progress.replicaId);
+    }
+    if (joining.length > 0) this.#propose([...this.isr.committed, ...joining], "expand");
+  }
+
+  #maybeShrink(nowMs: number): void {
+    if (this.isr.pending) return;
+    const leaderEndOffset = this.#context.log.logEndOffset;
+    const lagMaxMs = this.#context.settings.replicaLagTimeMaxMs;
+    const staying = this.isr.committed.filter((id) => {
+      const progress = this.#followers.get(id);
+      return id === this.#context.localId || progress?.isCaughtUp({ leaderEndOffset, nowMs, lagMaxMs });
+    });
+    if (staying.length < this.isr.committed.length) this.#propose(staying, "shrink");
+  }
+
+  /** An unclean leader tells the controller that it has taken over; only then may others join. */
+  #maybeRecover(): void {
+    if (this.isr.recoveryState === 1 && !this.isr.pending) this.#propose(this.isr.committed, "recover");
+  }
+
+  #propose(isr: readonly NodeId[], change: "expand" | "shrink" | "recover"): void {
+    invariant(isr.includes(this.#context.localId), `leader of ${this.#context.label} proposes an ISR without itself`);
+    const requestId = this.#context.nextRequestId();
+    this.isr.propose(requestId, isr, change);
+    this.#send(requestId, isr);
+    this.#isrMoved(this.isr.committed);
+  }
+
+  #send(requestId: number, isr: readonly NodeId[]): void {
+    const item: AlterPartitionItem = {
+      topicId: this.#context.topicId,
+      partitionIndex: this.#context.index,
+      leaderEpoch: this.leaderEpoch,
+      partitionEpoch: this.isr.partitionEpoch,
+      newIsrWithEpochs: isr.map((brokerId) => ({ brokerId, brokerEpoch: this.#brokerEpochOf(brokerId) })),
+      leaderRecoveryState: 0,
+    };
+    this.#context.push({ type: "alterPartition", requestId, item });
+  }
+
+  #brokerEpochOf(id: NodeId): number {
+    const fetched = this.#followers.get(id)?.brokerEpoch ?? -1;
+    return fetched >= 0 ? fetched : (this.#context.liveness.get(id)?.epoch ?? -1);
+  }
+
+  #isrMoved(before: readonly NodeId[]): void {
+    const isr = this.isr.committed;
+    this.#context.push({
+      type: "isrChanged",
+      isr,
+      maximalIsr: this.isr.maximal,
+      added: isr.filter((id) => !before.includes(id)),
+      removed: before.filter((id) => !isr.includes(id)),
+    });
+  }
+
+  /** Newest epoch in the log, for leader-epoch queries of clients. */
+  get latestEpochInLog(): number {
+    return latestEpoch(this.#context.log);
+  }
+}

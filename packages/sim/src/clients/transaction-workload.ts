@@ -1,0 +1,122 @@
+/**
+ * Simulated transactional producers. Each transaction writes to two partitions, sometimes commits a group offset, and
+ * then commits or aborts. It must be atomic whichever process crashes (S50 to S54). Half of the producers use the
+ * protocol from before transactions v2.
+ */
+import { invariant } from "@vitrine/core";
+import { createTopic, createTopicError } from "./client-requests.ts";
+import { committedRead, fetchCommitted } from "./transaction-requests.ts";
+import {
+  PARTITIONS,
+  REPLACED,
+  REQUEST_TIMEOUT_MS,
+  TOPIC,
+  Transactor,
+  type Transaction,
+  type TransactorPorts,
+} from "./transactional-producer.ts";
+
+export class Transactors {
+  readonly #ports: TransactorPorts;
+  readonly #all: readonly Transactor[];
+  /** What readers were shown while all went on, by partition and offset. */
+  readonly #seen = new Map<string, string>();
+
+  constructor(ports: TransactorPorts, count: number) {
+    this.#ports = ports;
+    this.#all = Array.from({ length: count }, (_, at) => new Transactor(ports, `x${at}`, at % 2 === 0 ? "new" : "old"));
+  }
+
+  /** Transactions that were acknowledged. */
+  get committed(): number {
+    return this.#all.reduce((sum, { transactions }) => sum + transactions.filter(isCommitted).length, 0);
+  }
+
+  get isBusy(): boolean {
+    return this.#all.some((transactor) => transactor.isBusy);
+  }
+
+  start(): void {
+    if (this.#all.length === 0) return;
+    const { cluster, chance, time, replicationFactor } = this.#ports;
+    const request = createTopic(TOPIC, PARTITIONS.length, replicationFactor);
+    cluster.call(chance.pick(cluster.brokers).id, request, 1_500, (result) => {
+      const error = result.ok ? createTopicError(result.body) : result.reason;
+      if (error !== "NONE" && error !== "TOPIC_ALREADY_EXISTS") return void time.after(60, () => this.start());
+      for (const transactor of this.#all) transactor.next();
+      for (const partition of PARTITIONS) this.#follow(partition, 0);
+    });
+  }
+
+  #follow(partition: number, offset: number): void {
+    const { time, chance } = this.#ports;
+    this.#read(partition, offset, ({ records, next }) => {
+      for (const { offset: at, value } of records) this.#seen.set(`${partition} ${at}`, value);
+      if (this.#ports.isActive()) time.after(chance.between(5, 60), () => this.#follow(partition, next));
+    });
+  }
+
+  #read(partition: number, offset: number, onRead: (read: ReturnType<typeof committedRead>) => void): void {
+    const { cluster } = this.#ports;
+    const request = fetchCommitted({ topic: TOPIC, partition }, offset);
+    cluster.call(this.#ports.leaderOf(TOPIC, partition), request, REQUEST_TIMEOUT_MS, (result) =>
+      onRead(committedRead(result.ok ? result.body : { responses: [] }, offset)),
+    );
+  }
+
+  /** Reads all that is committed, once nothing is open any more, and compares it with what the producers were told. */
+  readBack(onDone: () => void): void {
+    const values = new Map<number, string[]>();
+    const offsets = new Map<string, number>();
+    let left = PARTITIONS.length + this.#all.length;
+    const through = () => {
+      left -= 1;
+      if (left > 0) return;
+      try {
+        const fenced = [...values.values()].flat().find((value) => value.startsWith(REPLACED));
+        invariant(fenced === undefined, `S54 ${fenced} was read although its producer was fenced`);
+        for (const transactor of this.#all) transactor.check(values, offsets.get(transactor.id) ?? -1);
+        onDone();
+      } catch (error) {
+        this.#ports.broken(error);
+      }
+    };
+    if (this.#all.length === 0) return onDone();
+    for (const partition of PARTITIONS) {
+      values.set(partition, []);
+      this.#readAll(partition, 0, values.get(partition)!, through);
+    }
+    for (const transactor of this.#all)
+      transactor.offset((offset) => {
+        offsets.set(transactor.id, offset);
+        through();
+      });
+  }
+
+  #readAll(partition: number, from: number, values: string[], onDone: () => void): void {
+    this.#read(partition, from, ({ error, records, next, lastStableOffset, highWatermark }) => {
+      for (const { offset, value } of records) {
+        const before = this.#seen.get(`${partition} ${offset}`);
+        if (before !== undefined && before !== value)
+          return this.#ports.broken(
+            new Error(`S51 a consumer read ${before} at ${partition}:${offset}, which now holds ${value}`),
+          );
+        this.#seen.delete(`${partition} ${offset}`);
+        values.push(value);
+      }
+      // What is left open is aborted after its timeout (S53).
+      if (error !== "NONE" || next < highWatermark || lastStableOffset < highWatermark)
+        return void this.#ports.time.after(20, () => this.#readAll(partition, next, values, onDone));
+      const [gone] = [...this.#seen.keys()].filter((key) => key.startsWith(`${partition} `));
+      if (gone)
+        return this.#ports.broken(
+          new Error(`S51 a consumer read ${this.#seen.get(gone)} at ${gone}, which is not committed`),
+        );
+      onDone();
+    });
+  }
+}
+
+function isCommitted({ outcome }: Transaction): boolean {
+  return outcome === "committed";
+}

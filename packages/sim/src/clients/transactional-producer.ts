@@ -1,0 +1,315 @@
+/**
+ * A simulated transactional producer. Its sequential transactions write to one or two partitions and sometimes commit a
+ * group offset.
+ */
+import { invariant, type ErrorName } from "@vitrine/core";
+import type { ApiRequest } from "@vitrine/broker";
+import type { Chance } from "../seeded-random.ts";
+import {
+  committedOffset,
+  committedOutcome,
+  coordinatorOutcome,
+  findCoordinator,
+  produceOutcome,
+} from "./client-requests.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import type { VirtualTime } from "../cluster/scheduler.ts";
+import {
+  addOffsets,
+  addOutcome,
+  addPartition,
+  commitInTransaction,
+  endOutcome,
+  endTransaction,
+  findTransactionCoordinator,
+  initOutcome,
+  initProducer,
+  produceInTransaction,
+  transactionCommitOutcome,
+  type Flow,
+  type Identity,
+} from "./transaction-requests.ts";
+
+export interface TransactorPorts {
+  readonly cluster: Cluster;
+  readonly time: VirtualTime;
+  readonly chance: Chance;
+  readonly replicationFactor: number;
+  /** Whom somebody believes to lead a partition. */
+  leaderOf(topic: string, partition: number): number;
+  isActive(): boolean;
+  broken(error: unknown): void;
+}
+
+/** What was tried, and what is known of it. */
+export interface Transaction {
+  readonly number: number;
+  readonly values: ReadonlyMap<number, readonly string[]>;
+  readonly hasOffset: boolean;
+  outcome: "committed" | "aborted" | "unknown";
+}
+
+export const TOPIC = "x";
+export const PARTITIONS = [0, 1];
+/** Begins what a producer writes that was replaced. */
+export const REPLACED = "replaced";
+export const REQUEST_TIMEOUT_MS = 1_200;
+/** Short, so that what is left open is aborted within a run. */
+const TRANSACTION_TIMEOUT_MS = 1_500;
+
+/** Ask again: nothing was decided, or the same request does no harm. */
+const PASSING: ReadonlySet<string> = new Set<ErrorName | "timeout" | "disconnected" | "refused">([
+  "timeout",
+  "disconnected",
+  "refused",
+  "CONCURRENT_TRANSACTIONS",
+  "COORDINATOR_LOAD_IN_PROGRESS",
+  "COORDINATOR_NOT_AVAILABLE",
+  "NOT_COORDINATOR",
+  "NOT_LEADER_OR_FOLLOWER",
+  "NOT_ENOUGH_REPLICAS",
+  "NOT_ENOUGH_REPLICAS_AFTER_APPEND",
+  "REQUEST_TIMED_OUT",
+  "UNKNOWN_TOPIC_OR_PARTITION",
+  "KAFKA_STORAGE_ERROR",
+]);
+
+export class Transactor {
+  readonly id: string;
+  readonly transactions: Transaction[] = [];
+  isBusy = false;
+  readonly #ports: TransactorPorts;
+  readonly #flow: Flow;
+  readonly #groupId: string;
+  #identity: Identity | null = null;
+  #coordinator = -1;
+  /** By partition, in this epoch. */
+  #sequences = new Map<number, number>();
+
+  constructor(ports: TransactorPorts, id: string, flow: Flow) {
+    this.#ports = ports;
+    this.id = id;
+    this.#flow = flow;
+    this.#groupId = `group-${id}`;
+  }
+
+  next(): void {
+    const { time, chance } = this.#ports;
+    this.isBusy = false;
+    time.after(chance.between(2, 60), () => {
+      if (!this.#ports.isActive()) return;
+      this.isBusy = true;
+      // Now and then somebody else takes the id over: it is this one, with a new epoch.
+      if (this.#identity === null || chance.percent(10)) this.#init();
+      else this.#transact(this.#identity);
+    });
+  }
+
+  /** S50 and S52: what readers find of each transaction, against what its producer was told. */
+  check(values: ReadonlyMap<number, readonly string[]>, offset: number): void {
+    let last = -1;
+    for (const { number, values: written, hasOffset, outcome } of this.transactions) {
+      const found = Array.from(written, ([partition, of]) => {
+        const all = values.get(partition)!;
+        const at = all.indexOf(of[0]!);
+        const isWhole = at >= 0 && of.every((value, index) => all[at + index] === value);
+        invariant(
+          isWhole || !of.some((value) => all.includes(value)),
+          `S50 only part of ${this.id}-${number} is in ${TOPIC}-${partition}`,
+        );
+        return isWhole;
+      });
+      const isThere = found.every(Boolean);
+      invariant(isThere || !found.some(Boolean), `S50 ${this.id}-${number} is in one partition and not in the other`);
+      invariant(outcome !== "committed" || isThere, `S50 ${this.id}-${number} was committed but is missing`);
+      invariant(outcome !== "aborted" || !isThere, `S50 ${this.id}-${number} was aborted but is visible`);
+      if (isThere && hasOffset) last = number;
+    }
+    invariant(
+      offset === last,
+      `S52 ${this.#groupId} has committed ${offset}; the last transaction with an offset is ${last}`,
+    );
+  }
+
+  /** The offset that the group has, once no transaction may change it. */
+  offset(onOffset: (offset: number) => void): void {
+    const { cluster, time, chance } = this.#ports;
+    const again = () => void time.after(30, () => this.offset(onOffset));
+    cluster.call(chance.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
+      const coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
+      if (coordinator < 0) return again();
+      cluster.call(coordinator, committedOffset(this.#groupId, TOPIC, true), REQUEST_TIMEOUT_MS, (result) => {
+        const { error, offset } = result.ok ? committedOutcome(result.body) : { error: "timeout", offset: -1 };
+        if (error === "NONE") onOffset(offset);
+        else again();
+      });
+    });
+  }
+
+  #init(): void {
+    const replaced = this.#identity;
+    this.#identity = null;
+    this.#ask(
+      initProducer(this.id, TRANSACTION_TIMEOUT_MS),
+      (body) => initOutcome(body).error,
+      (error, body) => {
+        if (error === "NONE") {
+          if (replaced) this.#writeAs(replaced);
+          this.#become(initOutcome(body));
+        }
+        this.next();
+      },
+    );
+  }
+
+  /** Whoever was replaced may not know it, and go on (S54). */
+  #writeAs(replaced: Identity): void {
+    const { cluster, time } = this.#ports;
+    const partition = this.#ports.chance.pick(PARTITIONS);
+    const batch = {
+      values: [`${REPLACED} ${this.id}`],
+      sequence: this.#sequences.get(partition) ?? 0,
+      timestampMs: Math.floor(1_700_000_000_000 + time.nowMs),
+    };
+    const to = this.#ports.leaderOf(TOPIC, partition);
+    const request = produceInTransaction(replaced, this.#flow, { topic: TOPIC, partition }, batch);
+    if (to >= 0) cluster.call(to, request, REQUEST_TIMEOUT_MS, () => {});
+  }
+
+  #become({ producerId, producerEpoch }: { readonly producerId: number; readonly producerEpoch: number }): void {
+    this.#identity = { transactionalId: this.id, producerId, producerEpoch };
+    this.#sequences = new Map();
+  }
+
+  #transact(identity: Identity): void {
+    const { chance } = this.#ports;
+    const number = this.transactions.length;
+    // Now and then it is given up before anything was written, as KIP-890 allows.
+    if (this.#flow === "new" && chance.percent(10)) return this.#giveUp(identity);
+    const partitions = chance.percent(60) ? PARTITIONS : [chance.pick(PARTITIONS)];
+    const values = new Map(
+      partitions.map((partition) => [
+        partition,
+        Array.from({ length: 1 + chance.below(3) }, (_, at) => `${this.id}-${number}-${partition}-${at}`),
+      ]),
+    );
+    const hasOffset = chance.percent(40);
+    const transaction: Transaction = { number, values, hasOffset, outcome: "aborted" };
+    this.transactions.push(transaction);
+    const steps = [
+      ...partitions.flatMap((partition) => this.#steps(identity, partition, values.get(partition)!)),
+      ...(hasOffset ? this.#offsetSteps(identity, number) : []),
+    ];
+    const go = () => {
+      const step = steps.shift();
+      if (!step) return this.#end(identity, transaction, chance.percent(75));
+      step((error) => {
+        // Another epoch aborts what is open.
+        if (error === "NONE") go();
+        else this.#init();
+      });
+    };
+    go();
+  }
+
+  #giveUp(identity: Identity): void {
+    this.#ask(
+      endTransaction(identity, this.#flow, false),
+      (body) => endOutcome(body).error,
+      (error, body) => {
+        // Nobody else has the transactional id.
+        if (error === "PRODUCER_FENCED")
+          return this.#ports.broken(new Error(`S55 ${this.id} was fenced although no producer replaced it`));
+        if (error !== "NONE") return this.#init();
+        this.#become(endOutcome(body));
+        this.next();
+      },
+    );
+  }
+
+  #steps(identity: Identity, partition: number, values: readonly string[]): Step[] {
+    const write: Step = (onError) => {
+      const sequence = this.#sequences.get(partition) ?? 0;
+      this.#sequences.set(partition, sequence + values.length);
+      const batch = { values, sequence, timestampMs: Math.floor(1_700_000_000_000 + this.#ports.time.nowMs) };
+      const request = produceInTransaction(identity, this.#flow, { topic: TOPIC, partition }, batch);
+      const find = () => this.#ports.leaderOf(TOPIC, partition);
+      this.#ask(request, produceError, onError, find);
+    };
+    if (this.#flow === "new") return [write];
+    return [(onError) => this.#ask(addPartition(identity, TOPIC, partition), addOutcome, onError), write];
+  }
+
+  #offsetSteps(identity: Identity, number: number): Step[] {
+    const commit: Step = (onError) => {
+      const request = commitInTransaction(identity, this.#flow, { groupId: this.#groupId, topic: TOPIC }, number);
+      this.#askGroup(request, onError);
+    };
+    if (this.#flow === "new") return [commit];
+    return [
+      (onError) => this.#ask(addOffsets(identity, this.#groupId), (body) => endOutcome(body).error, onError),
+      commit,
+    ];
+  }
+
+  #end(identity: Identity, transaction: Transaction, commits: boolean): void {
+    // From here on somebody may know more than this producer.
+    if (commits) transaction.outcome = "unknown";
+    this.#ask(
+      endTransaction(identity, this.#flow, commits),
+      (body) => endOutcome(body).error,
+      (error, body) => {
+        if (error !== "NONE") return this.#init();
+        transaction.outcome = commits ? "committed" : "aborted";
+        if (this.#flow === "new") this.#become(endOutcome(body));
+        this.next();
+      },
+    );
+  }
+
+  #askGroup(request: ApiRequest, onError: (error: string) => void): void {
+    const { cluster, chance } = this.#ports;
+    cluster.call(chance.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
+      const coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
+      let isFirst = true;
+      this.#ask(request, transactionCommitOutcome, onError, () => {
+        const at = isFirst && coordinator >= 0 ? coordinator : chance.pick(cluster.brokers).id;
+        isFirst = false;
+        return at;
+      });
+    });
+  }
+
+  /** Asks until the answer is final, for as long as the run has its clients. */
+  #ask(
+    request: ApiRequest,
+    errorOf: (body: unknown) => string,
+    onFinal: (error: string, body: unknown) => void,
+    find: () => number = () => this.#coordinator,
+  ): void {
+    const { cluster, time, chance } = this.#ports;
+    const to = find();
+    const again = () => void time.after(chance.between(5, 60), () => this.#ask(request, errorOf, onFinal, find));
+    if (to < 0) return this.#lookUp(again);
+    cluster.call(to, request, REQUEST_TIMEOUT_MS, (result) => {
+      const error = result.ok ? errorOf(result.body) : result.reason;
+      if (!PASSING.has(error)) return onFinal(error, result.ok ? result.body : null);
+      this.#coordinator = -1;
+      again();
+    });
+  }
+
+  #lookUp(onDone: () => void): void {
+    const { cluster, chance } = this.#ports;
+    cluster.call(chance.pick(cluster.brokers).id, findTransactionCoordinator(this.id), REQUEST_TIMEOUT_MS, (result) => {
+      this.#coordinator = result.ok ? coordinatorOutcome(result.body) : -1;
+      onDone();
+    });
+  }
+}
+
+type Step = (onError: (error: string) => void) => void;
+
+function produceError(body: unknown): string {
+  return produceOutcome(body).error;
+}

@@ -1,0 +1,202 @@
+/**
+ * The simulated clients: they create topics, produce (acks=all and acks=1, idempotent or not) and consume. Like real
+ * clients, they trust the possibly stale metadata of any node and retry on errors. Their results form the history.
+ */
+import type { Checkers } from "../checkers/index.ts";
+import type { Chance } from "../seeded-random.ts";
+import { createTopic, createTopicError } from "./client-requests.ts";
+import type { ClientOptions, ClientPorts, Target } from "./client-ports.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { Committer } from "../groups/committers.ts";
+import type { HistoryOp } from "../history.ts";
+import type { VirtualTime } from "../cluster/scheduler.ts";
+import { Sharers } from "../groups/group-workload.ts";
+import { Transactors } from "./transaction-workload.ts";
+import { Reader } from "./reader.ts";
+import { Writer } from "./writer.ts";
+
+export interface WorkloadOptions extends ClientOptions {
+  readonly topics: number;
+  readonly partitions: number;
+  readonly replicationFactor: number;
+  readonly writers: number;
+  readonly readers: number;
+  /** Groups with a consumer that commits offsets. */
+  readonly committers: number;
+  /** Transactional producers; they have a topic of their own. */
+  readonly transactors: number;
+  /** Groups whose members share a topic of their own. */
+  readonly sharers: number;
+}
+
+/** Segments end often, so that there is always something to compact. */
+const COMPACTED = { "cleanup.policy": "compact", "segment.ms": "150", "min.cleanable.dirty.ratio": "0.05" };
+
+export class Workload {
+  readonly history: HistoryOp[] = [];
+  readonly targets: Target[] = [];
+  readonly #options: WorkloadOptions;
+  readonly #cluster: Cluster;
+  readonly #time: VirtualTime;
+  readonly #chance: Chance;
+  readonly #checkers: Checkers;
+  readonly #onBroken: (error: unknown) => void;
+  readonly #committers: readonly Committer[];
+  readonly #transactors: Transactors;
+  readonly #sharers: Sharers;
+  #topicsMade = 0;
+  #writing = true;
+  #reading = true;
+  #busyWriters = 0;
+  #nextProducerId = 1000;
+  acknowledged = 0;
+  /** Since `countFrom` was called. */
+  acknowledgedSince = 0;
+
+  constructor(
+    options: WorkloadOptions,
+    ports: {
+      cluster: Cluster;
+      time: VirtualTime;
+      chance: Chance;
+      checkers: Checkers;
+      onBroken: (error: unknown) => void;
+    },
+  ) {
+    this.#options = options;
+    this.#cluster = ports.cluster;
+    this.#time = ports.time;
+    this.#chance = ports.chance.stream("workload");
+    this.#checkers = ports.checkers;
+    this.#onBroken = ports.onBroken;
+    const committing = {
+      ...ports,
+      // A stream of their own: writers and readers do the same whether there are committers or not.
+      chance: ports.chance.stream("committers"),
+      world: ports.checkers.world,
+      pauseMs: [5, 120] as const,
+      topic: () => this.targets[0]?.topic ?? null,
+      isActive: () => this.#writing,
+      broken: ports.onBroken,
+    };
+    const transacting = {
+      ...committing,
+      chance: ports.chance.stream("transactors"),
+      replicationFactor: options.replicationFactor,
+      leaderOf: (topic: string, partition: number) => this.#believedLeader({ topic, partition }),
+    };
+    this.#transactors = new Transactors(transacting, options.transactors);
+    this.#sharers = new Sharers({ ...transacting, chance: ports.chance.stream("sharers") }, options.sharers);
+    this.#committers = Array.from({ length: options.committers }, (_, at) => new Committer(committing, `g${at}`));
+  }
+
+  start(): void {
+    for (let topic = 0; topic < this.#options.topics; topic++) this.#makeTopic(`t${topic}`);
+    this.#transactors.start();
+    this.#sharers.start();
+  }
+
+  /** No new writes; those under way end. */
+  stopWriting(): void {
+    this.#writing = false;
+    this.#sharers.settle();
+  }
+
+  stopReading(): void {
+    this.#reading = false;
+  }
+
+  /** Commits that were acknowledged. */
+  get commits(): number {
+    return this.#committers.reduce((sum, { commits }) => sum + commits, 0) + this.#sharers.commits;
+  }
+
+  /** Transactions that were acknowledged. */
+  get transactions(): number {
+    return this.#transactors.committed;
+  }
+
+  get isWriting(): boolean {
+    return this.#busyWriters > 0 || this.#transactors.isBusy || this.#sharers.isSettling;
+  }
+
+  get hasAllTopics(): boolean {
+    return this.#topicsMade === this.#options.topics;
+  }
+
+  #makeTopic(name: string): void {
+    const { partitions, replicationFactor } = this.#options;
+    const node = this.#chance.pick(this.#cluster.brokers);
+    this.#cluster.call(
+      node.id,
+      createTopic(name, partitions, replicationFactor, this.#options.compacts ? COMPACTED : {}),
+      1500,
+      (result) => {
+        const error = result.ok ? createTopicError(result.body) : result.reason;
+        if (error !== "NONE" && error !== "TOPIC_ALREADY_EXISTS")
+          return void this.#time.after(60, () => this.#makeTopic(name));
+        this.#topicsMade += 1;
+        for (let partition = 0; partition < partitions; partition++) this.targets.push({ topic: name, partition });
+        if (this.#topicsMade === this.#options.topics) this.#startClients();
+      },
+    );
+  }
+
+  #startClients(): void {
+    for (let writer = 0; writer < this.#options.writers; writer++) new Writer(this.#ports(), `w${writer}`).next();
+    for (let reader = 0; reader < this.#options.readers; reader++) {
+      const target = this.#chance.pick(this.targets);
+      new Reader(this.#ports(), `r${reader}`, target).next();
+    }
+    for (const committer of this.#committers) committer.next();
+  }
+
+  /** Reads every partition from its start to its end with a process of its own, and every committed offset; calls back when all are through. */
+  readEverything(onDone: () => void): void {
+    let left = this.targets.length + this.#committers.length + 2;
+    const through = () => {
+      left -= 1;
+      if (left === 0) onDone();
+    };
+    for (const target of this.targets)
+      new Reader(this.#ports(), `final-${target.topic}-${target.partition}`, target, through).next();
+    for (const committer of this.#committers) committer.readBack(through);
+    this.#transactors.readBack(through);
+    this.#sharers.readBack(through);
+  }
+
+  #ports(): ClientPorts {
+    return {
+      cluster: this.#cluster,
+      time: this.#time,
+      chance: this.#chance,
+      history: this.history,
+      options: this.#options,
+      targets: this.targets,
+      broken: this.#onBroken,
+      isWriting: () => this.#writing,
+      isReading: () => this.#reading,
+      newProducerId: () => ++this.#nextProducerId,
+      busy: (by) => void (this.#busyWriters += by),
+      acknowledged: (target, baseOffset, values, strong) => {
+        this.acknowledged += values.length;
+        this.acknowledgedSince += values.length;
+        const topicId = this.#checkers.world.newest?.topicsByName.get(target.topic)?.id;
+        if (strong && topicId)
+          this.#checkers.acknowledged({ topicId, partition: target.partition, baseOffset, values });
+      },
+      believedLeader: (target) => this.#believedLeader(target),
+      isTrueLeader: ({ topic, partition }, nodeId) =>
+        this.#checkers.world.newest?.topicsByName.get(topic)?.partitions.get(partition)?.leader === nodeId,
+    };
+  }
+
+  /** What a node that happens to be asked believes; now and then any broker at all. */
+  #believedLeader(target: Target): number {
+    const up = this.#cluster.brokers.filter((node) => node.isUp && !node.isPaused);
+    if (up.length === 0) return this.#chance.pick(this.#cluster.brokers).id;
+    const image = this.#chance.pick(up).broker?.image;
+    const leader = image?.topicsByName.get(target.topic)?.partitions.get(target.partition)?.leader ?? -1;
+    return leader >= 0 ? leader : this.#chance.pick(up).id;
+  }
+}

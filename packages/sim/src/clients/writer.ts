@@ -1,0 +1,154 @@
+import type { Chance } from "../seeded-random.ts";
+import { produce, produceOutcome } from "./client-requests.ts";
+import type { ClientPorts, Target } from "./client-ports.ts";
+import type { SendOp } from "../history.ts";
+
+const PRODUCE_TIMEOUT_MS = 800;
+const KEYS = 5;
+/** Some batches have to be unpacked to be checked, and plain ones must not overtake them. */
+const CODECS = ["none", "none", "none", "none", "none", "none", "gzip", "zstd"] as const;
+
+/** Nothing was appended: the same batch may be sent again by anybody. */
+const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
+  "UNKNOWN_TOPIC_OR_PARTITION",
+  "NOT_ENOUGH_REPLICAS",
+  "KAFKA_STORAGE_ERROR",
+  "LEADER_NOT_AVAILABLE",
+]);
+
+/** A simulated producer for one partition. It sends one batch at a time, or two back to back. */
+export class Writer {
+  readonly #ports: ClientPorts;
+  readonly #name: string;
+  readonly #target: Target;
+  readonly #acks: -1 | 1;
+  readonly #isIdempotent: boolean;
+  readonly #producerId: number;
+  readonly #codecs: Chance;
+  #sequence = 0;
+  #count = 0;
+  #processes = 0;
+
+  constructor(ports: ClientPorts, name: string) {
+    this.#ports = ports;
+    this.#name = name;
+    this.#target = ports.chance.pick(ports.targets);
+    this.#acks = ports.chance.percent(ports.options.weakPercent) ? 1 : -1;
+    this.#isIdempotent = this.#acks === -1 && ports.chance.percent(60);
+    this.#producerId = this.#isIdempotent ? ports.newProducerId() : -1;
+    // A stream of its own: what is drawn for codecs changes nothing else.
+    this.#codecs = ports.chance.stream(`codecs of ${name}`);
+  }
+
+  next(): void {
+    const { time, chance, options } = this.#ports;
+    time.after(chance.between(options.pauseMs[0], options.pauseMs[1]), () => {
+      if (!this.#ports.isWriting()) return;
+      this.#ports.busy(1);
+      const values = Array.from({ length: 1 + chance.below(3) }, () => `${this.#name}-${++this.#count}`);
+      this.#attempt(values, false);
+    });
+  }
+
+  /** `mayBeThere`: an earlier try may have been carried out. */
+  #attempt(values: readonly string[], mayBeThere: boolean): void {
+    const { cluster, time } = this.#ports;
+    const batches = this.#batchesOf(values);
+    let sequence = this.#sequence;
+    const requests = batches.map((part) => {
+      const producer = { producerId: this.#producerId, sequence };
+      sequence += part.length;
+      return produce(this.#target, {
+        values: part,
+        // A value that is sent again has the same key.
+        keys: this.#ports.options.compacts ? part.map((value) => `k${keyNumber(value)}`) : null,
+        producer,
+        compression: this.#codecs.pick(CODECS),
+        acks: this.#acks,
+        timestampMs: Math.floor(1_700_000_000_000 + time.nowMs),
+        timeoutMs: PRODUCE_TIMEOUT_MS,
+      });
+    });
+    const leader = this.#ports.believedLeader(this.#target);
+    cluster.pipeline(leader, requests, PRODUCE_TIMEOUT_MS + 300, (results) => {
+      const outcomes = results.map((result) =>
+        result.ok ? produceOutcome(result.body) : { error: result.reason, baseOffset: -1 },
+      );
+      const failed = outcomes.find((outcome) => outcome.error !== "NONE");
+      if (!failed)
+        return this.#done(
+          batches,
+          outcomes.map(({ baseOffset }) => baseOffset),
+        );
+      const { error } = failed;
+      // Of several batches another may be there.
+      if (error === "refused" || WITHOUT_EFFECT.has(error))
+        return this.#again(values, mayBeThere || batches.length > 1);
+      const isOutOfOrder = error === "OUT_OF_ORDER_SEQUENCE_NUMBER" || error === "INVALID_PRODUCER_EPOCH";
+      // A deposed leader that has not heard of it may lack what was written since; the true one may not.
+      if (isOutOfOrder && this.#ports.isTrueLeader(this.#target, leader))
+        return this.#ports.broken(
+          new Error(
+            `S43 ${this.#name} received ${error} for sequence ${this.#sequence}, although it sends its batches in order`,
+          ),
+        );
+      // The leader may have appended it and lost its office: with sequences it is safe to try again, without nobody knows.
+      if (this.#isIdempotent) this.#again(values, true);
+      else this.#end(values, "info", null);
+    });
+  }
+
+  /**
+   * What is sent without waiting in between. Only who has written with sequences before can tell, and mend, what was taken out of order: a broker that
+   * knows nothing of a producer takes any.
+   */
+  #batchesOf(values: readonly string[]): readonly (readonly string[])[] {
+    const pipelines = this.#isIdempotent && this.#sequence > 0 && values.length > 1;
+    return pipelines ? [values.slice(0, 1), values.slice(1)] : [values];
+  }
+
+  #again(values: readonly string[], mayBeThere: boolean): void {
+    const { time, chance } = this.#ports;
+    time.after(chance.between(5, 60), () => {
+      if (this.#ports.isWriting()) this.#attempt(values, mayBeThere);
+      else this.#end(values, mayBeThere ? "info" : "fail", null);
+    });
+  }
+
+  #done(batches: readonly (readonly string[])[], baseOffsets: readonly number[]): void {
+    try {
+      batches.forEach((values, at) =>
+        this.#ports.acknowledged(this.#target, baseOffsets[at]!, values, this.#acks === -1),
+      );
+    } catch (error) {
+      return this.#ports.broken(error);
+    }
+    const offsets = batches.flatMap((values, at) => values.map((_, index) => baseOffsets[at]! + index));
+    this.#end(batches.flat(), "ok", offsets);
+  }
+
+  #end(values: readonly string[], outcome: SendOp["outcome"], offsets: readonly number[] | null): void {
+    const { history } = this.#ports;
+    const process = `${this.#name}.${this.#processes}`;
+    values.forEach((value, at) =>
+      history.push({
+        f: "send",
+        process,
+        key: `${this.#target.topic}-${this.#target.partition}`,
+        value,
+        outcome,
+        offset: offsets?.[at] ?? null,
+        acks: this.#acks === -1 ? "all" : "1",
+        idempotent: this.#isIdempotent,
+      }),
+    );
+    if (outcome === "info") this.#processes += 1;
+    this.#sequence += values.length;
+    this.#ports.busy(-1);
+    this.next();
+  }
+}
+
+function keyNumber(value: string): number {
+  return Number(value.slice(value.indexOf("-") + 1)) % KEYS;
+}

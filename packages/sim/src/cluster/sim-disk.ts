@@ -1,0 +1,337 @@
+/**
+ * A seeded simulated disk. Writes are delayed, a crash keeps all reported writes and some unreported ones, a sync can
+ * fail, and the disk can fill up. The LogStore on top of it is the real one (QueuedStore).
+ */
+import { invariant, type Uuid } from "@vitrine/core";
+import {
+  abortedAmong,
+  anywhere,
+  type CleanRequest,
+  type DiskReport,
+  type HandOver,
+  type KeySearch,
+  type LoadedDisk,
+  type LoadedLog,
+  type LogDescriptor,
+  type LogDisk,
+  type LogKey,
+  MemoryCleaner,
+  type OffsetRange,
+  type QuorumStateRecord,
+  type ReadSpec,
+  type SizeReport,
+  type SnapshotFile,
+  type StoreHealth,
+  surveyOf,
+  type SurveySpec,
+  takesAway,
+  youngFrom,
+} from "@vitrine/log";
+import { recordFormat } from "@vitrine/protocol";
+import type { Chance } from "../seeded-random.ts";
+import { change, countOf, type DiskLog, newDiskLog, select } from "./disk-log.ts";
+import type { VirtualTime } from "./scheduler.ts";
+
+/** Strength of the disk's faults; all 0 is a good disk. */
+export interface DiskFaults {
+  /** A commit takes between these, milliseconds. */
+  readonly commitMs: readonly [number, number];
+  /** Share of commits that take up to `slowMs`. */
+  readonly slowPercent: number;
+  readonly slowMs: number;
+  /** Share of commits whose sync fails: fail-stop. */
+  readonly failPercent: number;
+}
+
+export class SimDisk {
+  directoryId: Uuid;
+  readonly logs = new Map<LogKey, DiskLog>();
+  readonly #time: VirtualTime;
+  readonly #chance: Chance;
+  #quorumState: QuorumStateRecord | null = null;
+  #snapshot: SnapshotFile | null = null;
+  #session: Session | null = null;
+  /** A planted mistake: what was reported is not all there after a crash. */
+  readonly #lies: boolean;
+  faults: DiskFaults;
+  nearlyFull = false;
+  /** Until then it answers nothing, as a disk does whose controller tries again and again. */
+  hangsUntilMs = 0;
+
+  constructor(options: { directoryId: Uuid; time: VirtualTime; chance: Chance; faults: DiskFaults; lies: boolean }) {
+    this.directoryId = options.directoryId;
+    this.#time = options.time;
+    this.#chance = options.chance;
+    this.faults = options.faults;
+    this.#lies = options.lies;
+  }
+
+  /** Hand-overs that were not reported. */
+  get pending(): number {
+    return this.#session?.queue.length ?? 0;
+  }
+
+  get hasFailed(): boolean {
+    return this.#session?.failed ?? false;
+  }
+
+  /** End of a log as a crash now would leave it. */
+  durableEnd(key: LogKey): number {
+    return this.logs.get(key)?.logEndOffset ?? 0;
+  }
+
+  open(): LogDisk {
+    invariant(this.#session === null, "the disk is in use");
+    const session = new Session(this.#loaded(), {
+      time: this.#time,
+      chance: this.#chance,
+      faults: () => this.faults,
+      nearlyFull: () => this.nearlyFull,
+      hangsUntilMs: () => this.hangsUntilMs,
+      apply: (handOver) => this.#apply(handOver),
+      log: (key) => this.logs.get(key),
+    });
+    this.#session = session;
+    return session;
+  }
+
+  /** The process is gone. Of what was not reported, some of the first hand-overs may be on disk nevertheless. */
+  crash(): { kept: number; lost: number } {
+    const session = this.#session;
+    if (!session) return { kept: 0, lost: 0 };
+    const kept = session.failed ? 0 : this.#chance.below(session.queue.length + 1);
+    for (const handOver of session.queue.slice(0, kept)) this.#apply(handOver);
+    const lost = session.queue.length - kept;
+    if (this.#lies) this.#loseReported();
+    session.end();
+    this.#session = null;
+    return { kept, lost };
+  }
+
+  /** An empty one takes its place. */
+  replace(directoryId: Uuid): void {
+    invariant(this.#session === null, "the disk is in use");
+    this.directoryId = directoryId;
+    this.logs.clear();
+    this.#quorumState = null;
+    this.#snapshot = null;
+  }
+
+  #loseReported(): void {
+    for (const log of this.logs.values()) {
+      const last = log.batches.pop();
+      if (last) log.logEndOffset = last.facts.baseOffset;
+      if (log.highWatermark > log.logEndOffset) log.highWatermark = log.logEndOffset;
+    }
+  }
+
+  #loaded(): LoadedDisk {
+    const logs = [...this.logs.values()].map((log): LoadedLog => ({
+      descriptor: log.descriptor,
+      logStartOffset: log.logStartOffset,
+      logEndOffset: log.logEndOffset,
+      highWatermark: log.highWatermark,
+      ...countOf(log),
+      cleanedTo: log.cleanedTo,
+      cleanings: log.cleanings,
+      epochs: log.epochs,
+      producers: [...log.producers.values()],
+    }));
+    const { directoryId } = this;
+    return { directoryId, logs, quorumState: this.#quorumState, snapshot: this.#snapshot, cleanShutdown: true };
+  }
+
+  /** One transaction. */
+  #apply(handOver: HandOver): SizeReport[] {
+    const sizes: SizeReport[] = [];
+    for (const op of handOver.ops) {
+      if (op.type === "quorum-state") this.#quorumState = op.state;
+      else if (op.type === "snapshot") this.#snapshot = op.snapshot;
+      else if (op.type === "create") this.#create(op.descriptor);
+      else if (op.type === "remove") this.logs.delete(op.key);
+      else {
+        const log = this.logs.get(op.key);
+        if (!log) continue;
+        change(log, op);
+        if (takesAway(op)) sizes.push({ key: op.key, ticket: handOver.ticket, ...countOf(log) });
+      }
+    }
+    return sizes;
+  }
+
+  #create(descriptor: LogDescriptor): void {
+    const existing = this.logs.get(descriptor.key);
+    if (existing) {
+      existing.descriptor = descriptor;
+      return;
+    }
+    this.logs.set(descriptor.key, newDiskLog(descriptor));
+  }
+}
+
+interface SessionPorts {
+  readonly time: VirtualTime;
+  readonly chance: Chance;
+  readonly faults: () => DiskFaults;
+  readonly nearlyFull: () => boolean;
+  readonly hangsUntilMs: () => number;
+  readonly apply: (handOver: HandOver) => SizeReport[];
+  readonly log: (key: LogKey) => DiskLog | undefined;
+}
+
+/** One life of a process on the disk. */
+class Session implements LogDisk {
+  readonly loaded: LoadedDisk;
+  readonly queue: HandOver[] = [];
+  readonly #ports: SessionPorts;
+  readonly #cleaner = new MemoryCleaner(recordFormat);
+  #listener: ((report: DiskReport) => void) | null = null;
+  #isCommitting = false;
+  #ended = false;
+  failed = false;
+
+  constructor(loaded: LoadedDisk, ports: SessionPorts) {
+    this.loaded = loaded;
+    this.#ports = ports;
+  }
+
+  allocate(sizeBytes: number): Uint8Array {
+    return new Uint8Array(sizeBytes);
+  }
+
+  adopt(bytes: Uint8Array): Uint8Array {
+    return new Uint8Array(bytes);
+  }
+
+  write(handOver: HandOver): void {
+    if (this.#ended || this.failed) return;
+    // What is handed over is a picture of this moment, whatever the machines do to their caches afterwards.
+    const ops = handOver.ops.map((op) => (op.type === "epochs" ? { ...op, entries: [...op.entries] } : op));
+    this.queue.push({ ...handOver, ops });
+    if (!this.#isCommitting) this.#commit();
+  }
+
+  read(id: number, key: LogKey, spec: ReadSpec): void {
+    this.#later(() => {
+      const log = this.#ports.log(key);
+      if (!log || spec.from < log.logStartOffset)
+        return this.#report({ type: "read-failed", id, error: "OFFSET_OUT_OF_RANGE", reason: "not on disk" });
+      const batches = select(log.batches, spec);
+      this.#report({ type: "read", id, batches, aborted: abortedAmong(log.aborted, spec.from, batches) });
+    });
+  }
+
+  findTimestamp(id: number, key: LogKey, timestampMs: number, { from, upTo }: OffsetRange): void {
+    this.#later(() => {
+      const batches = this.#ports.log(key)?.batches ?? [];
+      const batch =
+        batches.find(
+          ({ facts }) => facts.maxTimestampMs >= timestampMs && facts.lastOffset >= from && facts.lastOffset < upTo,
+        ) ?? null;
+      this.#report({ type: "found", id, batch });
+    });
+  }
+
+  findKept(id: number, key: LogKey, bytes: number): void {
+    this.#later(() => {
+      let kept = 0;
+      const first = this.#ports.log(key)?.batches.findLast((batch) => (kept += batch.bytes.length) >= bytes);
+      this.#report({ type: "kept", id, offset: first?.facts.baseOffset ?? null });
+    });
+  }
+
+  findYoung(id: number, key: LogKey, sinceMs: number): void {
+    this.#later(() => {
+      const log = this.#ports.log(key);
+      const live = log?.batches.filter(({ facts }) => facts.lastOffset >= log.logStartOffset) ?? [];
+      this.#report({ type: "kept", id, offset: youngFrom(live, sinceMs) });
+    });
+  }
+
+  findKey(id: number, _key: LogKey, search: KeySearch): void {
+    this.#later(() => this.#report({ type: "key-found", id, places: anywhere(search) }));
+  }
+
+  /** It has none. */
+  indexKeys(): void {}
+
+  survey(id: number, key: LogKey, spec: SurveySpec): void {
+    this.#later(() =>
+      this.#report({ type: "surveyed", id, survey: surveyOf(this.#ports.log(key)?.batches ?? [], spec) }),
+    );
+  }
+
+  clean(id: number, key: LogKey, request: CleanRequest): void {
+    this.#later(() => this.#report(this.#cleaner.step(id, this.#ports.log(key), request)));
+  }
+
+  onReport(listener: (report: DiskReport) => void): void {
+    this.#listener = listener;
+  }
+
+  health(): Pick<StoreHealth, "state" | "freeBytes" | "totalBytes" | "nearlyFull" | "durability"> {
+    const nearlyFull = this.#ports.nearlyFull();
+    return {
+      state: this.failed ? "offline" : "online",
+      freeBytes: nearlyFull ? 1000 : 1e12,
+      totalBytes: 2e12,
+      nearlyFull,
+      durability: "fsync",
+    };
+  }
+
+  async close(): Promise<void> {
+    this.end();
+  }
+
+  end(): void {
+    this.#ended = true;
+    this.queue.length = 0;
+  }
+
+  /** Group commit: whatever is queued when the last commit ended goes in one. */
+  #commit(): void {
+    const { time, chance, faults } = this.#ports;
+    const { commitMs, slowPercent, slowMs, failPercent } = faults();
+    const slow = chance.percent(slowPercent);
+    const takesMs = slow ? chance.between(commitMs[1], slowMs) : chance.between(commitMs[0], commitMs[1]);
+    const group = this.queue.length;
+    const fails = failPercent > 0 && chance.percent(failPercent);
+    const beganMs = time.nowMs;
+    this.#isCommitting = true;
+    this.#after(takesMs, () => {
+      this.#isCommitting = false;
+      if (fails) return this.#fail();
+      const done = this.queue.splice(0, group);
+      const sizes = done.flatMap((handOver) => this.#ports.apply(handOver));
+      const last = done.at(-1);
+      if (this.queue.length > 0) this.#commit();
+      const span = { beganMs, endedMs: time.nowMs };
+      if (last) this.#report({ type: "committed", ticket: last.ticket, sizes, span });
+    });
+  }
+
+  #fail(): void {
+    this.failed = true;
+    this.#report({ type: "failed", reason: "simulated: fsync failed" });
+  }
+
+  #later(run: () => void): void {
+    this.#after(this.#ports.chance.between(0.05, 2), run);
+  }
+
+  /** Runs in this life of the process, and not while the disk hangs. */
+  #after(delayMs: number, run: () => void): void {
+    const { time, hangsUntilMs } = this.#ports;
+    time.after(delayMs, () => {
+      if (this.#ended) return;
+      const hangsMs = hangsUntilMs() - time.nowMs;
+      if (hangsMs > 0) this.#after(hangsMs, run);
+      else run();
+    });
+  }
+
+  #report(report: DiskReport): void {
+    this.#listener?.(report);
+  }
+}

@@ -1,0 +1,199 @@
+/** Injects the planned faults into the cluster until the run heals it. */
+import { randomUuid } from "@vitrine/core";
+import type { Chance } from "../seeded-random.ts";
+import type { World } from "../checkers/world.ts";
+import { reassign } from "../clients/client-requests.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import type { FaultKind, RunPlan } from "./profiles.ts";
+import type { VirtualTime } from "../cluster/scheduler.ts";
+import type { SimNode } from "../cluster/sim-node.ts";
+
+const HOUR_MS = 3_600_000;
+/** Less than anything is kept that expires: what a clock takes away by right is no fault. */
+const CLOCK_ERROR_MS = 6 * HOUR_MS;
+
+export class Faults {
+  readonly #cluster: Cluster;
+  readonly #world: World;
+  readonly #plan: RunPlan;
+  readonly #time: VirtualTime;
+  readonly #chance: Chance;
+  readonly #note: (line: string) => void;
+  #healed = false;
+
+  constructor(
+    plan: RunPlan,
+    ports: { cluster: Cluster; world: World; time: VirtualTime; chance: Chance; note: (line: string) => void },
+  ) {
+    this.#world = ports.world;
+    this.#plan = plan;
+    this.#cluster = ports.cluster;
+    this.#time = ports.time;
+    this.#chance = ports.chance.stream("faults");
+    this.#note = ports.note;
+  }
+
+  start(): void {
+    if (this.#plan.faults.length > 0) this.#next();
+  }
+
+  /** Everything works again: links, disks, processes. */
+  heal(): void {
+    this.#healed = true;
+    this.#note("healed");
+    const { net, nodes } = this.#cluster;
+    net.healAll();
+    net.faults = { delayMs: [0.1, 1], tailPercent: 0, tailMs: 1, resetPercent: 0 };
+    for (const node of nodes) {
+      node.options.disk.faults = { commitMs: [0.2, 3], slowPercent: 0, slowMs: 3, failPercent: 0 };
+      node.options.disk.nearlyFull = false;
+      node.options.disk.hangsUntilMs = 0;
+      node.wallErrorMs = 0;
+      node.resume();
+      if (!node.isUp) this.#restart(node);
+    }
+  }
+
+  /** A broker could not go on; its supervisor starts it again. */
+  died(node: SimNode): void {
+    this.crash(node, this.#chance.between(20, 500));
+  }
+
+  crash(node: SimNode, downMs: number): void {
+    if (!node.isUp) return;
+    const { kept, lost } = node.crash();
+    this.#note(`${node.id} crashes: ${kept} writes kept, ${lost} lost; down for ${downMs.toFixed(0)} ms`);
+    const { life } = node;
+    this.#time.after(downMs, () => {
+      if (node.life === life && !node.isUp) this.#restart(node);
+    });
+  }
+
+  #restart(node: SimNode): void {
+    this.#note(`${node.id} starts`);
+    node.start();
+  }
+
+  #next(): void {
+    const { everyMs, faults } = this.#plan;
+    this.#time.after(this.#chance.between(everyMs[0], everyMs[1]), () => {
+      if (this.#healed) return;
+      this.#do(this.#chance.pick(faults));
+      this.#next();
+    });
+  }
+
+  #do(kind: FaultKind): void {
+    const chance = this.#chance;
+    const { nodes } = this.#cluster;
+    const node = chance.pick(nodes);
+    const shortly = chance.percent(60) ? chance.between(20, 400) : chance.between(400, 3500);
+    switch (kind) {
+      case "crash":
+        return this.crash(node, shortly);
+      case "crash-leader":
+        return this.crash(this.#leader() ?? node, shortly);
+      case "crash-controller":
+        return this.crash(this.#cluster.controller() ?? node, shortly);
+      case "crash-many":
+        for (const other of nodes) if (chance.percent(60)) this.crash(other, chance.between(20, 1500));
+        return;
+      case "pause":
+        this.#note(`${node.id} is paused`);
+        node.pause();
+        return void this.#time.after(chance.between(50, 2500), () => node.resume());
+      case "stop":
+        return this.#stop(node);
+      case "isolate":
+        this.#note(`${node.id} is isolated`);
+        this.#cluster.isolate(node, true);
+        return this.#untilHealed(shortly, () => this.#cluster.isolate(node, false));
+      case "one-way": {
+        const other = chance.pick(nodes.filter((candidate) => candidate !== node));
+        if (!other) return;
+        this.#note(`messages from ${node.id} to ${other.id} are dropped`);
+        this.#cluster.net.cut(node.id, other.id);
+        return this.#untilHealed(shortly, () => this.#cluster.net.heal(node.id, other.id));
+      }
+      case "reassign":
+        return this.#reassign(node);
+      case "new-disk":
+        return this.#newDisk(node);
+      case "disk-hangs":
+        return this.#hangDisk(node, shortly);
+      case "disk-of-leader-hangs":
+        return this.#hangDisk(this.#leader() ?? node, shortly);
+      case "clock-jumps": {
+        // Somebody has set it, or it is put right again.
+        node.wallErrorMs = chance.percent(30) ? 0 : chance.between(-CLOCK_ERROR_MS, CLOCK_ERROR_MS);
+        return this.#note(`the clock of ${node.id} is wrong by ${(node.wallErrorMs / HOUR_MS).toFixed(1)} h`);
+      }
+      case "disk-full":
+        this.#note(`the disk of ${node.id} is nearly full`);
+        node.options.disk.nearlyFull = true;
+        return this.#untilHealed(shortly, () => void (node.options.disk.nearlyFull = false));
+    }
+  }
+
+  /** The process runs on and is heard by everybody, but nothing that it writes gets there. */
+  #hangDisk(node: SimNode, forMs: number): void {
+    this.#note(`the disk of ${node.id} hangs for ${forMs.toFixed(0)} ms`);
+    node.options.disk.hangsUntilMs = this.#time.nowMs + forMs;
+  }
+
+  /** The directory of a node is gone, once everybody has everything: the others must be able to do without it. Now and then the new one is killed soon. */
+  #newDisk(node: SimNode): void {
+    if (this.#world.minInsyncReplicas < 2 || this.#cluster.controllerCount === 1) return;
+    if (!this.#world.isWhole()) return this.#untilHealed(50, () => this.#newDisk(node));
+    const chance = this.#chance;
+    const downMs = chance.between(700, 2500);
+    this.crash(node, downMs);
+    node.options.disk.replace(randomUuid(chance.random));
+    this.#world.lostDisk(node.id);
+    this.#note(`${node.id} gets a new disk`);
+    if (chance.percent(50))
+      this.#untilHealed(downMs + chance.between(5, 300), () => this.crash(node, chance.between(20, 400)));
+  }
+
+  /** A partition gets other replicas, never fewer than may write; or what is under way is cancelled. Whoever answers in time: it may never begin. */
+  #reassign(node: SimNode): void {
+    const chance = this.#chance;
+    const partitions = [...this.#world.partitions()];
+    if (partitions.length === 0) return;
+    const { name, index } = chance.pick(partitions);
+    const brokers = this.#cluster.brokers.map(({ id }) => id);
+    const wanted: number[] = [];
+    const count = chance.pick(brokers.map((_, at) => at + 1).filter((size) => size >= this.#plan.minInsyncReplicas));
+    while (wanted.length < count) wanted.push(chance.pick(brokers.filter((id) => !wanted.includes(id))));
+    const replicas = chance.percent(20) ? null : wanted;
+    this.#note(
+      `${name}-${index} is reassigned to ${replicas ? `replicas ${replicas.join(",")}` : "its original replicas"}`,
+    );
+    this.#cluster.call(node.id, reassign(name, index, replicas), 1_000, () => {});
+  }
+
+  /** Orderly: leaders move away first. */
+  #stop(node: SimNode): void {
+    if (!node.broker || node.isPaused) return;
+    this.#note(`${node.id} begins a controlled shutdown`);
+    const { life } = node;
+    node.broker.stop(1500, () => {
+      if (node.life !== life || !node.isUp) return;
+      this.#note(`${node.id} shut down cleanly`);
+      this.#time.after(1, () => {
+        if (node.life === life) this.crash(node, this.#chance.between(20, 800));
+      });
+    });
+  }
+
+  #untilHealed(ms: number, run: () => void): void {
+    this.#time.after(ms, () => {
+      if (!this.#healed) run();
+    });
+  }
+
+  /** A broker that leads a partition now. */
+  #leader(): SimNode | undefined {
+    return this.#cluster.brokers.find((node) => node.broker && [...node.broker.observer.partitions()].length > 0);
+  }
+}

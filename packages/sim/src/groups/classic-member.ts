@@ -1,0 +1,157 @@
+/**
+ * A simulated classic-protocol member. It runs the `GroupMember` state machine, which HTTP clients use, in virtual
+ * time.
+ */
+import {
+  GroupMember,
+  type AssignorName,
+  type MemberAnswer,
+  type MemberEffect,
+  type MemberEvent,
+} from "@vitrine/group-member";
+import { ApiKey } from "@vitrine/protocol";
+import { memberRequest, type MemberIdentity } from "./group-requests.ts";
+import type { LifeOptions, MemberLife } from "./simulated-member.ts";
+import { MemberWork, REQUEST_TIMEOUT_MS, type GroupPorts } from "./member-work.ts";
+
+/** As Kafka's own client of today says them. */
+const CALLS = {
+  find: [ApiKey.FindCoordinator, 4],
+  join: [ApiKey.JoinGroup, 9],
+  sync: [ApiKey.SyncGroup, 5],
+  heartbeat: [ApiKey.Heartbeat, 4],
+  leave: [ApiKey.LeaveGroup, 5],
+} as const;
+const POLL_MS = 100;
+
+export class ClassicLife implements MemberLife {
+  readonly work: MemberWork;
+  readonly #ports: GroupPorts;
+  readonly #options: LifeOptions;
+  readonly #assignor: AssignorName;
+  #member: GroupMember;
+  #wakeUps = 0;
+  #isOver = false;
+
+  constructor(ports: GroupPorts, options: LifeOptions, assignor: AssignorName) {
+    this.#ports = ports;
+    this.#options = options;
+    this.#assignor = assignor;
+    this.#member = this.#newMember();
+    this.work = new MemberWork(ports, {
+      ...options,
+      identity: () => this.identity,
+      coordinator: () => this.coordinator,
+    });
+    this.#step({ type: "start" });
+    this.#poll();
+  }
+
+  get identity(): MemberIdentity | null {
+    const { memberId, generation, canCommit } = this.#member;
+    return canCommit ? { memberId, epoch: generation, instanceId: this.#options.instanceId } : null;
+  }
+
+  get coordinator(): number {
+    return this.#member.coordinator ?? -1;
+  }
+
+  leave(onEnded: () => void): void {
+    this.work.giveUp(this.work.partitions, () => {
+      if (this.#isOver) return;
+      this.#isOver = true;
+      this.work.end();
+      const context = { nowMs: this.#ports.time.nowMs, partitionsOf: () => 0 };
+      // A static member that ends says nothing: its partitions wait for it.
+      if (this.#options.instanceId === null)
+        for (const effect of this.#member.step({ type: "leave", reason: "ends" }, context))
+          if (effect.type === "call") this.#call(effect);
+      onEnded();
+    });
+  }
+
+  crash(): void {
+    this.#isOver = true;
+    this.work.end();
+  }
+
+  #newMember(): GroupMember {
+    const { groupId, instanceId, topic } = this.#options;
+    return new GroupMember({
+      groupId,
+      instanceId,
+      topics: [topic],
+      assignors: [this.#assignor],
+      sessionTimeoutMs: 1_500,
+      heartbeatIntervalMs: 150,
+      maxPollIntervalMs: 2_500,
+    });
+  }
+
+  /** It lives, and looks at the topics. */
+  #poll(): void {
+    this.#ports.time.after(POLL_MS, () => {
+      if (this.#isOver) return;
+      this.#step({ type: "poll" });
+      this.#step({ type: "metadata" });
+      this.#poll();
+    });
+  }
+
+  #step(event: MemberEvent): void {
+    if (this.#isOver) return;
+    const { time, world } = this.#ports;
+    const partitionsOf = (topic: string) => world.newest?.topicsByName.get(topic)?.partitions.size ?? 0;
+    for (const effect of this.#member.step(event, { nowMs: time.nowMs, partitionsOf })) this.#carryOut(effect);
+    const { wakeAtMs } = this.#member;
+    const wakeUp = ++this.#wakeUps;
+    if (wakeAtMs !== null)
+      time.after(Math.max(0.1, wakeAtMs - time.nowMs), () => {
+        if (wakeUp === this.#wakeUps) this.#step({ type: "tick" });
+      });
+  }
+
+  #carryOut(effect: MemberEffect): void {
+    switch (effect.type) {
+      case "call":
+        return this.#call(effect);
+      case "revoke":
+        return this.work.giveUp(
+          effect.partitions.map(({ partition }) => partition),
+          () => this.#step({ type: "revoked" }),
+        );
+      case "lost":
+        return this.work.lose();
+      case "assigned": {
+        const added = effect.added.map(({ partition }) => partition);
+        this.work.take(
+          effect.partitions.map(({ partition }) => partition),
+          added,
+        );
+        return this.#options.onAdded(added);
+      }
+      case "ended":
+        // The group took no member of its kind: another try.
+        this.work.lose();
+        this.#ports.time.after(POLL_MS, () => {
+          if (this.#isOver) return;
+          this.#member = this.#newMember();
+          this.#step({ type: "start" });
+        });
+    }
+  }
+
+  #call({ call, to, timeoutMs, message }: MemberEffect & { readonly type: "call" }): void {
+    const { cluster, chance } = this.#ports;
+    const [apiKey, apiVersion] = CALLS[message.kind];
+    const request = memberRequest(apiKey, apiVersion, message.request);
+    const member = this.#member;
+    const waitMs = message.kind === "join" || message.kind === "sync" ? timeoutMs : REQUEST_TIMEOUT_MS;
+    cluster.call(to ?? chance.pick(cluster.brokers).id, request, waitMs, (result) => {
+      if (message.kind === "leave" || member !== this.#member) return;
+      if (result.ok)
+        this.#step({ type: "answer", call, answer: { kind: message.kind, body: result.body } as MemberAnswer });
+      else this.#step({ type: "failed", call });
+    });
+  }
+}

@@ -1,0 +1,132 @@
+/**
+ * Clients that commit and fetch offsets. Each has its own group and commits increasing offsets, one at a time. An
+ * acknowledged offset must never disappear or decrease, even when the coordinator moves (GC43, GC44).
+ */
+import { invariant } from "@vitrine/core";
+import type { World } from "../checkers/world.ts";
+import type { Chance } from "../seeded-random.ts";
+import {
+  commitOffset,
+  commitOutcome,
+  committedOffset,
+  committedOutcome,
+  coordinatorOutcome,
+  findCoordinator,
+} from "../clients/client-requests.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { officeOf } from "./current-coordinator.ts";
+import type { VirtualTime } from "../cluster/scheduler.ts";
+
+/** Longer than the coordinator waits for its records (`offsets.commit.timeout.ms`). */
+const REQUEST_TIMEOUT_MS = 1_500;
+
+export interface CommitterPorts {
+  readonly cluster: Cluster;
+  readonly time: VirtualTime;
+  readonly chance: Chance;
+  readonly world: World;
+  /** Between two requests. */
+  readonly pauseMs: readonly [number, number];
+  /** A topic that exists: offsets of others are refused. */
+  topic(): string | null;
+  isActive(): boolean;
+  broken(error: unknown): void;
+}
+
+export class Committer {
+  readonly groupId: string;
+  readonly #ports: CommitterPorts;
+  /** The last offset that was sent; offsets begin at 1. */
+  #sent = 0;
+  #acknowledged = 0;
+  /** The largest that a coordinator in office has told. */
+  #seen = 0;
+  #coordinator = -1;
+  commits = 0;
+
+  constructor(ports: CommitterPorts, groupId: string) {
+    this.#ports = ports;
+    this.groupId = groupId;
+  }
+
+  next(): void {
+    const { time, chance, pauseMs } = this.#ports;
+    time.after(chance.between(pauseMs[0], pauseMs[1]), () => {
+      if (!this.#ports.isActive()) return;
+      if (this.#coordinator < 0) this.#lookUp();
+      else if (chance.percent(30)) this.#ask(() => this.next());
+      else this.#commit();
+    });
+  }
+
+  /** Asks until the coordinator in office answers; then everything acknowledged is there. */
+  readBack(onDone: () => void): void {
+    const { time, chance, cluster } = this.#ports;
+    this.#call(chance.pick(cluster.brokers).id, findCoordinator(this.groupId), (body) => {
+      this.#coordinator = body === null ? -1 : coordinatorOutcome(body);
+      this.#ask((isAnswered) => {
+        if (isAnswered) onDone();
+        else time.after(50, () => this.readBack(onDone));
+      });
+    });
+  }
+
+  #lookUp(): void {
+    const { cluster, chance } = this.#ports;
+    this.#call(chance.pick(cluster.brokers).id, findCoordinator(this.groupId), (body) => {
+      this.#coordinator = body === null ? -1 : coordinatorOutcome(body);
+      this.next();
+    });
+  }
+
+  #commit(): void {
+    const topic = this.#ports.topic();
+    if (topic === null) return this.next();
+    const offset = ++this.#sent;
+    this.#call(this.#coordinator, commitOffset(this.groupId, topic, offset), (body) => {
+      const error = body === null ? "timeout" : commitOutcome(body);
+      if (error === "NONE") {
+        this.#acknowledged = offset;
+        this.commits += 1;
+      } else this.#coordinator = -1;
+      this.next();
+    });
+  }
+
+  #ask(onDone: (isAnswered: boolean) => void): void {
+    const topic = this.#ports.topic();
+    const { world } = this.#ports;
+    const before = officeOf(world, this.groupId, this.#coordinator);
+    const acknowledged = Math.max(this.#acknowledged, this.#seen);
+    if (topic === null) return onDone(false);
+    this.#call(this.#coordinator, committedOffset(this.groupId, topic, this.#ports.chance.percent(50)), (body) => {
+      const after = officeOf(world, this.groupId, this.#coordinator);
+      const { error, offset } = body === null ? { error: "timeout", offset: -1 } : committedOutcome(body);
+      const isInOffice = before !== null && before === after;
+      if (error !== "NONE" || !isInOffice) {
+        this.#coordinator = -1;
+        return onDone(false);
+      }
+      try {
+        // Nothing committed is told as -1.
+        invariant(
+          Math.max(offset, 0) >= acknowledged,
+          `GC43 ${this.groupId}: the commit of ${acknowledged} was acknowledged, but a later fetch returned ${offset}`,
+        );
+        invariant(
+          offset <= this.#sent,
+          `GC44 ${this.groupId} fetched ${offset}, but has only sent offsets up to ${this.#sent}`,
+        );
+      } catch (broken) {
+        return this.#ports.broken(broken);
+      }
+      this.#seen = Math.max(this.#seen, offset);
+      onDone(true);
+    });
+  }
+
+  #call(nodeId: number, request: Parameters<Cluster["call"]>[1], onBody: (body: unknown) => void): void {
+    const { cluster } = this.#ports;
+    cluster.call(nodeId, request, REQUEST_TIMEOUT_MS, (result) => onBody(result.ok ? result.body : null));
+  }
+}

@@ -1,0 +1,21 @@
+/**
+ * Tracks the current coordinator of a group. Only its responses are checked against earlier acknowledgements: as in
+ * Kafka, a deposed coordinator may return stale data until it learns of the change.
+ */
+import { groupPartition } from "@vitrine/group-coordinator";
+import type { World } from "../checkers/world.ts";
+
+const OFFSETS_TOPIC = "__consumer_offsets";
+
+/** The leader epoch in which the node coordinates the group, by the newest metadata and by its own; null: it does not, or does not know it yet. */
+export function officeOf(world: World, groupId: string, nodeId: number): number | null {
+  const newest = partitionOf(world.newest, groupId);
+  const own = partitionOf(world.cluster.node(nodeId)?.broker?.image ?? null, groupId);
+  if (!newest || !own || newest.leader !== nodeId || own.leaderEpoch !== newest.leaderEpoch) return null;
+  return newest.leaderEpoch;
+}
+
+function partitionOf(image: World["newest"], groupId: string) {
+  const topic = image?.topicsByName.get(OFFSETS_TOPIC);
+  return topic?.partitions.get(groupPartition(groupId, topic.partitions.size));
+}
