@@ -1,6 +1,5 @@
 /** The three-broker cluster that the client's contract tests run against: Vitrine or Apache Kafka. */
-import { ContainedErrors } from "@vitrine/core";
-import { type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
+import { type KafkaEngine, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
 import { ApiKey, newFindCoordinatorRequest } from "@vitrine/protocol/types";
 import { Kafka, logLevel } from "kafkajs";
 import { untilKnown } from "../clients/ask.ts";
@@ -50,17 +49,13 @@ export class Target {
   }
 
   /** New connections to the cluster. They are closed when it stops. */
-  async openEngine(): Promise<KafkaEngine> {
+  async openEngine(options: Partial<KafkaEngineOptions> = {}): Promise<KafkaEngine> {
     const engine = await openKafkaEngine({
       bootstrap: this.bootstrapServers.split(",").map((address) => {
         const { hostname, port } = new URL(`kafka://${address}`);
         return { host: hostname, port: Number(port) };
       }),
-      auth: null,
-      tls: null,
-      software: { name: "vitrine-test", version: "0" },
-      logger: () => {},
-      errors: new ContainedErrors({ nowMs: () => performance.now() }),
+      ...options,
     });
     this.#engines.push(engine);
     return engine;

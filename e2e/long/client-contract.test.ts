@@ -4,6 +4,7 @@ import { ADMIN_FAILOVER, testAdmin } from "../client-contract/admin.ts";
 import { CONSUMER_FAILOVER, testConsumer } from "../client-contract/consumer.ts";
 import { testFailover } from "../client-contract/failover.ts";
 import { GROUPS_FAILOVER, testGroups } from "../client-contract/groups.ts";
+import { testMetadata } from "../client-contract/metadata.ts";
 import { PRODUCER_FAILOVER, testProducer } from "../client-contract/producer.ts";
 import { startKafkaTarget, startVitrineTarget, type Target } from "../client-contract/target.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
@@ -21,6 +22,7 @@ function testContract(start: () => Promise<Target>): void {
     expect(engine.brokers().map(({ id }) => id)).toEqual([1, 2, 3]);
     await expect.poll(() => engine.topic(topic)?.partitions.length).toBe(3);
   });
+  describe("metadata", () => testMetadata(() => target));
   describe("Producer", () => testProducer(() => target));
   describe("Consumer", () => testConsumer(() => target));
   describe("consumer groups", () => testGroups(() => target));

@@ -2,7 +2,6 @@
  * `attach --read-only` and the consumer lag metrics, against Apache Kafka. The tests run in order: first against a
  * cluster without internal topics, then with a schema, a group and a transaction.
  */
-import { ContainedErrors } from "@vitrine/core";
 import { openKafkaEngine } from "@vitrine/engine-kafka";
 import { CommittedTimes, LAG_SURVEY_LIMITS, surveyLag } from "@vitrine/operations";
 import {
@@ -119,12 +118,8 @@ describeWith(javaProgram("KafkaTools.java"), "attached read-only to Apache Kafka
   const openEngine = () =>
     openKafkaEngine({
       bootstrap: [{ host: "127.0.0.1", port: kafka.brokers[0]!.port }],
-      auth: null,
-      tls: null,
       readOnly: true,
-      software: { name: "e2e", version: "1" },
-      logger: () => {},
-      errors: new ContainedErrors({ nowMs: () => performance.now() }),
+      tracksCluster: true,
     });
 
   /** Calls every operation of the OpenAPI document, and subscribes to views, records and a group. */

@@ -92,7 +92,7 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
   });
   // With several clusters this one may be down now, and a broker that has just started lists its topics late.
   const hasTopic = (topic: string) =>
-    untilMetadata(engine, () => engine.topic(topic) !== undefined, performance.now() + TOPICS_KNOWN_MS);
+    untilMetadata(engine, () => engine.topic(topic) !== undefined, performance.now() + TOPICS_KNOWN_MS, [topic]);
   void engine.attached.then(() => services.goOn(hasTopic));
   const brokers = engine.brokers().map(({ id, host: at, kafkaPort }) => ({ id, kafka: hostPort(at, kafkaPort) }));
   const named = list.rows().map(({ name, path, state, reason }) => ({ name, url: `${gateway}${path}`, state, reason }));

@@ -45,6 +45,7 @@ export function engineOptions(
     bootstrap,
     ...properties.value,
     readOnly,
+    tracksCluster: true,
     label: { name, colour },
     software: { name: "vitrine-http", version: VERSION },
     logger: (level, message) => {

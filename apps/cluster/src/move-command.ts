@@ -1,5 +1,5 @@
 /** The `vitrine move` command: options, connections, signals, output and exit code. */
-import { ContainedErrors, VERSION, errorMessageOf } from "@vitrine/core";
+import { VERSION, errorMessageOf } from "@vitrine/core";
 import { type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
 import { parseServers, readProperties } from "./attached-specs.ts";
 import { KafkaCluster, moveAll, counted, type Report } from "@vitrine/move";
@@ -67,6 +67,5 @@ export async function openEngine(servers: string, config?: string): Promise<Kafk
   if (bootstrap === null) throw new Error(`expected brokers as host:9092,host:9093, not ${servers}`);
   const properties = readProperties(config);
   if (!properties.ok) throw new Error(properties.sentence.replace(/\.$/, ""));
-  const errors = new ContainedErrors({ nowMs: () => performance.now() });
-  return openKafkaEngine({ bootstrap, ...properties.value, software: SOFTWARE, logger: () => {}, errors });
+  return openKafkaEngine({ bootstrap, ...properties.value, software: SOFTWARE });
 }

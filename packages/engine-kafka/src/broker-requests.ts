@@ -18,7 +18,7 @@ interface Parts {
   readonly network: TcpPeerNetwork;
   readonly versions: ServedVersions;
   /** Called for each response, before its caller receives it. */
-  readonly onResponse: (node: NodeId, apiKey: number) => void;
+  readonly onResponse: (node: NodeId) => void;
 }
 
 export class BrokerRequests {
@@ -65,7 +65,7 @@ export class BrokerRequests {
   ): Promise<CallResult<Body>> {
     const { promise, resolve } = Promise.withResolvers<CallResult<Body>>();
     this.#parts.network.request(node, lane, { ...request, clientId: CLIENT_ID }, timeoutMs, (result) => {
-      if (result.ok) this.#parts.onResponse(node, request.apiKey);
+      if (result.ok) this.#parts.onResponse(node);
       resolve(result.ok ? { ok: true, body: result.body as Body, servedBy: node } : result);
     });
     return promise;

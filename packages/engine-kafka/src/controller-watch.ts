@@ -19,28 +19,28 @@ export class ControllerWatch {
   /**
    * Whether DescribeQuorum has ever succeeded. ZooKeeper clusters have no quorum, and some clusters deny the request.
    */
-  #asksQuorum = false;
+  #hasSeenQuorum = false;
   #heardMs = Number.NEGATIVE_INFINITY;
 
   hasQuorum(): boolean {
     return performance.now() - this.#heardMs < QUORUM_SILENCE_MS;
   }
 
-  /** `told` is the controller ID in the Metadata response. Returns true if the controller changed. */
-  async look(
-    told: NodeId,
-    ask: (body: DescribeQuorumRequest) => Promise<DescribeQuorumResponse | null>,
+  /** `reported` is the controller ID in the Metadata response. Returns true if the controller changed. */
+  async refresh(
+    reported: NodeId,
+    describe: (body: DescribeQuorumRequest) => Promise<DescribeQuorumResponse | null>,
   ): Promise<boolean> {
     const before = this.id;
     const topics = [{ topicName: METADATA_LOG, partitions: [{ partitionIndex: 0 }] }];
-    const reply = await ask(newDescribeQuorumRequest({ topics }));
-    const quorum = reply?.topics[0]?.partitions[0];
+    const response = await describe(newDescribeQuorumRequest({ topics }));
+    const quorum = response?.topics[0]?.partitions[0];
     if (quorum !== undefined && quorum.errorCode === 0) {
-      this.#asksQuorum = true;
+      this.#hasSeenQuorum = true;
       this.id = quorum.leaderId;
       this.epoch = quorum.leaderEpoch;
-    } else if (!this.#asksQuorum) this.id = told;
-    if (this.id >= 0 && (reply !== null || !this.#asksQuorum)) this.#heardMs = performance.now();
+    } else if (!this.#hasSeenQuorum) this.id = reported;
+    if (this.id >= 0 && (response !== null || !this.#hasSeenQuorum)) this.#heardMs = performance.now();
     return this.id !== before;
   }
 }

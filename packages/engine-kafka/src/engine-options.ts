@@ -9,14 +9,20 @@ export interface KafkaAddress {
 export interface KafkaEngineOptions {
   /** `bootstrap.servers`. */
   readonly bootstrap: readonly KafkaAddress[];
-  readonly auth: ChannelAuth;
-  readonly tls: TlsChoice;
+  /** Default: no SASL. */
+  readonly auth?: ChannelAuth;
+  /** Default: no TLS. */
+  readonly tls?: TlsChoice;
   /** Sends only requests that change nothing in the cluster. Default false. */
   readonly readOnly?: boolean;
-  readonly software: Software;
-  readonly logger: Logger;
-  /** Contains errors thrown by metadata listeners. */
-  readonly errors: ContainedErrors;
+  /** Tracks all topics, their configs and the controller quorum, for live views. Default: only the topics in use. */
+  readonly tracksCluster?: boolean;
+  /** Default: "vitrine" and its version. */
+  readonly software?: Software;
+  /** Default: logs nothing. */
+  readonly logger?: Logger;
+  /** Contains errors thrown by metadata listeners. Default: they are reported to `logger`. */
+  readonly errors?: ContainedErrors;
   /** The name and colour from the command line; Apache Kafka stores neither. */
   readonly label?: ClusterLabel;
 }

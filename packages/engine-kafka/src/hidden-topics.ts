@@ -6,10 +6,11 @@ import {
   newMetadataRequest,
   newMetadataRequestMetadataRequestTopic,
 } from "@vitrine/protocol/types";
+import { isPresent } from "./metadata-cache.ts";
 
 const FORBIDDEN = errorCode("TOPIC_AUTHORIZATION_FAILED");
-/** The most topics checked per poll; any others that disappear at the same time count as deleted. */
-const ASKED_MAX = 1_000;
+/** The most topics checked per refresh; any others that disappear at the same time count as deleted. */
+const CHECKED_MAX = 1_000;
 /** The most topics remembered; the oldest is dropped first. */
 const HIDDEN_MAX = 10_000;
 
@@ -25,19 +26,19 @@ export class HiddenTopics {
     return this.#ids.has(topicId);
   }
 
-  /** Checks the topics that were listed before and are missing now. */
-  async look(
+  /** Checks the topics that were cached before and are missing from the response. */
+  async check(
     before: Iterable<TopicInfo>,
-    told: MetadataResponse,
-    ask: (body: MetadataRequest) => Promise<MetadataResponse | null>,
+    response: MetadataResponse,
+    request: (body: MetadataRequest) => Promise<MetadataResponse | null>,
   ): Promise<void> {
-    const names = new Set(told.topics.map(({ name }) => name));
+    const names = new Set(response.topics.filter(isPresent).map(({ name }) => name));
     const gone = new Map<string | null, Uuid>();
-    for (const { name, topicId } of before) if (!names.has(name) && gone.size < ASKED_MAX) gone.set(name, topicId);
+    for (const { name, topicId } of before) if (!names.has(name) && gone.size < CHECKED_MAX) gone.set(name, topicId);
     if (gone.size === 0) return;
     const topics = Array.from(gone.keys(), (name) => newMetadataRequestMetadataRequestTopic({ name }));
-    const answer = await ask(newMetadataRequest({ topics, allowAutoTopicCreation: false }));
-    for (const { name, errorCode: error } of answer?.topics ?? []) {
+    const byName = await request(newMetadataRequest({ topics, allowAutoTopicCreation: false }));
+    for (const { name, errorCode: error } of byName?.topics ?? []) {
       const topicId = gone.get(name);
       if (topicId === undefined) continue;
       if (error === FORBIDDEN) this.#ids.add(topicId);

@@ -1,8 +1,17 @@
 /**
- * The engine for external brokers. It polls metadata and sends requests to the brokers' client listeners. It installs
+ * The engine for external brokers. It caches their metadata and sends requests to their client listeners. It installs
  * nothing on the brokers and relies only on the standard protocol.
  */
-import { type Action, CLUSTER_COLOUR, CLUSTER_NAME, type NodeId, Offset, type Uuid } from "@vitrine/core";
+import {
+  type Action,
+  CLUSTER_COLOUR,
+  CLUSTER_NAME,
+  ContainedErrors,
+  type NodeId,
+  Offset,
+  type Uuid,
+  VERSION,
+} from "@vitrine/core";
 import type {
   BrokerInfo,
   CallOptions,
@@ -15,185 +24,181 @@ import type {
 } from "@vitrine/engine";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import {
-  ApiKey,
   type ApiKeyNumber,
   GATEWAY_SPEAKS,
-  newDescribeClusterRequest,
-  newMetadataRequest,
+  type MetadataResponse,
   type RequestOf,
   type ResponseOf,
 } from "@vitrine/protocol/types";
-import { inAskingOrder } from "./asking-order.ts";
+import { inPreferredOrder } from "./broker-order.ts";
 import { BrokerRequests, CLIENT_ID } from "./broker-requests.ts";
-import { ClusterPicture, isBlankMetadata } from "./cluster-picture.ts";
-import { ControllerWatch } from "./controller-watch.ts";
+import { describeConnectionError } from "./connection-errors.ts";
 import type { KafkaEngineOptions } from "./engine-options.ts";
-import { HiddenTopics } from "./hidden-topics.ts";
-import { CHANGES_METADATA } from "./metadata-changes.ts";
-import { readConfigs } from "./read-configs.ts";
+import { isBlankMetadata } from "./metadata-cache.ts";
+import { MetadataRefresher, type TimedResponse } from "./metadata-refresher.ts";
 import { ServedVersions } from "./served-versions.ts";
-import { whyNoConnection } from "./why-no-connection.ts";
 
 export interface KafkaEngine extends Engine {
   outage(): Outage | null;
+  loadTopics(names: readonly string[] | null): Promise<boolean>;
   /** Resolves when the first metadata has arrived. */
   readonly attached: Promise<void>;
   /** Closes all connections. */
   close(): void;
 }
 
-const ASK_MS = 5_000;
+const METADATA_TIMEOUT_MS = 5_000;
 /** Includes TLS and SASL. Same as the default of `socket.connection.setup.timeout.ms` in Kafka's clients. */
 const CONNECT_MS = 10_000;
-/** The metadata poll interval. */
-const LOOK_EVERY_MS = 1_000;
-/** The poll interval while a caller waits for a change. */
-const LOOK_SOON_MS = 50;
-/** Polling may take at most a tenth of the time. */
-const REST_PER_WORK = 9;
-const CONFIGS_EVERY_MS = 10_000;
 const NO_BROKER = "this listener does not accept client requests and may belong to a controller; use a broker address";
 
 /** Resolves when the first metadata has arrived. Rejects if no broker is reachable or authentication fails. */
 export async function openKafkaEngine(options: KafkaEngineOptions): Promise<KafkaEngine> {
-  const engine = new PolledEngine(options);
-  if (await engine.begin()) return engine;
+  const engine = new AttachedEngine(options);
+  await engine.start();
+  if (engine.outage() === null) return engine;
   engine.close();
   throw new Error(engine.outage()?.reason);
 }
 
 /** Returns at once, for a cluster that may be down. The engine attaches as soon as a broker responds. */
 export function awaitKafkaEngine(options: KafkaEngineOptions): KafkaEngine {
-  const engine = new PolledEngine(options);
-  void engine.begin();
+  const engine = new AttachedEngine(options);
+  void engine.start();
   return engine;
 }
 
-class PolledEngine implements KafkaEngine {
+class AttachedEngine implements KafkaEngine {
   readonly selfId = null;
   readonly isAttached = true;
   readonly isReadOnly: boolean;
-  #clusterId = "";
   readonly #options: KafkaEngineOptions;
+  readonly #errors: ContainedErrors;
   readonly #network: TcpPeerNetwork;
-  readonly #versions: ServedVersions;
   readonly #requests: BrokerRequests;
-  readonly #picture = new ClusterPicture((topicId) => this.#hidden.has(topicId));
-  readonly #hidden = new HiddenTopics();
+  readonly #metadata: MetadataRefresher;
   readonly #listeners = new Set<() => void>();
   readonly #heardMs = new Map<NodeId, number>();
   /** The broker that last returned metadata. */
-  #tellerId: NodeId | null = null;
+  #lastSourceId: NodeId | null = null;
   #addresses = "";
-  readonly #controller = new ControllerWatch();
   readonly #attached = Promise.withResolvers<void>();
   /** When the current outage began; null if a broker responds. */
-  #silentSinceMs: number | null = Date.now();
-  #configsReadMs = Number.NEGATIVE_INFINITY;
+  #outageSinceMs: number | null = Date.now();
   /** The last connection error, for the outage message. */
-  #lastTrouble = "";
-  /** Time that this poll spent on successful requests. Waiting for a silent broker is not load. */
-  #workMs = 0;
-  #workBeforeMs = 0;
-  #timer: NodeJS.Timeout | null = null;
-  #dueMs = 0;
-  #isLooking = false;
-  #lookAgain = false;
+  #lastError = "";
   #isClosed = false;
 
   constructor(options: KafkaEngineOptions) {
+    const { auth = null, tls = null, logger = () => {}, tracksCluster = false } = options;
     this.#options = options;
+    this.#errors = options.errors ?? new ContainedErrors({ nowMs: () => performance.now(), logger });
     this.isReadOnly = options.readOnly === true;
     this.#network = new TcpPeerNetwork({
       clientId: CLIENT_ID,
-      auth: options.auth,
-      tls: options.tls,
-      software: options.software,
+      auth,
+      tls,
+      software: options.software ?? { name: "vitrine", version: VERSION },
       advertised: GATEWAY_SPEAKS,
       connectTimeoutMs: CONNECT_MS,
-      logger: options.logger,
-      onTrouble: (trouble) => (this.#lastTrouble = whyNoConnection(trouble, options)),
+      logger,
+      onConnectionError: (error) => (this.#lastError = describeConnectionError(error, { auth, tls })),
     });
-    this.#versions = new ServedVersions(this.#network);
+    const versions = new ServedVersions(this.#network);
     this.#requests = new BrokerRequests({
       engine: this,
       network: this.#network,
-      versions: this.#versions,
-      onResponse: (node, apiKey) => this.#onResponse(node, apiKey),
+      versions,
+      onResponse: (node) => this.#heardMs.set(node, performance.now()),
+    });
+    this.#metadata = new MetadataRefresher({
+      tracksCluster,
+      request: (apiKey, body) => this.#requestAnyBroker(apiKey, body),
+      onBrokers: (brokers) => this.#connectTo(brokers),
+      onChange: () => this.#notify(),
+      onRefreshed: (succeeded) => this.#onRefreshed(succeeded),
     });
     this.#network.onPeerEvent(({ type, nodeId }) => {
-      if (type !== "connected") this.#versions.forget(nodeId);
-      const isNews = type !== "lost" && this.#picture.setReachable(nodeId, type === "connected");
-      if (isNews && this.brokers().every(({ fenced }) => fenced)) this.#silentSinceMs ??= Date.now();
-      if (isNews) this.#announce();
-      if (type !== "connected") this.#lookSoon();
+      const hasChanged = type !== "lost" && this.#metadata.cache.setReachable(nodeId, type === "connected");
+      if (hasChanged && this.#liveBrokers().length === 0) this.#outageSinceMs ??= Date.now();
+      if (type !== "connected") {
+        versions.forget(nodeId);
+        this.refreshMetadata(null, hasChanged ? "first" : "retry");
+      }
+      if (hasChanged) this.#notify();
     });
   }
 
   get clusterId(): string {
-    return this.#clusterId;
+    return this.#metadata.clusterId;
   }
 
   get attached(): Promise<void> {
     return this.#attached.promise;
   }
 
-  /** Runs the first poll and schedules the next. Returns false if no broker responded. */
-  async begin(): Promise<boolean> {
+  /** Resolves after the first refresh, whether or not a broker responded. */
+  start(): Promise<void> {
     this.#connectTo([]);
-    await this.#lookNow();
-    return this.#silentSinceMs === null;
+    return this.#metadata.start();
   }
 
   outage(): Outage | null {
-    if (this.#silentSinceMs === null) return null;
-    const asked = this.#options.bootstrap.map(({ host, port }) => `${host}:${port}`).join(", ");
-    const why = this.#lastTrouble === "" ? "" : `: ${this.#lastTrouble}`;
-    return { sinceMs: this.#silentSinceMs, reason: `no broker is reachable at ${asked}${why}` };
+    if (this.#outageSinceMs === null) return null;
+    const servers = this.#options.bootstrap.map(({ host, port }) => `${host}:${port}`).join(", ");
+    const why = this.#lastError === "" ? "" : `: ${this.#lastError}`;
+    return { sinceMs: this.#outageSinceMs, reason: `no broker is reachable at ${servers}${why}` };
   }
 
   topic(name: string): TopicInfo | undefined {
-    return this.#picture.topics.get(name);
+    return this.#metadata.topic(name);
   }
 
   topicById(id: Uuid): TopicInfo | undefined {
-    return this.#picture.topicById(id);
+    return this.#metadata.cache.topicById(id);
   }
 
   topics(): Iterable<TopicInfo> {
-    return this.#picture.topics.values();
+    return this.#metadata.topics();
   }
 
   wasHidden(topicId: Uuid): boolean {
-    return this.#hidden.has(topicId);
+    return this.#metadata.hidden.has(topicId);
   }
 
   broker(id: NodeId): BrokerInfo | undefined {
-    return this.#picture.brokers.get(id);
+    return this.#metadata.cache.brokers.get(id);
   }
 
   brokers(): readonly BrokerInfo[] {
-    return [...this.#picture.brokers.values()].toSorted((a, b) => a.id - b.id);
+    return [...this.#metadata.cache.brokers.values()].toSorted((a, b) => a.id - b.id);
   }
 
   controllerId(): NodeId {
-    return this.#controller.id;
+    return this.#metadata.controller.id;
   }
 
   hasQuorum(): boolean {
-    return this.#controller.hasQuorum();
+    return this.#metadata.controller.hasQuorum();
   }
 
   /** Clients cannot see the metadata log offset, so this counts the changes seen since attaching. */
   metadataPosition(): MetadataPosition {
-    return { offset: Offset(this.#picture.changes), epoch: this.#controller.epoch };
+    return { offset: Offset(this.#metadata.cache.changes), epoch: this.#metadata.controller.epoch };
   }
 
-  /** A new listener may be waiting for a change, so the next poll comes early. */
   onMetadata(listener: () => void): () => void {
     this.#listeners.add(listener);
-    this.#lookSoon();
     return () => this.#listeners.delete(listener);
+  }
+
+  refreshMetadata(topics: readonly string[] | null, attempt: "first" | "retry"): void {
+    this.#metadata.request(topics, attempt);
+  }
+
+  async loadTopics(names: readonly string[] | null): Promise<boolean> {
+    await this.#metadata.load(names);
+    return this.#options.tracksCluster === true || this.#outageSinceMs === null;
   }
 
   /** Apache Kafka has no audit log that clients can read. */
@@ -222,15 +227,16 @@ class PolledEngine implements KafkaEngine {
 
   async call<Body>(apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>> {
     const { to, signal } = options;
-    const node = to === "controller" ? this.#anyBroker() : to === "self" ? null : to.node;
+    const node = to === "controller" ? this.#controllerProxy() : to === "self" ? null : to.node;
     if (node === null) return { ok: false, reason: to === "controller" ? "no-controller" : "not-sent" };
-    if (signal === undefined) return this.#requests.send(node, apiKey, body, options);
-    if (signal.aborted) return { ok: false, reason: "timeout" };
+    if (signal?.aborted === true) return { ok: false, reason: "timeout" };
+    const sent = this.#metadata.observe(apiKey, body, this.#requests.send<Body>(node, apiKey, body, options));
+    if (signal === undefined) return sent;
     const aborted = Promise.withResolvers<CallResult<Body>>();
     const onAbort = () => aborted.resolve({ ok: false, reason: "timeout" });
     signal.addEventListener("abort", onAbort);
     try {
-      return await Promise.race([this.#requests.send<Body>(node, apiKey, body, options), aborted.promise]);
+      return await Promise.race([sent, aborted.promise]);
     } finally {
       signal.removeEventListener("abort", onAbort);
     }
@@ -238,79 +244,40 @@ class PolledEngine implements KafkaEngine {
 
   close(): void {
     this.#isClosed = true;
-    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#metadata.close();
     this.#network.close();
   }
 
-  #onResponse(node: NodeId, apiKey: number): void {
-    this.#heardMs.set(node, performance.now());
-    if (!CHANGES_METADATA.has(apiKey)) return;
-    this.#configsReadMs = Number.NEGATIVE_INFINITY;
-    this.#lookSoon();
+  #liveBrokers(): readonly NodeId[] {
+    return this.brokers().flatMap(({ id, fenced }) => (fenced ? [] : [id]));
   }
 
   /** KRaft brokers forward controller requests (KIP-590). With ZooKeeper, the controller is itself a broker. */
-  #anyBroker(): NodeId | null {
-    const controller = this.#picture.brokers.get(this.#controller.id);
-    if (controller !== undefined && !controller.fenced) return controller.id;
-    const living = this.brokers().find(({ fenced }) => !fenced);
-    return living?.id ?? null;
+  #controllerProxy(): NodeId | null {
+    const live = this.#liveBrokers();
+    return live.find((id) => id === this.controllerId()) ?? live[0] ?? null;
   }
 
   /** Tries the known brokers, then the bootstrap servers, because all brokers may have moved. */
-  async #ask<K extends ApiKeyNumber>(apiKey: K, body: RequestOf<K>): Promise<ResponseOf<K> | null> {
-    const living = this.brokers().filter(({ fenced }) => !fenced);
-    const known = inAskingOrder(
-      living.map(({ id }) => id),
-      { tellerId: this.#tellerId, heardMs: this.#heardMs },
-    );
+  async #requestAnyBroker<K extends ApiKeyNumber>(apiKey: K, body: RequestOf<K>): Promise<TimedResponse<K> | null> {
+    const known = inPreferredOrder(this.#liveBrokers(), { lastSourceId: this.#lastSourceId, heardMs: this.#heardMs });
     for (const node of [...known, ...this.#options.bootstrap.map((_, index) => bootstrapId(index))]) {
       const startedMs = performance.now();
-      const result = await this.#requests.send<ResponseOf<K>>(node, apiKey, body, { to: { node }, timeoutMs: ASK_MS });
+      const options = { to: { node }, timeoutMs: METADATA_TIMEOUT_MS };
+      const result = await this.#requests.send<ResponseOf<K>>(node, apiKey, body, options);
       if (result.ok && isBlankMetadata(apiKey, result.body)) continue;
       if (result.ok) {
-        this.#workMs += performance.now() - startedMs;
-        this.#tellerId = node;
-        return result.body;
+        this.#lastSourceId = node;
+        return { body: result.body, elapsedMs: performance.now() - startedMs };
       }
-      if (result.reason === "unserved") this.#lastTrouble = NO_BROKER;
+      if (result.reason === "unserved") this.#lastError = NO_BROKER;
       if (this.#isClosed) return null;
     }
     return null;
   }
 
-  /** Polls all metadata once. Returns false if no broker responded. */
-  async #look(): Promise<boolean> {
-    const told = await this.#ask(ApiKey.Metadata, newMetadataRequest({ topics: null, allowAutoTopicCreation: false }));
-    if (told === null) return false;
-    const cluster = await this.#ask(ApiKey.DescribeCluster, newDescribeClusterRequest({ includeFencedBrokers: true }));
-    this.#clusterId = told.clusterId ?? this.#clusterId;
-    this.#connectTo(told.brokers.map(({ nodeId, host, port }) => ({ nodeId, host, port })));
-    const isNewController = await this.#controller.look(told.controllerId, (body) =>
-      this.#ask(ApiKey.DescribeQuorum, body),
-    );
-    // Before a topic is published, or every new topic would appear to be reconfigured right after its creation.
-    await this.#readConfigs(this.#picture.unknownConfigs(told));
-    await this.#hidden.look(this.topics(), told, (body) => this.#ask(ApiKey.Metadata, body));
-    const hasChanged = this.#picture.takeMetadata(told, cluster);
-    const nowMs = performance.now();
-    if (nowMs - this.#configsReadMs >= CONFIGS_EVERY_MS) {
-      this.#configsReadMs = nowMs;
-      if (await this.#readConfigs([...this.#picture.topics.keys()])) this.#announce();
-    }
-    if (hasChanged || isNewController) this.#announce();
-    return true;
-  }
-
-  async #readConfigs(topics: readonly string[]): Promise<boolean> {
-    let hasChanged = false;
-    const describe = (body: RequestOf<typeof ApiKey.DescribeConfigs>) => this.#ask(ApiKey.DescribeConfigs, body);
-    for await (const [name, config] of readConfigs(topics, describe))
-      hasChanged = this.#picture.takeConfig(name, config) || hasChanged;
-    return hasChanged;
-  }
-
-  #connectTo(brokers: readonly { readonly nodeId: NodeId; readonly host: string; readonly port: number }[]): void {
+  #connectTo(listed: MetadataResponse["brokers"]): void {
+    const brokers = listed.map(({ nodeId, host, port }) => ({ nodeId, host, port }));
     const bootstrap = this.#options.bootstrap.map((address, index) => ({ nodeId: bootstrapId(index), ...address }));
     const addresses = JSON.stringify(brokers.toSorted((a, b) => a.nodeId - b.nodeId));
     if (addresses !== this.#addresses || brokers.length === 0) this.#network.setEndpoints([...brokers, ...bootstrap]);
@@ -319,44 +286,16 @@ class PolledEngine implements KafkaEngine {
     for (const { nodeId } of brokers) this.#network.probe(nodeId);
   }
 
-  #lookSoon(): void {
-    if (this.#isLooking) this.#lookAgain = true;
-    else if (this.#timer !== null) this.#schedule(LOOK_SOON_MS);
-  }
-
-  #schedule(afterMs: number): void {
-    if (this.#isClosed) return;
-    const dueMs = performance.now() + afterMs;
-    if (this.#timer !== null) {
-      if (this.#dueMs <= dueMs) return;
-      clearTimeout(this.#timer);
-    }
-    this.#dueMs = dueMs;
-    this.#timer = setTimeout(() => void this.#lookNow(), afterMs);
-    this.#timer.unref();
-  }
-
-  async #lookNow(): Promise<void> {
-    this.#timer = null;
-    this.#isLooking = true;
-    this.#lookAgain = false;
-    this.#workBeforeMs = this.#workMs;
-    this.#workMs = 0;
-    if (await this.#look()) {
-      this.#silentSinceMs = null;
-      this.#lastTrouble = "";
+  #onRefreshed(succeeded: boolean): void {
+    if (succeeded) {
+      this.#outageSinceMs = null;
+      this.#lastError = "";
       this.#attached.resolve();
-    } else this.#silentSinceMs ??= Date.now();
-    this.#isLooking = false;
-    // During an outage there is no change to wait for.
-    const isSoon = this.#lookAgain && this.#silentSinceMs === null;
-    // One slow poll means a busy broker; two mean a large cluster.
-    const restMs = Math.min(this.#workMs, this.#workBeforeMs) * REST_PER_WORK;
-    this.#schedule(Math.max(isSoon ? LOOK_SOON_MS : LOOK_EVERY_MS, restMs));
+    } else this.#outageSinceMs ??= Date.now();
   }
 
-  #announce(): void {
-    for (const listener of this.#listeners) this.#options.errors.run("news", "a metadata listener", listener);
+  #notify(): void {
+    for (const listener of this.#listeners) this.#errors.run("news", "a metadata listener", listener);
   }
 }
 

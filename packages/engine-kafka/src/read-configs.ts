@@ -3,7 +3,7 @@ import {
   type DescribeConfigsResponse,
   newDescribeConfigsRequest,
 } from "@vitrine/protocol/types";
-import type { ToldConfig } from "./cluster-picture.ts";
+import type { TopicConfig } from "./metadata-cache.ts";
 
 const TOPIC = 2;
 /** Set on the topic itself. */
@@ -16,7 +16,7 @@ const TOPICS_AT_ONCE = 100;
 export async function* readConfigs(
   topics: readonly string[],
   describe: (request: DescribeConfigsRequest) => Promise<DescribeConfigsResponse | null>,
-): AsyncGenerator<readonly [name: string, config: ToldConfig]> {
+): AsyncGenerator<readonly [name: string, config: TopicConfig]> {
   for (let at = 0; at < topics.length; at += TOPICS_AT_ONCE) {
     const resources = topics
       .slice(at, at + TOPICS_AT_ONCE)

@@ -18,7 +18,7 @@ const info = (name: string): TopicInfo => ({
   minInsyncReplicas: 1,
 });
 
-test("of topics that went, those that may not be seen are told from those that were deleted, with one question", async () => {
+test("one request distinguishes hidden topics from deleted ones", async () => {
   const hidden = new HiddenTopics();
   const asked: string[] = [];
   const errors = new Map([["b", errorCode("TOPIC_AUTHORIZATION_FAILED")]]);
@@ -29,14 +29,14 @@ test("of topics that went, those that may not be seen are told from those that w
       newMetadataResponse({ topics: topics!.map(({ name }) => topic({ name, errorCode: errors.get(name!) ?? gone })) }),
     );
   };
-  const told = newMetadataResponse({ topics: [topic({ name: "a" })] });
-  await hidden.look([info("a")], told, ask);
+  const listed = newMetadataResponse({ topics: [topic({ name: "a" })] });
+  await hidden.check([info("a")], listed, ask);
   expect(asked).toEqual([]);
-  await hidden.look([info("a"), info("b"), info("c")], told, ask);
+  await hidden.check([info("a"), info("b"), info("c")], listed, ask);
   expect(asked).toEqual(["b,c false"]);
   expect(["a", "b", "c"].map((name) => hidden.has(idOf(name)))).toEqual([false, true, false]);
   // It was shown again, and then deleted.
   errors.clear();
-  await hidden.look([info("b")], told, ask);
+  await hidden.check([info("b")], listed, ask);
   expect(hidden.has(idOf("b"))).toBe(false);
 });

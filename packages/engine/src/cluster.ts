@@ -142,8 +142,8 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "wasHidden" | 
     this.#shared.refreshMetadata?.(topics, attempt);
   }
 
-  async loadTopics(names: readonly string[]) {
-    await this.#shared.loadTopics?.(names);
+  async loadTopics(names: readonly string[] | null) {
+    return (await this.#shared.loadTopics?.(names)) ?? true;
   }
 
   clusterSetting(name: string) {

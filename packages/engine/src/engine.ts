@@ -141,9 +141,10 @@ export interface Engine {
   refreshMetadata?(topics: readonly string[] | null, attempt: "first" | "retry"): void;
   /**
    * A client's engine tracks a topic from its first lookup, which finds nothing yet. Await this before concluding that
-   * a topic does not exist. Resolves at once for tracked topics, and never rejects. Absent if all topics are tracked.
+   * a topic does not exist. With null, `topics()` lists all topics from then on, until it is unused for five minutes.
+   * Resolves at once for tracked topics; false if a client reaches no broker. Absent if all topics are always tracked.
    */
-  loadTopics?(names: readonly string[]): Promise<void>;
+  loadTopics?(names: readonly string[] | null): Promise<boolean>;
   /** The audit log, oldest entry first. */
   actions(): readonly Action[];
   /**

@@ -12,6 +12,7 @@ export async function deleteTopic(engine: Engine, name: string): Promise<boolean
     topicNames: [name],
     timeoutMs: ADMIN_MS,
   });
+  await engine.loadTopics?.([name]);
   const known = engine.topic(name);
   const attempts = new Attempts();
   const answer = await controllerCall(

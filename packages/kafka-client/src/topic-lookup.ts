@@ -17,17 +17,21 @@ export async function findTopic(engine: Engine, name: string): Promise<TopicInfo
   checkName(name);
   const known = engine.topic(name);
   if (known !== undefined) return known;
+  if ((await engine.loadTopics?.([name])) === false)
+    fail(
+      failureOf("BROKER_NOT_AVAILABLE", engine.outage?.()?.reason ?? "no broker is responding", { retriable: true }),
+    );
   const hasHeard = () => engine.brokers().length > 0;
   if (!(await untilMetadata(engine, hasHeard, performance.now() + FIRST_METADATA_MS)))
     fail(failureOf("BROKER_NOT_AVAILABLE", "this server has not received metadata from any broker yet; retry shortly"));
-  await untilMetadata(engine, () => engine.topic(name) !== undefined, performance.now() + FRESHNESS_MS);
+  await untilMetadata(engine, () => engine.topic(name) !== undefined, performance.now() + FRESHNESS_MS, [name]);
   return engine.topic(name) ?? (await missingTopic(engine, name));
 }
 
 /** The topic that has the name of this one: another where that was created a moment ago and this process hears of it only now. */
 export async function refreshTopic(engine: Engine, { name, topicId }: TopicInfo): Promise<TopicInfo> {
   const isOther = () => engine.topic(name)?.topicId !== topicId;
-  await untilMetadata(engine, isOther, performance.now() + FRESHNESS_MS);
+  await untilMetadata(engine, isOther, performance.now() + FRESHNESS_MS, [name]);
   return findTopic(engine, name);
 }
 

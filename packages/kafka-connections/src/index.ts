@@ -3,6 +3,6 @@ export { ClientConnection, type ClientOptions } from "./client-connection.ts";
 export { FrameCutter, FrameError, type FrameMemory, FrameTooLarge } from "./frame-cutter.ts";
 export type { Logger } from "./logger.ts";
 export { TcpPeerNetwork, type PeerNetworkOptions } from "./peer-network.ts";
-export type { ConnectionTrouble } from "./peer-node.ts";
+export type { ConnectionError } from "./peer-node.ts";
 export type { ChannelAuth, Software, TlsChoice } from "./request-channel.ts";
 export { SASL_MECHANISMS, type SaslMechanism } from "./sasl-client.ts";

@@ -13,7 +13,7 @@ import {
 } from "@vitrine/protocol";
 import type { FrameMemory } from "./frame-cutter.ts";
 import { failCall, type LaneLimits, type PeerCall } from "./peer-lane.ts";
-import { type ConnectionTrouble, PeerNode, type PeerNodeSettings } from "./peer-node.ts";
+import { type ConnectionError, PeerNode, type PeerNodeSettings } from "./peer-node.ts";
 import type { ChannelAuth, Software, TlsChoice } from "./request-channel.ts";
 import type { Logger } from "./logger.ts";
 
@@ -30,7 +30,7 @@ export interface PeerNetworkOptions {
   readonly advertised?: Advertised;
   readonly logger?: Logger;
   /** Called on every failed connection attempt. The logger reports each peer only once. */
-  readonly onTrouble?: (trouble: ConnectionTrouble) => void;
+  readonly onConnectionError?: (error: ConnectionError) => void;
   readonly connectTimeoutMs?: number;
   readonly limits?: Partial<LaneLimits>;
   readonly pollConnectionsMax?: number;
@@ -48,9 +48,9 @@ const DEFAULT_LANE_LIMITS: LaneLimits = {
   inFlightMax: 4_096,
   outputBytesMax: 64 * MIB,
 };
-/** Smaller answers hold no records worth a mention. */
+/** Smaller responses hold too few records to be worth it. */
 const LOG_MEMORY_FROM_BYTES = 1024;
-/** An answer to a fetch brings one batch in any case, whatever size its topic allows. Memory follows what has come, not what is announced. */
+/** A Fetch response has at least one batch, of any size. Memory grows with the bytes received, not those announced. */
 const FRAME_BYTES_MAX = 1024 * MIB;
 
 /**
@@ -75,9 +75,9 @@ export class TcpPeerNetwork implements PeerNetwork {
       limits: { ...DEFAULT_LANE_LIMITS, ...options.limits },
       pollConnectionsMax: options.pollConnectionsMax ?? 1_024,
       pollQueuedMax: options.pollQueuedMax ?? 4_096,
-      ...(options.allocate ? { frameMemory: memoryForAnswers(options.allocate) } : {}),
+      ...(options.allocate ? { frameMemory: memoryForResponses(options.allocate) } : {}),
       logger: options.logger ?? (() => {}),
-      onTrouble: options.onTrouble ?? (() => {}),
+      onConnectionError: options.onConnectionError ?? (() => {}),
       emit: (event) => {
         for (const listener of this.#listeners) listener(event);
       },
@@ -96,14 +96,20 @@ export class TcpPeerNetwork implements PeerNetwork {
       if (!this.#nodes.has(nodeId)) this.#nodes.set(nodeId, new PeerNode(endpoint, this.#settings, this.#isolated));
   }
 
-  request(to: NodeId, lane: Lane, asked: ApiRequest, timeoutMs: number, onResult: (result: PeerResult) => void): void {
-    const { apiKey, body } = asked;
+  request(
+    to: NodeId,
+    lane: Lane,
+    request: ApiRequest,
+    timeoutMs: number,
+    onResult: (result: PeerResult) => void,
+  ): void {
+    const { apiKey, body } = request;
     // Below 0: the newest version that both sides know.
-    const apiVersion = asked.apiVersion < 0 ? (newestVersion(this.#advertised, apiKey) ?? -1) : asked.apiVersion;
+    const apiVersion = request.apiVersion < 0 ? (newestVersion(this.#advertised, apiKey) ?? -1) : request.apiVersion;
     const call: PeerCall = {
       apiKey,
       apiVersion,
-      frame: this.#encode({ ...asked, apiVersion }) ?? new Uint8Array(0),
+      frame: this.#encode({ ...request, apiVersion }) ?? new Uint8Array(0),
       expectsResponse: !(apiKey === ApiKey.Produce && (body as ProduceRequest).acks === 0),
       // Node fires a longer timer at once.
       timeoutMs: Math.min(timeoutMs, 2 ** 31 - 1),
@@ -162,6 +168,6 @@ export class TcpPeerNetwork implements PeerNetwork {
   }
 }
 
-function memoryForAnswers(allocate: (sizeBytes: number) => Uint8Array): FrameMemory {
+function memoryForResponses(allocate: (sizeBytes: number) => Uint8Array): FrameMemory {
   return (sizeBytes) => (sizeBytes >= LOG_MEMORY_FROM_BYTES ? allocate(sizeBytes) : Buffer.allocUnsafe(sizeBytes));
 }

@@ -19,12 +19,12 @@ export interface PeerNodeSettings {
   readonly pollConnectionsMax: number;
   readonly pollQueuedMax: number;
   readonly logger: Logger;
-  readonly onTrouble: (trouble: ConnectionTrouble) => void;
+  readonly onConnectionError: (error: ConnectionError) => void;
   readonly emit: (event: PeerEvent) => void;
 }
 
 /** Why there is no connection to a peer. */
-export interface ConnectionTrouble {
+export interface ConnectionError {
   readonly host: string;
   readonly port: number;
   readonly end: Exclude<ChannelEnd, "ended">;
@@ -220,7 +220,7 @@ export class PeerNode {
   #judge(end: ChannelEnd, detail: string): void {
     if (this.#closed || this.#isolated) return;
     const { host, port } = this.endpoint;
-    if (end !== "ended") this.#settings.onTrouble({ host, port, end, detail });
+    if (end !== "ended") this.#settings.onConnectionError({ host, port, end, detail });
     switch (end) {
       case "lost":
         if (this.#state === "connected") this.#onLost(detail);

@@ -53,7 +53,7 @@ export interface Cluster {
   /** False during an outage. */
   isReachable(): boolean;
   /** Without the brokers' internal topics. */
-  topicNames(): readonly string[];
+  topicNames(): Promise<readonly string[]>;
   topic(name: string): Promise<Topic | null>;
   createTopic(topic: NewTopic): Promise<Topic>;
   addPartitions(topic: string, total: number): Promise<void>;

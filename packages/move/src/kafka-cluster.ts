@@ -70,11 +70,13 @@ export class KafkaCluster implements Cluster {
     return this.#engine.outage() === null;
   }
 
-  topicNames(): readonly string[] {
+  async topicNames(): Promise<readonly string[]> {
+    await this.#load(null);
     return [...this.#engine.topics()].filter(({ internal }) => !internal).map(({ name }) => name);
   }
 
   async topic(name: string): Promise<Topic | null> {
+    await this.#load([name]);
     const info = this.#engine.topic(name);
     if (info === undefined) {
       const hidden = await hiddenTopic(this.#engine, name);
@@ -214,6 +216,13 @@ export class KafkaCluster implements Cluster {
   async commit(group: string, offsets: readonly GroupOffset[]): Promise<void> {
     const rows = offsets.map((row) => ({ ...row, leaderEpoch: -1 }));
     await retrying(this.#signal, () => commitFromOutside(this.#engine, group, rows));
+  }
+
+  /** Waits out a short outage, during which a topic that is not cached may still exist. */
+  async #load(names: readonly string[] | null): Promise<void> {
+    const backoff = new Backoff(this.#signal);
+    while (!(await this.#engine.loadTopics(names)))
+      if (!(await backoff.pause())) throw new Error(this.#engine.outage()?.reason);
   }
 
   /** Called before every request about records, which makes it the point where an interrupted move stops. */

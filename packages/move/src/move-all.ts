@@ -59,7 +59,7 @@ export async function moveAll(source: Cluster, target: Cluster, options: MoveOpt
       fail(topic.name, error);
     }
   if (options.topics.length === 0) {
-    const [atSource, atTarget] = [new Set(source.topicNames()), new Set(target.topicNames())];
+    const [atSource, atTarget] = [new Set(await source.topicNames()), new Set(await target.topicNames())];
     const chosen = new Set(names);
     for (const name of notes.topics())
       if (isDefault(name) && !atSource.has(name) && !chosen.has(name) && atTarget.has(name))
@@ -77,8 +77,8 @@ export async function moveAll(source: Cluster, target: Cluster, options: MoveOpt
 const isDefault = (topic: string) => !topic.startsWith("__") && !CONNECT_TOPICS.has(topic);
 
 async function chooseTopics(source: Cluster, { topics, report }: MoveOptions): Promise<readonly string[]> {
-  const existing = source.topicNames().toSorted();
   if (topics.length === 0) {
+    const existing = (await source.topicNames()).toSorted();
     const skipped = existing.filter((name) => CONNECT_TOPICS.has(name));
     const text = `Not copied: ${skipped.join(", ")}. To move the connectors, stop them and name these with --topic.`;
     if (skipped.length > 0) report("skipped", text, { topics: skipped });

@@ -67,7 +67,7 @@ export class MemorySite implements Site {
       [Symbol.dispose]() {},
       brokerCount: () => 1,
       isReachable: () => true,
-      topicNames: () => [...this.#topics.keys()],
+      topicNames: () => Promise.resolve([...this.#topics.keys()]),
       topic: async (name) => this.#topic(name),
       createTopic: async ({ name, partitions, overrides }) => {
         await this.createTopic(name, partitions, Object.fromEntries(overrides));

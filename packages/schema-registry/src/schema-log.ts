@@ -105,6 +105,7 @@ export class SchemaLog {
     // A process that has just started has not heard of any topic.
     if (!(await untilMetadata(engine, () => engine.brokers().length > 0, deadline)))
       return refusals.storeFailed("no broker of the cluster responds");
+    await engine.loadTopics?.([SCHEMAS_TOPIC]);
     let why = "";
     while (performance.now() < deadline) {
       const topic = engine.topic(SCHEMAS_TOPIC);

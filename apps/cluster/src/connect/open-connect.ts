@@ -3,7 +3,7 @@ import type { RequestListener } from "node:http";
 import { hostname } from "node:os";
 import { openConnectWorker } from "@vitrine/connect";
 import { CONNECTORS_MODULE, CONVERTERS_MODULE } from "@vitrine/connectors/module";
-import { ContainedErrors, VERSION } from "@vitrine/core";
+import { VERSION } from "@vitrine/core";
 import { type ClientProperties, type KafkaAddress, openKafkaEngine } from "@vitrine/engine-kafka";
 import { connectRoutes } from "./connect-routes.ts";
 import { serveJson } from "./json-routes.ts";
@@ -31,7 +31,6 @@ export async function openConnect(
     ...start.client,
     software: { name: "vitrine-connect", version: VERSION },
     logger: log,
-    errors: new ContainedErrors({ nowMs: () => performance.now(), logger: log }),
   });
   const worker = await openConnectWorker({
     engine,

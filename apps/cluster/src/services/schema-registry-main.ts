@@ -3,7 +3,7 @@
  * the cluster.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { ContainedErrors, VERSION } from "@vitrine/core";
+import { VERSION } from "@vitrine/core";
 import { openKafkaEngine } from "@vitrine/engine-kafka";
 import { answerRegistry, SchemaRegistry } from "@vitrine/schema-registry";
 import { readProperties } from "../attached-specs.ts";
@@ -26,7 +26,6 @@ runService(async ({ bootstrap, commandConfig, readOnly = false }) => {
     logger: (level, message) => {
       if (level === "warn" || level === "error") process.stderr.write(`${message}\n`);
     },
-    errors: new ContainedErrors({ nowMs: () => performance.now() }),
   });
   const registry = new SchemaRegistry(engine);
   const answer = async (request: IncomingMessage, reply: ServerResponse) => {

@@ -75,6 +75,8 @@ class SinkLoop {
 
   async run(): Promise<void> {
     const { thread, start, stopping, isPaused, nextChange, host } = this.#room;
+    await host.engine.loadTopics?.(this.#pattern === null ? this.#topics : null);
+    this.#follow();
     await thread.calls.call("startSink", [start]);
     stopping.addEventListener("abort", () => this.#consumer.interrupt(), { once: true });
     while (!stopping.aborted) {

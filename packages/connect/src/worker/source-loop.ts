@@ -66,7 +66,7 @@ class SourceLoop {
         const { engine } = host;
         host.sawTopic(connector, name, task);
         const isMissing = () => (engine.topic(name)?.partitions.length ?? Infinity) <= partition;
-        if (isMissing()) await untilMetadata(engine, () => !isMissing(), performance.now() + NEW_PARTITION_MS);
+        if (isMissing()) await untilMetadata(engine, () => !isMissing(), performance.now() + NEW_PARTITION_MS, [name]);
         return engine.topic(name) ?? host.topicOf(framework.topicCreation.specOf(name));
       },
       onRetry(sentence) {

@@ -1,6 +1,6 @@
 /** The settings of a mirror's source and target clusters, and the connections to them. */
 import { type ConfigOf, type SettingDefs, unsupportedSetting } from "@vitrine/connect/plugin";
-import { ContainedErrors, ownValue } from "@vitrine/core";
+import { ownValue } from "@vitrine/core";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
 import { RetriableError } from "../retriable-error.ts";
 
@@ -197,8 +197,6 @@ export async function openCluster(end: End, config: object): Promise<KafkaEngine
       bootstrap: servers.map((server) => addressOf(server)!),
       ...properties.value,
       software: { name: "vitrine-mirror", version: "1.0" },
-      logger: () => {},
-      errors: new ContainedErrors({ nowMs: () => performance.now() }),
     });
   } catch (error) {
     throw new RetriableError(`the ${end} cluster at ${servers.join(",")}: ${(error as Error).message}`);

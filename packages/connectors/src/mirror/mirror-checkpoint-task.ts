@@ -81,6 +81,7 @@ export class MirrorCheckpointTask implements SourceTask {
   /** All that the mirror has noted by now. */
   async #readSyncs(target: Engine, signal: AbortSignal): Promise<void> {
     const topic = offsetSyncsTopic(namesOf(this.#config));
+    await target.loadTopics?.([topic]);
     if (target.topic(topic) === undefined) return;
     const context = { engine: target, closing: this.#context!.signal };
     const until = this.#tail === null ? signal : AbortSignal.any([signal, AbortSignal.timeout(NEWS_MS)]);

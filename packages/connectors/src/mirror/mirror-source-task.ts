@@ -75,7 +75,10 @@ export class MirrorSourceTask implements SourceTask {
       return [];
     }
     while (!signal.aborted) {
-      this.#engine ??= await openCluster("source", this.#config);
+      if (this.#engine === null) {
+        this.#engine = await openCluster("source", this.#config);
+        await this.#engine.loadTopics(Array.from(this.#parts.values(), ({ topic }) => topic));
+      }
       if (this.#syncs.length > 0) return this.#syncs.splice(0).map((sync) => this.#syncRecord(sync));
       await this.#startNew(this.#engine);
       this.#ask(this.#engine);

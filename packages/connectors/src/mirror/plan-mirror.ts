@@ -2,6 +2,7 @@
 import type { PlanContext, TaskConfig } from "@vitrine/connect/plugin";
 import type { Engine } from "@vitrine/engine";
 import { matcher } from "../name-patterns.ts";
+import { RetriableError } from "../retriable-error.ts";
 import { namesOf, openCluster } from "./clusters.ts";
 import type { MirrorSourceConfig } from "./mirror-source.ts";
 import { ensureRemoteTopic } from "./remote-topic.ts";
@@ -50,9 +51,14 @@ async function dealOut(
   const isWanted = topicChooser(config, names);
   const isExcluded = matcher(config["config.properties.blacklist"] ?? config["config.properties.exclude"]);
   const isCopied = (setting: string) => config["sync.topic.configs.enabled"] && !isExcluded(setting);
-  const topics = [...source.topics()]
-    .filter(({ name, internal }) => !internal && isWanted(name))
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  await source.loadTopics?.(null);
+  const wanted = [...source.topics()].flatMap(({ name, internal }) => (!internal && isWanted(name) ? [name] : []));
+  // A listing has no configs.
+  await source.loadTopics?.(wanted);
+  await target.loadTopics?.(wanted.map((name) => remoteTopic(name, names)));
+  const outage = source.outage?.() ?? null;
+  if (outage !== null) throw new RetriableError(`the source cluster: ${outage.reason}`);
+  const topics = wanted.toSorted().flatMap((name) => source.topic(name) ?? []);
   const parts: string[] = [];
   for (const topic of topics) {
     await ensureRemoteTopic(target, remoteTopic(topic.name, names), topic, config["replication.factor"], isCopied);

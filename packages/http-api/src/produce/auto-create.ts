@@ -63,7 +63,7 @@ export class TopicMaker {
       }
       const isMade = await asking;
       const until = Math.min(deadline, performance.now() + ECHO_MS);
-      if (isMade) await untilMetadata(engine, () => engine.topic(name) !== undefined, until);
+      if (isMade) await untilMetadata(engine, () => engine.topic(name) !== undefined, until, [name]);
       else await nextMetadata(engine, Math.min(PAUSE_MS, deadline - performance.now()));
     }
   }
@@ -76,7 +76,7 @@ export class TopicMaker {
     const setting = "auto.create.topics.enable";
     if ((await brokerSettings(engine, [setting])).get(setting) === "false") {
       // Somebody may have created it by hand a moment ago.
-      if (await untilMetadata(engine, () => engine.topic(name) !== undefined, performance.now() + FRESHNESS_MS))
+      if (await untilMetadata(engine, () => engine.topic(name) !== undefined, performance.now() + FRESHNESS_MS, [name]))
         return true;
       refuse(
         kafkaProblem(

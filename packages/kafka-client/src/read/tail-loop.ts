@@ -198,7 +198,7 @@ class TailLoop implements RecordTail {
     const deadline = performance.now() + SUCCESSOR_MS;
     const isThere = () => this.#closed || this.#engine.topic(name) !== undefined;
     const hear = async () => {
-      const isFound = await untilMetadata(this.#engine, isThere, deadline);
+      const isFound = await untilMetadata(this.#engine, isThere, deadline, [name]);
       const hidden = isFound ? null : await hiddenTopic(this.#engine, name);
       this.#awaits = false;
       if (isThere()) this.#wake?.();

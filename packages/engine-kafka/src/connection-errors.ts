@@ -1,5 +1,5 @@
 /** Explains why a connection to a broker failed, and names the client property that may be the cause. Pure. */
-import type { ChannelAuth, ConnectionTrouble, TlsChoice } from "@vitrine/kafka-connections";
+import type { ChannelAuth, ConnectionError, TlsChoice } from "@vitrine/kafka-connections";
 
 /** Node's certificate error codes. */
 const UNKNOWN_AUTHORITY = /SELF_SIGNED|UNABLE_TO_(?:VERIFY|GET_ISSUER)/;
@@ -8,10 +8,10 @@ const UNKNOWN_HOST = /ENOTFOUND|EAI_AGAIN/;
 /** Symptoms of another protocol, or of a broker that requires TLS or SASL first. */
 const BROKEN_OFF = /closed by the other side|ECONNRESET|EPIPE|EPROTO|WRONG_VERSION|^a frame of/;
 /** The letters HTTP, read as a frame length. */
-const HTTP_ANSWER = /^a frame of 1213486160 bytes/;
+const HTTP_RESPONSE = /^a frame of 1213486160 bytes/;
 
-export function whyNoConnection(
-  { host, port, end, detail }: ConnectionTrouble,
+export function describeConnectionError(
+  { host, port, end, detail }: ConnectionError,
   { auth, tls }: { readonly auth: ChannelAuth; readonly tls: TlsChoice },
 ): string {
   const address = `${host}:${port}`;
@@ -28,7 +28,8 @@ export function whyNoConnection(
       `the certificate of ${address} is for another host name (${detail}); ` +
       "connect with that name, or set ssl.endpoint.identification.algorithm to an empty value"
     );
-  if (HTTP_ANSWER.test(detail)) return `${address} is an HTTP server, not a Kafka listener; use a broker's client port`;
+  if (HTTP_RESPONSE.test(detail))
+    return `${address} is an HTTP server, not a Kafka listener; use a broker's client port`;
   if (!BROKEN_OFF.test(detail)) return `cannot connect to ${address}: ${detail}`;
   const maybe = tls === null ? "it may require TLS" : "it may not support TLS, or may require a client certificate";
   const user = auth === null ? " or SASL authentication" : "";

@@ -1,6 +1,6 @@
-import type { ConnectionTrouble } from "@vitrine/kafka-connections";
+import type { ConnectionError } from "@vitrine/kafka-connections";
 import { expect, test } from "vitest";
-import { whyNoConnection } from "../src/why-no-connection.ts";
+import { describeConnectionError } from "../src/connection-errors.ts";
 
 const PLAIN = { auth: null, tls: null };
 const TLS = { auth: null, tls: {} };
@@ -8,7 +8,7 @@ const USER = { auth: { user: "alice", secret: "s" }, tls: null };
 const BOTH = { ...USER, tls: {} };
 const closed = "closed by the other side";
 
-test.each<[ConnectionTrouble["end"], string, typeof PLAIN | typeof TLS | typeof USER | typeof BOTH, RegExp]>([
+test.each<[ConnectionError["end"], string, typeof PLAIN | typeof TLS | typeof USER | typeof BOTH, RegExp]>([
   ["refused", "ECONNREFUSED", PLAIN, /^connection to kafka:9092 refused$/],
   ["auth", "Invalid username or password", USER, /^authentication failed at kafka:9092: Invalid username/],
   ["unreachable", "ENOTFOUND", PLAIN, /^cannot resolve host name kafka/],
@@ -27,5 +27,5 @@ test.each<[ConnectionTrouble["end"], string, typeof PLAIN | typeof TLS | typeof 
   ["unreachable", "DEPTH_ZERO_SELF_SIGNED_CERT", TLS, /ssl\.truststore\.location to the CA certificate/],
   ["unreachable", "ERR_TLS_CERT_ALTNAME_INVALID", TLS, /is for another host name/],
 ])("%s, %s", (end, detail, settings, expected) => {
-  expect(whyNoConnection({ host: "kafka", port: 9092, end, detail }, settings)).toMatch(expected);
+  expect(describeConnectionError({ host: "kafka", port: 9092, end, detail }, settings)).toMatch(expected);
 });

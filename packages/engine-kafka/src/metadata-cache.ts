@@ -1,30 +1,30 @@
 /**
- * The cluster metadata that the brokers report, in the engine's types. Each response is complete, but objects are
- * replaced only when they change, because the engine's listeners compare by reference. Pure.
+ * The cluster metadata that the brokers report, in the engine's types. Objects are replaced only when they change,
+ * because the engine's listeners compare by reference. Pure.
  */
 import { type NodeId, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { BrokerInfo, PartitionInfo, TopicInfo } from "@vitrine/engine";
 import { ApiKey, type DescribeClusterResponse, type MetadataResponse } from "@vitrine/protocol/types";
 import { TopicIdentities } from "./topic-identities.ts";
 
-type ToldTopic = MetadataResponse["topics"][number];
-type ToldPartition = ToldTopic["partitions"][number];
+type ReportedTopic = MetadataResponse["topics"][number];
+type ReportedPartition = ReportedTopic["partitions"][number];
 
 /** A topic's config overrides and its effective `min.insync.replicas`. */
-export interface ToldConfig {
+export interface TopicConfig {
   readonly own: ReadonlyMap<string, string>;
   readonly minInsyncReplicas: number;
 }
 
-const NOTHING_TOLD: ToldConfig = { own: new Map(), minInsyncReplicas: 1 };
+const DEFAULT_CONFIG: TopicConfig = { own: new Map(), minInsyncReplicas: 1 };
 /** Brokers do not report their epoch to clients. */
 const UNKNOWN_EPOCH = -1;
 
-export class ClusterPicture {
+export class MetadataCache {
   #topics = new Map<string, TopicInfo>();
   #byId = new Map<Uuid, TopicInfo>();
   #brokers = new Map<NodeId, BrokerInfo>();
-  #configs = new Map<string, ToldConfig>();
+  #configs = new Map<string, TopicConfig>();
   /** Brokers that refuse connections, even if other brokers still list them. */
   readonly #refused = new Set<NodeId>();
   /** The number of changes seen. */
@@ -54,25 +54,33 @@ export class ClusterPicture {
   }
 
   /** Listed topics whose configs are not known yet, including topics recreated under the same name. */
-  unknownConfigs(told: MetadataResponse): readonly string[] {
-    const isKnown = ({ name, topicId }: ToldTopic) => {
+  unknownConfigs(reported: MetadataResponse): readonly string[] {
+    const isKnown = ({ name, topicId }: ReportedTopic) => {
       if (name === null) return true;
       const held = this.#topics.get(name)?.topicId;
-      const isSameTopic = held === undefined || held === this.#identities.idOf(told.clusterId, name, topicId, held);
+      const isSameTopic = held === undefined || held === this.#identities.idOf(reported.clusterId, name, topicId, held);
       return isSameTopic && this.#configs.has(name);
     };
-    return told.topics.flatMap((topic) => (isKnown(topic) ? [] : [topic.name!]));
+    return reported.topics.flatMap((topic) => (isPresent(topic) && !isKnown(topic) ? [topic.name!] : []));
   }
 
-  /** Applies a full Metadata response and the DescribeCluster response. Returns true if anything changed. */
-  takeMetadata(told: MetadataResponse, cluster: DescribeClusterResponse | null): boolean {
+  /**
+   * Applies a Metadata response and the latest DescribeCluster response. Returns true if anything changed. With
+   * `extent` "named", topics that the response does not mention stay as they are.
+   */
+  applyMetadata(
+    reported: MetadataResponse,
+    cluster: DescribeClusterResponse | null,
+    extent: "all" | "named" = "all",
+  ): boolean {
     const before = this.#changes;
-    this.#takeBrokers(told, cluster);
-    const topics = new Map<string, TopicInfo>();
-    for (const topic of told.topics) {
-      if (topic.name === null || (topic.errorCode !== 0 && topic.partitions.length === 0)) continue;
-      topics.set(topic.name, this.#topic(topic, topic.name, told.clusterId));
+    const topics = new Map(extent === "named" ? this.#topics : []);
+    for (const topic of reported.topics) {
+      if (topic.name === null) continue;
+      if (isPresent(topic)) topics.set(topic.name, this.#topic(topic, topic.name, reported.clusterId));
+      else topics.delete(topic.name);
     }
+    this.#applyBrokers(reported, cluster, topics.values());
     if (topics.size !== this.#topics.size || [...topics].some(([name, topic]) => this.#topics.get(name) !== topic)) {
       for (const { name, topicId } of this.#topics.values())
         if (!topics.has(name) && !this.#isHidden(topicId)) this.#identities.noteDeleted(name, topicId);
@@ -84,8 +92,17 @@ export class ClusterPicture {
     return this.#changes !== before;
   }
 
+  /** Drops the topics that are no longer tracked. They do not count as deleted. */
+  retain(isTracked: (name: string) => boolean): void {
+    for (const { name, topicId } of this.#topics.values()) {
+      if (isTracked(name)) continue;
+      this.#topics.delete(name);
+      this.#byId.delete(topicId);
+    }
+  }
+
   /** Applies a topic's configs. Returns true if anything changed. */
-  takeConfig(name: string, config: ToldConfig): boolean {
+  applyConfig(name: string, config: TopicConfig): boolean {
     const known = this.#configs.get(name);
     if (known !== undefined && isSameConfig(known, config)) return false;
     this.#configs.set(name, config);
@@ -111,17 +128,21 @@ export class ClusterPicture {
     return true;
   }
 
-  #takeBrokers(told: MetadataResponse, cluster: DescribeClusterResponse | null): void {
+  #applyBrokers(
+    reported: MetadataResponse,
+    cluster: DescribeClusterResponse | null,
+    topics: Iterable<TopicInfo>,
+  ): void {
     const now = new Map<NodeId, BrokerInfo>();
-    for (const { nodeId, host, port, rack } of told.brokers)
+    for (const { nodeId, host, port, rack } of reported.brokers)
       now.set(nodeId, this.#broker({ id: nodeId, host, port, rack, fenced: this.#refused.has(nodeId) }));
     for (const { brokerId, host, port, rack, isFenced } of cluster?.brokers ?? [])
       if (isFenced && !now.has(brokerId))
         now.set(brokerId, this.#broker({ id: brokerId, host, port, rack, fenced: true }));
     // A broker that has replicas but is not listed is down; it keeps its last known address.
-    for (const topic of told.topics)
-      for (const { replicaNodes } of topic.partitions)
-        for (const id of replicaNodes) {
+    for (const topic of topics)
+      for (const { replicas } of topic.partitions)
+        for (const id of replicas) {
           if (now.has(id)) continue;
           const { host = "", kafkaPort: port = 0, rack = null } = this.#brokers.get(id) ?? {};
           now.set(id, this.#broker({ id, host, port, rack, fenced: true }));
@@ -131,14 +152,14 @@ export class ClusterPicture {
     this.#changes += 1;
   }
 
-  #broker(told: {
+  #broker(reported: {
     readonly id: NodeId;
     readonly host: string;
     readonly port: number;
     readonly rack: string | null;
     readonly fenced: boolean;
   }): BrokerInfo {
-    const { id, host, port, rack, fenced } = told;
+    const { id, host, port, rack, fenced } = reported;
     const known = this.#brokers.get(id);
     if (known?.host === host && known.kafkaPort === port && known.rack === rack && known.fenced === fenced)
       return known;
@@ -155,14 +176,14 @@ export class ClusterPicture {
     };
   }
 
-  #topic(told: ToldTopic, name: string, clusterId: string | null): TopicInfo {
+  #topic(reported: ReportedTopic, name: string, clusterId: string | null): TopicInfo {
     const held = this.#topics.get(name);
-    const topicId = this.#identities.idOf(clusterId, name, told.topicId, held?.topicId);
+    const topicId = this.#identities.idOf(clusterId, name, reported.topicId, held?.topicId);
     const known = held?.topicId === topicId ? held : undefined;
     // Without an ID, it cannot be distinguished from a recreated topic, whose epochs restart.
-    const hasId = told.topicId !== ZERO_UUID;
-    const { own: config, minInsyncReplicas } = this.#configs.get(name) ?? NOTHING_TOLD;
-    const partitions = told.partitions
+    const hasId = reported.topicId !== ZERO_UUID;
+    const { own: config, minInsyncReplicas } = this.#configs.get(name) ?? DEFAULT_CONFIG;
+    const partitions = reported.partitions
       .toSorted((a, b) => a.partitionIndex - b.partitionIndex)
       .map((partition) => {
         const before = known?.partitions[partition.partitionIndex];
@@ -175,9 +196,14 @@ export class ClusterPicture {
       known.partitions.length === partitions.length &&
       partitions.every((partition, index) => partition === known.partitions[index]);
     if (isSame) return known;
-    const substitute = topicId === told.topicId ? {} : ({ hasSubstituteId: true } as const);
-    return { topicId, ...substitute, name, internal: told.isInternal, partitions, config, minInsyncReplicas };
+    const substitute = topicId === reported.topicId ? {} : ({ hasSubstituteId: true } as const);
+    return { topicId, ...substitute, name, internal: reported.isInternal, partitions, config, minInsyncReplicas };
   }
+}
+
+/** False for a topic that was requested by name and is unknown or not authorized. */
+export function isPresent({ errorCode, partitions }: ReportedTopic): boolean {
+  return errorCode === 0 || partitions.length > 0;
 }
 
 /** A starting broker of a ZooKeeper cluster lists nothing, not even itself, until the controller has updated it. */
@@ -188,43 +214,43 @@ export function isBlankMetadata(apiKey: number, body: unknown): boolean {
 }
 
 /** A broker with stale metadata reports the previous leader. */
-function isOutdated(told: ToldPartition, known: PartitionInfo): boolean {
-  return told.leaderEpoch >= 0 && told.leaderEpoch < known.leaderEpoch;
+function isOutdated(reported: ReportedPartition, known: PartitionInfo): boolean {
+  return reported.leaderEpoch >= 0 && reported.leaderEpoch < known.leaderEpoch;
 }
 
 /** Clients see no partition epoch, so each change counts as one. */
-function partitionOf(told: ToldPartition, known: PartitionInfo | undefined): PartitionInfo {
+function partitionOf(reported: ReportedPartition, known: PartitionInfo | undefined): PartitionInfo {
   const isSame =
     known !== undefined &&
-    known.leader === told.leaderId &&
-    known.leaderEpoch === told.leaderEpoch &&
-    isSameList(known.replicas, told.replicaNodes) &&
-    isSameSet(known.isr, told.isrNodes);
+    known.leader === reported.leaderId &&
+    known.leaderEpoch === reported.leaderEpoch &&
+    isSameList(known.replicas, reported.replicaNodes) &&
+    isSameSet(known.isr, reported.isrNodes);
   if (isSame) return known;
   return {
-    partition: told.partitionIndex,
-    leader: told.leaderId,
-    leaderEpoch: told.leaderEpoch,
+    partition: reported.partitionIndex,
+    leader: reported.leaderId,
+    leaderEpoch: reported.leaderEpoch,
     partitionEpoch: (known?.partitionEpoch ?? -1) + 1,
-    replicas: told.replicaNodes,
-    isr: told.isrNodes,
+    replicas: reported.replicaNodes,
+    isr: reported.isrNodes,
     elr: [],
   };
 }
 
-function isSameList(known: readonly NodeId[], told: readonly NodeId[]): boolean {
-  return known.length === told.length && known.every((node, index) => node === told[index]);
+function isSameList(known: readonly NodeId[], reported: readonly NodeId[]): boolean {
+  return known.length === reported.length && known.every((node, index) => node === reported[index]);
 }
 
 /** Brokers list the same in-sync replicas in different orders. */
-function isSameSet(known: readonly NodeId[], told: readonly NodeId[]): boolean {
-  return known.length === told.length && known.every((node) => told.includes(node));
+function isSameSet(known: readonly NodeId[], reported: readonly NodeId[]): boolean {
+  return known.length === reported.length && known.every((node) => reported.includes(node));
 }
 
-function isSameConfig(known: ToldConfig, told: ToldConfig): boolean {
+function isSameConfig(known: TopicConfig, reported: TopicConfig): boolean {
   return (
-    known.minInsyncReplicas === told.minInsyncReplicas &&
-    known.own.size === told.own.size &&
-    [...told.own].every(([key, value]) => known.own.get(key) === value)
+    known.minInsyncReplicas === reported.minInsyncReplicas &&
+    known.own.size === reported.own.size &&
+    [...reported.own].every(([key, value]) => known.own.get(key) === value)
   );
 }

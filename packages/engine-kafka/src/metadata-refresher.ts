@@ -1,0 +1,208 @@
+/** Keeps the metadata cache current: reports events to the refresh schedule, and runs the refreshes that it decides. */
+import type { CallResult, TopicInfo } from "@vitrine/engine";
+import {
+  ApiKey,
+  type ApiKeyNumber,
+  type DescribeClusterResponse,
+  type MetadataResponse,
+  newDescribeClusterRequest,
+  newMetadataRequest,
+  newMetadataRequestMetadataRequestTopic,
+  type RequestOf,
+  type ResponseOf,
+} from "@vitrine/protocol/types";
+import { ControllerWatch } from "./controller-watch.ts";
+import { HiddenTopics } from "./hidden-topics.ts";
+import { MetadataCache } from "./metadata-cache.ts";
+import { readConfigs } from "./read-configs.ts";
+import { type Refresh, RefreshSchedule } from "./refresh-schedule.ts";
+import { changedTopics, isLeaderRequest, overdueAfterMs, requestedTopics, staleTopics } from "./refresh-triggers.ts";
+
+export interface TimedResponse<K extends ApiKeyNumber> {
+  readonly body: ResponseOf<K>;
+  readonly elapsedMs: number;
+}
+
+interface Parts {
+  readonly tracksCluster: boolean;
+  /** Returns null if no broker responds. */
+  request<K extends ApiKeyNumber>(apiKey: K, body: RequestOf<K>): Promise<TimedResponse<K> | null>;
+  onBrokers(brokers: MetadataResponse["brokers"]): void;
+  onChange(): void;
+  onRefreshed(succeeded: boolean): void;
+}
+
+export class MetadataRefresher {
+  readonly hidden = new HiddenTopics();
+  readonly cache = new MetadataCache((topicId) => this.hidden.has(topicId));
+  readonly controller = new ControllerWatch();
+  clusterId = "";
+  readonly #parts: Parts;
+  readonly #schedule: RefreshSchedule;
+  /** The last DescribeCluster response, and the brokers that Metadata listed at that time. */
+  #described: { readonly cluster: DescribeClusterResponse | null; readonly brokerIds: string } | null = null;
+  #timer: NodeJS.Timeout | undefined;
+  #timerDueMs = Number.POSITIVE_INFINITY;
+  #workMs = 0;
+  #refreshed = Promise.withResolvers<void>();
+  #isClosed = false;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#schedule = new RefreshSchedule(parts.tracksCluster);
+  }
+
+  /** Runs the first refresh. Later ones follow the schedule. */
+  start(): Promise<void> {
+    return this.#run();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+    this.#refreshed.resolve();
+  }
+
+  topic(name: string): TopicInfo | undefined {
+    const topic = this.cache.topics.get(name);
+    if (topic === undefined) this.request([name], "retry");
+    this.#use(name);
+    return topic;
+  }
+
+  topics(): Iterable<TopicInfo> {
+    if (this.#schedule.isTracked(null)) this.#use(null);
+    return this.cache.topics.values();
+  }
+
+  async load(names: readonly string[] | null): Promise<void> {
+    const keys = names ?? [null];
+    for (const key of keys) this.#use(key);
+    while (!this.#isClosed && keys.some((key) => this.#schedule.isLoading(key))) await this.#refreshed.promise;
+  }
+
+  request(topics: readonly string[] | null, attempt: "first" | "retry"): void {
+    if (topics?.length === 0) return;
+    for (const key of topics ?? [null]) this.#schedule.request(key, attempt, performance.now());
+    this.#setTimer();
+  }
+
+  /** Passes on the result of a caller's request, and requests the refreshes that it calls for (MD4). */
+  async observe<Body>(apiKey: number, body: unknown, sent: Promise<CallResult<Body>>): Promise<CallResult<Body>> {
+    const isToLeader = isLeaderRequest(apiKey);
+    const refreshRequested = () => this.request(isToLeader ? requestedTopics(body) : null, "retry");
+    const overdue = isToLeader ? setTimeout(refreshRequested, overdueAfterMs(body)).unref() : undefined;
+    const result = await sent;
+    clearTimeout(overdue);
+    if (!result.ok) {
+      if (result.reason !== "unserved") refreshRequested();
+    } else if (isToLeader) this.request(staleTopics(result.body), "retry");
+    else {
+      const changed = changedTopics(apiKey, body);
+      if (apiKey === ApiKey.IncrementalAlterConfigs)
+        for (const key of changed ?? [null]) this.#schedule.configsAltered(key, performance.now());
+      this.request(changed, "first");
+    }
+    return result;
+  }
+
+  #use(key: string | null): void {
+    if (this.#schedule.use(key, performance.now())) this.#setTimer();
+  }
+
+  #setTimer(): void {
+    const dueMs = this.#schedule.dueMs();
+    if (this.#isClosed || dueMs >= this.#timerDueMs) return;
+    clearTimeout(this.#timer);
+    this.#timerDueMs = dueMs;
+    this.#timer = setTimeout(() => void this.#run(), Math.max(0, dueMs - performance.now())).unref();
+  }
+
+  async #run(): Promise<void> {
+    this.#timerDueMs = Number.POSITIVE_INFINITY;
+    this.#workMs = 0;
+    const refresh = this.#schedule.begin(performance.now());
+    const succeeded = await this.#refresh(refresh);
+    if (succeeded && refresh.isFull) this.#untrackIdle();
+    this.#schedule.end(succeeded, this.#workMs, performance.now());
+    this.#parts.onRefreshed(succeeded);
+    this.#refreshed.resolve();
+    this.#refreshed = Promise.withResolvers();
+    this.#setTimer();
+  }
+
+  /** Returns false if no broker responded. */
+  async #refresh({ isFull, topics: names, configs }: Refresh): Promise<boolean> {
+    const topics = names?.map((name) => newMetadataRequestMetadataRequestTopic({ name })) ?? null;
+    const response = await this.#send(ApiKey.Metadata, newMetadataRequest({ topics, allowAutoTopicCreation: false }));
+    if (response === null) return false;
+    this.clusterId = response.clusterId ?? this.clusterId;
+    const cluster = await this.#describeCluster(response, isFull);
+    this.#parts.onBrokers(response.brokers);
+    const isNewController = isFull && (await this.#refreshController(response));
+    // Before a topic is published, or every new topic would appear to be reconfigured right after its creation.
+    const unknown = new Set(this.cache.unknownConfigs(response));
+    const hasNewConfigs = await this.#readConfigs([...unknown]);
+    await this.#checkHidden(names, response);
+    const hasChanged = this.cache.applyMetadata(response, cluster, names === null ? "all" : "named");
+    if (hasChanged || hasNewConfigs || isNewController) this.#parts.onChange();
+    const old = (configs ?? [...this.cache.topics.keys()]).filter((name) => !unknown.has(name));
+    if (await this.#readConfigs(old)) this.#parts.onChange();
+    for (const name of configs ?? []) this.#schedule.request(name, "retry", performance.now());
+    for (const { name, partitions } of response.topics)
+      if (name !== null && this.#schedule.isTracked(name) && partitions.some(({ leaderId }) => leaderId === -1))
+        this.#schedule.request(name, "retry", performance.now());
+    return true;
+  }
+
+  /** Only DescribeCluster lists fenced brokers, which count when a client chooses a replication factor (MD11). */
+  async #describeCluster({ brokers }: MetadataResponse, isFull: boolean): Promise<DescribeClusterResponse | null> {
+    const brokerIds = String(brokers.map(({ nodeId }) => nodeId).toSorted((a, b) => a - b));
+    if (this.#described?.brokerIds !== brokerIds || (isFull && this.#parts.tracksCluster)) {
+      const request = newDescribeClusterRequest({ includeFencedBrokers: true });
+      this.#described = { cluster: await this.#send(ApiKey.DescribeCluster, request), brokerIds };
+    }
+    return this.#described.cluster;
+  }
+
+  /** Returns true if listeners need to know. For a client they do not: in KRaft mode, each response names another. */
+  async #refreshController({ controllerId }: MetadataResponse): Promise<boolean> {
+    if (this.#parts.tracksCluster)
+      return this.controller.refresh(controllerId, (body) => this.#send(ApiKey.DescribeQuorum, body));
+    await this.controller.refresh(controllerId, () => Promise.resolve(null));
+    return false;
+  }
+
+  /** The response to a request by name already has the errors that distinguish hidden topics from deleted ones. */
+  #checkHidden(names: readonly string[] | null, response: MetadataResponse): Promise<void> {
+    const { topics } = this.cache;
+    if (names === null)
+      return this.hidden.check(topics.values(), response, (body) => this.#send(ApiKey.Metadata, body));
+    const cached = names.flatMap((name) => topics.get(name) ?? []);
+    return this.hidden.check(cached, response, () => Promise.resolve(response));
+  }
+
+  /** Reads the configs of those topics that are tracked. Returns true if a published topic changed. */
+  async #readConfigs(topics: readonly string[]): Promise<boolean> {
+    let hasChanged = false;
+    const tracked = topics.filter((name) => this.#schedule.isTracked(name));
+    for await (const [name, config] of readConfigs(tracked, (body) => this.#send(ApiKey.DescribeConfigs, body)))
+      hasChanged = this.cache.applyConfig(name, config) || hasChanged;
+    return hasChanged;
+  }
+
+  /** A listener that still waits for a topic looks it up again when it is called, which keeps it tracked (MD10). */
+  #untrackIdle(): void {
+    const idle = () => this.#schedule.idle((name) => this.cache.topics.has(name), performance.now());
+    if (idle().length === 0) return;
+    this.#parts.onChange();
+    for (const key of idle()) this.#schedule.untrack(key);
+    if (!this.#schedule.isTracked(null)) this.cache.retain((name) => this.#schedule.isTracked(name));
+  }
+
+  async #send<K extends ApiKeyNumber>(apiKey: K, body: RequestOf<K>): Promise<ResponseOf<K> | null> {
+    const response = await this.#parts.request(apiKey, body);
+    this.#workMs += response?.elapsedMs ?? 0;
+    return response?.body ?? null;
+  }
+}
