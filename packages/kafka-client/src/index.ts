@@ -6,6 +6,9 @@ export { ADMIN_MS, brokerCall, check, controllerCall, echo, passing } from "./ad
 export { Admin } from "./admin/admin.ts";
 export { Attempts } from "./attempts.ts";
 export { anyBroker, brokerSettings } from "./broker-settings.ts";
+export { Consumer } from "./consumer/consumer.ts";
+export type { ConsumerGroupMetadata, ConsumerOptions, RebalanceListener } from "./consumer/options.ts";
+export type { ConsumerBatch, PartitionStatus, TopicPosition } from "./consumer/state/types.ts";
 export { createPartitions } from "./create-partitions.ts";
 export { type TopicSpec, createTopic } from "./create-topic.ts";
 export { deleteTopic } from "./delete-topic.ts";

@@ -16,7 +16,7 @@ import { MemberDriver } from "./member-driver.ts";
 import { type MemberIdentity, notCommitted } from "./member-identity.ts";
 import { MemberBeginning, type MemberPosition, offsetsToCommit } from "./member-positions.ts";
 import { type MemberReadResult, readForMember } from "./member-read.ts";
-import { WakeUp } from "./wake-up.ts";
+import { WakeUp } from "../consumer/wake-up.ts";
 
 export interface SessionNames {
   readonly group: string;

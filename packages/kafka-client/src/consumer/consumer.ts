@@ -1,0 +1,346 @@
+/** A Kafka consumer: manual assignment or group subscription, prefetching, offset resets and commits. See SPEC.md. */
+import { errorInfo, type ErrorName, invariant, isInTopic, lagOf, type Position } from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
+import type { TopicPartition } from "@vitrine/group-member";
+import { fail, type Failure, failureOf } from "../failure.ts";
+import { commitFromOutside, type OffsetToCommit } from "../groups/commit-offsets.ts";
+import { groupFailure } from "../groups/coordinator-call.ts";
+import { byTopic, type Committed, committedOffsets } from "../groups/group-reads.ts";
+import { isRetriable, sleep } from "../retry.ts";
+import { Fetcher } from "./fetcher.ts";
+import { Membership } from "./membership.ts";
+import type { ConsumerGroupMetadata, ConsumerOptions, PollOptions, RebalanceListener } from "./options.ts";
+import { StartOffsets } from "./start-offsets.ts";
+import { ConsumerState } from "./state/consumer-state.ts";
+import type { PartitionState } from "./state/partition-state.ts";
+import type { ConsumerBatch, PartitionStatus, SeekTarget, TakeLimits, TopicPosition } from "./state/types.ts";
+import { WakeUp } from "./wake-up.ts";
+
+const DEFAULTS = {
+  offsetReset: "earliest",
+  isolation: "committed",
+  fetchMaxBytes: 1024 * 1024,
+  fetchMaxWaitMs: 500,
+  prefetchBytes: 4 * 1024 * 1024,
+} as const;
+const FETCH_BYTES_MIN = 64 * 1024;
+/** How often a waiting poll shows the group that the application is alive. */
+const KEEP_ALIVE_MS = 500;
+const LOOKUP_BACKOFF_MS = 100;
+
+export class Consumer {
+  readonly #engine: Engine;
+  readonly #options: ConsumerOptions & Required<Pick<ConsumerOptions, keyof typeof DEFAULTS>>;
+  readonly #state: ConsumerState;
+  readonly #fetcher: Fetcher;
+  readonly #starts: StartOffsets | null;
+  readonly #changed = new WakeUp();
+  #membership: Membership | null = null;
+  /** The lookup of committed offsets that is in progress. */
+  #lookup: Promise<void> | null = null;
+  /** The same, if `poll` started it, including the backoff after it. */
+  #backgroundLookup: Promise<void> | null = null;
+  /** Set while the consumer fetches: from the first poll on, or without prefetching during each poll. */
+  #stopMetadata: (() => void) | null = null;
+  #polls = 0;
+  /** From a callback or a lookup, for the next poll to throw. */
+  #error: { readonly cause: unknown } | null = null;
+  #ended: Failure | null = null;
+
+  constructor(engine: Engine, options: ConsumerOptions = {}) {
+    this.#engine = engine;
+    this.#options = { ...DEFAULTS, ...options };
+    this.#state = new ConsumerState(this.#options.offsetReset);
+    this.#fetcher = new Fetcher(engine, this.#state, options, () => this.#onChange());
+    const { groupId } = options;
+    this.#starts = groupId === undefined ? null : new StartOffsets(engine, { ...this.#options, groupId });
+  }
+
+  /** Replaces the assignment, without joining a group. New partitions start at the group's offsets if there is one. */
+  assign(partitions: readonly TopicPartition[]): void {
+    invariant(this.#membership === null, "a consumer cannot both assign and subscribe");
+    const { offsetReset } = this.#options;
+    const added = this.#state.assign(partitions);
+    if (this.#starts === null && offsetReset !== "none") for (const state of added) state.seek(offsetReset);
+    this.#onChange();
+  }
+
+  /** Joins the group. A later call changes the topics and keeps the listener. */
+  subscribe(topics: readonly string[], listener: RebalanceListener = {}): void {
+    const options = { ...this.#options, groupId: this.#groupId };
+    this.#starts!.subscribe(topics);
+    if (this.#membership !== null) return this.#membership.driver.subscribe(topics);
+    invariant(this.#state.all.length === 0 && this.#ended === null, "the consumer is closed or has an assignment");
+    const host = {
+      engine: this.#engine,
+      state: this.#state,
+      options,
+      startsCommitted: async () => options.offsetReset === "latest" && this.#lookup?.catch(() => undefined),
+      onChange: () => this.#onChange(),
+      onCallbackError: (cause: unknown) => this.#throwFromPoll(cause),
+      onEnded: (error: ErrorName | null, reason: string) =>
+        this.#end(groupFailure(error ?? "UNKNOWN_MEMBER_ID", options.groupId, reason)),
+    };
+    this.#membership = new Membership(host, topics, listener);
+    this.#membership.driver.start();
+  }
+
+  /**
+   * Waits for records. Returns no batch at the timeout, and earlier if only a position or an end offset has changed.
+   * Throws if there are no records and a partition cannot be read (CO9). A new poll ends the previous one.
+   */
+  async poll(options: PollOptions): Promise<ConsumerBatch[]> {
+    const poll = ++this.#polls;
+    const deadlineMs = performance.now() + options.timeoutMs;
+    const isOnDemand = this.#options.prefetchBytes === 0;
+    this.#changed.all();
+    if (isOnDemand) this.#stopFetching();
+    try {
+      for (let isFirst = true; poll === this.#polls && options.signal?.aborted !== true; isFirst = false) {
+        const remainingMs = deadlineMs - performance.now();
+        // Even a poll without a timeout waits once, so that a loop of them cannot block the event loop.
+        const isOver = remainingMs <= 0 && !isFirst;
+        const batches = isOnDemand ? this.#pollOnDemand(options, isFirst, remainingMs) : this.pollBuffered(options);
+        if (batches !== null) {
+          if (batches.length > 0) return batches;
+          this.#checkPartitions(isOver);
+          if (isOver || this.#state.hasProgress) return [];
+        }
+        const waitMs = batches === null ? KEEP_ALIVE_MS : Math.min(remainingMs, this.#nextWakeMs());
+        await this.#changed.wait(waitMs, options.signal);
+      }
+      return [];
+    } finally {
+      this.keepAlive();
+      if (poll === this.#polls) {
+        this.#state.hasProgress = false;
+        if (isOnDemand) this.#stopFetching();
+      }
+    }
+  }
+
+  /** The prefetched records, without waiting. */
+  pollBuffered(limits: TakeLimits = {}): ConsumerBatch[] {
+    this.#startPoll();
+    const batches = this.#state.take(limits);
+    this.#prefetch();
+    return batches;
+  }
+
+  /** Resets the poll timeout without fetching, for an application that knows by other means that it is alive. */
+  keepAlive(): void {
+    this.#membership?.driver.poll();
+  }
+
+  /** Stops fetching and returning these partitions. Their buffered records are kept. */
+  pause(partitions: readonly TopicPartition[]): void {
+    for (const partition of partitions) this.#assigned(partition).isPaused = true;
+    this.#onChange();
+  }
+
+  resume(partitions: readonly TopicPartition[]): void {
+    for (const partition of partitions) this.#assigned(partition).isPaused = false;
+    this.#onChange();
+  }
+
+  /** Discards the partition's buffered records. A named target is looked up by the next poll. */
+  seek(partition: TopicPartition, target: number | SeekTarget): void {
+    this.#assigned(partition).seek(typeof target === "number" ? { offset: target, epoch: -1 } : target);
+    this.#changed.all();
+  }
+
+  /** Null if the partition is not assigned, or its position has not been looked up yet. */
+  position(partition: TopicPartition): Position | null {
+    return this.#state.get(partition)?.position ?? null;
+  }
+
+  /** All known positions. */
+  positions(): TopicPosition[] {
+    return this.#state.all.flatMap(({ topic, partition, position: next }) => (next ? { topic, partition, next } : []));
+  }
+
+  /** The assigned partitions, including those that are being revoked. */
+  assignment(): PartitionStatus[] {
+    return this.#state.all.map((state) => state.status);
+  }
+
+  /** The number of offsets after the positions, as far as the leaders have reported their end offsets. */
+  lag(): number {
+    const lags = this.#state.all.map(({ position, log }) => log && lagOf(position?.offset ?? null, log));
+    return lags.reduce<number>((sum, lag) => sum + (lag ?? 0), 0);
+  }
+
+  /**
+   * Looks up the group's offsets for partitions without a position now, instead of during the next poll. Returns false
+   * if that has to be repeated, because of a rebalance or a pending transaction.
+   */
+  async loadPositions(): Promise<boolean> {
+    const isLoaded = () => this.#state.all.every(({ step }) => step.kind !== "committed");
+    if (isLoaded()) return true;
+    await (this.#lookup ??= this.#lookUpStarts().finally(() => {
+      this.#lookup = null;
+      this.#onChange();
+    }));
+    return isLoaded();
+  }
+
+  /**
+   * Commits offsets, by default all positions, and returns what was committed. Positions in a deleted topic are skipped
+   * (CO14). A failure names the first partition that was rejected.
+   */
+  async commit(offsets: readonly (TopicPosition | OffsetToCommit)[] = this.positions()): Promise<OffsetToCommit[]> {
+    const groupId = this.#groupId;
+    const rows = offsets.flatMap((row): OffsetToCommit | [] => {
+      if (!("next" in row)) return row;
+      const { topic, partition, next, metadata = "" } = row;
+      if (!isInTopic(next, this.#engine.topic(topic)?.topicId ?? "")) return [];
+      return { topic, partition, offset: next.offset, leaderEpoch: next.epoch, metadata };
+    });
+    if (rows.length === 0) return this.#ended === null ? rows : fail(this.#ended);
+    if (this.#membership === null) return commitFromOutside(this.#engine, groupId, rows).then(() => rows);
+    const result = await this.#membership.driver.commit(rows);
+    if (result.ok) return rows;
+    const { error, topic, partition, sideEffects } = result;
+    const message = `cannot commit ${topic}-${partition} for group ${groupId}: ${errorInfo(error).message}`;
+    return fail(groupFailure(error, groupId, message, { topic, partition, sideEffects }));
+  }
+
+  /** The group's offsets. Partitions without one are omitted. */
+  committed(partitions: readonly TopicPartition[]): Promise<Committed[]> {
+    return committedOffsets(this.#engine, this.#groupId, byTopic(partitions));
+  }
+
+  groupMetadata(): ConsumerGroupMetadata {
+    const { memberId = "", generation = -1 } = this.#membership?.driver.member ?? {};
+    return { groupId: this.#groupId, memberId, generation, instanceId: this.#options.instanceId ?? null };
+  }
+
+  /** `isStable`: no rebalance is in progress. `assignor` is null before the first assignment. */
+  groupState(): { readonly isStable: boolean; readonly canCommit: boolean; readonly assignor: string | null } {
+    const { state, canCommit = false, protocol = null } = this.#membership?.driver.member ?? {};
+    return { isStable: state === "stable", canCommit, assignor: protocol };
+  }
+
+  /** Stops fetching and leaves the group. It neither commits nor calls `onRevoked`. Never rejects. */
+  async close(reason = "the consumer is closing"): Promise<void> {
+    this.#polls++;
+    const left = this.#membership?.driver.leave(reason);
+    this.#end(failureOf("INVALID_REQUEST", "the consumer is closed"));
+    await left;
+  }
+
+  get #groupId(): string {
+    return this.#options.groupId ?? fail(failureOf("INVALID_GROUP_ID", "the consumer has no groupId"));
+  }
+
+  #assigned(at: TopicPartition): PartitionState {
+    const state = this.#state.get(at);
+    invariant(state !== undefined, `${at.topic}-${at.partition} is not assigned to the consumer`);
+    return state;
+  }
+
+  #startPoll(): void {
+    if (this.#ended !== null) fail(this.#ended);
+    const error = this.#error;
+    this.#error = null;
+    if (error !== null) throw error.cause;
+    this.keepAlive();
+    this.#stopMetadata ??= this.#engine.onMetadata(() => {
+      this.#fetcher.followMetadata();
+      // A partition may have a new leader, so its backoff ends.
+      for (const state of this.#state.all) if (state.lastError === "LEADER_NOT_AVAILABLE") state.retryAtMs = 0;
+      this.#changed.all();
+    });
+    if (this.#needsLookup()) this.#backgroundLookup ??= this.#lookUpInBackground();
+  }
+
+  /** Returns null while it waits for leaders that respond at once, so that the result includes all of them (CO13). */
+  #pollOnDemand(options: PollOptions, isFirst: boolean, remainingMs: number): ConsumerBatch[] | null {
+    this.#startPoll();
+    const { isolation = this.#options.isolation, maxRecords = Infinity } = options;
+    const maxBytes = Math.max(FETCH_BYTES_MIN, options.maxBytes ?? this.#options.fetchMaxBytes);
+    if (isFirst) for (const state of this.#state.all) state.retryAtMs = 0;
+    else if (this.#fetcher.awaitsResponse) return null;
+    const isDone = !isFirst && (remainingMs <= 0 || this.#state.bufferedBytes > 0);
+    const terms = { isolation, maxWaitMs: isFirst ? 0 : remainingMs, maxBytes, maxRecords };
+    this.#state.hasProgress = false;
+    // A position that turned out to be out of range gets one attempt at its reset, even after the timeout.
+    const needsReset = this.#state.active.some(({ step, lastError }) => step.kind === "out-of-range" && !lastError);
+    if (!isDone || needsReset) this.#fetcher.send(isolation, isDone ? null : terms);
+    return this.#fetcher.awaitsResponse ? null : this.#state.take(options);
+  }
+
+  #prefetch(): void {
+    const { isolation, prefetchBytes, fetchMaxBytes: maxBytes, fetchMaxWaitMs: maxWaitMs } = this.#options;
+    if (this.#stopMetadata === null || this.#state.bufferedBytes >= prefetchBytes) return;
+    this.#fetcher.send(isolation, { isolation, maxWaitMs, maxBytes, maxRecords: Infinity });
+  }
+
+  /** Throws a partition's failure when waiting for the other partitions is over (CO9). */
+  #checkPartitions(isOver: boolean): void {
+    const { active, hasNewFailure } = this.#state;
+    const failures = active.flatMap(({ failure }) => failure ?? []);
+    const isDue = this.#options.prefetchBytes === 0 ? failures.length === active.length : hasNewFailure;
+    this.#state.hasNewFailure = false;
+    if (failures.length > 0 && (isOver || isDue)) fail(failures[0]!);
+  }
+
+  /** The time until a waiting poll has something to do. */
+  #nextWakeMs(): number {
+    const nowMs = performance.now();
+    let waitMs = this.#membership === null ? Infinity : KEEP_ALIVE_MS;
+    for (const { retryAtMs } of this.#state.all) if (retryAtMs > nowMs) waitMs = Math.min(waitMs, retryAtMs - nowMs);
+    return waitMs;
+  }
+
+  #needsLookup(): boolean {
+    return this.#state.active.some(({ step }) => step.kind === "committed");
+  }
+
+  async #lookUpStarts(): Promise<void> {
+    const starts = this.#starts ?? fail(failureOf("OFFSET_OUT_OF_RANGE", "a partition has no position; seek first"));
+    do {
+      const unknown = this.#state.all.filter(({ step }) => step.kind === "committed");
+      const steps = new Map(unknown.map((state) => [state, state.step]));
+      const positions = await starts.lookUp(unknown, async (rows) => this.#membership && this.commit(rows));
+      if (positions === null) return;
+      for (const { next, ...at } of positions) {
+        const step = steps.get(this.#state.get(at)!);
+        if (step !== undefined) this.#state.apply({ ...at, step }, { type: "start", position: next }, 0);
+      }
+    } while (this.#needsLookup());
+  }
+
+  async #lookUpInBackground(): Promise<void> {
+    const isLoaded = await this.loadPositions().catch((error: unknown) => {
+      if (!isRetriable(error)) this.#throwFromPoll(error);
+    });
+    if (isLoaded !== true) await sleep(LOOKUP_BACKOFF_MS);
+    this.#backgroundLookup = null;
+    this.#changed.all();
+  }
+
+  #throwFromPoll(cause: unknown): void {
+    this.#error ??= { cause };
+    this.#changed.all();
+  }
+
+  #onChange(): void {
+    this.#prefetch();
+    this.#changed.all();
+  }
+
+  #stopFetching(): void {
+    this.#stopMetadata?.();
+    this.#stopMetadata = null;
+    this.#fetcher.abort();
+    for (const state of this.#state.all) state.discardBuffer();
+  }
+
+  #end(failure: Failure): void {
+    this.#ended ??= failure;
+    this.#stopFetching();
+    this.#state.assign([]);
+    this.#changed.all();
+  }
+}

@@ -1,0 +1,208 @@
+/** Sends the Fetch and ListOffsets requests that a consumer's partitions need: at most one of each per leader. */
+import { type ErrorName, type NodeId, partitionKey, type Position } from "@vitrine/core";
+import type { CallFailure, Engine } from "@vitrine/engine";
+import type { TopicPartition } from "@vitrine/group-member";
+import { type FetchTopic, fetchTopicsFromLeader, type PartitionChunk } from "../read/fetch-leader.ts";
+import { EARLIEST, LATEST } from "../read/list-offsets.ts";
+import { offsetsOfLeader } from "../read/offsets-of-leader.ts";
+import { isForGood, unreadable } from "../read/start-position.ts";
+import { isAnyRecreated } from "../topic-ids.ts";
+import type { ConsumerOptions, Isolation } from "./options.ts";
+import type { ConsumerState, Request, Response } from "./state/consumer-state.ts";
+import type { PartitionState } from "./state/partition-state.ts";
+
+export interface FetchTerms {
+  readonly isolation: Isolation;
+  readonly maxWaitMs: number;
+  readonly maxBytes: number;
+  /** Decoding of a partition stops at the batch that reaches this number. */
+  readonly maxRecords: number;
+}
+
+interface InFlight {
+  readonly leader: NodeId;
+  readonly requests: readonly Request[];
+  /** When the leader stops waiting for records; 0 if the request is not a long poll. */
+  readonly waitsUntilMs: number;
+  readonly abort: AbortController;
+}
+
+const LIST_OFFSETS_TIMEOUT_MS = 2_000;
+/** An abandoned long poll occupies its connection until it ends, so one that ends this soon is not replaced. */
+const REPLACE_AFTER_MS = 500;
+
+export class Fetcher {
+  readonly #engine: Engine;
+  readonly #state: ConsumerState;
+  readonly #options: ConsumerOptions;
+  readonly #onResponse: () => void;
+  readonly #fetches = new Map<NodeId, InFlight>();
+  readonly #lookups = new Map<NodeId, InFlight>();
+  /** Leaders whose last response had no data, although their end offsets may promise some. */
+  readonly #drained = new Set<NodeId>();
+
+  constructor(engine: Engine, state: ConsumerState, options: ConsumerOptions, onResponse: () => void) {
+    this.#engine = engine;
+    this.#state = state;
+    this.#options = options;
+    this.#onResponse = onResponse;
+  }
+
+  /** Whether a request is in flight that its leader responds to without waiting. */
+  get awaitsResponse(): boolean {
+    return this.#lookups.size > 0 || this.#fetches.values().some(({ waitsUntilMs }) => waitsUntilMs === 0);
+  }
+
+  /** Detects recreated topics, and abandons requests to former leaders, which may never respond. */
+  followMetadata(): void {
+    for (const state of this.#state.all) {
+      const topic = this.#engine.topic(state.topic);
+      if (topic !== undefined) state.followTopic(topic.topicId, topic.hasSubstituteId === true);
+    }
+    this.abort(({ leader, requests }) => requests.some((request) => this.#leaderOf(request) !== leader));
+  }
+
+  abort(isAbandoned: (inFlight: InFlight) => boolean = () => true): void {
+    for (const byLeader of [this.#fetches, this.#lookups])
+      for (const [leader, inFlight] of byLeader) {
+        if (!isAbandoned(inFlight)) continue;
+        byLeader.delete(leader);
+        inFlight.abort.abort();
+      }
+  }
+
+  /** Sends what is due. Without terms, only offsets are looked up. */
+  send(isolation: Isolation, terms: FetchTerms | null): void {
+    this.followMetadata();
+    const nowMs = performance.now();
+    const started = this.#state.active.filter(({ step }) => step.kind !== "committed");
+    for (const [leader, states] of Map.groupBy(started, (state) => this.#leaderOf(state))) {
+      const due = states.filter(({ retryAtMs }) => retryAtMs <= nowMs);
+      if (due.length === 0) continue;
+      if (leader === -1) {
+        for (const state of due) this.#state.apply(state, { type: "error", error: "LEADER_NOT_AVAILABLE" }, nowMs);
+        this.#engine.refreshMetadata?.([...new Set(due.map(({ topic }) => topic))], "retry");
+        continue;
+      }
+      const unknown = due.filter(({ step }) => step.kind !== "fetch");
+      if (unknown.length > 0 && !this.#lookups.has(leader))
+        void this.#run(this.#lookups, leader, unknown, 0, (sent) => this.#listOffsets(sent, isolation));
+      const ready = due.filter(({ step }) => step.kind === "fetch");
+      if (terms === null || ready.length === 0 || !this.#makeRoom(leader, ready, nowMs)) continue;
+      // The other partitions of this leader join the next fetch, so this one must end soon.
+      const limitMs = ready.length < states.length ? REPLACE_AFTER_MS : Infinity;
+      const isBehind = this.#options.prefetchBytes !== 0 && this.#isBehind(leader, ready);
+      const waitMs = isBehind ? 0 : Math.ceil(Math.min(terms.maxWaitMs, limitMs));
+      void this.#run(this.#fetches, leader, ready, waitMs, (sent) => this.#fetch(sent, terms, waitMs));
+    }
+  }
+
+  /** Whether a fetch can be sent. Abandons a long poll that would keep one of these partitions waiting. */
+  #makeRoom(leader: NodeId, ready: readonly PartitionState[], nowMs: number): boolean {
+    const inFlight = this.#fetches.get(leader);
+    if (inFlight === undefined) return true;
+    if (inFlight.waitsUntilMs - nowMs <= REPLACE_AFTER_MS) return false;
+    const steps = new Set(inFlight.requests.map(({ step }) => step));
+    if (ready.every(({ step }) => steps.has(step))) return false;
+    this.abort((other) => other === inFlight);
+    return true;
+  }
+
+  /** A prefetch that need not wait does not take one of the connections for long polls. */
+  #isBehind(leader: NodeId, ready: readonly PartitionState[]): boolean {
+    const hasData = !this.#drained.has(leader);
+    return ready.some(({ log, step }) => log === null || (hasData && "from" in step && step.from.offset < log.end));
+  }
+
+  async #run(
+    byLeader: Map<NodeId, InFlight>,
+    leader: NodeId,
+    states: readonly PartitionState[],
+    waitMs: number,
+    call: (inFlight: InFlight) => Promise<(request: Request) => Response>,
+  ): Promise<void> {
+    const requests = states.map(({ topic, partition, step }) => ({ topic, partition, step }));
+    const waitsUntilMs = waitMs === 0 ? 0 : performance.now() + waitMs;
+    const inFlight = { leader, requests, waitsUntilMs, abort: new AbortController() };
+    byLeader.set(leader, inFlight);
+    const responseTo = await call(inFlight);
+    if (inFlight.abort.signal.aborted) return;
+    byLeader.delete(leader);
+    const nowMs = performance.now();
+    for (const request of requests) this.#state.apply(request, responseTo(request), nowMs);
+    this.#onResponse();
+  }
+
+  async #fetch({ leader, requests, abort }: InFlight, terms: FetchTerms, waitMs: number) {
+    const byTopic = Map.groupBy(requests, ({ topic }) => topic);
+    const topics = Array.from(byTopic, ([name, rows]): FetchTopic => {
+      const positions = new Map(rows.map((request) => [request.partition, positionOf(request)!]));
+      return { topic: this.#engine.topic(name)!, positions };
+    });
+    const outcome = await fetchTopicsFromLeader(this.#engine, {
+      leader,
+      topics,
+      waitMs,
+      bytes: terms.maxBytes,
+      isolation: terms.isolation,
+      recordsMax: terms.maxRecords,
+      besideWrites: this.#options.dedicatedConnection === true,
+      signal: abort.signal,
+    });
+    if (!outcome.ok) return (request: Request) => this.#error(request, outcome.reason);
+    if (this.#options.verifyTopicIds === true) {
+      const suspects = topics.filter((_, at) => outcome.topics[at]!.chunks.some(mayBeRecreated)).map((at) => at.topic);
+      if (suspects.length > 0 && (await isAnyRecreated(this.#engine, leader, suspects)))
+        return (request: Request) => this.#error(request, "INCONSISTENT_TOPIC_ID");
+    }
+    const chunks = new Map<string, PartitionChunk>();
+    for (const row of outcome.topics)
+      for (const chunk of row.chunks) chunks.set(partitionKey(row.topic, chunk.partition), chunk);
+    this.#drained.add(leader);
+    return (request: Request): Response => {
+      const chunk = chunks.get(partitionKey(request.topic, request.partition));
+      if (chunk === undefined) return this.#error(request, "UNKNOWN_SERVER_ERROR");
+      const { records, next, compression, logStart, end, highWatermark } = chunk;
+      const log = { logStart, end, highWatermark };
+      if (chunk.divergesAt !== null) return { type: "diverged", offset: chunk.divergesAt, log };
+      if (chunk.error !== "NONE") return this.#error(request, chunk.error);
+      if (next.offset > positionOf(request)!.offset) this.#drained.delete(leader);
+      return { type: "records", records, next, log, leader, compression };
+    };
+  }
+
+  async #listOffsets({ leader: node, requests: partitions, abort: { signal } }: InFlight, isolation: Isolation) {
+    const query = { node, partitions, isolation, timeoutMs: LIST_OFFSETS_TIMEOUT_MS, signal };
+    const list = (timestamp: number) => offsetsOfLeader(this.#engine, { ...query, timestamp });
+    const [starts, ends] = await Promise.all([list(EARLIEST), list(LATEST)]);
+    return (request: Request): Response => {
+      const key = partitionKey(request.topic, request.partition);
+      const [start, end] = [starts.get(key)!, ends.get(key)!];
+      const error = start.error === "NONE" ? end.error : start.error;
+      if (error !== "NONE") return this.#error(request, error);
+      return { type: "offsets", log: { logStart: start.offset, end: end.offset, highWatermark: end.offset } };
+    };
+  }
+
+  #error(request: Request, error: ErrorName | CallFailure): Response {
+    if (!isForGood(error)) return { type: "error", error };
+    const failure = unreadable(this.#engine, request.topic, request.partition, error, positionOf(request)?.offset);
+    return { type: "error", error, failure };
+  }
+
+  #leaderOf({ topic, partition }: TopicPartition): NodeId {
+    return this.#engine.topic(topic)?.partitions[partition]?.leader ?? -1;
+  }
+}
+
+function positionOf({ step }: Request): Position | undefined {
+  return "from" in step ? step.from : undefined;
+}
+
+/**
+ * A topic that was recreated a moment ago has no backlog, so reading a backlog needs no second round trip. At worst, a
+ * few records are returned early, and again after the reset.
+ */
+function mayBeRecreated({ error, divergesAt, records, next, end }: PartitionChunk): boolean {
+  return error === "OFFSET_OUT_OF_RANGE" || divergesAt !== null || (records.length > 0 && next.offset >= end);
+}
