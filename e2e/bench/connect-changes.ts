@@ -6,7 +6,7 @@ import pg from "pg";
 import { waitFor } from "../fixtures/cluster.ts";
 import { startPostgres } from "../fixtures/other-servers.ts";
 import { createTopic } from "../fixtures/topics.ts";
-import type { PipelineResult, PipelineRoom } from "./connect.ts";
+import type { PipelineResult, PipelineRoom } from "./connect-pipeline.ts";
 
 const WARM = 30_000;
 const ROWS = 200_000;

@@ -3,7 +3,7 @@ import { createReadStream, statSync } from "node:fs";
 import { join } from "node:path";
 import { waitFor } from "../fixtures/cluster.ts";
 import { createTopic } from "../fixtures/topics.ts";
-import type { PipelineResult, PipelineRoom } from "./connect.ts";
+import type { PipelineResult, PipelineRoom } from "./connect-pipeline.ts";
 
 const WARM = 200_000;
 const RECORDS = 1_000_000;

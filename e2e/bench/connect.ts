@@ -2,12 +2,13 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
+import { startCluster } from "../fixtures/cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";
 import { findProgram } from "../fixtures/other-servers.ts";
 import { childrenOf } from "../fixtures/process-memory.ts";
 import { changesToSqlite } from "./connect-changes.ts";
 import { datagenToFile } from "./connect-datagen.ts";
+import type { PipelineResult, PipelineRoom } from "./connect-pipeline.ts";
 import { addCpu, CpuMeter, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { median } from "./percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, rounded } from "./result.ts";
@@ -15,24 +16,6 @@ import { type Bench, type BenchOptions, type BenchRow, rounded } from "./result.
 const ROUNDS = 2;
 /** One is what two cores have room for; three keep every record three times. */
 const BROKERS = [1, 3];
-
-/** What a pipeline needs of the benchmark. */
-export interface PipelineRoom {
-  readonly cluster: RunningCluster;
-  /** As many as there are brokers. */
-  readonly replication: number;
-  readonly connect: ConnectClient;
-  /** Empty, and removed afterwards. */
-  readonly directory: string;
-}
-
-export interface PipelineResult {
-  /** Through the whole pipeline, those before the clock began too. */
-  readonly records: number;
-  readonly perSecond: number;
-  readonly lost: number;
-  readonly doubled: number;
-}
 
 interface Round extends PipelineResult {
   readonly connectCpuS: number | null;

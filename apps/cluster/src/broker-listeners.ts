@@ -1,7 +1,7 @@
 /** The addresses that one broker of `vitrine up` binds and advertises. No I/O. */
 import type { HostPort, NamedEndpoint } from "@vitrine/broker";
 import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER } from "@vitrine/core";
-import type { ListenerPlan } from "./listener-plan.ts";
+import { INTERNAL_HOST, type ListenerPlan } from "./listener-plan.ts";
 import type { BrokerPorts } from "./ports.ts";
 
 export interface ClientListenerSpec {
@@ -17,8 +17,6 @@ export interface BrokerListeners {
   readonly peer: NamedEndpoint;
   readonly http: NamedEndpoint;
 }
-
-export const INTERNAL_HOST = "127.0.0.1";
 
 /** `index` counts brokers from 0. */
 export function brokerListeners(

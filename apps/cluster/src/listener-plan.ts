@@ -14,7 +14,6 @@ import {
 } from "@vitrine/app-broker/listener-settings";
 import type { NamedEndpoint } from "@vitrine/broker";
 import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER } from "@vitrine/core";
-import { INTERNAL_HOST } from "./broker-listeners.ts";
 import { type Outcome, refused } from "./outcome.ts";
 import { isLoopback } from "./up-options.ts";
 
@@ -156,3 +155,5 @@ function hostnameNote(hostname: string): string {
     "If clients use another name, set it with --advertised-host NAME."
   );
 }
+
+export const INTERNAL_HOST = "127.0.0.1";

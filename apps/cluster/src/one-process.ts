@@ -8,12 +8,12 @@ import { PROCESS_ACTIONS, type ProcessRow } from "@vitrine/api";
 import type { RunningNode } from "@vitrine/app-broker";
 import type { ProcessControl } from "@vitrine/http-api";
 import { childEnv } from "./child-env.ts";
+import type { Run, StartFailure } from "./cluster-run.ts";
 import { prepareConsole } from "./console-build.ts";
 import { createDeclared, resetHook } from "./init/init-hooks.ts";
 import { INSTALLATION } from "./installation.ts";
 import { hostPort, type NodeSpec, planLayout, reachable } from "./layout.ts";
 import { noteReady, readyReport } from "./ready-file.ts";
-import type { Run, StartFailure } from "./up.ts";
 import { openServices } from "./services/open-services.ts";
 import { acceptedHosts } from "./up-options.ts";
 

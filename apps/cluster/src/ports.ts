@@ -2,8 +2,7 @@
 import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
 import { HTTP_LISTENER, isReservedListener, PEER_LISTENER } from "@vitrine/core";
-import { INTERNAL_HOST } from "./broker-listeners.ts";
-import type { ListenerPlan } from "./listener-plan.ts";
+import { INTERNAL_HOST, type ListenerPlan } from "./listener-plan.ts";
 import { type Outcome, errorCodeOf, refused } from "./outcome.ts";
 
 export interface BrokerPorts {

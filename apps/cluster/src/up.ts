@@ -7,12 +7,12 @@ import { isListenerVariable } from "./broker-listeners.ts";
 import { childEnv } from "./child-env.ts";
 import type { ClusterIdentity } from "./cluster-file.ts";
 import { isForeign } from "./cluster-lock.ts";
+import type { Run, StartFailure } from "./cluster-run.ts";
 import { type DataDirectory, openDataDirectory } from "./data-directory.ts";
 import { prepareConsole } from "./console-build.ts";
 import { tellLittleRoom } from "./disk-room.ts";
-import { endWith, type Stop } from "./end-with.ts";
+import { endWith } from "./end-with.ts";
 import { openEphemeralDirectory } from "./ephemeral-directory.ts";
-import type { DeclaredState } from "./init/declared-state.ts";
 import { createDeclared, declaredStateOf } from "./init/init-hooks.ts";
 import { INSTALLATION } from "./installation.ts";
 import { hostPort, planLayout, reachable } from "./layout.ts";
@@ -175,31 +175,6 @@ function portsFor(
 async function leftoversGone(pids: readonly number[]): Promise<void> {
   const deadlineMs = performance.now() + LEFTOVERS_WITHIN_MS;
   while (pids.some(isAlive) && performance.now() < deadlineMs) await new Promise((next) => setTimeout(next, 20));
-}
-
-/** Everything that is resolved before a cluster's processes start. */
-export interface Run {
-  readonly options: UpOptions;
-  /** Attached Apache Kafka clusters that the gateway also serves. */
-  readonly attached: readonly AttachedSpec[];
-  /** State to create before the cluster is reported as ready. */
-  readonly declared: DeclaredState | null;
-  readonly directory: DataDirectory;
-  readonly ports: ClusterPorts;
-  readonly listeners: ListenerPlan | null;
-  readonly progress: Progress;
-  readonly startedAtMs: number;
-  readonly stop: Stop;
-  /** Registers how to stop what this attempt has started. */
-  readonly onStop: (stopAll: () => Promise<void>) => void;
-}
-
-export interface StartFailure {
-  readonly sentence: string;
-  /** A broker was ready before the start failed, so it may have acknowledged records. */
-  readonly hasServed: boolean;
-  /** The cause is in the logs and not in the message. */
-  readonly needsLogs: boolean;
 }
 
 async function run(plan: Run): Promise<StartFailure | null> {

@@ -10,7 +10,8 @@ export type { CoordinatedGroup, GroupNotice, GroupObserver } from "./groups/grou
 export type { MetadataStep, PastState } from "./quorum/metadata-history.ts";
 export type * from "./observability/observer.ts";
 export type { Arrival, ConnectionQuotas } from "./quotas/connection-quotas.ts";
-export type { BrokerParts, Reply } from "./requests/request.ts";
+export type { BrokerParts } from "./requests/request.ts";
+export type { Reply } from "./ports.ts";
 export type { Logger, LogLevel } from "./runtime/runtime.ts";
 export type { RecordListener, RecordMark } from "./write-stages/record-traces.ts";
 export type { PushedSeries, PushingClient } from "./telemetry/pushed-metrics.ts";

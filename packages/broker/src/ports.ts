@@ -69,3 +69,9 @@ export interface RequestContext {
   /** The response is written to a connection, so record batches may be returned in pieces (`recordsInPieces`). */
   readonly takesPieces?: boolean;
 }
+
+/**
+ * null: no response is sent (acks=0). "close": the connection must be closed, because no correct response exists.
+ * `muteMs`: how long the connection is muted after the response because a quota is exceeded.
+ */
+export type Reply = (body: object | null | "close", muteMs?: number) => void;

@@ -9,22 +9,8 @@ import type { Offset, PartitionIndex } from "@vitrine/core";
 import type { GroupMetadataValue, GroupRecord, OffsetCommitValue } from "@vitrine/protocol/types";
 import { ConsumerGroups } from "./consumer-group/consumer-groups.ts";
 import type { GroupLogEntry, TransactionEnd } from "./log-entry.ts";
-import { OpenTransactions } from "./open-transactions.ts";
+import { type OffsetEntry, OpenTransactions } from "./open-transactions.ts";
 import { groupMetadataRecord, offsetCommitRecord, offsetTombstone } from "./records.ts";
-
-export interface OffsetEntry {
-  readonly groupId: string;
-  readonly topic: string;
-  readonly partition: PartitionIndex;
-  committed: OffsetCommitValue | null;
-  latest: OffsetCommitValue | null;
-  /** Records of this entry that are appended and not committed. */
-  pending: number;
-  /** Where in the log the latest value stands, as a count of offsets written. */
-  latestOrder: number;
-  /** Transactions that have committed this offset and are open: whoever wants what is stable has to wait. */
-  openTransactions: number;
-}
 
 interface PendingOffset {
   readonly endOffset: Offset;

@@ -3,7 +3,7 @@ import type { PartitionIndex } from "@vitrine/core";
 import type { ClassicGroup } from "./classic-group.ts";
 import { metadataFor } from "./classic-member.ts";
 import type { GroupState } from "./coordinator-types.ts";
-import type { OffsetEntry } from "./durable-state.ts";
+import type { OffsetEntry } from "./open-transactions.ts";
 
 export interface CoordinatedMember {
   readonly memberId: string;

@@ -1,8 +1,8 @@
 /**
  * Pending offset commits of open transactions. They are invisible until the commit marker, and an abort discards them.
  */
+import type { PartitionIndex } from "@vitrine/core";
 import type { OffsetCommitValue } from "@vitrine/protocol/types";
-import type { OffsetEntry } from "./durable-state.ts";
 
 export interface PendingCommit {
   readonly value: OffsetCommitValue;
@@ -35,4 +35,18 @@ export class OpenTransactions {
     for (const commits of this.#byProducer.values()) commits.delete(entry);
     entry.openTransactions = 0;
   }
+}
+
+export interface OffsetEntry {
+  readonly groupId: string;
+  readonly topic: string;
+  readonly partition: PartitionIndex;
+  committed: OffsetCommitValue | null;
+  latest: OffsetCommitValue | null;
+  /** Records of this entry that are appended and not committed. */
+  pending: number;
+  /** Where in the log the latest value stands, as a count of offsets written. */
+  latestOrder: number;
+  /** Transactions that have committed this offset and are open: whoever wants what is stable has to wait. */
+  openTransactions: number;
 }

@@ -4,7 +4,6 @@ import { ClassicGroup } from "./classic-group.ts";
 import type { ClassicGroupState } from "./classic-group-state.ts";
 import type { ClassicMember } from "./classic-member.ts";
 import type { ClusterView } from "./cluster-view.ts";
-import type { MemberLimit } from "./consumer-group/limits.ts";
 import type { TopicRegexes } from "./consumer-group/topic-regexes.ts";
 import type { Answer, At, GroupEvent, Token } from "./coordinator-types.ts";
 import { DurableState } from "./durable-state.ts";
@@ -263,3 +262,9 @@ function randomUuidText(random: Random): string {
 function sessionKey(groupId: string, memberId: string): string {
   return `session ${groupId.length} ${groupId} ${memberId}`;
 }
+
+/**
+ * session: it must be heard of. rebalance: it must say that it gave up what it is not to have. join, sync: members of the classic protocol must
+ * send JoinGroup after they were told to, and SyncGroup after that.
+ */
+export type MemberLimit = "session" | "rebalance" | "join" | "sync";

@@ -1,4 +1,4 @@
-export { abortedAfter, abortedAmong, abortedIn, type AbortedTransaction } from "./producers/aborted-transactions.ts";
+export { abortedAfter, abortedAmong, abortedIn } from "./producers/aborted-transactions.ts";
 export * from "./compaction/cleanable.ts";
 export * from "./compaction/cleaning-run.ts";
 export {
@@ -18,6 +18,7 @@ export * from "./memory/memory-cleaner.ts";
 export * from "./memory/memory-disk.ts";
 export * from "./memory/memory-log.ts";
 export * from "./partition-log.ts";
+export * from "./types.ts";
 export * from "./producers/producer-state.ts";
 export * from "./store/queued-store.ts";
 export * from "./producers/transaction-marker.ts";

@@ -6,13 +6,13 @@
  * For a partition's log, highWatermark <= durableEndOffset <= logEndOffset (T8). In the metadata log a majority may be
  * ahead of this node's disk, so only highWatermark <= logEndOffset holds.
  */
-import type { BatchFacts, Brand, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
-import type { AbortedTransaction } from "./producers/aborted-transactions.ts";
+import type { Brand, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 import type { CleanError, CleanRequest, CleanStep } from "./compaction/cleaning-run.ts";
 import type { EpochCache } from "./store/epoch-cache.ts";
 import type { KeyPlaces, KeySearch } from "./store/key-search.ts";
 import type { ProducerState } from "./producers/producer-state.ts";
 import type { Survey, SurveySpec } from "./compaction/virtual-segments.ts";
+import type { AbortedTransaction, Batch } from "./types.ts";
 
 /** The sequence number of a hand-over to the storage thread; 0 = nothing has been handed over yet. */
 export type Ticket = Brand<number, "Ticket">;
@@ -34,12 +34,6 @@ export interface LogDescriptor {
    * An example is `delete:604800000:-1`. It may change with the topic's config.
    */
   readonly retentionClass: string;
-}
-
-export interface Batch {
-  readonly facts: BatchFacts;
-  /** The batch byte for byte; read-only for the receiver, valid until it is dropped. */
-  readonly bytes: Uint8Array;
 }
 
 /**

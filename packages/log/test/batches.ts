@@ -1,6 +1,7 @@
 import { type BatchFacts, Offset } from "@vitrine/core";
-import type { Batch, PartitionLog } from "../src/partition-log.ts";
+import type { PartitionLog } from "../src/partition-log.ts";
 import type { TransactionMarker } from "../src/producers/transaction-marker.ts";
+import type { Batch } from "../src/types.ts";
 
 /** Sizes of the header of a record batch, format v2; and where its CRC begins to count. */
 const HEADER_BYTES = 61;

@@ -3,7 +3,8 @@ import { Offset, Uuid } from "@vitrine/core";
 import type { CleanStep } from "../src/compaction/cleaning-run.ts";
 import { type CompactionPlan, lastOffsetsOf } from "../src/compaction/compaction.ts";
 import { MemoryLogStore } from "../src/memory/memory-log.ts";
-import type { Batch, LogEvent, PartitionLog, ReadSpec, TailRead } from "../src/partition-log.ts";
+import type { LogEvent, PartitionLog, ReadSpec, TailRead } from "../src/partition-log.ts";
+import type { Batch } from "../src/types.ts";
 import { jsonFormat, keyedBatch, type KeyedBatch, recordsOf, type TestRecord } from "./keyed-batches.ts";
 import { descriptorOf } from "./store-driver.ts";
 

@@ -2,8 +2,8 @@
 import { hash } from "node:crypto";
 import { type BatchFacts, Offset } from "@vitrine/core";
 import type { RecordFormat } from "../src/compaction/compaction.ts";
-import type { Batch } from "../src/partition-log.ts";
 import { type TransactionMarker, transactionMarkerIn } from "../src/producers/transaction-marker.ts";
+import type { Batch } from "../src/types.ts";
 import { testBatch } from "./batches.ts";
 
 export interface TestRecord {

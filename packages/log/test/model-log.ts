@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import type { AbortedTransaction } from "../src/producers/aborted-transactions.ts";
 import type { EpochEntry } from "../src/store/epoch-cache.ts";
-import type { Batch, PartitionLog } from "../src/partition-log.ts";
+import type { PartitionLog } from "../src/partition-log.ts";
 import type { ProducerEntry } from "../src/producers/producer-state.ts";
+import type { AbortedTransaction, Batch } from "../src/types.ts";
 
 /** A log as an array; epochs and producers are what the real classes said (they have tests of their own). */
 export interface ModelLog {

@@ -1,9 +1,7 @@
 import { Offset, type PartitionIndex, Uuid, ZERO_UUID } from "@vitrine/core";
 import { expect } from "vitest";
-import type { AbortedTransaction } from "../src/producers/aborted-transactions.ts";
 import { METADATA_LOG } from "../src/partition-log.ts";
 import type {
-  Batch,
   LogDescriptor,
   LogEvent,
   LogKey,
@@ -13,6 +11,7 @@ import type {
   Ticket,
 } from "../src/partition-log.ts";
 import type { Survey, SurveySpec } from "../src/compaction/virtual-segments.ts";
+import type { AbortedTransaction, Batch } from "../src/types.ts";
 
 /** One life of a store under test. */
 export interface LogStoreHarness {

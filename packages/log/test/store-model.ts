@@ -1,7 +1,8 @@
 import { Offset, Uuid } from "@vitrine/core";
 import fc from "fast-check";
 import { expect } from "vitest";
-import type { Batch, LogKey, PartitionLog, QuorumStateRecord } from "../src/partition-log.ts";
+import type { LogKey, PartitionLog, QuorumStateRecord } from "../src/partition-log.ts";
+import type { Batch } from "../src/types.ts";
 import { testBatch } from "./batches.ts";
 import { EMPTY, identityOf, keptFrom, matches, producersOf, sizeOf, type Aborted, type ModelLog } from "./model-log.ts";
 import { commands, DESCRIPTORS, type Command } from "./store-commands.ts";

@@ -13,7 +13,8 @@ import { clusterConfigs } from "./control/draft.ts";
 import { minIsrOf } from "./configs/effective-configs.ts";
 import { sameCluster } from "./image/diff.ts";
 import type { ControllerEvent } from "./controller-types.ts";
-import { type MetadataImage, type PartitionImage, elrEnabled, isActive } from "./image/image.ts";
+import { type MetadataImage, elrEnabled, isActive } from "./image/image.ts";
+import type { PartitionImage } from "./image/partition-map.ts";
 import { imageFromSnapshot, snapshotRecords } from "./image/snapshot.ts";
 import { CLUSTER_ID, TestCluster } from "./test-cluster.ts";
 

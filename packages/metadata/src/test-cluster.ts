@@ -23,7 +23,8 @@ import { defaultControllerSettings } from "./controller-settings.ts";
 import { Controller } from "./controller.ts";
 import { sameCluster } from "./image/diff.ts";
 import { supportedFeatures } from "./features.ts";
-import { type MetadataImage, type PartitionImage, emptyImage } from "./image/image.ts";
+import { type MetadataImage, emptyImage } from "./image/image.ts";
+import type { PartitionImage } from "./image/partition-map.ts";
 import type { MetadataRecord } from "./image/records.ts";
 
 export const CLUSTER_ID = "Vd5cXyTtQ7W8DqTzA0Ib3g";

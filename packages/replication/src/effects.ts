@@ -3,19 +3,17 @@
  * the broker drains each turn.
  */
 import type { NodeId, Offset } from "@vitrine/core";
-import type { Partition } from "./partition.ts";
 import type { AlterPartitionItem } from "./types.ts";
 
-export type ReplicationEffect =
+export type PartitionEffect =
   /** The high watermark moved: settle parked produces and fetches of this partition. */
-  | { readonly type: "highWatermark"; readonly partition: Partition; readonly highWatermark: Offset }
+  | { readonly type: "highWatermark"; readonly highWatermark: Offset }
   /**
    * Request an ISR change from the controller, and pass the result to `partition.onAlterPartition(requestId, outcome,
    * now)` exactly once.
    */
   | {
       readonly type: "alterPartition";
-      readonly partition: Partition;
       readonly requestId: number;
       readonly item: AlterPartitionItem;
     }
@@ -24,7 +22,6 @@ export type ReplicationEffect =
    */
   | {
       readonly type: "isrChanged";
-      readonly partition: Partition;
       readonly isr: readonly NodeId[];
       readonly maximalIsr: readonly NodeId[];
       readonly added: readonly NodeId[];
@@ -33,22 +30,21 @@ export type ReplicationEffect =
   /** Leader, follower or offline, in a new leader epoch. Parked work of the old epoch must be answered NOT_LEADER_OR_FOLLOWER. */
   | {
       readonly type: "roleChanged";
-      readonly partition: Partition;
       readonly role: "leader" | "follower" | "offline";
       readonly leader: NodeId;
       readonly leaderEpoch: number;
     }
   /** A follower truncated its log to `to`, because it diverges from the leader's there. */
-  | { readonly type: "truncated"; readonly partition: Partition; readonly from: Offset; readonly to: Offset }
+  | { readonly type: "truncated"; readonly from: Offset; readonly to: Offset }
   /** The log start advanced, following the leader or because of a local DeleteRecords. */
-  | { readonly type: "logStart"; readonly partition: Partition; readonly logStartOffset: Offset }
+  | { readonly type: "logStart"; readonly logStartOffset: Offset }
   /**
    * This replica stopped following, because the leader's log contradicts its committed records. An operator must
    * intervene.
    */
-  | { readonly type: "failed"; readonly partition: Partition; readonly reason: string };
+  | { readonly type: "failed"; readonly reason: string };
 
-/** Receives the partitions' effects. A plain array suffices. */
-export interface EffectSink {
-  push(effect: ReplicationEffect): unknown;
+/** Receives effects, each with the partition that produced it. A plain array suffices. */
+export interface EffectSink<Owner> {
+  push(effect: PartitionEffect & { readonly partition: Owner }): unknown;
 }

@@ -1,5 +1,4 @@
 export * from "./leader/alter-partition-messages.ts";
-export * from "./effects.ts";
 export * from "./fetch/fetch-messages.ts";
 export * from "./fetch/fetch-plan.ts";
 export * from "./fetch/fetch-plans.ts";

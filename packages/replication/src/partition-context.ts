@@ -1,35 +1,49 @@
 /** The interface through which a role (leader or follower) uses its partition. Only Partition implements it. */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import type { PartitionLog } from "@vitrine/log";
-import type { EffectSink, ReplicationEffect } from "./effects.ts";
-import type { Partition, PartitionOptions } from "./partition.ts";
-import type { PartitionTimers } from "./partition-timers.ts";
+import type { EffectSink, PartitionEffect } from "./effects.ts";
+import type { PartitionTimers, TimedPartition } from "./partition-timers.ts";
 import type { ReplicationSettings } from "./settings.ts";
 import type { Liveness, TransactionMarkerSpec } from "./types.ts";
 
-/** An effect before the partition has put itself in. */
-export type PartitionEffect = ReplicationEffect extends infer Effect
-  ? Effect extends unknown
-    ? Omit<Effect, "partition">
-    : never
-  : never;
+/** The partition that a context belongs to. */
+interface ContextOwner extends TimedPartition {
+  readonly topicId: Uuid;
+  readonly index: PartitionIndex;
+  readonly localId: NodeId;
+  readonly label: string;
+}
+
+export interface ContextOptions<Owner> {
+  readonly log: PartitionLog;
+  readonly settings: ReplicationSettings;
+  /**
+   * Builds the control batch that ends a transaction, with the wall-clock time. It is injected because this package
+   * does not know the record format.
+   */
+  readonly markerBatch: (marker: TransactionMarkerSpec) => Uint8Array;
+  /** Shared by all partitions of a broker. */
+  readonly effects: EffectSink<Owner>;
+  /** Also shared. Omit it if the caller polls `nextDeadlineMs` itself. */
+  readonly timers?: PartitionTimers;
+}
 
 const NO_LIVENESS: Liveness = new Map();
 
 /** Holds no closures, because a broker has tens of thousands of instances. */
-export class PartitionContext {
+export class PartitionContext<Owner extends ContextOwner = ContextOwner> {
   liveness: Liveness = NO_LIVENESS;
   /** min.insync.replicas as configured; roles bound it by the number of replicas. */
   minIsr = 1;
   readonly log: PartitionLog;
   readonly settings: ReplicationSettings;
   readonly markerBatch: (marker: TransactionMarkerSpec) => Uint8Array;
-  readonly #partition: Partition;
-  readonly #effects: EffectSink;
+  readonly #partition: Owner;
+  readonly #effects: EffectSink<Owner>;
   readonly #timers: PartitionTimers | undefined;
   #requestIds = 0;
 
-  constructor(partition: Partition, { log, settings, markerBatch, effects, timers }: PartitionOptions) {
+  constructor(partition: Owner, { log, settings, markerBatch, effects, timers }: ContextOptions<Owner>) {
     this.#partition = partition;
     this.log = log;
     this.settings = settings;

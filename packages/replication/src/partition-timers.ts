@@ -1,12 +1,17 @@
 /** The timers of partitions. Partitions without a deadline are never visited. */
 import { heapPop, heapPush, type Deadline } from "@vitrine/core";
-import type { Partition } from "./partition.ts";
+
+export interface TimedPartition {
+  /** null = never. */
+  readonly nextDeadlineMs: number | null;
+  tick(nowMs: number): void;
+}
 
 /** Partitions called at once; the others follow in the next turn, so that a broker that became leader of thousands does not stand still later on. */
 const CALLED_MAX = 1_000;
 
 interface Wake extends Deadline {
-  readonly partition: Partition;
+  readonly partition: TimedPartition;
 }
 
 export class PartitionTimers {
@@ -14,10 +19,10 @@ export class PartitionTimers {
   /**
    * Each partition's current timer. An earlier deadline replaces it, and the replaced timer is discarded when it fires.
    */
-  readonly #next = new Map<Partition, Wake>();
+  readonly #next = new Map<TimedPartition, Wake>();
 
   /** A deadline later than the scheduled one is picked up when the scheduled one fires. */
-  wake(partition: Partition, deadlineMs: number): void {
+  wake(partition: TimedPartition, deadlineMs: number): void {
     const known = this.#next.get(partition);
     if (known && known.deadlineMs <= deadlineMs) return;
     const wake = { partition, deadlineMs };

@@ -3,7 +3,7 @@ import type { LogKey } from "@vitrine/log";
 import { expect, test } from "vitest";
 import { Disk } from "../test/disk.ts";
 import { makeMarker } from "../test/test-batch.ts";
-import type { ReplicationEffect } from "./effects.ts";
+import type { ReplicationEffect } from "./partition.ts";
 import { Partition } from "./partition.ts";
 import { DEFAULT_REPLICATION_SETTINGS as settings } from "./settings.ts";
 

@@ -11,13 +11,11 @@
 import { type ErrorName, type NodeId, Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type { PartitionLog } from "@vitrine/log";
 import { checkFetch, readableEnd } from "./fetch/check-fetch.ts";
-import type { EffectSink } from "./effects.ts";
+import type { PartitionEffect } from "./effects.ts";
 import { Follower } from "./follower.ts";
 import { Leader } from "./leader/leader.ts";
 import { endOfEpoch, latestEpoch } from "./log-epochs.ts";
-import { PartitionContext } from "./partition-context.ts";
-import type { PartitionTimers } from "./partition-timers.ts";
-import type { ReplicationSettings } from "./settings.ts";
+import { type ContextOptions, PartitionContext } from "./partition-context.ts";
 import type {
   AlterPartitionOutcome,
   AppendResult,
@@ -41,23 +39,14 @@ export interface Offline {
   readonly role: "offline";
 }
 
-export interface PartitionOptions {
+export interface PartitionOptions extends ContextOptions<Partition> {
   readonly topicId: Uuid;
   readonly topicName: string;
   readonly index: PartitionIndex;
   readonly localId: NodeId;
-  readonly log: PartitionLog;
-  readonly settings: ReplicationSettings;
-  /**
-   * Builds the control batch that ends a transaction, with the wall-clock time. It is injected because this package
-   * does not know the record format.
-   */
-  readonly markerBatch: (marker: TransactionMarkerSpec) => Uint8Array;
-  /** Shared by all partitions of a broker. */
-  readonly effects: EffectSink;
-  /** Also shared. Omit it if the caller polls `nextDeadlineMs` itself. */
-  readonly timers?: PartitionTimers;
 }
+
+export type ReplicationEffect = PartitionEffect & { readonly partition: Partition };
 
 export interface MetadataView {
   readonly liveness: Liveness;

@@ -1,8 +1,7 @@
 import type { Row } from "../views/columns.ts";
 import { inMask, isBelowMinIsr, isOffline, isUnderReplicated } from "../views/view-rows.ts";
 import { nodeColumns, type NodeState, partitionColumns } from "../views/views.ts";
-
-export type VerdictLevel = "ok" | "warning" | "critical";
+import type { VerdictLevel } from "./health-status.ts";
 
 export interface VerdictCause {
   readonly kind: "no-quorum" | "offline" | "below-min-isr" | "under-replicated" | "node" | "catching-up";

@@ -1,27 +1,9 @@
 /** A consumer group's health status and its message, determined by the group's worst partition (V7 to V9). */
 import { unreachable } from "@vitrine/core";
 import { isRebalancing, type GroupState } from "../views/group-rows.ts";
+import type { GroupVerdictKind, VerdictLevel } from "./health-status.ts";
 import type { PartitionJudgement } from "./partition-health.ts";
-import { durationText, type VerdictLevel } from "./cluster-health.ts";
-
-/**
- * caught_up: nothing waits, or nothing but what came a moment ago. draining: behind, and the lag shrinks. behind: it neither shrinks nor grows.
- * growing: commits move, the lag grows. stalled: it has a reader, but no commit moved. stopped: records wait and nobody is there to read them.
- * rewound: a committed offset went back. rebalancing: partitions change hands. idle: no reader, nothing waits. unknown: not seen for long enough.
- */
-export const GROUP_VERDICTS = [
-  "caught_up",
-  "idle",
-  "draining",
-  "behind",
-  "growing",
-  "rebalancing",
-  "rewound",
-  "stalled",
-  "stopped",
-  "unknown",
-] as const;
-export type GroupVerdictKind = (typeof GROUP_VERDICTS)[number];
+import { durationText } from "./cluster-health.ts";
 
 export interface GroupJudgement {
   readonly verdict: GroupVerdictKind;

@@ -3,7 +3,7 @@
  * V6). Most consumers commit every five seconds, so a healthy consumer's lag is a sawtooth. The status therefore
  * depends on averages and on how long ago the end offset was at the group's current position.
  */
-import type { GroupVerdictKind } from "./group-health.ts";
+import type { GroupVerdictKind } from "./health-status.ts";
 
 /** One look at a partition. */
 export interface LagSample {

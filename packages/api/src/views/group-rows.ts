@@ -1,7 +1,6 @@
 /** Rows of the `groups` and `group:ID` views, and the `info` of `group:ID`. Null means not known yet. */
+import type { GroupVerdictKind, VerdictLevel } from "../health/health-status.ts";
 import { columns } from "./columns.ts";
-import type { GroupVerdictKind } from "../health/group-health.ts";
-import type { VerdictLevel } from "../health/cluster-health.ts";
 
 /** Kafka's states: the two in which partitions change hands are other ones for classic groups than for those of the consumer protocol. */
 export const GROUP_STATES = [

@@ -29,8 +29,8 @@ import {
 import { ATTRIBUTE, BATCH_AT, BATCH_HEADER_BYTES, isBatchError, readBatchFacts } from "@vitrine/protocol/batch";
 import type { Acks, Partition } from "@vitrine/replication";
 import type { ArrivingBatch } from "../log/arriving-batches.ts";
-import type { ApiRequest, RequestContext } from "../ports.ts";
-import type { BrokerParts, Handler, Reply } from "../requests/request.ts";
+import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
 import { writeErrorOf } from "../transactions/write-errors.ts";
 import type { FollowedWrite } from "../write-stages/write-stages.ts";
 import { nodeEndpointsOf } from "./leader-hint.ts";

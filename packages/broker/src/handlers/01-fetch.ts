@@ -30,8 +30,8 @@ import { partitionLogKey } from "../replicas/partitions.ts";
 import type { QuotaClient } from "../quotas/client-limits.ts";
 import { isMetered, quotaClient as quotaClientOf } from "../quotas/request-meter.ts";
 import { preferredReadReplica } from "../replicas/replica-selector.ts";
-import type { ApiRequest, RequestContext } from "../ports.ts";
-import type { BrokerParts, Handler, Reply } from "../requests/request.ts";
+import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
 import type { Reader } from "../write-stages/record-traces.ts";
 import {
   type Found,

@@ -23,9 +23,9 @@ import {
   type MetadataRequest,
   type MetadataResponseMetadataResponseTopic as MetadataResponseTopic,
 } from "@vitrine/protocol/types";
-import { actorOf } from "../controller/audit-entries.ts";
 import type { Asker } from "../controller/controller-channel.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
+import { actorOf } from "./audit.ts";
 import { CLUSTER_OPERATIONS, TOPIC_OPERATIONS } from "./authorized-operations.ts";
 
 /** How long an answer waits for a topic that is being created. */

@@ -17,9 +17,9 @@ import {
   type DeleteRecordsResponseDeleteRecordsPartitionResult,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
-import { noteAction } from "../controller/audit-entries.ts";
 import { partitionLogKey } from "../replicas/partitions.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
+import { noteAction } from "./audit.ts";
 
 interface Waiting {
   readonly partition: Partition;

@@ -11,8 +11,8 @@ import {
   type DeleteGroupsRequest,
   type DeleteGroupsResponseDeletableGroupResult as Result,
 } from "@vitrine/protocol/types";
-import { noteAction } from "../controller/audit-entries.ts";
 import type { Handler } from "../requests/request.ts";
+import { noteAction } from "./audit.ts";
 
 export const deleteGroups: Handler = (parts, request, from, reply) => {
   const groupIds = [...new Set((request.body as DeleteGroupsRequest).groupsNames)];

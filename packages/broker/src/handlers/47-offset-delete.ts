@@ -7,8 +7,8 @@
  */
 import { errorCode } from "@vitrine/core";
 import { newOffsetDeleteResponse, type OffsetDeleteRequest, type OffsetDeleteResponse } from "@vitrine/protocol/types";
-import { noteAction } from "../controller/audit-entries.ts";
 import type { Handler } from "../requests/request.ts";
+import { noteAction } from "./audit.ts";
 
 export const offsetDelete: Handler = (parts, request, from, reply) => {
   const body = request.body as OffsetDeleteRequest;

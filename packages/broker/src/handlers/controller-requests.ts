@@ -6,11 +6,11 @@
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { ApiKey } from "@vitrine/protocol/types";
-import { actorOf } from "../controller/audit-entries.ts";
 import { notControllerReply, originOf, type ChannelResult } from "../controller/controller-channel.ts";
 import type { ApiRequest, RequestContext } from "../ports.ts";
 import type { MutationBudget } from "../quotas/client-quotas.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
+import { actorOf } from "./audit.ts";
 import { refusalOf } from "./controller-refusals.ts";
 
 /** How long a forwarded request may take where the request does not say. */

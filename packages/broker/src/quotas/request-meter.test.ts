@@ -2,7 +2,8 @@ import { ANONYMOUS } from "@vitrine/core";
 import { quotaKey, type QuotaEntityType } from "@vitrine/metadata";
 import { ApiKey, newMetadataRequest, newMetadataResponse, type MetadataResponse } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
-import type { BrokerParts, Reply } from "../requests/request.ts";
+import type { Reply } from "../ports.ts";
+import type { BrokerParts } from "../requests/request.ts";
 import { ClientQuotas } from "./client-quotas.ts";
 import { metered } from "./request-meter.ts";
 

@@ -4,8 +4,8 @@
  * are built, and controller mutations where they are decided.
  */
 import { ApiKey, type ProduceRequest } from "@vitrine/protocol/types";
-import { HTTP_CLIENT_ID, type ApiRequest, type RequestContext } from "../ports.ts";
-import type { BrokerParts, Reply } from "../requests/request.ts";
+import { HTTP_CLIENT_ID, type ApiRequest, type Reply, type RequestContext } from "../ports.ts";
+import type { BrokerParts } from "../requests/request.ts";
 import type { QuotaClient } from "./client-limits.ts";
 
 /** Q18: requests of clients, and those that came over HTTP, here or at another node. */

@@ -2,8 +2,7 @@
  * Sends requests from this broker to any broker, including itself, because this broker may be the partition's leader.
  */
 import type { NodeId } from "@vitrine/core";
-import type { ApiRequest, Lane } from "../ports.ts";
-import type { Reply } from "./request.ts";
+import type { ApiRequest, Lane, Reply } from "../ports.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 
 export class BrokerCalls {

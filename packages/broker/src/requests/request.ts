@@ -10,7 +10,7 @@ import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { Groups } from "../groups/groups.ts";
 import type { Lifecycle } from "../controller/lifecycle.ts";
 import type { Partitions } from "../replicas/partitions.ts";
-import type { ApiRequest, RequestContext } from "../ports.ts";
+import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
 import type { ProducerIds } from "../controller/producer-ids.ts";
 import type { Purgatory } from "../runtime/purgatory.ts";
 import type { Quorum } from "../quorum/quorum.ts";
@@ -22,12 +22,6 @@ import type { TransactionGate } from "../transactions/transaction-gate.ts";
 import type { Transactions } from "../transactions/transactions.ts";
 import type { RecordTraces } from "../write-stages/record-traces.ts";
 import type { WriteStages } from "../write-stages/write-stages.ts";
-
-/**
- * null: no response is sent (acks=0). "close": the connection must be closed, because no correct response exists.
- * `muteMs`: how long the connection is muted after the response because a quota is exceeded.
- */
-export type Reply = (body: object | null | "close", muteMs?: number) => void;
 
 /** The parts of a broker that handlers use. */
 export interface BrokerParts {

@@ -2,9 +2,9 @@ import { apiName, ProtocolError } from "@vitrine/protocol";
 import { checkEncodable } from "./encodable.ts";
 import { HANDLERS, READ_ONLY } from "../handlers/index.ts";
 import { received } from "./forwarding.ts";
-import type { ApiRequest, RequestContext } from "../ports.ts";
+import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
 import { isMetered, metered } from "../quotas/request-meter.ts";
-import type { BrokerParts, Handler, Reply } from "./request.ts";
+import type { BrokerParts, Handler } from "./request.ts";
 
 /** Inside a turn: counts a request, gives it to its handler, and its cost to the quotas that it falls under. */
 export function serveRequest(parts: BrokerParts, sent: ApiRequest, via: RequestContext, given: Reply): void {

@@ -8,8 +8,8 @@ import { fetcherId } from "@vitrine/replication";
 import type { BrokerPart } from "../runtime/broker-part.ts";
 import { CONTROLLER_APIS } from "../controller/controller-channel.ts";
 import { isMetadataFetch } from "../quorum/metadata-topic.ts";
-import type { ApiRequest, RequestContext } from "../ports.ts";
-import type { BrokerParts, Reply } from "./request.ts";
+import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
+import type { BrokerParts } from "./request.ts";
 import { serveRequest } from "./serve-request.ts";
 
 /** Covers a normal start. If the quorum is lost meanwhile, clients should try another broker well before they time out. */

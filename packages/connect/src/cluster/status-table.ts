@@ -1,7 +1,6 @@
 /** The connector and task statuses in the status topic (CN41, CN42). */
 import type { TargetState } from "./connector-table.ts";
 import { isObject, type StateRecord } from "./state-record.ts";
-import type { Unit } from "./units.ts";
 
 export type UnitState = TargetState | "UNASSIGNED" | "FAILED" | "RESTARTING";
 
@@ -126,4 +125,11 @@ function readStatus(value: unknown): UnitStatus | null {
     // Written by a worker of ours alone.
     progress: isObject(progress) ? (progress as unknown as Progress) : null,
   };
+}
+
+/** A connector, which plans, or one of its tasks. */
+export interface Unit {
+  readonly connector: string;
+  /** null: the connector itself. */
+  readonly task: number | null;
 }

@@ -1,14 +1,7 @@
 /** Computes what a worker should run, and the steps that lead there from what it is running (CN14). */
 import { type ConnectorTable, isPlanned, type TargetState } from "./connector-table.ts";
 import { slotOf } from "./slots.ts";
-import type { StatusTable } from "./status-table.ts";
-
-/** A connector, which plans, or one of its tasks. */
-export interface Unit {
-  readonly connector: string;
-  /** null: the connector itself. */
-  readonly task: number | null;
-}
+import type { StatusTable, Unit } from "./status-table.ts";
 
 export interface RunningUnit extends Unit {
   /** Offset of what it was started with: a configuration, or a plan. */

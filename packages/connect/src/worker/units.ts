@@ -1,7 +1,7 @@
 /** Executes the state machine's steps. Each connector and task has its own queue, so a slow one delays no other. */
 import type { ConnectorTable, Restart, TargetState } from "../cluster/connector-table.ts";
-import { nextSteps, type RunningUnit, type Slots, type Step, type Unit, unitId } from "../cluster/units.ts";
-import type { Progress } from "../cluster/status-table.ts";
+import { nextSteps, type RunningUnit, type Slots, type Step, unitId } from "../cluster/units.ts";
+import type { Progress, Unit } from "../cluster/status-table.ts";
 
 /** A connector or task that was begun here. */
 export interface UnitRun {

@@ -13,7 +13,7 @@ import {
 } from "@vitrine/protocol/types";
 import { checkConsumerFetch } from "../consumer-group/check-offsets.ts";
 import type { Command } from "../coordinator-types.ts";
-import type { OffsetEntry } from "../durable-state.ts";
+import type { OffsetEntry } from "../open-transactions.ts";
 import { coordinatorErrorOf } from "../records.ts";
 import type { Draft } from "../shard.ts";
 

@@ -1,7 +1,7 @@
 /** Timers of consumer groups: schedules them when a coordinator starts, and removes members whose timeouts expire. */
-import type { Draft } from "../shard.ts";
+import type { Draft, MemberLimit } from "../shard.ts";
 import { classicSide, UNREVOKED_PARTITIONS } from "./consumer-member.ts";
-import { limitMember, retryLimit, type MemberLimit, type MemberLimitEvent } from "./limits.ts";
+import { limitMember, retryLimit, type MemberLimitEvent } from "./limits.ts";
 import { removeOrDowngrade } from "./migration.ts";
 
 /** Every member has a full session to be heard of, and full time to give up what it must. */

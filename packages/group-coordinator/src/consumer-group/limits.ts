@@ -1,12 +1,7 @@
 /** The timeouts of consumer group members. */
-import type { Draft, TimerEvent } from "../shard.ts";
+import type { Draft, MemberLimit, TimerEvent } from "../shard.ts";
 import { classicSide, type ConsumerMember } from "./consumer-member.ts";
 
-/**
- * session: it must be heard of. rebalance: it must say that it gave up what it is not to have. join, sync: members of the classic protocol must
- * send JoinGroup after they were told to, and SyncGroup after that.
- */
-export type MemberLimit = "session" | "rebalance" | "join" | "sync";
 const LIMITS: readonly MemberLimit[] = ["session", "rebalance", "join", "sync"];
 
 export type MemberLimitEvent = Extract<TimerEvent, { type: "consumerMember" }>;

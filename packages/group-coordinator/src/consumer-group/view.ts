@@ -2,9 +2,9 @@
  * Converts a consumer group to the form that live views use, with subscriptions and assignments encoded as in the
  * classic protocol.
  */
-import type { OffsetEntry } from "../durable-state.ts";
 import { writeEmbeddedAssignment, writeEmbeddedSubscription } from "../embedded-protocol.ts";
 import { committedOffsets, type CoordinatedGroup } from "../group-view.ts";
+import type { OffsetEntry } from "../open-transactions.ts";
 import type { Shard } from "../shard.ts";
 import type { ConsumerGroup } from "./consumer-group.ts";
 import { classicSide } from "./consumer-member.ts";

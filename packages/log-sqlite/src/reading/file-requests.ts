@@ -4,13 +4,10 @@
  */
 import { type MessagePort, workerData } from "node:worker_threads";
 import { FileTurns } from "../files/file-access.ts";
-import type { FromReader, IndexMessage, IndexStep, ReadPlace, ToReader } from "../transfer/messages.ts";
+import type { Fault, FromReader, IndexMessage, IndexStep, ReadPlace, ToReader } from "../transfer/messages.ts";
 import type { ReadFiles } from "./read-files.ts";
 
 type Question = Exclude<ToReader, { readonly type: "forget" | "close" | "index-keys" }>;
-
-/** What is wrong with a batch that trying again does not help, in a sentence. */
-export type Fault = Pick<Extract<FromReader, { readonly type: "corrupt" | "no-records" }>, "type" | "reason">;
 
 /** `answerTo` and `indexKeys` give null for what is another thread's; `faultOf` says what is wrong with a batch where an error means that. */
 export function answerQuestions(

@@ -5,9 +5,8 @@
 import { Offset } from "@vitrine/core";
 import { type AbortedTransaction, NO_TIME_MS } from "@vitrine/log";
 import Database from "better-sqlite3";
-import type { Fault } from "./file-requests.ts";
 import { findDamage } from "./find-damage.ts";
-import type { ReadPlace } from "../transfer/messages.ts";
+import type { Fault, ReadPlace } from "../transfer/messages.ts";
 import { type AbortedRow, SELECT_ABORTED } from "../files/statements.ts";
 import { TIMES_VERSION, timesVersionOf } from "../recovery/times-version.ts";
 

@@ -297,3 +297,6 @@ export type FromReader =
   | { readonly type: "no-records"; readonly id: number; readonly reason: string }
   /** A file could not be read: gone since the request was made, or a broken disk. */
   | { readonly type: "unreadable"; readonly id: number; readonly reason: string };
+
+/** What is wrong with a batch that trying again does not help, in a sentence. */
+export type Fault = Pick<Extract<FromReader, { readonly type: "corrupt" | "no-records" }>, "type" | "reason">;

@@ -3,9 +3,8 @@
  * piece, oldest first.
  */
 import { Offset } from "@vitrine/core";
-import type { AbortedTransaction } from "../producers/aborted-transactions.ts";
+import type { AbortedTransaction, Batch } from "../types.ts";
 import { Compaction, type CompactionCounts, type CompactionPlan, type RecordFormat } from "./compaction.ts";
-import type { Batch } from "../partition-log.ts";
 
 /** What a step reads; a larger batch is a step of its own. So much is in one transaction when it is put in place: producers' commits wait behind it. */
 const STEP_BYTES = 1 << 20;

@@ -9,9 +9,8 @@
  * offset. This file does no I/O.
  */
 import type { BatchFacts, Offset } from "@vitrine/core";
-import type { AbortedTransaction } from "../producers/aborted-transactions.ts";
+import type { AbortedTransaction, Batch } from "../types.ts";
 import { KeyOffsets } from "./key-offsets.ts";
-import type { Batch } from "../partition-log.ts";
 import type { ProducerEntry } from "../producers/producer-state.ts";
 import { transactionMarkerIn } from "../producers/transaction-marker.ts";
 

@@ -1,12 +1,12 @@
 /** Compaction for the in-memory disk, which stores its batches in an array. */
 import type { Offset } from "@vitrine/core";
-import { type AbortedTransaction, abortedIn } from "../producers/aborted-transactions.ts";
+import { abortedIn } from "../producers/aborted-transactions.ts";
 import type { DiskReport } from "../store/log-disk.ts";
 import { type CleanRequest, CleaningRun } from "../compaction/cleaning-run.ts";
 import type { RecordFormat } from "../compaction/compaction.ts";
 import type { LogOp } from "../store/log-op.ts";
-import type { Batch } from "../partition-log.ts";
 import { SegmentCutter, type Survey, type SurveySpec } from "../compaction/virtual-segments.ts";
+import type { AbortedTransaction, Batch } from "../types.ts";
 
 /** The batches after a `replace` operation. */
 export function replaced(batches: readonly Batch[], op: Extract<LogOp, { type: "replace" }>): Batch[] {

@@ -3,17 +3,17 @@
  * what survives a crash. The simulator uses it, and so does the gateway, in `auto` mode.
  */
 import { invariant, Offset, type Uuid } from "@vitrine/core";
-import { abortedAfter, abortedAmong, type AbortedTransaction } from "../producers/aborted-transactions.ts";
+import { abortedAfter, abortedAmong } from "../producers/aborted-transactions.ts";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";
 import type { RecordFormat } from "../compaction/compaction.ts";
 import type { EpochEntry } from "../store/epoch-cache.ts";
 import { youngFrom } from "../store/index-timestamp.ts";
 import { anywhere, type KeySearch } from "../store/key-search.ts";
-import type { DiskReport, LoadedDisk, LogDisk, OffsetRange } from "../store/log-disk.ts";
+import type { DiskReport, LoadedDisk, LogDisk } from "../store/log-disk.ts";
 import { type HandOver, type LoadedLog, type LogOp, type SizeReport, takesAway } from "../store/log-op.ts";
+import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
 import { MemoryCleaner, replaced, surveyOf } from "./memory-cleaner.ts";
 import type {
-  Batch,
   LogDescriptor,
   LogKey,
   QuorumStateRecord,

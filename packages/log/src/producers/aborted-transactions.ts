@@ -1,19 +1,7 @@
 /** Aborted transactions, whose records `read_committed` consumers skip (KIP-98). Lists are in marker order. */
 import type { Offset } from "@vitrine/core";
 import type { LogOp } from "../store/log-op.ts";
-import type { Batch } from "../partition-log.ts";
-
-export interface AbortedTransaction {
-  readonly producerId: number;
-  readonly firstOffset: Offset;
-  /** The offset of its marker. */
-  readonly lastOffset: Offset;
-  /**
-   * The last stable offset when the marker was written, ignoring the high watermark. Every transaction that ended later
-   * started at or above it.
-   */
-  readonly lastStableOffset: Offset;
-}
+import type { AbortedTransaction, Batch } from "../types.ts";
 
 const NONE: readonly AbortedTransaction[] = [];
 /** So many are kept before it is looked which of them memory still needs. */

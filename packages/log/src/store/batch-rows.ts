@@ -1,5 +1,5 @@
 import type { BatchFacts, Offset } from "@vitrine/core";
-import type { Batch } from "../partition-log.ts";
+import type { Batch } from "../types.ts";
 
 /** Numbers of a row, in order. */
 const ROW = {

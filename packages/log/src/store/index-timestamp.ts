@@ -3,7 +3,7 @@
  * the append time encoded as a negative number: timestamp searches never find the batch, but it still ages for
  * retention. (Kafka uses the segment file's modification time.) -1 means unknown.
  */
-import type { Batch } from "../partition-log.ts";
+import type { Batch } from "../types.ts";
 
 export const NO_TIME_MS = -1;
 

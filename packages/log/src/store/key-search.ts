@@ -3,7 +3,7 @@
  * compare the keys of the records it reads.
  */
 import type { Offset } from "@vitrine/core";
-import type { OffsetRange } from "./log-disk.ts";
+import type { OffsetRange } from "../types.ts";
 
 export interface KeySearch extends OffsetRange {
   /** The hash of the key. */

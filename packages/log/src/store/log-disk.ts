@@ -4,12 +4,11 @@
  * LogStore on either, so the broker runs the same code on both.
  */
 import type { Offset, Uuid } from "@vitrine/core";
-import type { AbortedTransaction } from "../producers/aborted-transactions.ts";
 import type { CleanError, CleanRequest, CleanStep } from "../compaction/cleaning-run.ts";
+import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
 import type { KeyPlaces, KeySearch } from "./key-search.ts";
 import type { HandOver, LoadedLog, SizeReport } from "./log-op.ts";
 import type {
-  Batch,
   CommitSpan,
   LogKey,
   QuorumStateRecord,
@@ -28,12 +27,6 @@ export interface LoadedDisk {
   readonly snapshot: SnapshotFile | null;
   /** False if the disk has lost acknowledged data. If every commit is synced, a killed process loses nothing. */
   readonly cleanShutdown: boolean;
-}
-
-export interface OffsetRange {
-  readonly from: Offset;
-  /** Exclusive. */
-  readonly upTo: Offset;
 }
 
 export type DiskReport =

@@ -1,7 +1,7 @@
 import type { Offset } from "@vitrine/core";
-import type { AbortedTransaction } from "../producers/aborted-transactions.ts";
+import type { AbortedTransaction, Batch } from "../types.ts";
 import type { EpochEntry } from "./epoch-cache.ts";
-import type { Batch, LogDescriptor, LogKey, QuorumStateRecord, SnapshotFile, Ticket } from "../partition-log.ts";
+import type { LogDescriptor, LogKey, QuorumStateRecord, SnapshotFile, Ticket } from "../partition-log.ts";
 import type { ProducerEntry } from "../producers/producer-state.ts";
 
 /** One pending disk operation. Within a hand-over, operations are in the order in which they were requested. */

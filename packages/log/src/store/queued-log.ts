@@ -6,19 +6,13 @@
  * never considered durable too early.
  */
 import { type BatchFacts, invariant, Offset } from "@vitrine/core";
-import {
-  abortedAmong,
-  type AbortedTransaction,
-  abortedIn,
-  byFirstOffset,
-  RecentAborted,
-} from "../producers/aborted-transactions.ts";
+import { abortedAmong, abortedIn, byFirstOffset, RecentAborted } from "../producers/aborted-transactions.ts";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";
+import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
 import { EpochCache } from "./epoch-cache.ts";
 import type { KeySearch } from "./key-search.ts";
-import type { OffsetRange } from "./log-disk.ts";
 import type { LoadedLog, LogOp, SizeReport } from "./log-op.ts";
-import type { Batch, LogDescriptor, PartitionLog, ReadSpec, TailRead, Ticket } from "../partition-log.ts";
+import type { LogDescriptor, PartitionLog, ReadSpec, TailRead, Ticket } from "../partition-log.ts";
 import { ProducerState } from "../producers/producer-state.ts";
 import { RecentBatches } from "./recent-batches.ts";
 import { transactionMarkerIn } from "../producers/transaction-marker.ts";

@@ -4,14 +4,14 @@
  * `uncommittedBytes`. The broker stops accepting writes when that reaches its limit (T12).
  */
 import { invariant, Offset, type Uuid } from "@vitrine/core";
-import { abortedAmong, type AbortedTransaction, byFirstOffset } from "../producers/aborted-transactions.ts";
+import { abortedAmong, byFirstOffset } from "../producers/aborted-transactions.ts";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";
+import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
 import { filedAtAppend, NO_TIME_MS } from "./index-timestamp.ts";
 import type { KeySearch } from "./key-search.ts";
-import type { DiskReport, LogDisk, OffsetRange } from "./log-disk.ts";
+import type { DiskReport, LogDisk } from "./log-disk.ts";
 import type { LogOp } from "./log-op.ts";
 import type {
-  Batch,
   HandOverOptions,
   LogDescriptor,
   LogEvent,

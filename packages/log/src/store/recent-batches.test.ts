@@ -2,9 +2,9 @@ import { Offset } from "@vitrine/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { testBatch } from "../../test/batches.ts";
+import type { Batch } from "../types.ts";
 import { ROW_BYTES } from "./batch-rows.ts";
 import { RecentBatches } from "./recent-batches.ts";
-import type { Batch } from "../partition-log.ts";
 
 test("L42 the recent batches answer as an array does, from their start to the log's end, and count their memory", () => {
   const step = fc.oneof(

@@ -1,6 +1,7 @@
 import { Offset } from "@vitrine/core";
+import type { Batch } from "../types.ts";
 import { BatchRows, ROW_BYTES } from "./batch-rows.ts";
-import type { Batch, ReadSpec } from "../partition-log.ts";
+import type { ReadSpec } from "../partition-log.ts";
 
 /** Rows of the first piece; each further one has as many as there are batches by then, so that a quiet log takes little and a busy one has few pieces. */
 const PIECE_ROWS_MIN = 16;

@@ -3,7 +3,8 @@ import type { ErrorName, NodeId } from "@vitrine/core";
 import { errorCode } from "@vitrine/core";
 import { changedPartition } from "../image/apply.ts";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import { type MetadataImage, type PartitionImage, type TopicImage, elrEnabled, isActive } from "../image/image.ts";
+import { type MetadataImage, type TopicImage, elrEnabled, isActive } from "../image/image.ts";
+import type { PartitionImage } from "../image/partition-map.ts";
 import { changePartition } from "../partitions/leader-election.ts";
 import { NO_LEADER_CHANGE } from "../image/records.ts";
 import type {

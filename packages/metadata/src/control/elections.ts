@@ -6,7 +6,8 @@ import type {
   ElectLeadersResponseReplicaElectionResult,
 } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import { type PartitionImage, type TopicImage, elrEnabled, isActive } from "../image/image.ts";
+import { type TopicImage, elrEnabled, isActive } from "../image/image.ts";
+import type { PartitionImage } from "../image/partition-map.ts";
 import { type PartitionOutcome, changePartition } from "../partitions/leader-election.ts";
 import { type MetadataRecord, NO_LEADER } from "../image/records.ts";
 import type { Control, Draft, Refusal } from "./draft.ts";

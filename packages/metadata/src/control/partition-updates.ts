@@ -1,6 +1,7 @@
 /** Updates many partitions at once when brokers join or leave. */
 import type { NodeId } from "@vitrine/core";
-import { elrEnabled, isActive, type PartitionImage } from "../image/image.ts";
+import { elrEnabled, isActive } from "../image/image.ts";
+import type { PartitionImage } from "../image/partition-map.ts";
 import { type PartitionChange, changePartition } from "../partitions/leader-election.ts";
 import { type MetadataRecord, NO_LEADER } from "../image/records.ts";
 import type { Control, Draft } from "./draft.ts";

@@ -10,7 +10,8 @@ import type {
   ListPartitionReassignmentsResponseOngoingPartitionReassignment,
 } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import { type PartitionImage, type TopicImage, elrEnabled, isActive } from "../image/image.ts";
+import { type TopicImage, elrEnabled, isActive } from "../image/image.ts";
+import type { PartitionImage } from "../image/partition-map.ts";
 import { type PartitionChange, changePartition } from "../partitions/leader-election.ts";
 import { checkAssignment } from "./assignments.ts";
 import type { Control, Draft, Refusal } from "./draft.ts";

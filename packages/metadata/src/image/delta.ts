@@ -1,6 +1,7 @@
 /** The difference between two images. It drives leader and follower transitions and feeds the event timeline. */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
-import type { BrokerRegistration, MetadataImage, PartitionImage, ResourceType, TopicImage } from "./image.ts";
+import type { BrokerRegistration, MetadataImage, ResourceType, TopicImage } from "./image.ts";
+import type { PartitionImage } from "./partition-map.ts";
 
 /** before null: created; after null: deleted. Never both. */
 export interface PartitionDelta {

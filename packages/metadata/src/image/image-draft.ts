@@ -8,7 +8,6 @@ import type {
   BrokerRegistration,
   ClientQuota,
   MetadataImage,
-  PartitionImage,
   QuotaEntity,
   ResourceKey,
   ResourceType,
@@ -16,7 +15,7 @@ import type {
   TopicImage,
 } from "./image.ts";
 import { ACTIONS_MAX, quotaKey, scramKey } from "./image.ts";
-import { PartitionMap } from "./partition-map.ts";
+import { type PartitionImage, PartitionMap } from "./partition-map.ts";
 
 interface TopicDraft extends TopicImage {
   readonly partitions: PartitionMap;

@@ -4,7 +4,7 @@
  */
 import type { Action, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 import { Offset as offset } from "@vitrine/core";
-import type { PartitionMap } from "./partition-map.ts";
+import type { PartitionImage, PartitionMap } from "./partition-map.ts";
 
 /** One of a broker's listener endpoints. */
 export interface Endpoint {
@@ -32,30 +32,6 @@ export interface BrokerRegistration {
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
   readonly logDirs: readonly Uuid[];
-}
-
-export type LeaderRecoveryState = "RECOVERED" | "RECOVERING";
-
-export interface PartitionImage {
-  /** The first is the preferred leader. */
-  readonly replicas: readonly NodeId[];
-  /** Log directory of each replica, in the order of `replicas`; the zero UUID where not known. */
-  readonly directories: readonly Uuid[];
-  /** Invariant: a subset of `replicas` without fenced brokers. Empty only with eligible leader replicas on. */
-  readonly isr: readonly NodeId[];
-  /** Eligible leader replicas (KIP-966): not in the ISR, but holding all that was committed. Invariant: disjoint from `isr`; empty while the ISR has min.insync.replicas members. */
-  readonly elr: readonly NodeId[];
-  /** The last leader, kept while ISR and ELR are both empty. */
-  readonly lastKnownElr: readonly NodeId[];
-  /** -1: none. */
-  readonly leader: NodeId;
-  /** Increases with each election. */
-  readonly leaderEpoch: number;
-  /** Increases with each change to the partition. */
-  readonly partitionEpoch: number;
-  readonly leaderRecoveryState: LeaderRecoveryState;
-  readonly addingReplicas: readonly NodeId[];
-  readonly removingReplicas: readonly NodeId[];
 }
 
 export interface TopicImage {

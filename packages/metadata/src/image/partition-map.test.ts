@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import type { PartitionImage } from "./image.ts";
-import { PartitionMap } from "./partition-map.ts";
+import { type PartitionImage, PartitionMap } from "./partition-map.ts";
 
 const ledBy = (leader: number) => ({ leader }) as PartitionImage;
 

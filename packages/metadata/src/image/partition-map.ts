@@ -2,8 +2,7 @@
  * A topic's partitions by index, stored in blocks that a copy shares with its original. Changing one of 10,000
  * partitions then copies one block per metadata batch instead of the whole map.
  */
-import { invariant, type PartitionIndex } from "@vitrine/core";
-import type { PartitionImage } from "./image.ts";
+import { invariant, type NodeId, type PartitionIndex, type Uuid } from "@vitrine/core";
 
 /** Bits of a partition's number that say where in its block it stands. */
 const BLOCK_BITS = 7;
@@ -72,4 +71,28 @@ export class PartitionMap implements ReadonlyMap<PartitionIndex, PartitionImage>
   ): void {
     for (const [index, partition] of this) visit(partition, index, this);
   }
+}
+
+export type LeaderRecoveryState = "RECOVERED" | "RECOVERING";
+
+export interface PartitionImage {
+  /** The first is the preferred leader. */
+  readonly replicas: readonly NodeId[];
+  /** Log directory of each replica, in the order of `replicas`; the zero UUID where not known. */
+  readonly directories: readonly Uuid[];
+  /** Invariant: a subset of `replicas` without fenced brokers. Empty only with eligible leader replicas on. */
+  readonly isr: readonly NodeId[];
+  /** Eligible leader replicas (KIP-966): not in the ISR, but holding all that was committed. Invariant: disjoint from `isr`; empty while the ISR has min.insync.replicas members. */
+  readonly elr: readonly NodeId[];
+  /** The last leader, kept while ISR and ELR are both empty. */
+  readonly lastKnownElr: readonly NodeId[];
+  /** -1: none. */
+  readonly leader: NodeId;
+  /** Increases with each election. */
+  readonly leaderEpoch: number;
+  /** Increases with each change to the partition. */
+  readonly partitionEpoch: number;
+  readonly leaderRecoveryState: LeaderRecoveryState;
+  readonly addingReplicas: readonly NodeId[];
+  readonly removingReplicas: readonly NodeId[];
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";
 import { expect, test } from "vitest";
-import type { PartitionImage } from "../image/image.ts";
+import type { PartitionImage } from "../image/partition-map.ts";
 import type { PartitionChange } from "./leader-election.ts";
 import { changePartition } from "./leader-election.ts";
 import { partitionChangeRecord } from "../image/records.ts";

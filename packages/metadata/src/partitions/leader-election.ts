@@ -9,7 +9,7 @@
  */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";
-import type { LeaderRecoveryState, PartitionImage } from "../image/image.ts";
+import type { LeaderRecoveryState, PartitionImage } from "../image/partition-map.ts";
 import { type RecordOf, NO_LEADER, partitionChangeRecord } from "../image/records.ts";
 
 /** "any": keep the leader if it may lead. "preferred": the first replica, if it may. "unclean": anybody rather than nobody. */

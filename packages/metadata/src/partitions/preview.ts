@@ -10,8 +10,8 @@ import { clusterConfigs, Draft } from "../control/draft.ts";
 import { minIsrOf } from "../configs/effective-configs.ts";
 import { controllerSettings } from "../controller-settings.ts";
 import { diffImages } from "../image/diff.ts";
-import type { MetadataImage, PartitionImage } from "../image/image.ts";
-import { PartitionMap } from "../image/partition-map.ts";
+import type { MetadataImage } from "../image/image.ts";
+import { type PartitionImage, PartitionMap } from "../image/partition-map.ts";
 import { NO_LEADER } from "../image/records.ts";
 
 export interface PreviewQuestion {

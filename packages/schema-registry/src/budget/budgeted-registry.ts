@@ -4,10 +4,9 @@
  */
 import { Refusal, refusals } from "../refusal.ts";
 import type { RegistryAccess } from "../rest/exchange.ts";
-import type { RunTask } from "../state/inspected-schema.ts";
 import type { Registry } from "../state/registry.ts";
-import { INLINE_MS, type Outcome, schemaWork, type Work } from "./schema-work.ts";
-import type { TaskInput, TaskName, TaskOutput } from "./tasks.ts";
+import { INLINE_MS, type Outcome, schemaWork } from "./schema-work.ts";
+import type { RunTask, TaskInput, TaskName, TaskOutput, Work } from "./tasks.ts";
 import { BUSY } from "./time-limit.ts";
 
 /** For all schema work of one request. */

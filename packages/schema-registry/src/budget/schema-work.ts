@@ -4,9 +4,8 @@
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { runSteps, type Step } from "./run-steps.ts";
-import type { SchemaSource } from "./schema-source.ts";
 import { SlowThread } from "./slow-thread.ts";
-import type { TaskInput, TaskName, TaskOutput } from "./tasks.ts";
+import type { TaskInput, TaskName, TaskOutput, Work } from "./tasks.ts";
 import { BUSY, type Unfinished } from "./time-limit.ts";
 
 /** The longest that schema work holds the event loop. */
@@ -23,14 +22,6 @@ const SLOW_JOB_WITHIN_MS = 20_000;
 const SLOW_JOBS_PER_OWNER_MAX = 1_000;
 const BATCH_MAX_STEPS = 4_000;
 const BATCH_MAX_BYTES = 1024 * 1024;
-
-export interface Work<Name extends TaskName> {
-  /** Owners take turns, and a slow one moves to a thread as a whole: a schema id, or a subject. */
-  readonly owner: string;
-  readonly task: Name;
-  readonly schema: SchemaSource;
-  readonly other?: SchemaSource | undefined;
-}
 
 export type Outcome<Name extends TaskName> = TaskOutput<Name> | Unfinished;
 

@@ -14,6 +14,7 @@ import {
   type SchemaMatch,
   ValueFault,
 } from "../types.ts";
+import type { SchemaSource } from "./schema-source.ts";
 
 /** The schema or the value is invalid. */
 export interface Invalid {
@@ -109,3 +110,17 @@ function decodeForEdit(
     exact: "bytes" in again && Buffer.compare(again.bytes, bytes) === 0,
   };
 }
+
+export interface Work<Name extends TaskName> {
+  /** Owners take turns, and a slow one moves to a thread as a whole: a schema id, or a subject. */
+  readonly owner: string;
+  readonly task: Name;
+  readonly schema: SchemaSource;
+  readonly other?: SchemaSource | undefined;
+}
+
+/** May throw to abandon the decision. */
+export type RunTask = <Name extends TaskName>(
+  work: Omit<Work<Name>, "owner">,
+  input: TaskInput<Name>,
+) => TaskOutput<Name>;

@@ -1,8 +1,8 @@
 /** Compatibility of array schemas: length, tuple items and remaining items. */
 import type { Difference } from "../types.ts";
-import { one, type Pair } from "./differences.ts";
 import { isSchema, type JsonSchema, listOf } from "./documents.ts";
 import { boundDifference } from "./scalar-differences.ts";
+import { one, type Pair } from "./schema-pair.ts";
 
 export function arrayDifferences(pair: Pair): readonly Difference[] {
   const reader = itemsOf(pair.reader);

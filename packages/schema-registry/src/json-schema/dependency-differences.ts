@@ -1,8 +1,8 @@
 /** Compatibility of dependencies: the properties or the schema that the presence of a property requires. */
 import { ownValue } from "@vitrine/core";
 import type { Difference } from "../types.ts";
-import { one, type Pair } from "./differences.ts";
 import { isObject, isSchema, type JsonSchema } from "./documents.ts";
+import { one, type Pair } from "./schema-pair.ts";
 
 /** `dependencies` has both kinds, until 2019 gave each a keyword of its own. */
 const KEYWORDS = ["dependencies", "dependentRequired", "dependentSchemas"];

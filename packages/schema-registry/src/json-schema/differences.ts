@@ -8,21 +8,13 @@ import { arrayDifferences } from "./array-differences.ts";
 import { objectDifferences } from "./object-differences.ts";
 import { numberDifferences, stringDifferences } from "./scalar-differences.ts";
 import { Sameness } from "./sameness.ts";
+import { one, type Pair } from "./schema-pair.ts";
 import { listedValues, typesOf } from "./types-of.ts";
 
 export interface Sides {
   readonly reader: Documents;
   readonly writer: Documents;
   readonly policy: NonNullable<RegistrySettings["compatibilityPolicy"]>;
-}
-
-/** An object schema with its keywords, and the means to compare what is in it. */
-export interface Pair {
-  readonly reader: { readonly [keyword: string]: unknown };
-  readonly writer: { readonly [keyword: string]: unknown };
-  readonly isLenient: boolean;
-  readonly path: string;
-  inside(reader: JsonSchema, writer: JsonSchema, path: string): readonly Difference[];
 }
 
 const DEPTH_MAX = 100;
@@ -191,8 +183,4 @@ function enumDifferences({ reader, writer, path }: Pair): readonly Difference[] 
   return [
     one("ENUM_ARRAY_NARROWED", path, `the reader does not accept ${missing.join(", ")}, which the writer allows`),
   ];
-}
-
-export function one(rule: string, path: string, detail: string): Difference {
-  return { rule, path, detail };
 }

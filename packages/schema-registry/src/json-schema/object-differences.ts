@@ -4,11 +4,11 @@
  */
 import { ownValue } from "@vitrine/core";
 import type { Difference } from "../types.ts";
-import { one, type Pair } from "./differences.ts";
 import { ANNOTATIONS, isObject, isSchema, type JsonSchema } from "./documents.ts";
 import { matches } from "./pattern.ts";
 import { dependencyDifferences } from "./dependency-differences.ts";
 import { boundDifference } from "./scalar-differences.ts";
+import { one, type Pair } from "./schema-pair.ts";
 
 export function objectDifferences(pair: Pair): readonly Difference[] {
   const { path } = pair;

@@ -1,8 +1,8 @@
 /** Compatibility of string and number schemas: bounds may be relaxed, but not narrowed. */
 import { ownValue } from "@vitrine/core";
 import type { Difference } from "../types.ts";
-import { one, type Pair } from "./differences.ts";
 import { isMultipleOf } from "./exact-number.ts";
+import { one, type Pair } from "./schema-pair.ts";
 
 type Keywords = Pair["reader"];
 

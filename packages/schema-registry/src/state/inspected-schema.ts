@@ -1,14 +1,7 @@
 /** The view of a schema that the registry's decisions use. Each operation is a task, so that it has a time budget. */
 import type { SchemaSource } from "../budget/schema-source.ts";
-import type { Work } from "../budget/schema-work.ts";
-import type { TaskInput, TaskName, TaskOutput } from "../budget/tasks.ts";
+import type { RunTask } from "../budget/tasks.ts";
 import type { Difference, RegistrySettings, SchemaMatch, SchemaType } from "../types.ts";
-
-/** May throw to abandon the decision. */
-export type RunTask = <Name extends TaskName>(
-  work: Omit<Work<Name>, "owner">,
-  input: TaskInput<Name>,
-) => TaskOutput<Name>;
 
 /** See `ParsedSchema`. */
 export interface InspectedSchema {

@@ -1,10 +1,11 @@
 /** The registry state with parsed schemas and effective settings, from which decisions and responses are made. */
+import type { RunTask } from "../budget/tasks.ts";
 import { contextOf, GLOBAL_CONTEXT, subjectIn, wholeContext } from "../qualified-subject.ts";
 import type { Mode, RegistrySettings, ResolvedReference, SchemaContent, SchemaReference } from "../types.ts";
 import { runUnbounded } from "../budget/run-steps.ts";
 import { type SchemaSource, schemaSource } from "../budget/schema-source.ts";
 import { guidOf } from "./guid.ts";
-import { inspect, type InspectedSchema, type RunTask } from "./inspected-schema.ts";
+import { inspect, type InspectedSchema } from "./inspected-schema.ts";
 import { type IdentifiedSchema, RegistryState, type SchemaVersion } from "./registry-state.ts";
 
 const PARSED_MAX = 2_000;

@@ -1,6 +1,6 @@
 /** Reads tables, columns, keys and types from PostgreSQL's catalog. Every value arrives as text. */
 import type { Client } from "pg";
-import type { ColumnType } from "../types/column-kind.ts";
+import type { ColumnType } from "../types/value-kind.ts";
 import type { Relation, TableName } from "./pgoutput.ts";
 
 export interface TableColumn {

@@ -1,7 +1,6 @@
 /** The default in a column's schema, from its DEFAULT expression. */
 import type { ConnectValue } from "@vitrine/connect/plugin";
-import type { ColumnType } from "./column-kind.ts";
-import { UnrepresentableValue, type ValueKind } from "./value-kind.ts";
+import { type ColumnType, UnrepresentableValue, type ValueKind } from "./value-kind.ts";
 
 const INTEGER = /^-?\d+$/;
 const NUMBER = /^-?(?:\d+(?:\.\d+)?(?:e[+-]?\d+)?|Infinity|NaN)$/;

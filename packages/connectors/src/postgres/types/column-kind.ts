@@ -6,22 +6,7 @@ import { moneyKind, numericKind } from "./decimal-kinds.ts";
 import { legacyKind } from "./legacy-kinds.ts";
 import type { PostgresSourceConfig } from "../settings.ts";
 import { ZONED_TIME, dateKind, intervalKind, timeKind, timestampKind, zonedTimestampKind } from "./time-kinds.ts";
-import { UnrepresentableValue, type ValueKind, int64, logical, textKind } from "./value-kind.ts";
-
-/** A column's type, with domains resolved to their base type. */
-export interface ColumnType {
-  /** The name of a base type, such as `int4`; "" for enum, composite and other user-defined types. */
-  readonly name: string;
-  /** Length or precision, as PostgreSQL encodes it; -1: none. */
-  readonly modifier: number;
-  readonly isDomain: boolean;
-  /** Of an enum. */
-  readonly labels?: readonly string[];
-  /** Of an array. */
-  readonly element?: ColumnType;
-  /** Of `money`: the fraction digits of the server's locale. */
-  readonly scale?: number;
-}
+import { type ColumnType, UnrepresentableValue, type ValueKind, int64, logical, textKind } from "./value-kind.ts";
 
 const number = (type: Schema["type"]): ValueKind => ({ schema: { type }, read: Number, zero: 0 });
 

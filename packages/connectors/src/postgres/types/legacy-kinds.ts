@@ -1,8 +1,7 @@
 /** The column types of connectors that an earlier release started. Their schemas and keys must not change (IO54a). */
 import type { ConnectValue } from "@vitrine/connect/plugin";
-import type { ColumnType } from "./column-kind.ts";
 import type { PostgresSourceConfig } from "../settings.ts";
-import { type ValueKind, logical, textKind } from "./value-kind.ts";
+import { type ColumnType, type ValueKind, logical, textKind } from "./value-kind.ts";
 
 /** Arrays of other types are text. */
 const ARRAY_ELEMENTS = new Set(

@@ -35,3 +35,18 @@ export function int64(value: bigint): number | bigint {
   if (value > INT64_MAX || value < -INT64_MAX - 1n) throw new UnrepresentableValue("it does not fit in 64 bits");
   return value;
 }
+
+/** A column's type, with domains resolved to their base type. */
+export interface ColumnType {
+  /** The name of a base type, such as `int4`; "" for enum, composite and other user-defined types. */
+  readonly name: string;
+  /** Length or precision, as PostgreSQL encodes it; -1: none. */
+  readonly modifier: number;
+  readonly isDomain: boolean;
+  /** Of an enum. */
+  readonly labels?: readonly string[];
+  /** Of an array. */
+  readonly element?: ColumnType;
+  /** Of `money`: the fraction digits of the server's locale. */
+  readonly scale?: number;
+}

@@ -1,0 +1,38 @@
+/** Reports the actions of Kafka clients to the controller's audit log. */
+import { type Actor, principalText } from "@vitrine/core";
+import { ApiKey } from "@vitrine/protocol/types";
+import { actionNote, type ActionNote } from "../controller/audit-entries.ts";
+import { type ApiRequest, HTTP_CLIENT_ID, type RequestContext } from "../ports.ts";
+import type { BrokerParts } from "../requests/request.ts";
+import { hostOf } from "./group-client.ts";
+
+const NOTE_TIMEOUT_MS = 10_000;
+
+const SOFTWARE_CHARACTERS_MAX = 200;
+
+/** Who acts by a request; null: a node of ours, by itself. */
+export function actorOf({ clientId }: ApiRequest, from: RequestContext): Actor | null {
+  if (from.actor !== undefined) return from.actor;
+  if (from.listener !== "client") return null;
+  const { name = null, version = null } = from.software?.() ?? {};
+  const software = [clientId ?? "", name === null ? "" : `(${name} ${version ?? ""})`.replace(" )", ")")];
+  return {
+    principal: principalText(from.principal),
+    via: "kafka",
+    address: hostOf(from.remote),
+    software: software.filter(Boolean).join(" ").slice(0, SOFTWARE_CHARACTERS_MAX) || null,
+  };
+}
+
+/** Tells the controller what a client of Kafka's protocol did here. HTTP, whose requests come as a client's too, tells its own acts. */
+export function noteAction(
+  { channel }: Pick<BrokerParts, "channel">,
+  request: ApiRequest,
+  from: RequestContext,
+  note: ActionNote,
+): void {
+  const actor = actorOf(request, from);
+  if (actor === null || request.clientId === HTTP_CLIENT_ID || note.changes.length === 0) return;
+  const asker = { principal: from.principal, actor };
+  channel.call(ApiKey.IncrementalAlterConfigs, actionNote(note), NOTE_TIMEOUT_MS, () => {}, asker);
+}

@@ -1,0 +1,26 @@
+/** Types that the log's interface, its disk and its rules share. */
+import type { BatchFacts, Offset } from "@vitrine/core";
+
+export interface Batch {
+  readonly facts: BatchFacts;
+  /** The batch byte for byte; read-only for the receiver, valid until it is dropped. */
+  readonly bytes: Uint8Array;
+}
+
+export interface AbortedTransaction {
+  readonly producerId: number;
+  readonly firstOffset: Offset;
+  /** The offset of its marker. */
+  readonly lastOffset: Offset;
+  /**
+   * The last stable offset when the marker was written, ignoring the high watermark. Every transaction that ended later
+   * started at or above it.
+   */
+  readonly lastStableOffset: Offset;
+}
+
+export interface OffsetRange {
+  readonly from: Offset;
+  /** Exclusive. */
+  readonly upTo: Offset;
+}
