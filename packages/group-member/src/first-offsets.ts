@@ -1,13 +1,13 @@
 /** A snapshot of a topic at the time a member subscribed to it. */
 export interface TopicAtJoin {
   readonly topicId: string;
-  /** How many partitions it had. */
+  /** The partition count. */
   readonly partitions: number;
-  /** Partition to where its log ended; those whose leader did not tell are left out. */
+  /** Log end offsets by partition, except where the leader did not respond. */
   readonly ends: ReadonlyMap<number, number>;
 }
 
-/** `end unknown`: it existed, and nobody has told yet where it ended. */
+/** `end unknown`: the partition existed when the member subscribed, but its end offset could not be fetched. */
 export type FirstOffset = { readonly offset: number } | "log start" | "end unknown";
 
 /**
@@ -17,7 +17,7 @@ export type FirstOffset = { readonly offset: number } | "log start" | "end unkno
 export class FirstOffsets {
   readonly #topics = new Map<string, TopicAtJoin>();
 
-  /** Remembers the ends of a topic; those of an earlier subscription stand. */
+  /** Records a topic's end offsets, unless an earlier subscription already did. */
   note(name: string, topic: TopicAtJoin): void {
     if (this.#topics.get(name)?.topicId !== topic.topicId) this.#topics.set(name, topic);
   }
@@ -26,11 +26,11 @@ export class FirstOffsets {
     return this.#topics.has(name);
   }
 
-  /** `topicId`: of the topic that has the name now. */
+  /** `topicId` is the topic's current id. */
   of(at: { readonly topic: string; readonly partition: number }, topicId: string): FirstOffset {
     const joined = this.#topics.get(at.topic);
     if (joined === undefined) return "end unknown";
-    // Nothing of it existed when the member joined, so all of it came later.
+    // The partition was created after the member joined, so all its records are new.
     if (joined.topicId !== topicId || at.partition >= joined.partitions) return "log start";
     const end = joined.ends.get(at.partition);
     return end === undefined ? "end unknown" : { offset: end };

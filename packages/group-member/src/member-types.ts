@@ -1,6 +1,8 @@
 /** The events and effects exchanged between the member state machine and its driver. */
-import type { ErrorName, NodeId } from "@vitrine/core";
+import type { ErrorName, NodeId, Uuid } from "@vitrine/core";
 import type {
+  ConsumerGroupHeartbeatRequest,
+  ConsumerGroupHeartbeatResponse,
   FindCoordinatorRequest,
   FindCoordinatorResponse,
   HeartbeatRequest,
@@ -8,7 +10,6 @@ import type {
   JoinGroupRequest,
   JoinGroupResponse,
   LeaveGroupRequest,
-  LeaveGroupResponse,
   SyncGroupRequest,
   SyncGroupResponse,
 } from "@vitrine/protocol/types";
@@ -28,84 +29,94 @@ export interface MemberSettings {
   readonly groupProtocol?: GroupProtocol;
   /** `group.remote.assignor`, such as `uniform` or `range`; `consumer` protocol only. Default: the broker's choice. */
   readonly serverAssignor?: string | null;
-  /** `group.instance.id` of a static member (KIP-345); null: a dynamic one. */
+  /** `group.instance.id` of a static member (KIP-345); null for a dynamic member. */
   readonly instanceId: string | null;
   readonly topics: readonly string[];
-  /** Offered in this order. `cooperative-sticky` alone makes the member cooperative (KIP-429); with others beside it, it is eager. */
+  /** In order of preference. The member is cooperative (KIP-429) if it offers only `cooperative-sticky`, else eager. */
   readonly assignors: readonly AssignorName[];
   readonly sessionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
-  /** Without a poll for so long the member leaves; the group also waits for it so long in a rebalance (`max.poll.interval.ms`). */
+  /** `max.poll.interval.ms`: the member leaves after this long without a poll. It is also the rebalance timeout. */
   readonly maxPollIntervalMs: number;
 }
 
-/** What a member does now; `ended` is for good. */
+/** `ended` is final. Only classic members are ever `syncing`. */
 export type MemberState = "idle" | "finding" | "joining" | "syncing" | "stable" | "revoking" | "ended";
 
-export type MemberCall =
+export type MemberRequest =
   | { readonly kind: "find"; readonly request: FindCoordinatorRequest }
   | { readonly kind: "join"; readonly request: JoinGroupRequest }
   | { readonly kind: "sync"; readonly request: SyncGroupRequest }
   | { readonly kind: "heartbeat"; readonly request: HeartbeatRequest }
-  | { readonly kind: "leave"; readonly request: LeaveGroupRequest };
+  | { readonly kind: "consumerHeartbeat"; readonly request: ConsumerGroupHeartbeatRequest }
+  | LeaveRequest;
 
-export type MemberAnswer =
+/**
+ * The member's last request; it gets no response event. The driver should retry it at the current coordinator, which
+ * otherwise reserves the member's partitions until its session expires.
+ */
+export type LeaveRequest =
+  | { readonly kind: "leave"; readonly request: LeaveGroupRequest }
+  | { readonly kind: "consumerLeave"; readonly request: ConsumerGroupHeartbeatRequest };
+
+export type MemberResponse =
   | { readonly kind: "find"; readonly body: FindCoordinatorResponse }
   | { readonly kind: "join"; readonly body: JoinGroupResponse }
   | { readonly kind: "sync"; readonly body: SyncGroupResponse }
   | { readonly kind: "heartbeat"; readonly body: HeartbeatResponse }
-  | { readonly kind: "leave"; readonly body: LeaveGroupResponse };
+  | { readonly kind: "consumerHeartbeat"; readonly body: ConsumerGroupHeartbeatResponse };
 
 export type MemberEvent =
   | { readonly type: "start" }
-  /** The caller is there: it asked for records, or its connection lives. */
+  /** The application is alive: it polled for records, or its connection is open. */
   | { readonly type: "poll" }
-  /** What `revoke` named was finished with. */
+  /** The application has finished with the partitions of the last `revoke` effect. */
   | { readonly type: "revoked" }
   /** Topics or their partitions may have changed. */
   | { readonly type: "metadata" }
   | { readonly type: "subscribe"; readonly topics: readonly string[] }
-  | { readonly type: "answer"; readonly call: number; readonly answer: MemberAnswer }
-  /** No answer came: the connection broke, or the time is over. */
-  | { readonly type: "failed"; readonly call: number }
-  /** A commit or another request of this generation was answered with an error that concerns the membership. */
-  | { readonly type: "refused"; readonly error: ErrorName; readonly generation: number }
-  | { readonly type: "leave"; readonly reason: string }
+  | { readonly type: "response"; readonly call: number; readonly response: MemberResponse }
+  /** The request got no response: it timed out, the connection broke, or the broker does not support its API. */
+  | { readonly type: "failed"; readonly call: number; readonly isUnsupported?: boolean }
+  /** The coordinator rejected an offset commit that was sent with this generation or member epoch. */
+  | { readonly type: "commitRejected"; readonly error: ErrorName; readonly generation: number }
+  /** With `isTemporary`, a static member's partitions stay reserved for its instance id until its session expires. */
+  | { readonly type: "leave"; readonly reason: string; readonly isTemporary?: boolean }
   | { readonly type: "tick" };
 
 export type MemberEffect =
-  /**
-   * Send it to the node, or to any broker where that is null; tell the answer or the failure with the number. A `leave` is for the coordinator,
-   * wherever it is by now, and is worth trying again: until it is told, the group keeps a place for the member.
-   */
+  /** Send the request to the node, or to any broker if `to` is null. Report the outcome with the number `call`. */
   | {
       readonly type: "call";
       readonly call: number;
       readonly to: NodeId | null;
       readonly timeoutMs: number;
-      /** It may be held by the coordinator: use a connection that nothing waits behind. */
-      readonly held: boolean;
-      readonly message: MemberCall;
+      /** The coordinator may delay its response, so no other request should queue behind this one. */
+      readonly longPoll: boolean;
+      readonly message: MemberRequest;
     }
-  /** Finish with these partitions, commit, then say `revoked`. After `deadlineMs` (of the machine's clock) it goes on without. */
+  /** Finish with these partitions, commit, then report `revoked`. At `deadlineMs` the member releases them anyway. */
   | { readonly type: "revoke"; readonly partitions: readonly TopicPartition[]; readonly deadlineMs: number }
-  /** They are somebody else's already: nothing can be committed any more. */
+  /** Other members may already own these partitions, so their offsets can no longer be committed. */
   | { readonly type: "lost"; readonly partitions: readonly TopicPartition[]; readonly reason: string }
-  /** The member has `partitions` now; `added` are new, or are to be read from their committed offsets again. */
+  /** The assignment is now `partitions`. Those in `added` start at their committed offsets. */
   | {
       readonly type: "assigned";
       readonly partitions: readonly TopicPartition[];
       readonly added: readonly TopicPartition[];
       readonly generation: number;
     }
-  /** It is over; nothing follows. */
+  /** The assignment has partitions that the metadata lacks. Report `metadata` if a refresh changes anything. */
+  | { readonly type: "refreshMetadata" }
+  /** The last effect. `error` is null if the member left the group. */
   | { readonly type: "ended"; readonly error: ErrorName | null; readonly reason: string };
 
-/** What the machine needs of the moment. */
+/** The time and the cluster metadata at one step. */
 export interface MemberContext {
   readonly nowMs: number;
-  /** Partitions of a topic as the metadata has them; 0: there is no such topic. */
+  /** A topic's partition count; 0 if the topic is unknown. */
   readonly partitionsOf: (topic: string) => number;
-  /** Racks of each partition's replicas, for a member that leads others who name theirs; absent: nobody knows. */
+  readonly topicIdOf: (topic: string) => Uuid | undefined;
+  /** The racks of each partition's replicas, for rack-aware assignment by a classic leader. Absent if unknown. */
   readonly racksOf?: (topic: string) => readonly (readonly string[])[];
 }

@@ -1,5 +1,5 @@
 /** Drives a member in tests with scripted coordinator responses. */
-import { errorCode, type ErrorName } from "@vitrine/core";
+import { errorCode, type ErrorName, seededRandom, type Uuid } from "@vitrine/core";
 import {
   newFindCoordinatorResponse,
   newFindCoordinatorResponseCoordinator,
@@ -9,7 +9,7 @@ import {
 } from "@vitrine/protocol/types";
 import {
   GroupMember,
-  type MemberCall,
+  type MemberRequest,
   type MemberEffect,
   type MemberEvent,
   type MemberSettings,
@@ -32,19 +32,24 @@ export const SETTINGS: MemberSettings = {
 export class Script {
   readonly member: GroupMember;
   readonly counts = new Map([["orders", 4]]);
+  readonly topicIds = new Map([["orders", "orders-id" as Uuid]]);
   nowMs = 0;
   effects: MemberEffect[] = [];
 
   constructor(settings: Partial<MemberSettings> = {}) {
-    this.member = new GroupMember({ ...SETTINGS, ...settings });
+    this.member = new GroupMember({ ...SETTINGS, ...settings }, seededRandom(1));
   }
 
   step(event: MemberEvent): void {
-    const context = { nowMs: this.nowMs, partitionsOf: (topic: string) => this.counts.get(topic) ?? 0 };
+    const context = {
+      nowMs: this.nowMs,
+      partitionsOf: (topic: string) => this.counts.get(topic) ?? 0,
+      topicIdOf: (topic: string) => this.topicIds.get(topic),
+    };
     this.effects.push(...this.member.step(event, context));
   }
 
-  /** Lets time pass to the next moment that the member wants, at most so far. */
+  /** Advances the time, with a tick whenever the member needs one. */
   pass(ms: number): void {
     const end = this.nowMs + ms;
     for (let wake = this.member.wakeAtMs; wake !== null && wake <= end; wake = this.member.wakeAtMs) {
@@ -55,9 +60,9 @@ export class Script {
   }
 
   /** Takes the oldest effect, which must be a call of this kind; returns it. */
-  call<Kind extends MemberCall["kind"]>(
+  call<Kind extends MemberRequest["kind"]>(
     kind: Kind,
-  ): { call: number; to: number | null; message: MemberCall & { kind: Kind } } {
+  ): { call: number; to: number | null; message: MemberRequest & { kind: Kind } } {
     const effect = this.effects.shift();
     if (effect?.type !== "call" || effect.message.kind !== kind)
       throw new Error(`${kind} was expected, not ${JSON.stringify(effect)}`);
@@ -74,7 +79,11 @@ export class Script {
   found(nodeId = 2): void {
     const { call } = this.call("find");
     const coordinators = [newFindCoordinatorResponseCoordinator({ key: "billing", nodeId })];
-    this.step({ type: "answer", call, answer: { kind: "find", body: newFindCoordinatorResponse({ coordinators }) } });
+    this.step({
+      type: "response",
+      call,
+      response: { kind: "find", body: newFindCoordinatorResponse({ coordinators }) },
+    });
   }
 
   joined(fields: {
@@ -97,28 +106,28 @@ export class Script {
         metadata: writeSubscription({ topics: ["orders"], owned: [], generation: -1 }, "range"),
       })),
     });
-    this.step({ type: "answer", call, answer: { kind: "join", body } });
+    this.step({ type: "response", call, response: { kind: "join", body } });
   }
 
   synced(...partitions: readonly number[]): void {
     const { call } = this.call("sync");
     const assignment = writeAssignment(partitions.map((partition) => ({ topic: "orders", partition })));
-    this.step({ type: "answer", call, answer: { kind: "sync", body: newSyncGroupResponse({ assignment }) } });
+    this.step({ type: "response", call, response: { kind: "sync", body: newSyncGroupResponse({ assignment }) } });
   }
 
   syncFails(error: ErrorName): void {
     const { call } = this.call("sync");
     const body = newSyncGroupResponse({ errorCode: errorCode(error) });
-    this.step({ type: "answer", call, answer: { kind: "sync", body } });
+    this.step({ type: "response", call, response: { kind: "sync", body } });
   }
 
   heartbeat(error: ErrorName = "NONE"): void {
     const { call } = this.call("heartbeat");
     const body = newHeartbeatResponse({ errorCode: errorCode(error) });
-    this.step({ type: "answer", call, answer: { kind: "heartbeat", body } });
+    this.step({ type: "response", call, response: { kind: "heartbeat", body } });
   }
 
-  /** A member that has what is named, in generation 1. */
+  /** A classic member that owns these partitions in generation 1. */
   static stable(settings: Partial<MemberSettings>, ...partitions: readonly number[]): Script {
     const script = new Script(settings);
     script.step({ type: "start" });

@@ -1,8 +1,10 @@
-import { errorCode, type ErrorName } from "@vitrine/core";
+import { errorCode, type ErrorName, type Uuid } from "@vitrine/core";
 import type { CallOptions, CallResult, Engine } from "@vitrine/engine";
 import { writeAssignment } from "@vitrine/group-member";
 import {
   ApiKey,
+  type ConsumerGroupHeartbeatRequest,
+  newConsumerGroupHeartbeatResponse,
   newFindCoordinatorResponse,
   newHeartbeatResponse,
   newJoinGroupResponse,
@@ -13,33 +15,53 @@ import {
 import { expect, test } from "vitest";
 import { MemberDriver } from "./member-driver.ts";
 
-/** A coordinator of one member: each join is a generation, and what a commit is answered is for the test to say. */
+const TOPIC_ID = "orders-id" as Uuid;
+const SETTINGS = {
+  groupId: "billing",
+  instanceId: null,
+  topics: ["orders"],
+  assignors: ["range"],
+  sessionTimeoutMs: 45_000,
+  heartbeatIntervalMs: 3_000,
+  maxPollIntervalMs: 300_000,
+} as const;
+const OFFSET = { topic: "orders", partition: 0, offset: 5, leaderEpoch: 0, metadata: "" };
+
+/** The coordinator of a group with one member. Each join starts a generation, and the test decides each commit. */
 class Coordinator {
   readonly commits: number[] = [];
   onCommit: (generation: number) => Promise<ErrorName> = async () => "NONE";
-  #generation = 0;
+  /** Also the member epoch. */
+  generation = 0;
 
   readonly engine = {
     selfId: null,
     brokers: () => [{ id: 1, fenced: false, rack: null }],
-    topic: () => ({ partitions: [{ partition: 0, replicas: [1] }] }),
+    topic: () => ({ topicId: TOPIC_ID, partitions: [{ partition: 0, replicas: [1] }] }),
     onMetadata: () => () => {},
     call: async (apiKey: number, body: unknown, _options: CallOptions): Promise<CallResult<unknown>> => ({
       ok: true,
       servedBy: 1,
-      body: await this.#answer(apiKey, body),
+      body: await this.#respond(apiKey, body),
     }),
   } as unknown as Engine;
 
-  async #answer(apiKey: number, body: unknown): Promise<unknown> {
+  async #respond(apiKey: number, body: unknown): Promise<unknown> {
     switch (apiKey) {
       case ApiKey.FindCoordinator:
         return newFindCoordinatorResponse({ nodeId: 1 });
       case ApiKey.JoinGroup:
-        this.#generation += 1;
-        return newJoinGroupResponse({ generationId: this.#generation, memberId: "me", leader: "other" });
+        this.generation += 1;
+        return newJoinGroupResponse({ generationId: this.generation, memberId: "me", leader: "other" });
       case ApiKey.SyncGroup:
         return newSyncGroupResponse({ assignment: writeAssignment([{ topic: "orders", partition: 0 }]) });
+      case ApiKey.ConsumerGroupHeartbeat:
+        if ((body as ConsumerGroupHeartbeatRequest).memberEpoch === 0) this.generation += 1;
+        return newConsumerGroupHeartbeatResponse({
+          memberEpoch: this.generation,
+          heartbeatIntervalMs: 60_000,
+          assignment: { topicPartitions: [{ topicId: TOPIC_ID, partitions: [0] }] },
+        });
       case ApiKey.OffsetCommit: {
         const { generationIdOrMemberEpoch: generation } = body as OffsetCommitRequest;
         this.commits.push(generation);
@@ -54,21 +76,12 @@ class Coordinator {
 }
 
 test.each(["NOT_COORDINATOR", "ILLEGAL_GENERATION"] as const)(
-  "a commit that meets a rebalance is not made in the generation after it, and costs the member nothing: %s",
-  async (refusal) => {
+  "GM14 a commit is not retried in the next generation, and its error does not affect the member: %s",
+  async (error) => {
     const coordinator = new Coordinator();
     const lost: string[] = [];
     let onAssigned = Promise.withResolvers<void>();
-    const settings = {
-      groupId: "billing",
-      instanceId: null,
-      topics: ["orders"],
-      assignors: ["range"],
-      sessionTimeoutMs: 45_000,
-      heartbeatIntervalMs: 3_000,
-      maxPollIntervalMs: 300_000,
-    } as const;
-    const driver: MemberDriver = new MemberDriver(coordinator.engine, settings, {
+    const driver: MemberDriver = new MemberDriver(coordinator.engine, SETTINGS, {
       assigned: () => onAssigned.resolve(),
       revoke: () => driver.revoked(),
       lost: (_partitions, reason) => void lost.push(reason),
@@ -78,19 +91,32 @@ test.each(["NOT_COORDINATOR", "ILLEGAL_GENERATION"] as const)(
     await onAssigned.promise;
     coordinator.onCommit = async (generation) => {
       if (generation > 1) return "NONE";
-      // Another has read the partition by the time that this is answered.
+      // Another member may have read the partition before this response arrives.
       onAssigned = Promise.withResolvers<void>();
       driver.subscribe(["orders", "bills"]);
       await onAssigned.promise;
-      return refusal;
+      return error;
     };
-    const offset = { topic: "orders", partition: 0, offset: 5, leaderEpoch: 0, metadata: "" };
     // A coordinator that loses its role returns NOT_COORDINATOR also for a commit that it has appended.
-    const sideEffects = refusal === "NOT_COORDINATOR" ? "possible" : "none";
-    expect(await driver.commit([offset])).toMatchObject({ ok: false, error: "ILLEGAL_GENERATION", sideEffects });
+    const sideEffects = error === "NOT_COORDINATOR" ? "possible" : "none";
+    expect(await driver.commit([OFFSET])).toMatchObject({ ok: false, error: "ILLEGAL_GENERATION", sideEffects });
     expect(coordinator.commits).toEqual([1]);
     expect(lost).toEqual([]);
     expect(driver.member).toMatchObject({ state: "stable", generation: 2 });
     await driver.leave("the test is over");
   },
 );
+
+test("GM62 a commit with a stale member epoch is retried with the new epoch", async () => {
+  const coordinator = new Coordinator();
+  const assigned = Promise.withResolvers<void>();
+  const hooks = { assigned: () => assigned.resolve(), revoke() {}, lost() {}, ended() {} };
+  const driver = new MemberDriver(coordinator.engine, { ...SETTINGS, groupProtocol: "consumer" }, hooks);
+  driver.start();
+  await assigned.promise;
+  coordinator.generation = 2;
+  coordinator.onCommit = async (epoch) => (epoch === 2 ? "NONE" : "STALE_MEMBER_EPOCH");
+  expect(await driver.commit([OFFSET])).toEqual({ ok: true });
+  expect(coordinator.commits).toEqual([1, 2]);
+  await driver.leave("the test is over");
+});

@@ -1,25 +1,23 @@
 /**
- * Runs a `GroupMember` state machine: sends its requests through the engine, keeps one timer for its deadlines and
- * wakes it on metadata changes. Notifies its owner (a REST session or a WebSocket subscription) of assignment changes.
+ * Runs a `GroupMember` state machine, with either group protocol: sends its requests through the engine, keeps one
+ * timer for its deadlines, wakes it on metadata changes, and reports assignment changes through hooks.
  */
+import { randomInt } from "node:crypto";
 import type { ErrorName, SideEffects } from "@vitrine/core";
 import { errorFromCode } from "@vitrine/core";
-import type { CallResult, Engine, Target } from "@vitrine/engine";
+import type { Engine, Target } from "@vitrine/engine";
 import {
   GroupMember,
-  type MemberAnswer,
+  type LeaveRequest,
   type MemberEffect,
   type MemberEvent,
+  type MemberResponse,
   type MemberSettings,
   partitionId,
+  readSubscription,
   type TopicPartition,
 } from "@vitrine/group-member";
-import {
-  ApiKey,
-  type LeaveGroupRequest,
-  type LeaveGroupResponse,
-  newOffsetCommitRequest,
-} from "@vitrine/protocol/types";
+import { ApiKey, newOffsetCommitRequest } from "@vitrine/protocol/types";
 import { Attempts } from "../attempts.ts";
 import { nextMetadata } from "../metadata-wait.ts";
 import { commitsAny, commitTopics, firstError, type OffsetToCommit, passingOf } from "./commit-offsets.ts";
@@ -27,9 +25,9 @@ import { coordinatorCall, isPassing } from "./coordinator-call.ts";
 import { whyInconsistent } from "./why-inconsistent.ts";
 
 export interface MemberHooks {
-  /** The member has these now; `added` begin at their committed offsets. */
+  /** The assignment is now `partitions`. Those in `added` start at their committed offsets. */
   assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[], generation: number): void;
-  /** Finish with them and call `revoked()`; `leftMs` is the time that the group gives. */
+  /** Finish with these partitions and call `revoked()`. After `leftMs` the member releases them anyway. */
   revoke(partitions: readonly TopicPartition[], leftMs: number): void;
   lost(partitions: readonly TopicPartition[], reason: string): void;
   ended(error: ErrorName | null, reason: string): void;
@@ -50,9 +48,13 @@ const API_KEYS = {
   join: ApiKey.JoinGroup,
   sync: ApiKey.SyncGroup,
   heartbeat: ApiKey.Heartbeat,
+  leave: ApiKey.LeaveGroup,
+  consumerHeartbeat: ApiKey.ConsumerGroupHeartbeat,
+  consumerLeave: ApiKey.ConsumerGroupHeartbeat,
 } as const;
 const COMMIT_MS = 10_000;
 const COMMIT_CALL_MS = 5_000;
+const RETRY_MS = 100;
 
 export class MemberDriver {
   readonly member: GroupMember;
@@ -61,15 +63,15 @@ export class MemberDriver {
   readonly #hooks: MemberHooks;
   readonly #stopMetadata: () => void;
   #timer: ReturnType<typeof setTimeout> | null = null;
-  /** The leave call, to wait for it when the process ends. */
+  /** The leave request, which a process awaits before it exits. */
   #leaving: Promise<void> = Promise.resolve();
-  #turn = 0;
+  #nextBroker = 0;
 
   constructor(engine: Engine, settings: MemberSettings, hooks: MemberHooks) {
     this.#engine = engine;
     this.#hooks = hooks;
     this.settings = settings;
-    this.member = new GroupMember(settings);
+    this.member = new GroupMember(settings, { nextUint32: () => randomInt(2 ** 32) });
     this.#stopMetadata = engine.onMetadata(() => this.#step({ type: "metadata" }));
   }
 
@@ -77,7 +79,7 @@ export class MemberDriver {
     this.#step({ type: "start" });
   }
 
-  /** The caller lives. */
+  /** Restarts the `max.poll.interval.ms` timer. */
   poll(): void {
     this.#step({ type: "poll" });
   }
@@ -86,36 +88,44 @@ export class MemberDriver {
     this.#step({ type: "subscribe", topics });
   }
 
-  /** What was to be given up is finished with. */
+  /** Confirms the pending revocation. */
   revoked(): void {
     this.#step({ type: "revoked" });
   }
 
-  /** Leaves the group; resolves when the coordinator was told, or cannot be told. */
-  leave(reason: string): Promise<void> {
-    this.#step({ type: "leave", reason });
+  /**
+   * Leaves the group, and resolves once the coordinator has responded or proved unreachable. With `isTemporary`, a
+   * static member's partitions stay reserved for its instance id until its session expires.
+   */
+  leave(reason: string, { isTemporary = false } = {}): Promise<void> {
+    this.#step({ type: "leave", reason, isTemporary });
     return this.#leaving;
   }
 
-  /** Commits in the member's generation, again while that may help: in the next one the partitions may be somebody else's, who is further. */
+  /**
+   * Commits as the member. Retries stop once another member may have owned a partition, because a late commit could
+   * overwrite that member's progress (GM14).
+   */
   async commit(offsets: readonly OffsetToCommit[]): Promise<CommitResult> {
     if (offsets.length === 0) return { ok: true };
     const deadline = performance.now() + COMMIT_MS;
-    const { generation } = this.member;
+    const fence = this.member.commitFence(offsets);
     const attempts = new Attempts();
     for (;;) {
-      const failed = await this.#commitOnce(offsets, generation, attempts);
+      const failed = await this.#commitOnce(offsets, fence, attempts);
       if (failed === null) return { ok: true };
-      const again = isPassing(failed.error) && this.member.state !== "ended" && performance.now() < deadline;
-      if (!again) return { ok: false, sideEffects: attempts.mayBeApplied ? "possible" : "none", ...failed };
-      await nextMetadata(this.#engine, 100);
+      const isRetriable = isPassing(failed.error) || failed.error === "STALE_MEMBER_EPOCH";
+      if (!isRetriable || this.member.state === "ended" || performance.now() >= deadline)
+        return { ok: false, sideEffects: attempts.mayBeApplied ? "possible" : "none", ...failed };
+      await nextMetadata(this.#engine, RETRY_MS);
     }
   }
 
-  async #commitOnce(offsets: readonly OffsetToCommit[], generation: number, attempts: Attempts) {
+  async #commitOnce(offsets: readonly OffsetToCommit[], fence: number, attempts: Attempts) {
     const { topic, partition } = offsets[0]!;
     const { member, settings } = this;
-    if (member.generation !== generation) return { error: "ILLEGAL_GENERATION" as const, topic, partition };
+    const { generation } = member;
+    if (member.commitFence(offsets) !== fence) return { error: "ILLEGAL_GENERATION" as const, topic, partition };
     if (member.coordinator === null || !member.canCommit)
       return {
         error:
@@ -123,7 +133,7 @@ export class MemberDriver {
         topic,
         partition,
       };
-    // The coordinator of a classic group checks the generation, but not who owns the partition.
+    // The coordinator accepts a commit with the current generation or epoch for any partition.
     const owned = new Set(member.owned.map(partitionId));
     const lost = offsets.find((at) => !owned.has(partitionId(at)));
     if (lost) return { error: "ILLEGAL_GENERATION" as const, topic: lost.topic, partition: lost.partition };
@@ -148,7 +158,7 @@ export class MemberDriver {
     const passing = passingOf(result.body);
     const error = passing === 0 ? failed.error : errorFromCode(passing).name;
     attempts.record(error);
-    this.#step({ type: "refused", error, generation });
+    this.#step({ type: "commitRejected", error, generation });
     return {
       error,
       topic: failed.topic === "" ? topic : failed.topic,
@@ -158,24 +168,24 @@ export class MemberDriver {
   }
 
   #step(event: MemberEvent): void {
-    const before = this.member.state;
-    if (before === "ended") return;
+    if (this.member.state === "ended") return;
     const nowMs = performance.now();
     const partitionsOf = (topic: string) => this.#engine.topic(topic)?.partitions.length ?? 0;
+    const topicIdOf = (topic: string) => this.#engine.topic(topic)?.topicId;
     const racksOf = (topic: string) => this.#racksOf(topic);
-    const effects = this.member.step(event, { nowMs, partitionsOf, racksOf });
-    for (const effect of effects) this.#carryOut(effect, nowMs);
+    const effects = this.member.step(event, { nowMs, partitionsOf, topicIdOf, racksOf });
+    for (const effect of effects) this.#perform(effect, nowMs);
     this.#schedule();
   }
 
-  /** Where the replicas of a topic lie; brokers without a rack count as nowhere. */
+  /** The racks of each partition's replicas. Brokers without a rack are omitted. */
   #racksOf(topic: string): readonly (readonly string[])[] {
     const racks = new Map(this.#engine.brokers().map(({ id, rack }) => [id, rack]));
     const partitions = this.#engine.topic(topic)?.partitions ?? [];
     return partitions.map(({ replicas }) => replicas.flatMap((id) => racks.get(id) ?? []));
   }
 
-  #carryOut(effect: MemberEffect, nowMs: number): void {
+  #perform(effect: MemberEffect, nowMs: number): void {
     switch (effect.type) {
       case "call":
         void this.#call(effect);
@@ -189,6 +199,9 @@ export class MemberDriver {
       case "lost":
         this.#hooks.lost(effect.partitions, effect.reason);
         return;
+      case "refreshMetadata":
+        this.#engine.refreshMetadata?.(this.member.topics, "first");
+        return;
       case "ended":
         this.#stopMetadata();
         if (effect.error === "INCONSISTENT_GROUP_PROTOCOL") void this.#explain(effect.error, effect.reason);
@@ -196,46 +209,53 @@ export class MemberDriver {
     }
   }
 
-  /** Says with what the group disagrees. Rejects never. */
+  /** Ends with a reason that names the group's protocol. Never rejects. */
   async #explain(error: ErrorName, reason: string): Promise<void> {
     const { groupId, assignors } = this.settings;
     const why = await whyInconsistent(this.#engine, groupId, assignors).catch(() => reason);
     this.#hooks.ended(error, why);
   }
 
-  async #call({ call, to, timeoutMs, held, message }: MemberEffect & { type: "call" }): Promise<void> {
-    if (message.kind === "leave") {
-      this.#leaving = this.#leave(message.request);
+  async #call({ call, to, timeoutMs, longPoll, message }: MemberEffect & { type: "call" }): Promise<void> {
+    if (message.kind === "leave" || message.kind === "consumerLeave") {
+      this.#leaving = this.#leave(message);
       return;
     }
     const target = to === null ? this.#anyBroker() : { node: to };
-    const asked: Promise<CallResult<unknown>> =
-      target === null
-        ? nextMetadata(this.#engine, 100).then(() => ({ ok: false, reason: "not-sent" }))
-        : this.#engine.call(API_KEYS[message.kind], message.request, { to: target, timeoutMs, longPoll: held });
-    const result = await asked;
-    if (result.ok)
-      this.#step({ type: "answer", call, answer: { kind: message.kind, body: result.body } as MemberAnswer });
-    else this.#step({ type: "failed", call });
+    if (target === null) {
+      await nextMetadata(this.#engine, RETRY_MS);
+      return this.#step({ type: "failed", call });
+    }
+    const options = { to: target, timeoutMs, longPoll };
+    const result = await this.#engine.call(API_KEYS[message.kind], message.request, options);
+    if (!result.ok) return this.#step({ type: "failed", call, isUnsupported: result.reason === "unserved" });
+    const response = { kind: message.kind, body: result.body } as MemberResponse;
+    await this.#engine.loadTopics?.(this.#topicsNeededFor(response));
+    this.#step({ type: "response", call, response });
   }
 
-  /** Tries until a coordinator has heard it: who is gone without a word keeps its partitions until its session ends. Rejects never. */
-  async #leave(body: LeaveGroupRequest): Promise<void> {
-    const { groupId } = this.settings;
-    const errorOf = (reply: LeaveGroupResponse) => reply.errorCode;
+  /** The topics that the member looks up to handle a response. A classic leader assigns those of all members. */
+  #topicsNeededFor({ kind, body }: MemberResponse): readonly string[] {
+    if (kind === "join") return body.members.flatMap(({ metadata }) => readSubscription(metadata)?.topics ?? []);
+    return kind === "consumerHeartbeat" ? this.member.topics : [];
+  }
+
+  /** Retries across coordinator moves (GM12). Never rejects. */
+  async #leave({ kind, request }: LeaveRequest): Promise<void> {
+    const errorOf = (response: { readonly errorCode: number }) => response.errorCode;
     try {
-      await coordinatorCall(this.#engine, groupId, { apiKey: ApiKey.LeaveGroup, body, errorOf });
+      await coordinatorCall(this.#engine, this.settings.groupId, { apiKey: API_KEYS[kind], body: request, errorOf });
     } catch {
-      // Nobody coordinates the group for now; its session will end.
+      // The group has no coordinator at present. The member's session will expire instead.
     }
   }
 
-  /** In turn, so that one that hangs does not hold the search up. */
+  /** Rotates through the brokers, so that an unresponsive one cannot block coordinator discovery. */
   #anyBroker(): Target | null {
-    const living = this.#engine.brokers().filter((broker) => !broker.fenced);
-    if (living.length === 0) return null;
-    const own = living.find((broker) => broker.id === this.#engine.selfId);
-    return { node: (own ?? living[this.#turn++ % living.length]!).id };
+    const live = this.#engine.brokers().filter((broker) => !broker.fenced);
+    if (live.length === 0) return null;
+    const own = live.find((broker) => broker.id === this.#engine.selfId);
+    return { node: (own ?? live[this.#nextBroker++ % live.length]!).id };
   }
 
   #schedule(): void {

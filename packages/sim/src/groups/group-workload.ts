@@ -12,7 +12,7 @@ import {
   createTopicError,
   findCoordinator,
 } from "../clients/client-requests.ts";
-import { ClassicLife } from "./classic-member.ts";
+import { ClientLife } from "./client-member.ts";
 import { ConsumerLife } from "./consumer-member.ts";
 import {
   commitAsMember,
@@ -138,9 +138,12 @@ class SharingGroup {
       onAdded: (partitions: readonly number[]) => this.#onAdded(partitions),
     };
     const isClassic = this.#speech === "classic" || (this.#speech === "both" && chance.percent(50));
-    const life = isClassic
-      ? new ClassicLife(this.#ports, options, this.#assignor)
-      : new ConsumerLife(this.#ports, options);
+    const groupProtocol = isClassic ? "classic" : "consumer";
+    // `ConsumerLife` is independent of our client, and also checks the errors that it receives (S62).
+    const life =
+      isClassic || chance.percent(50)
+        ? new ClientLife(this.#ports, options, { groupProtocol, assignors: [this.#assignor] })
+        : new ConsumerLife(this.#ports, options);
     this.#lives.set(seat, life);
     time.after(chance.between(300, 3_000), () => {
       // Those who are there at the end stay.

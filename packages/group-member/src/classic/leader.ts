@@ -1,17 +1,17 @@
 /** The group leader's work: decodes all subscriptions, computes the assignment and detects later topic changes. */
 import type { JoinGroupResponse, SyncGroupRequest } from "@vitrine/protocol/types";
-import type { AssignorMember, PartitionRacks } from "./assignors/assignor.ts";
-import { assignBy } from "./assignors/by-name.ts";
-import { readSubscription, writeAssignment } from "./consumer-protocol.ts";
-import type { MemberContext } from "./member-types.ts";
+import type { AssignorMember, PartitionRacks } from "../assignors/assignor.ts";
+import { assignBy } from "../assignors/by-name.ts";
+import { readSubscription, writeAssignment } from "../consumer-protocol.ts";
+import type { MemberContext } from "../member-types.ts";
 
 export interface LeaderPlan {
   readonly assignments: SyncGroupRequest["assignments"];
-  /** Whether topics have other partitions now than when it was made. */
+  /** Whether a topic's partition count has changed since the assignment was computed. */
   isStale(partitionsOf: (topic: string) => number): boolean;
 }
 
-/** Assigns by the protocol that the coordinator chose. Members whose subscription cannot be read get nothing. */
+/** Uses the assignor that the coordinator chose. A member whose subscription cannot be decoded gets no partitions. */
 export function assignAsLeader(
   joined: JoinGroupResponse,
   { partitionsOf, racksOf }: Pick<MemberContext, "partitionsOf" | "racksOf">,

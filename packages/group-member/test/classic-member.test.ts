@@ -5,7 +5,7 @@ import { readAssignment, readSubscription } from "../src/index.ts";
 import { names, Script } from "./script.ts";
 
 describe("joining", () => {
-  test("GM1 finds the coordinator, takes the id it is given, joins with it, and has its assignment after the sync", () => {
+  test("GM1 finds the coordinator, adopts the required member id, joins with it, and has its assignment after the sync", () => {
     const script = new Script();
     script.step({ type: "start" });
     script.found(2);
@@ -32,7 +32,7 @@ describe("joining", () => {
     ]);
   });
 
-  test("GM24 an assignor is offered, and carried out, under every name that clients give it", () => {
+  test("GM24 an assignor is offered and run under every name that clients use for it", () => {
     const script = new Script({ assignors: ["roundrobin", "range"] });
     script.step({ type: "start" });
     script.found();
@@ -51,7 +51,7 @@ describe("joining", () => {
     ]);
   });
 
-  test("GM3 a coordinator that loads is asked again, one that moved is looked for", () => {
+  test("GM3 a loading coordinator is retried, and one that moved is rediscovered", () => {
     const script = new Script();
     script.step({ type: "start" });
     script.found(2);
@@ -64,7 +64,7 @@ describe("joining", () => {
     expect(script.call("join").to).toBe(3);
   });
 
-  test("GM4 a group that went on while it synced is joined again", () => {
+  test("GM4 a rebalance during the sync makes the member rejoin", () => {
     const script = new Script();
     script.step({ type: "start" });
     script.found();
@@ -74,7 +74,7 @@ describe("joining", () => {
   });
 
   test.each(["FENCED_INSTANCE_ID", "INCONSISTENT_GROUP_PROTOCOL", "INVALID_SESSION_TIMEOUT"] as const)(
-    "GM5 %s is the end",
+    "GM5 %s ends the member",
     (error) => {
       const script = new Script();
       script.step({ type: "start" });
@@ -87,7 +87,7 @@ describe("joining", () => {
 });
 
 describe("rebalance", () => {
-  test("GM6 an eager member gives everything up, and joins only when that is done", () => {
+  test("GM6 an eager member revokes all partitions before it rejoins", () => {
     const script = Script.stable({}, 0, 1);
     script.pass(3_000);
     script.heartbeat("REBALANCE_IN_PROGRESS");
@@ -99,7 +99,7 @@ describe("rebalance", () => {
     expect(readSubscription(message.request.protocols[0]!.metadata)!.owned).toEqual([]);
   });
 
-  test("GM7 who does not say that it is done is not waited for longer than half of the group's patience", () => {
+  test("GM7 an unconfirmed revocation ends after half of the rebalance timeout", () => {
     const script = Script.stable({ maxPollIntervalMs: 20_000 }, 0);
     script.pass(3_000);
     script.heartbeat("REBALANCE_IN_PROGRESS");
@@ -115,7 +115,7 @@ describe("rebalance", () => {
     expect(script.call("join").message.request.memberId).toBe("me");
   });
 
-  test("GM8 a cooperative member keeps reading, gives up only what it loses, and joins once more for it", () => {
+  test("GM8 a cooperative member keeps reading, revokes only the removed partitions, and then rejoins", () => {
     const script = Script.stable({ assignors: ["cooperative-sticky"] }, 0, 1);
     script.pass(3_000);
     script.heartbeat("REBALANCE_IN_PROGRESS");
@@ -129,7 +129,7 @@ describe("rebalance", () => {
     expect(names(readSubscription(joinBytes(script))!.owned)).toEqual(["orders/0"]);
   });
 
-  test("GM9 the leader lets the group join again when a topic grows, others do not", () => {
+  test("GM9 the leader triggers a rebalance when a topic grows, and followers do not", () => {
     const script = new Script();
     script.step({ type: "start" });
     script.found();
@@ -149,8 +149,8 @@ describe("rebalance", () => {
   });
 });
 
-test.each(["a topic grows", "it subscribes to others"])(
-  "GM9 what comes while the group is joining counts once it has joined: %s",
+test.each(["a topic grows", "the subscription changes"])(
+  "GM9 a change during the join takes effect after it: %s",
   (what) => {
     const script = new Script();
     script.step({ type: "start" });
@@ -164,11 +164,11 @@ test.each(["a topic grows", "it subscribes to others"])(
   },
 );
 
-describe("losing", () => {
+describe("failures", () => {
   test.each([
     ["UNKNOWN_MEMBER_ID", ""],
     ["ILLEGAL_GENERATION", "me"],
-  ] as const)("GM10 %s: what it had is lost, it joins again as %j", (error, memberId) => {
+  ] as const)("GM10 %s: the partitions are lost, and the member rejoins as %j", (error, memberId) => {
     const script = Script.stable({}, 0, 1);
     script.pass(3_000);
     script.heartbeat(error);
@@ -176,7 +176,7 @@ describe("losing", () => {
     expect(script.call("join").message.request.memberId).toBe(memberId);
   });
 
-  test("GM11 a lost coordinator costs no partition: it is looked for, and the heartbeats go on there", () => {
+  test("GM11 the member keeps its partitions while it rediscovers the coordinator", () => {
     const script = Script.stable({}, 0);
     script.pass(3_000);
     const { call } = script.call("heartbeat");
@@ -187,7 +187,7 @@ describe("losing", () => {
     expect(names(script.member.owned)).toEqual(["orders/0"]);
   });
 
-  test("GM12 without a poll for max.poll.interval it leaves and says why", () => {
+  test("GM12 without a poll for max.poll.interval the member leaves and gives the reason", () => {
     const script = Script.stable({ maxPollIntervalMs: 10_000 }, 0);
     for (let i = 0; i < 3; i++) {
       script.pass(3_000);
@@ -202,7 +202,17 @@ describe("losing", () => {
     expect(script.take("ended")).toMatchObject({ error: null });
   });
 
-  test("GM13 an answer to a call that nobody waits for any more changes nothing", () => {
+  test.each([
+    [null, true, ["call", "ended"]],
+    ["a", false, ["call", "ended"]],
+    ["a", true, ["ended"]],
+  ])("GM15 instance id %j, temporary leave %j: %j", (instanceId, isTemporary, effects) => {
+    const script = Script.stable({ instanceId }, 0);
+    script.step({ type: "leave", reason: "closed", isTemporary });
+    expect(script.effects.map(({ type }) => type)).toEqual(effects);
+  });
+
+  test("GM13 the outcome of a superseded request is ignored", () => {
     const script = new Script();
     script.step({ type: "start" });
     const { call } = script.call("find");
@@ -214,7 +224,7 @@ describe("losing", () => {
     expect(script.member.state).toBe("finding");
   });
 
-  test.each(["heartbeat", "commit"])("GM13 what is said to a %s of an earlier generation changes nothing", (of) => {
+  test.each(["heartbeat", "commit"])("GM13 an error for a %s of an earlier generation is ignored", (of) => {
     const script = Script.stable({ assignors: ["cooperative-sticky"] }, 0);
     script.pass(3_000);
     const { call } = script.call("heartbeat");
@@ -223,8 +233,8 @@ describe("losing", () => {
     script.synced(0);
     script.take("assigned");
     const body = newHeartbeatResponse({ errorCode: errorCode("ILLEGAL_GENERATION") });
-    if (of === "heartbeat") script.step({ type: "answer", call, answer: { kind: "heartbeat", body } });
-    else script.step({ type: "refused", error: "ILLEGAL_GENERATION", generation: 1 });
+    if (of === "heartbeat") script.step({ type: "response", call, response: { kind: "heartbeat", body } });
+    else script.step({ type: "commitRejected", error: "ILLEGAL_GENERATION", generation: 1 });
     expect(script.effects).toEqual([]);
     expect(names(script.member.owned)).toEqual(["orders/0"]);
   });

@@ -2,74 +2,73 @@
 import type { ErrorName } from "@vitrine/core";
 
 /**
- * - `go on`: nothing; the next heartbeat asks again.
- * - `join`: at once, as who it is. `join anew`: what it had is lost. `join later`, `find later`: after a pause.
- * - `rebalance`: gives up what it must, then joins.
- * - `look for the coordinator`: beside the membership, which lives on.
- * - `end`: no repeat can mend it.
+ * - `ignore`: the next heartbeat retries.
+ * - `join`: immediately. `reset and join`: the member's partitions are lost. `join later`, `find later`: after a backoff.
+ * - `rebalance`: revokes what the assignor requires, then joins.
+ * - `rediscover`: finds the coordinator while the membership continues.
+ * - `end`: the error is not retriable.
  */
-export type Remedy =
-  | "go on"
+export type Recovery =
+  | "ignore"
   | "join"
-  | "join anew"
+  | "reset and join"
   | "join later"
   | "find later"
   | "rebalance"
-  | "look for the coordinator"
+  | "rediscover"
   | "end";
 
-export function afterFind(error: ErrorName): Remedy {
+export function afterFind(error: ErrorName): Recovery {
   return FATAL.has(error) ? "end" : "find later";
 }
 
-export function afterJoin(error: ErrorName): Remedy {
+export function afterJoin(error: ErrorName): Recovery {
   switch (error) {
     case "MEMBER_ID_REQUIRED":
       return "join";
     case "UNKNOWN_MEMBER_ID":
-      return "join anew";
+      return "reset and join";
     case "ILLEGAL_GENERATION":
     case "REBALANCE_IN_PROGRESS":
       return "join later";
     default:
-      return ofCoordinator(error);
+      return afterCoordinatorError(error);
   }
 }
 
-export function afterSync(error: ErrorName): Remedy {
+export function afterSync(error: ErrorName): Recovery {
   switch (error) {
     case "REBALANCE_IN_PROGRESS":
       return "join";
     case "UNKNOWN_MEMBER_ID":
     case "ILLEGAL_GENERATION":
-      return "join anew";
+      return "reset and join";
     default:
-      return ofCoordinator(error);
+      return afterCoordinatorError(error);
   }
 }
 
-/** For a heartbeat, a commit or whatever else a member asks. */
-export function asMember(error: ErrorName): Remedy {
+/** Also applies to offset commits. */
+export function afterHeartbeat(error: ErrorName): Recovery {
   switch (error) {
     case "UNKNOWN_MEMBER_ID":
     case "ILLEGAL_GENERATION":
-      return "join anew";
+      return "reset and join";
     case "REBALANCE_IN_PROGRESS":
       return "rebalance";
     case "NOT_COORDINATOR":
     case "COORDINATOR_NOT_AVAILABLE":
-      return "look for the coordinator";
+      return "rediscover";
     default:
-      return FATAL.has(error) ? "end" : "go on";
+      return FATAL.has(error) ? "end" : "ignore";
   }
 }
 
-function ofCoordinator(error: ErrorName): Remedy {
+function afterCoordinatorError(error: ErrorName): Recovery {
   if (FATAL.has(error)) return "end";
   return error === "COORDINATOR_LOAD_IN_PROGRESS" ? "join later" : "find later";
 }
 
-/** Errors after which trying again is of no use. */
 const FATAL: ReadonlySet<ErrorName> = new Set<ErrorName>([
   "FENCED_INSTANCE_ID",
   "UNRELEASED_INSTANCE_ID",

@@ -1,7 +1,6 @@
-/** Builds a member's requests from its settings and state, in the shape of the newest versions (KIP-699, KIP-345). */
+/** Builds a classic member's requests in the shape of their newest versions. */
 import {
   type JoinGroupResponse,
-  newFindCoordinatorRequest,
   newHeartbeatRequest,
   newJoinGroupRequest,
   newJoinGroupRequestJoinGroupRequestProtocol,
@@ -9,20 +8,15 @@ import {
   newSyncGroupRequest,
   type SyncGroupRequest,
 } from "@vitrine/protocol/types";
-import { protocolsOf } from "./assignors/by-name.ts";
-import { writeSubscription, type Subscription } from "./consumer-protocol.ts";
-import type { MemberCall, MemberSettings } from "./member-types.ts";
+import { protocolsOf } from "../assignors/by-name.ts";
+import { writeSubscription, type Subscription } from "../consumer-protocol.ts";
+import type { LeaveRequest, MemberRequest, MemberSettings } from "../member-types.ts";
 
-/** FindCoordinator for the group. */
-export function findCall({ groupId }: MemberSettings): MemberCall {
-  return { kind: "find", request: newFindCoordinatorRequest({ coordinatorKeys: [groupId] }) };
-}
-
-/** JoinGroup: one protocol for each name of each assignor, with the subscription as that assignor wants it; `reason` is for people (KIP-800). */
-export function joinCall(
+/** Offers one protocol for each name of each assignor. The coordinator logs `reason` (KIP-800). */
+export function joinRequest(
   settings: MemberSettings,
   member: { readonly memberId: string; readonly subscription: Subscription; readonly reason: string },
-): MemberCall {
+): MemberRequest {
   const protocols = settings.assignors.flatMap((assignor) => {
     const metadata = writeSubscription(member.subscription, assignor);
     return protocolsOf(assignor).map((name) => newJoinGroupRequestJoinGroupRequestProtocol({ name, metadata }));
@@ -40,12 +34,12 @@ export function joinCall(
   return { kind: "join", request };
 }
 
-/** SyncGroup in the generation that was joined; `assignments` are the leader's, empty from everybody else. */
-export function syncCall(
+/** `assignments` is empty unless the member is the leader. */
+export function syncRequest(
   settings: MemberSettings,
   joined: JoinGroupResponse,
   assignments: SyncGroupRequest["assignments"],
-): MemberCall {
+): MemberRequest {
   const request = newSyncGroupRequest({
     groupId: settings.groupId,
     generationId: joined.generationId,
@@ -58,13 +52,7 @@ export function syncCall(
   return { kind: "sync", request };
 }
 
-interface Standing {
-  readonly memberId: string;
-  readonly generation: number;
-}
-
-/** Heartbeat of a generation. */
-export function heartbeatCall(settings: MemberSettings, { memberId, generation }: Standing): MemberCall {
+export function heartbeatRequest(settings: MemberSettings, memberId: string, generation: number): MemberRequest {
   const { groupId, instanceId } = settings;
   return {
     kind: "heartbeat",
@@ -72,8 +60,7 @@ export function heartbeatCall(settings: MemberSettings, { memberId, generation }
   };
 }
 
-/** LeaveGroup of this one member, with the reason for people (KIP-800). */
-export function leaveCall({ groupId, instanceId }: MemberSettings, memberId: string, reason: string): MemberCall {
+export function leaveRequest({ groupId, instanceId }: MemberSettings, memberId: string, reason: string): LeaveRequest {
   const members = [{ memberId, groupInstanceId: instanceId, reason }];
   return { kind: "leave", request: newLeaveGroupRequest({ groupId, members }) };
 }

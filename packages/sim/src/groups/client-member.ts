@@ -1,42 +1,44 @@
-/**
- * A simulated classic-protocol member. It runs the `GroupMember` state machine, which HTTP clients use, in virtual
- * time.
- */
+/** A simulated member that runs our client's `GroupMember` state machine in virtual time, with either protocol. */
 import {
   GroupMember,
-  type AssignorName,
-  type MemberAnswer,
+  type MemberContext,
   type MemberEffect,
   type MemberEvent,
+  type MemberResponse,
+  type MemberSettings,
 } from "@vitrine/group-member";
 import { ApiKey } from "@vitrine/protocol";
 import { memberRequest, type MemberIdentity } from "./group-requests.ts";
 import type { LifeOptions, MemberLife } from "./simulated-member.ts";
 import { MemberWork, REQUEST_TIMEOUT_MS, type GroupPorts } from "./member-work.ts";
 
-/** As Kafka's own client of today says them. */
+/** The versions that Kafka's Java client uses. */
 const CALLS = {
   find: [ApiKey.FindCoordinator, 4],
   join: [ApiKey.JoinGroup, 9],
   sync: [ApiKey.SyncGroup, 5],
   heartbeat: [ApiKey.Heartbeat, 4],
   leave: [ApiKey.LeaveGroup, 5],
+  consumerHeartbeat: [ApiKey.ConsumerGroupHeartbeat, 1],
+  consumerLeave: [ApiKey.ConsumerGroupHeartbeat, 1],
 } as const;
 const POLL_MS = 100;
 
-export class ClassicLife implements MemberLife {
+type ProtocolSettings = Pick<MemberSettings, "groupProtocol" | "assignors">;
+
+export class ClientLife implements MemberLife {
   readonly work: MemberWork;
   readonly #ports: GroupPorts;
   readonly #options: LifeOptions;
-  readonly #assignor: AssignorName;
+  readonly #protocol: ProtocolSettings;
   #member: GroupMember;
   #wakeUps = 0;
   #isOver = false;
 
-  constructor(ports: GroupPorts, options: LifeOptions, assignor: AssignorName) {
+  constructor(ports: GroupPorts, options: LifeOptions, protocol: ProtocolSettings) {
     this.#ports = ports;
     this.#options = options;
-    this.#assignor = assignor;
+    this.#protocol = protocol;
     this.#member = this.#newMember();
     this.work = new MemberWork(ports, {
       ...options,
@@ -61,11 +63,8 @@ export class ClassicLife implements MemberLife {
       if (this.#isOver) return;
       this.#isOver = true;
       this.work.end();
-      const context = { nowMs: this.#ports.time.nowMs, partitionsOf: () => 0 };
-      // A static member that ends says nothing: its partitions wait for it.
-      if (this.#options.instanceId === null)
-        for (const effect of this.#member.step({ type: "leave", reason: "ends" }, context))
-          if (effect.type === "call") this.#call(effect);
+      for (const effect of this.#member.step({ type: "leave", reason: "ends", isTemporary: true }, this.#context()))
+        if (effect.type === "call") this.#call(effect);
       onEnded();
     });
   }
@@ -77,18 +76,21 @@ export class ClassicLife implements MemberLife {
 
   #newMember(): GroupMember {
     const { groupId, instanceId, topic } = this.#options;
-    return new GroupMember({
-      groupId,
-      instanceId,
-      topics: [topic],
-      assignors: [this.#assignor],
-      sessionTimeoutMs: 1_500,
-      heartbeatIntervalMs: 150,
-      maxPollIntervalMs: 2_500,
-    });
+    return new GroupMember(
+      {
+        groupId,
+        instanceId,
+        topics: [topic],
+        ...this.#protocol,
+        sessionTimeoutMs: 1_500,
+        heartbeatIntervalMs: 150,
+        maxPollIntervalMs: 2_500,
+      },
+      this.#ports.chance.random,
+    );
   }
 
-  /** It lives, and looks at the topics. */
+  /** Keeps the member alive and refreshes its metadata. */
   #poll(): void {
     this.#ports.time.after(POLL_MS, () => {
       if (this.#isOver) return;
@@ -98,11 +100,19 @@ export class ClassicLife implements MemberLife {
     });
   }
 
+  #context(): MemberContext {
+    const { time, world } = this.#ports;
+    return {
+      nowMs: time.nowMs,
+      partitionsOf: (topic) => world.newest?.topicsByName.get(topic)?.partitions.size ?? 0,
+      topicIdOf: (topic) => world.newest?.topicsByName.get(topic)?.id,
+    };
+  }
+
   #step(event: MemberEvent): void {
     if (this.#isOver) return;
-    const { time, world } = this.#ports;
-    const partitionsOf = (topic: string) => world.newest?.topicsByName.get(topic)?.partitions.size ?? 0;
-    for (const effect of this.#member.step(event, { nowMs: time.nowMs, partitionsOf })) this.#carryOut(effect);
+    const { time } = this.#ports;
+    for (const effect of this.#member.step(event, this.#context())) this.#perform(effect);
     const { wakeAtMs } = this.#member;
     const wakeUp = ++this.#wakeUps;
     if (wakeAtMs !== null)
@@ -111,7 +121,7 @@ export class ClassicLife implements MemberLife {
       });
   }
 
-  #carryOut(effect: MemberEffect): void {
+  #perform(effect: MemberEffect): void {
     switch (effect.type) {
       case "call":
         return this.#call(effect);
@@ -130,8 +140,10 @@ export class ClassicLife implements MemberLife {
         );
         return this.#options.onAdded(added);
       }
+      case "refreshMetadata":
+        return;
       case "ended":
-        // The group took no member of its kind: another try.
+        // The group rejected the member's protocol or instance id, which may be temporary.
         this.work.lose();
         this.#ports.time.after(POLL_MS, () => {
           if (this.#isOver) return;
@@ -148,9 +160,9 @@ export class ClassicLife implements MemberLife {
     const member = this.#member;
     const waitMs = message.kind === "join" || message.kind === "sync" ? timeoutMs : REQUEST_TIMEOUT_MS;
     cluster.call(to ?? chance.pick(cluster.brokers).id, request, waitMs, (result) => {
-      if (message.kind === "leave" || member !== this.#member) return;
+      if (message.kind === "leave" || message.kind === "consumerLeave" || member !== this.#member) return;
       if (result.ok)
-        this.#step({ type: "answer", call, answer: { kind: message.kind, body: result.body } as MemberAnswer });
+        this.#step({ type: "response", call, response: { kind: message.kind, body: result.body } as MemberResponse });
       else this.#step({ type: "failed", call });
     });
   }
