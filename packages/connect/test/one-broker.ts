@@ -56,7 +56,7 @@ export async function startBroker(): Promise<OneBroker> {
     },
   });
   const engine = embeddedEngine({ broker, peers: ALONE, nowMs });
-  const producer = new Producer({ engine, queueBytesMax: 1 << 24, random });
+  const producer = new Producer(engine);
   broker.start();
   const { promise, resolve } = Promise.withResolvers<void>();
   const stopLooking = engine.onMetadata(() => {

@@ -1,4 +1,3 @@
-import { seededRandom } from "@vitrine/core";
 import { Producer } from "@vitrine/kafka-client";
 import { expect, onTestFinished, test } from "vitest";
 import { StateTopic } from "../src/worker/state-topic.ts";
@@ -16,7 +15,7 @@ test("CN1 a worker starts with everything that was committed, even from a leader
   const keys: string[] = [];
   await StateTopic.open({
     engine: withNewLeader(broker.engine, 3),
-    producer: new Producer({ engine: broker.engine, queueBytesMax: 1 << 20, random: seededRandom(1) }),
+    producer: new Producer(broker.engine),
     closing: closing.signal,
     topic: { name: "configs", partitions: 1, replicationFactor: 1, configs: {} },
     apply: ({ key }) => keys.push(key),

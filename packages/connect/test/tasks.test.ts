@@ -94,7 +94,7 @@ test("CN38 records on their way to a topic that is deleted are given again, for 
     compression: "none",
     topicOf: () => Promise.resolve(gone),
     onRetry: () => undefined,
-    refused: () => Promise.resolve(),
+    onSkip: () => undefined,
   });
   const record: RawRecord = {
     topic: "gone",
@@ -118,7 +118,7 @@ test("CN39 a record that is small enough only as it is packed is written where b
       compression,
       topicOf: (name) => ensureTopic(engine, { name, partitions: 1, replicationFactor: 1, configs: {} }),
       onRetry: () => undefined,
-      refused: async (_record, sentence) => void refused.push(sentence),
+      onSkip: (message) => void refused.push(message),
     });
   const value = Buffer.alloc(3_000_000);
   const record = { topic: "packed", partition: 0, offset: -1, timestampMs: -1, key: null, value, headers: [] };
@@ -136,7 +136,7 @@ test("CN12 what was read ahead is dropped where its partition has gone to anothe
     compression: "none",
     topicOf: (name) => ensureTopic(engine, { name, partitions: 2, replicationFactor: 1, configs: {} }),
     onRetry: () => undefined,
-    refused: () => Promise.resolve(),
+    onSkip: () => undefined,
   });
   const record = { topic: "shared", offset: -1, timestampMs: -1, key: null, value: Buffer.from("1"), headers: [] };
   await writer.write([0, 1].map((partition): RawRecord => ({ ...record, partition })));

@@ -1,13 +1,6 @@
 /** Connectors and their topics: creation, recreation, and the client settings that decide what is read. */
 import { writeFileSync } from "node:fs";
-import {
-  addPartitionsToTransaction,
-  commitFromOutside,
-  committedOffsets,
-  deleteTopic,
-  sendBatch,
-  TransactionalProducers,
-} from "@vitrine/kafka-client";
+import { commitFromOutside, committedOffsets, deleteTopic, Producer } from "@vitrine/kafka-client";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ConnectorOffsets } from "../src/index.ts";
 import { create, startWorker, statusOf, type TestFile, type TestWorker, testFile, until } from "./harness.ts";
@@ -95,16 +88,11 @@ describe.concurrent("sinks", () => {
   test("CN29 a sink gets aborted records only with read_uncommitted", async () => {
     const { engine } = cluster;
     await write("aborted", 1);
-    const producers = new TransactionalProducers(engine, "aborting");
-    await producers.lend(async (producer) => {
-      await addPartitionsToTransaction(engine, producer, [{ topic: "aborted", partition: 0 }]);
-      const { transactionalId, producerId, producerEpoch } = producer;
-      const delivery = { topic: engine.topic("aborted")!, partition: 0, acks: "all", timeoutMs: 30_000 } as const;
-      const record = { key: null, value: Buffer.from("2"), headers: [], timestampMs: Date.now() };
-      const identity = { transactionalId, producerId, producerEpoch, baseSequence: 0 };
-      await sendBatch(engine, delivery, [record], performance.now() + 30_000, identity);
-      await producers.end(producer, false);
-    });
+    const producer = new Producer(engine, { transactionalId: "aborting" });
+    await producer.initTransactions();
+    producer.beginTransaction();
+    await producer.produce({ topic: "aborted", value: "2" });
+    await producer.abortTransaction();
     await write("aborted", 3);
     const all = await sink("all", { topics: "aborted", "consumer.override.isolation.level": "read_uncommitted" });
     expect([await linesUpTo(await sink("aborted"), 3), await linesUpTo(all, 3)]).toEqual(["1,3", "1,2,3"]);

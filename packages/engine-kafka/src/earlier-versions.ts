@@ -27,6 +27,9 @@ export function earlierForm(apiKey: number, apiVersion: number, body: unknown): 
   // Before Kafka 2.8 the request has only `topicNames`.
   if (apiKey === ApiKey.DeleteTopics && apiVersion < 6)
     return { bodies: [{ ...(body as DeleteTopicsRequest), topics: [] }], merge: ([answer]) => answer as object };
+  // Before Kafka 2.5 a producer cannot state its current epoch (KIP-360).
+  if (apiKey === ApiKey.InitProducerId && apiVersion < 3)
+    return { bodies: [{ ...(body as object), producerId: -1, producerEpoch: -1 }], merge: ([only]) => only as object };
   // Kafka 3.0 brought both (KIP-699, KIP-709).
   if (apiKey === ApiKey.FindCoordinator && apiVersion < 4) return findCoordinator(body as FindCoordinatorRequest);
   return apiKey === ApiKey.OffsetFetch && apiVersion < 8 ? offsetFetch(body as OffsetFetchRequest) : null;

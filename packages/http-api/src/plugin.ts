@@ -113,7 +113,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
 
   const gate = new TailGate(context.limits.tailsMax, context.closing);
   clusterGauges(context, cluster.internal, {
-    produceQueueBytes: () => services.all().reduce((bytes, { producer }) => bytes + producer.queuedBytes, 0),
+    produceQueueBytes: () => services.produceBudget.usedBytes,
     openTails: () => gate.open,
   });
   lagGauges(context, cluster.internal);

@@ -1,16 +1,17 @@
 /** The stateful services that a principal's requests share. Different principals share none of them. */
-import { type Principal, principalText, seededRandom } from "@vitrine/core";
+import { type Principal, principalText } from "@vitrine/core";
 import type { Cluster } from "@vitrine/engine";
-import { Producer, TransactionalProducers } from "@vitrine/kafka-client";
+import { BufferBudget, Producer } from "@vitrine/kafka-client";
 import { CommittedTimes } from "@vitrine/operations";
 import { MemberSessions } from "./groups/member-sessions.ts";
 import type { HttpApiOptions, HttpContext, RequestContext } from "./options.ts";
 import { TopicMaker } from "./produce/auto-create.ts";
 import { Reassignments } from "./reassignments/reassignments.ts";
+import { ProducerPool } from "./transactions/producer-pool.ts";
 
 export interface Services {
   readonly producer: Producer;
-  readonly transactionalProducers: TransactionalProducers;
+  readonly transactionalProducers: ProducerPool;
   readonly topics: TopicMaker;
   readonly times: CommittedTimes;
   readonly sessions: MemberSessions;
@@ -19,12 +20,15 @@ export interface Services {
 }
 
 export class PrincipalServices {
+  /** One limit for the producers of all principals. */
+  readonly produceBudget: BufferBudget;
   readonly #held = new Map<string, Services>();
   readonly #cluster: Cluster;
   readonly #context: HttpContext;
   readonly #schemas: HttpApiOptions["schemas"];
 
   constructor(cluster: Cluster, context: HttpContext, schemas: HttpApiOptions["schemas"]) {
+    this.produceBudget = new BufferBudget(context.limits.produceQueueBytes);
     this.#cluster = cluster;
     this.#context = context;
     this.#schemas = schemas;
@@ -42,15 +46,17 @@ export class PrincipalServices {
   }
 
   #create(principal: Principal): Services {
-    const { limits, members, closing } = this.#context;
+    const { members, closing } = this.#context;
     const schemas = this.#schemas;
     // No actor: the services outlive the request that first needs them.
     const engine = this.#cluster.engineFor({ principal });
-    // The sticky partitioner only spreads load, so its seed need not be secret.
-    const random = seededRandom(Math.floor(Math.random() * 0x1_0000_0000));
+    // A transient rejection is reported, because the HTTP client decides whether to retry.
+    const producerOptions = { budget: this.produceBudget, shouldRetry: () => false };
     return {
-      producer: new Producer({ engine, queueBytesMax: limits.produceQueueBytes, random }),
-      transactionalProducers: new TransactionalProducers(engine),
+      producer: new Producer(engine, producerOptions),
+      transactionalProducers: new ProducerPool(
+        (transactionalId) => new Producer(engine, { ...producerOptions, transactionalId }),
+      ),
       topics: new TopicMaker(engine),
       times: new CommittedTimes(engine),
       sessions: new MemberSessions(engine, members),

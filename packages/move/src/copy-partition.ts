@@ -1,6 +1,6 @@
 /** Copies one partition batch by batch: announce the batch in a note, write it, read it back and compare it. */
 import { createHash } from "node:crypto";
-import { type NewRecord, recordBytesMax } from "@vitrine/kafka-client";
+import { splitBySize } from "@vitrine/kafka-client";
 import { type Batch, boundsOf, firstRecords, type Log, nameOf, type Settings } from "./cluster.ts";
 import { type CopyNote, formatCopyNote } from "./note-format.ts";
 import type { Notes } from "./notes.ts";
@@ -31,7 +31,7 @@ export async function copyRecords(copy: CopyWriter, end: number, onCopied: (coun
   const { from, map } = copy;
   const digest = createHash("sha256");
   for await (const chunk of from.cluster.read(from, map.end.source, end))
-    for (const records of batchesOf(chunk.records, batchBytes(copy.settings))) {
+    for (const records of splitBySize(chunk.records, batchBytes(copy.settings))) {
       await writeBatch(copy, { records, compression: chunk.compression }, records.at(-1)!.offset + 1);
       for (const record of records) {
         map.add(record.offset);
@@ -49,7 +49,7 @@ export async function writeTombstones(copy: CopyWriter, keys: readonly Uint8Arra
   if (keys.length === 0) return;
   const { map } = copy;
   const tombstones = keys.map((key) => ({ key, value: null, headers: [], timestampMs: Date.now() }));
-  for (const records of batchesOf(tombstones, batchBytes(copy.settings))) {
+  for (const records of splitBySize(tombstones, batchBytes(copy.settings))) {
     await writeBatch(copy, { records, compression: "none" }, map.end.source);
     map.advanceTo({ source: map.end.source, copy: map.end.copy + records.length });
   }
@@ -76,19 +76,4 @@ async function writeBatch(copy: CopyWriter, batch: Batch, sourceEnd: number): Pr
 function writeNote({ from, to, map, notes }: CopyWriter, write: Omit<CopyNote, "pairs">): Promise<void> {
   const text = formatCopyNote({ pairs: map.summary(NOTED_PAIRS_MAX), ...write });
   return notes.write("copy", [{ from, to, text, offset: map.end.copy }]);
-}
-
-function* batchesOf<Item extends NewRecord>(records: readonly Item[], bytesMax: number): Generator<readonly Item[]> {
-  let batch: Item[] = [];
-  let bytes = 0;
-  for (const record of records) {
-    const size = recordBytesMax(record);
-    if (batch.length > 0 && bytes + size > bytesMax) {
-      yield batch;
-      [batch, bytes] = [[], 0];
-    }
-    batch.push(record);
-    bytes += size;
-  }
-  if (batch.length > 0) yield batch;
 }

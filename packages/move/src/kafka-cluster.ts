@@ -21,8 +21,8 @@ import {
   listOffsets,
   offsetsOnceStable,
   passing,
+  Producer,
   producerIdOf,
-  sendBatch,
 } from "@vitrine/kafka-client";
 import {
   ApiKey,
@@ -46,7 +46,6 @@ import { Backoff, retrying } from "./retry.ts";
 
 const FETCH_BYTES = 4 << 20;
 const WRITE_MS = 60_000;
-const SEQUENCES = 2 ** 31;
 const TOPIC_RESOURCE = 2;
 const DYNAMIC_TOPIC_CONFIG = 1;
 
@@ -54,12 +53,14 @@ export class KafkaCluster implements Cluster {
   readonly id: string;
   readonly #engine: KafkaEngine;
   readonly #signal: AbortSignal;
+  readonly #producer: Producer;
 
   /** After `signal`, reads and writes fail, but settings and offsets can still be changed to clean up. */
   constructor(engine: KafkaEngine, signal: AbortSignal) {
     this.id = engine.clusterId;
     this.#engine = engine;
     this.#signal = signal;
+    this.#producer = new Producer(engine, { shouldRetry: () => false });
   }
 
   brokerCount(): number {
@@ -176,9 +177,8 @@ export class KafkaCluster implements Cluster {
   async append(of: Partition, { records, compression }: Batch, offset: number): Promise<void> {
     const { partition } = of;
     const producerId = producerIdOf("vitrine-move", of.topic, of.topicId, String(partition));
-    const identity = { producerId, producerEpoch: 0, baseSequence: offset % SEQUENCES };
     const delivery = { topic: this.#infoOf(of), partition, acks: "all", timeoutMs: WRITE_MS, compression } as const;
-    const outcome = await sendBatch(this.#engine, delivery, records, performance.now() + WRITE_MS, identity);
+    const outcome = await this.#producer.send(delivery, records, { kind: "offset", producerId, offset });
     if (!outcome.ok && outcome.failure.error !== "OUT_OF_ORDER_SEQUENCE_NUMBER") fail(outcome.failure);
     if (!outcome.ok || outcome.firstOffset !== offset)
       throw new Error(`another producer or move is writing to ${nameOf(of)} at the target; stop it and run again`);

@@ -1,6 +1,6 @@
 /** Applies to a copy what the source has deleted since it was copied, and detects records that the copy has lost. */
 import { hash } from "node:crypto";
-import { type LogRecord, recordBytesMax } from "@vitrine/kafka-client";
+import { type LogRecord, sizeOf } from "@vitrine/kafka-client";
 import { boundsOf, firstRecords, nameOf, scan } from "./cluster.ts";
 import { type CopyWriter, type PartitionCopy, writeTombstones } from "./copy-partition.ts";
 import { fingerprintOf } from "./record-identity.ts";
@@ -60,7 +60,7 @@ async function mayBeTrimmedBySize({ to, settings }: PartitionCopy): Promise<bool
   const { start, end } = await boundsOf(to);
   if (start === 0) return false;
   let bytes = 0;
-  await scan(to, start, end, (record) => (bytes += BATCH_HEADER_BYTES + recordBytesMax(record)) < limitBytes);
+  await scan(to, start, end, (record) => (bytes += BATCH_HEADER_BYTES + sizeOf([record])) < limitBytes);
   return bytes >= limitBytes;
 }
 

@@ -1,5 +1,5 @@
 /** Which settings a copy needs, permanently and while a batch is written. Pure. */
-import { type NewRecord, recordBytesMax } from "@vitrine/kafka-client";
+import { type NewRecord, sizeOf } from "@vitrine/kafka-client";
 import type { SettingChanges, Settings, Topic } from "./cluster.ts";
 
 const POLICY = "cleanup.policy";
@@ -88,7 +88,7 @@ export function settingsToRelax(records: readonly NewRecord[], effective: Settin
   const [beforeMs, afterMs, differenceMs] = [limitMs(BEFORE), limitMs(AFTER), limitMs(DIFFERENCE)];
   let bytes = BATCH_OVERHEAD_BYTES;
   for (const record of records) {
-    bytes += recordBytesMax(record);
+    bytes += sizeOf([record]);
     const ageMs = nowMs - record.timestampMs;
     if (ageMs > beforeMs) needed.set(BEFORE, NO_LIMIT);
     if (-ageMs > afterMs) needed.set(AFTER, NO_LIMIT);

@@ -4,37 +4,34 @@
  * until its own records are committed. To avoid fencing each other endlessly, each registry waits until the others have
  * finished their writes.
  */
-import { type ErrorName, errorFromCode } from "@vitrine/core";
+import type { ErrorName } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import {
-  addPartitionsToTransaction,
   brokerCall,
-  check,
   ensureTopic,
   fail,
   type Failure,
   failureOf,
   KafkaError,
   type NewRecord,
-  sendBatch,
-  transactionCall,
+  Producer,
   untilSettled,
   within,
 } from "@vitrine/kafka-client";
 import { findTransaction } from "@vitrine/operations";
-import { ApiKey, newDescribeConfigsRequest, newEndTxnRequest, newInitProducerIdRequest } from "@vitrine/protocol/types";
+import { ApiKey, newDescribeConfigsRequest } from "@vitrine/protocol/types";
 import { type Refusal, refusals } from "./refusal.ts";
 import { ID_MAX_HEADER, SCHEMAS_TOPIC } from "./schema-log.ts";
 import type { RegistryRecord } from "./state/decision.ts";
 import { formatKey } from "./state/record-key.ts";
 
 const TRANSACTIONAL_ID = "vitrine-schema-registry";
-/** What a registry that died leaves open is aborted after this time, or by the next one. */
+/** The open transaction of a crashed registry is aborted after this time, or by the next writer. */
 const TRANSACTION_TIMEOUT_MS = 10_000;
 const WRITE_WITHIN_MS = 5_000;
-/** A registry that died in the middle of a write is not waited for longer, nor one that writes without a pause. */
+/** The longest wait for a registry that crashed during a write, or that writes continuously. */
 const OTHERS_WITHIN_MS = 2_000;
-/** The transactional id after a write. In every other state somebody writes, or has taken the turn to do so. */
+/** The states after a write. In any other state, a registry is writing or about to. */
 const ENDED: ReadonlySet<string> = new Set(["CompleteCommit", "CompleteAbort"]);
 const REPLICAS_MAX = 3;
 const CLEANUP_POLICY = "cleanup.policy";
@@ -42,13 +39,7 @@ const KEPT = "compact";
 /** Type of a resource that has settings. */
 const TOPIC = 2;
 
-/** Proof, where a write with it succeeds, that nobody else has written since it was taken. */
-interface Turn {
-  readonly producerId: number;
-  readonly producerEpoch: number;
-}
-
-/** Offsets of records that are written and do not count yet. */
+/** The offsets of records that are written but not committed. */
 export interface WrittenRecords {
   readonly first: number;
   readonly last: number;
@@ -56,81 +47,74 @@ export interface WrittenRecords {
 
 export class SchemaWriter {
   readonly #engine: Engine;
-  #turn: Turn | null = null;
-  /** Our last transaction may be open still, and nobody else ends it soon. */
+  readonly #producer: Producer;
+  /** The last transaction may still be open, and no other registry will end it soon. */
   #isUnsettled = false;
 
   constructor(engine: Engine) {
     this.#engine = engine;
+    this.#producer = new Producer(engine, {
+      transactionalId: TRANSACTIONAL_ID,
+      transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
+      // The registry retries, with a decision that is based on the log at that time.
+      shouldRetry: () => false,
+    });
   }
 
-  /** Whether the last write was ours, as far as we know: who takes over does not tell. */
+  /** Whether this registry wrote last, as far as it knows: it learns of fencing only from its next write. */
   get hasTurn(): boolean {
-    return this.#turn !== null;
+    return this.#producer.transactionPhase === "ready";
   }
 
-  /** Resolves when no other registry is in the middle of a write: whoever takes the turn then undoes nothing. */
+  /** Resolves when no other registry is writing, so that taking the turn aborts nothing. */
   async untilOthersEnd(): Promise<void> {
     if (this.#isUnsettled) return;
     const ask = async () => ((await this.#isSomebodyWriting()) ? null : true);
     await untilSettled(this.#engine, ask, within(OTHERS_WITHIN_MS));
   }
 
-  /** Brings about an end of the last transaction where it was not confirmed: by taking the turn, which others lose by it. */
+  /** Ends the last transaction if its end was not confirmed. This fences the other registries. */
   async settle(): Promise<void> {
-    if (this.#isUnsettled) this.#turn = await this.#takeTurn();
+    if (this.#isUnsettled) await this.#takeTurn();
   }
 
   /**
-   * Writes the records as one. `mayCount` is asked before they do; afterwards the log tells whether they did. Gives null when the commit was sent, else
-   * why nothing was written, which may go better the next time; a refusal where it never does.
+   * Writes the records in one transaction, and commits if `mayCount` agrees. Returns null if the commit was sent; the log
+   * then shows its outcome. Otherwise returns the reason: a string if a retry may succeed, else a `Refusal`.
    */
   async write(
     records: readonly RegistryRecord[],
     mayCount: (written: WrittenRecords) => Promise<boolean>,
   ): Promise<string | Refusal | null> {
     const topic = await this.#topic();
-    const turn = this.#turn ?? (await this.#takeTurn());
-    this.#turn = null;
-    const identity = { transactionalId: TRANSACTIONAL_ID, ...turn };
+    if (!this.hasTurn) await this.#takeTurn();
     const delivery = { topic, partition: 0, acks: "all", timeoutMs: WRITE_WITHIN_MS } as const;
     const batch = records.map((record) => toRecord(record, Date.now()));
+    let shouldCommit = false;
+    this.#producer.beginTransaction();
     try {
-      await addPartitionsToTransaction(this.#engine, identity, [{ topic: topic.name, partition: 0 }]);
-      const deadline = performance.now() + WRITE_WITHIN_MS;
-      const outcome = await sendBatch(this.#engine, delivery, batch, deadline, { ...identity, baseSequence: 0 });
+      const outcome = await this.#producer.send(delivery, batch);
       if (!outcome.ok) throw new KafkaError(outcome.failure);
-      const last = outcome.firstOffset + batch.length - 1;
-      const counts = await mayCount({ first: outcome.firstOffset, last });
-      await this.#end(turn, counts);
-      return counts ? null : "another registry instance wrote first";
+      shouldCommit = await mayCount({ first: outcome.firstOffset, last: outcome.firstOffset + batch.length - 1 });
+      return shouldCommit ? null : "another registry instance wrote first";
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      if (error.failure.reason?.kind === "batch-too-large") {
-        await this.#end(turn, false);
-        return refusals.tooLarge(error.message);
-      }
-      this.#isUnsettled = !FENCED.has(error.failure.error);
-      // Without a commit nothing counts, whatever the answer that is missing would have said.
-      if (mayPass(error.failure)) return error.message;
+      if (error.failure.reason?.kind === "batch-too-large") return refusals.tooLarge(error.message);
+      // Without a commit the records have no effect, even if they were written.
+      if (isTransient(error.failure)) return error.message;
       throw error;
+    } finally {
+      await this.#end(shouldCommit);
     }
   }
 
-  /** After this nobody else can write without our noticing. Whatever others had begun is committed or aborted before. */
-  async #takeTurn(): Promise<Turn> {
-    const body = newInitProducerIdRequest({
-      transactionalId: TRANSACTIONAL_ID,
-      transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
+  /** Fences the other registries, and completes or aborts their transaction. */
+  async #takeTurn(): Promise<void> {
+    await this.#producer.initTransactions().catch(({ failure }: KafkaError) => {
+      const message = failure.message.replace("cannot begin a transaction", "the registry cannot write its schemas");
+      fail({ ...failure, message });
     });
-    const answer = await transactionCall(this.#engine, TRANSACTIONAL_ID, {
-      apiKey: ApiKey.InitProducerId,
-      body,
-      errorOf: ({ errorCode }) => errorCode,
-    });
-    check(answer.body.errorCode, null, "the registry cannot write its schemas");
     this.#isUnsettled = false;
-    return { producerId: answer.body.producerId, producerEpoch: answer.body.producerEpoch };
   }
 
   async #isSomebodyWriting(): Promise<boolean> {
@@ -142,19 +126,14 @@ export class SchemaWriter {
     }
   }
 
-  /** Who took over from us has ended the transaction; an answer that is lost, or another refusal, leaves its end open. */
-  async #end({ producerId, producerEpoch }: Turn, committed: boolean): Promise<void> {
-    const body = newEndTxnRequest({ transactionalId: TRANSACTIONAL_ID, producerId, producerEpoch, committed });
-    const call = { apiKey: ApiKey.EndTxn, body, errorOf: (reply: { readonly errorCode: number }) => reply.errorCode };
-    const answer = await transactionCall(this.#engine, TRANSACTIONAL_ID, call).catch((error: unknown) => {
-      if (error instanceof KafkaError) return null;
-      throw error;
-    });
-    const error = answer === null ? null : errorFromCode(answer.body.errorCode).name;
-    this.#isUnsettled = error !== "NONE" && (error === null || !FENCED.has(error));
-    // The epoch of the next transaction (KIP-890), where the coordinator tells it.
-    if (answer !== null && error === "NONE" && answer.body.producerId >= 0)
-      this.#turn = { producerId: answer.body.producerId, producerEpoch: answer.body.producerEpoch };
+  /** A registry that fenced this one has ended the transaction. After any other failure it may still be open. */
+  async #end(shouldCommit: boolean): Promise<void> {
+    try {
+      await (shouldCommit ? this.#producer.commitTransaction() : this.#producer.abortTransaction());
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      this.#isUnsettled = !FENCED.has(error.failure.error);
+    }
   }
 
   async #topic(): Promise<TopicInfo> {
@@ -198,11 +177,11 @@ const UNTOLD: ReadonlySet<ErrorName> = new Set([
   "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",
 ]);
 
-/** Somebody else took over, and has ended our transaction. */
+/** Another registry has taken over, and has ended the transaction. */
 const FENCED: ReadonlySet<ErrorName> = new Set(["PRODUCER_FENCED", "INVALID_PRODUCER_EPOCH"]);
 
-/** Or the transaction ran out of time: the same decision is made again, from what is there then. */
-const PASSES: ReadonlySet<ErrorName> = new Set([
+/** After fencing or a transaction timeout, the decision is made again from the current log. */
+const TRANSIENT: ReadonlySet<ErrorName> = new Set([
   ...FENCED,
   "INVALID_TXN_STATE",
   "INVALID_PRODUCER_ID_MAPPING",
@@ -211,8 +190,8 @@ const PASSES: ReadonlySet<ErrorName> = new Set([
   "UNKNOWN_PRODUCER_ID",
 ]);
 
-function mayPass({ error, retriable, sideEffects }: Failure): boolean {
-  return retriable || sideEffects === "possible" || PASSES.has(error);
+function isTransient({ error, retriable, sideEffects }: Failure): boolean {
+  return retriable || sideEffects === "possible" || TRANSIENT.has(error);
 }
 
 function toRecord({ key, value, idMax }: RegistryRecord, timestampMs: number): NewRecord {

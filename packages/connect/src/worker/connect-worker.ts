@@ -2,8 +2,6 @@
  * A Connect worker. It runs its assigned connectors and tasks, and serves requests for all of them. Workers coordinate
  * through the internal topics and their group (CN11).
  */
-import { randomBytes } from "node:crypto";
-import { seededRandom } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { ensureTopic, Producer } from "@vitrine/kafka-client";
 import type { ConnectorRow, Settings } from "../cluster/connector-table.ts";
@@ -36,7 +34,7 @@ export interface ConnectWorkerOptions {
   readonly onWork?: (hasWork: boolean) => void;
 }
 
-const QUEUE_BYTES_MAX = 64 * 1024 * 1024;
+const WRITE_MS = 30_000;
 const PROGRESS_EVERY_MS = 2_000;
 
 /** Resolves when it has read what the topics say; it then joins the others. Rejects with a sentence where that cannot be. */
@@ -86,10 +84,9 @@ export class ConnectWorker {
     this.converters = converters;
     this.log = log;
     this.#onWork = onWork;
-    this.#producer = new Producer({
-      engine,
-      queueBytesMax: QUEUE_BYTES_MAX,
-      random: seededRandom(randomBytes(4).readUInt32BE()),
+    this.#producer = new Producer(engine, {
+      deliveryTimeoutMs: WRITE_MS,
+      shouldRetry: () => !this.#closing.signal.aborted,
     });
     const offsets: TaskHost["offsets"] = async (connector, partitions) =>
       partitions.map((partition) => this.state.offsets.offset(connector, partition));
@@ -115,13 +112,12 @@ export class ConnectWorker {
         config["exactly.once.source.support"] === "enabled"
           ? {
               prefix: `connect-${config["group.id"]}`,
-              dealtOffsets: (connector, all) => this.state.dealtOffsets(connector, all),
+              offsetRecords: (connector, all) => this.state.offsetRecords(connector, all),
             }
           : null,
       topicOf: (spec) => ensureTopic(engine, spec),
       sawTopic: (connector, topic, task) => this.#sawTopic(connector, topic, task),
-      deadLetter: (letter) =>
-        writeDeadLetter({ engine, producer: this.#producer, signal: this.#closing.signal }, letter),
+      deadLetter: (letter) => writeDeadLetter({ engine, producer: this.#producer }, letter),
       log,
     };
   }

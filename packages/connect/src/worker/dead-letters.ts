@@ -3,11 +3,10 @@
  * (CN34).
  */
 import type { Engine } from "@vitrine/engine";
-import { ensureTopic, type NewRecord, type Producer } from "@vitrine/kafka-client";
-import { partitionOfKey } from "@vitrine/protocol";
+import { ensureTopic, type Producer } from "@vitrine/kafka-client";
 import type { RawHeader } from "../thread/record-transfer.ts";
 import type { DeadLetter } from "./task-host.ts";
-import { isTransient, writeWithRetries } from "./write-with-retries.ts";
+import { isTransient } from "./transient-errors.ts";
 
 /** A header is no place for more. */
 const TRACE_MAX = 10_000;
@@ -15,7 +14,6 @@ const TRACE_MAX = 10_000;
 interface Sender {
   readonly engine: Engine;
   readonly producer: Producer;
-  readonly signal: AbortSignal;
 }
 
 /** Resolves when the record is there, or no topic is named. Where it cannot be written the error says whether to try again: it would be lost. */
@@ -29,22 +27,21 @@ export async function writeDeadLetter(sender: Sender, letter: DeadLetter): Promi
   }
 }
 
-async function write({ engine, producer, signal }: Sender, letter: DeadLetter): Promise<void> {
+async function write({ engine, producer }: Sender, letter: DeadLetter): Promise<void> {
   const { config, record } = letter;
   const name = config["errors.deadletterqueue.topic.name"];
   if (name === "") return;
   const replicationFactor = config["errors.deadletterqueue.topic.replication.factor"];
-  const topic = await ensureTopic(engine, { name, partitions: 1, replicationFactor, configs: {} });
+  await ensureTopic(engine, { name, partitions: 1, replicationFactor, configs: {} });
   const { key, value } = record;
   const why = config["errors.deadletterqueue.context.headers.enable"] ? whyHeaders(letter) : [];
-  const kept: NewRecord = {
+  await producer.produce({
+    topic: name,
     key,
     value,
     headers: [...record.headers, ...why],
     timestampMs: record.timestampMs < 0 ? Date.now() : record.timestampMs,
-  };
-  const partition = key === null ? producer.stickyPartition(topic) : partitionOfKey(key, topic.partitions.length);
-  await writeWithRetries(producer, { topic, partition }, [kept], signal);
+  });
 }
 
 function whyHeaders({ connector, task, record, trouble }: DeadLetter): RawHeader[] {

@@ -19,7 +19,7 @@ import type { TopicOffset } from "../plugin/record.ts";
 import type { TopicIds } from "../thread/thread-calls.ts";
 import { adoptOffsets } from "./adopt-offsets.ts";
 import type { TaskHost } from "./task-host.ts";
-import { isTransient } from "./write-with-retries.ts";
+import { isTransient } from "./transient-errors.ts";
 
 export interface SinkConsumerOptions {
   readonly engine: Engine;

@@ -8,11 +8,10 @@ import { offsetKey } from "../data/offset-key.ts";
 import { pause } from "../thread/retry.ts";
 import { decodeTransferred } from "../thread/record-transfer.ts";
 import type { Places, SourceBatch } from "../thread/thread-calls.ts";
-import { SourceWriter, type SourceWriterOptions } from "./source-writer.ts";
+import { SourceWriter } from "./source-writer.ts";
 import { StartOver } from "./start-over.ts";
 import type { TaskRoom } from "./task-host.ts";
-import { TransactionalWriter } from "./transactional-writer.ts";
-import { isRetriable } from "./write-with-retries.ts";
+import { isRetriable } from "./transient-errors.ts";
 
 /** A source that gives nothing and does not wait is asked again after so long. */
 const EMPTY_PAUSE_MS = 100;
@@ -34,8 +33,6 @@ export async function runSource(room: TaskRoom): Promise<void> {
 class SourceLoop {
   readonly #room: TaskRoom;
   readonly #writer: SourceWriter;
-  /** null: offsets are kept after the records, by themselves. */
-  readonly #transactional: TransactionalWriter | null;
   /** Written, and not kept yet. */
   #offsets = new Map<string, readonly [Position, Position]>();
   #flushing: Promise<void> = Promise.resolve();
@@ -58,7 +55,12 @@ class SourceLoop {
     const force = new AbortController();
     void thread.ended.then(() => force.abort());
     stopping.addEventListener("abort", () => setTimeout(() => force.abort(), host.graceMs).unref(), { once: true });
-    const options: SourceWriterOptions = {
+    const onSkip = (message: string) => {
+      counters.skipped++;
+      counters.lastError = message;
+      if (framework.pipeline.errors.log) host.log("warn", `${connector}-${task} skipped a record: ${message}`);
+    };
+    this.#writer = new SourceWriter({
       engine: host.engine,
       signal: force.signal,
       compression: framework.source["producer.override.compression.type"],
@@ -73,18 +75,10 @@ class SourceLoop {
         counters.retries++;
         counters.lastError = sentence;
       },
-      async refused(_record, sentence) {
-        if (!framework.pipeline.errors.tolerate) throw new Error(`${sentence}. errors.tolerance=all would skip it`);
-        counters.skipped++;
-        counters.lastError = sentence;
-        if (framework.pipeline.errors.log) host.log("warn", `${connector}-${task} skipped a record: ${sentence}`);
-      },
-    };
-    this.#writer = new SourceWriter(options);
-    this.#transactional =
-      host.transactions === null
-        ? null
-        : new TransactionalWriter({ ...options, transactionalId: `${host.transactions.prefix}-${connector}-${task}` });
+      onSkip: framework.pipeline.errors.tolerate ? onSkip : null,
+      // The suffix must stay, so that a task fences a predecessor that runs an earlier release.
+      ...(host.transactions && { transactionalId: `${host.transactions.prefix}-${connector}-${task}-0` }),
+    });
   }
 
   async run(): Promise<void> {
@@ -117,11 +111,11 @@ class SourceLoop {
   async #takeOver(): Promise<void> {
     const { host, spec } = this.#room;
     try {
-      await this.#transactional?.begin();
+      await this.#writer.begin();
       await host.untilOffsetsRead();
     } catch (error) {
       const why = `${spec.connector}-${spec.task} could not read its latest offsets yet: ${(error as Error).message}`;
-      if (this.#transactional === null) host.log("warn", `${why}; some records may be delivered again`);
+      if (host.transactions === null) host.log("warn", `${why}; some records may be delivered again`);
       else if (error instanceof KafkaError && !isRetriable(error)) throw error;
       else throw new StartOver(why, AGAIN_MS);
     }
@@ -177,16 +171,11 @@ class SourceLoop {
     const offsets = new Map(
       batches.flatMap((batch) => batch.offsets.map((offset) => [offsetKey(offset[0]), offset] as const)),
     );
-    const places =
-      this.#transactional === null || host.transactions === null
-        ? await this.#writer.write(records)
-        : await this.#transactional.write(
-            records,
-            await host.transactions.dealtOffsets(spec.connector, [...offsets.values()]),
-          );
+    const offsetRecords = await host.transactions?.offsetRecords(spec.connector, [...offsets.values()]);
+    const places = await this.#writer.write(records, offsetRecords);
     counters.written += places.offsets.reduce((sum, offset) => sum + (offset < 0 ? 0 : 1), 0);
     if (this.#tellsPlaces) await thread.calls.call("written", [placesOfEach(batches, places)]);
-    if (this.#transactional !== null) await thread.calls.call("committed", [[...offsets.values()]]);
+    if (host.transactions !== null) await thread.calls.call("committed", [[...offsets.values()]]);
     else for (const [key, offset] of offsets) this.#offsets.set(key, offset);
   }
 

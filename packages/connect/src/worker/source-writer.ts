@@ -1,129 +1,167 @@
 /**
- * Writes a source's records in order within each partition, idempotently (KIP-98), and retries until they are written.
- * Records that a leader rejects permanently are reported one by one.
+ * Writes a source's records in order within each partition, and retries until they are written. With a transactional
+ * id, each write and its offsets form one transaction (CN37). Records that a leader rejects are reported one by one.
  */
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { batchRoom, brokerCall, FORGOTTEN, sendBatch } from "@vitrine/kafka-client";
-import { ApiKey, newInitProducerIdRequest } from "@vitrine/protocol/types";
-import { pause } from "../thread/retry.ts";
+import { type Failure, isRecordFailure, KafkaError, Producer, type ProducerRecord, sleep } from "@vitrine/kafka-client";
+import type { Compression } from "@vitrine/protocol";
 import type { RawRecord } from "../thread/record-transfer.ts";
 import type { Places } from "../thread/thread-calls.ts";
-import { batchesOf, checkRecordIsAtFault, dealRecords, type Indexed, type WriterOptions } from "./deal-records.ts";
-import { checkTopicIsThere } from "./start-over.ts";
+import { checkTopicIsThere, StartOver } from "./start-over.ts";
+import { isRetriable } from "./transient-errors.ts";
 
-export interface SourceWriterOptions extends WriterOptions {
+export interface SourceWriterOptions {
   readonly engine: Engine;
+  /** Ends the retries. */
   readonly signal: AbortSignal;
+  readonly compression: Compression;
+  /** The same on every worker, so that a task fences its predecessor. */
+  readonly transactionalId?: string;
+  /** Creates the topic if it is missing. Waits briefly for `partition` if the topic does not have it yet. */
+  readonly topicOf: (name: string, partition?: number) => Promise<TopicInfo>;
+  readonly onRetry: (message: string) => void;
+  /** Called for each rejected record, which is then skipped. Without it, the first such record fails the write. */
+  readonly onSkip: ((message: string) => void) | null;
 }
 
-/** One partition: what goes there goes one batch after the other. */
-interface Lane {
-  readonly topic: TopicInfo;
-  readonly partition: number;
-  sequence: number;
-  producer: number;
-  last: Promise<void>;
-}
+/** Leaves time to abort before the transaction times out. */
+const TRANSACTION_WRITE_MS = 30_000;
+const RETRY_MS = 300;
+/** An isolated worker learns within its session timeout that it has lost the task. */
+const FENCED_MS = 15_000;
+const FENCED: ReadonlySet<string> = new Set([
+  "PRODUCER_FENCED",
+  "INVALID_PRODUCER_EPOCH",
+  "INVALID_PRODUCER_ID_MAPPING",
+  "INVALID_TXN_STATE",
+]);
+/** The leader has lost the producer's state. The epoch that follows the abort starts afresh. */
+const STATE_LOST: ReadonlySet<string> = new Set(["UNKNOWN_PRODUCER_ID", "OUT_OF_ORDER_SEQUENCE_NUMBER"]);
 
-const TRY_MS = 30_000;
-const PAUSE_MS = 500;
-const SEQUENCES = 2 ** 31;
 export class SourceWriter {
   readonly #options: SourceWriterOptions;
-  readonly #lanes = new Map<string, Lane>();
-  #producer: Promise<number> | null = null;
-  /** Where records without a key go: one partition for each call, in turn. */
-  #turn = 0;
+  readonly #producer: Producer;
 
   constructor(options: SourceWriterOptions) {
+    const { engine, signal, compression, transactionalId, onRetry, onSkip } = options;
     this.#options = options;
-  }
-
-  /** Resolves when all are written or told; a place of -1 is one that was refused. */
-  async write(records: readonly RawRecord[]): Promise<Places> {
-    const places = {
-      partitions: new Int32Array(records.length).fill(-1),
-      offsets: new Float64Array(records.length).fill(-1),
-    };
-    const dealt = await dealRecords(records, this.#turn++, this.#options);
-    await Promise.all(
-      dealt.map(({ topic, partition, records: batch }) => {
-        const lane = this.#laneOf(topic, partition);
-        const written = lane.last.then(() => this.#writeAll(lane, batch, places));
-        // Who comes after a failure is not written either: the task has ended.
-        lane.last = written;
-        written.catch(() => undefined);
-        return written;
-      }),
-    );
-    return places;
-  }
-
-  #laneOf(topic: TopicInfo, partition: number): Lane {
-    const key = `${topic.topicId}/${partition}`;
-    let lane = this.#lanes.get(key);
-    if (lane === undefined) {
-      lane = { topic, partition, sequence: 0, producer: -1, last: Promise.resolve() };
-      this.#lanes.set(key, lane);
-    }
-    return lane;
-  }
-
-  async #writeAll(lane: Lane, records: readonly Indexed[], places: Places): Promise<void> {
-    for (const batch of batchesOf(records, batchRoom(lane.topic))) await this.#writeBatch(lane, batch, places);
-  }
-
-  async #writeBatch(lane: Lane, batch: readonly Indexed[], places: Places): Promise<void> {
-    const { engine, signal, compression, onRetry, refused } = this.#options;
-    const { topic, partition } = lane;
-    const records = batch.map(({ made }) => made);
-    for (let isAgain = false; !signal.aborted; isAgain = true) {
-      if (isAgain) await pause(PAUSE_MS, signal);
-      const producerId = await this.#producerId().catch((error: Error) => onRetry(error.message));
-      if (producerId === undefined) continue;
-      if (lane.producer !== producerId) {
-        lane.producer = producerId;
-        lane.sequence = 0;
-      }
-      const identity = { producerId, producerEpoch: 0, baseSequence: lane.sequence };
-      const delivery = { topic, partition, acks: "all", timeoutMs: TRY_MS, compression } as const;
-      const outcome = await sendBatch(engine, delivery, records, performance.now() + TRY_MS, identity);
-      if (outcome.ok) {
-        lane.sequence = (lane.sequence + records.length) % SEQUENCES;
-        for (const [index, { at }] of batch.entries()) {
-          places.partitions[at] = partition;
-          places.offsets[at] = outcome.firstOffset + index;
-        }
-        return;
-      }
-      const { failure } = outcome;
-      checkTopicIsThere(failure);
-      if (FORGOTTEN.has(failure.error)) this.#producer = null;
-      else if (!failure.retriable && failure.sideEffects === "none") {
-        checkRecordIsAtFault(failure);
-        if (batch.length === 1) return refused(batch[0]!.record!, failure.message);
-        // Some of them are at fault; the others go without them, in their order.
-        const middle = batch.length >> 1;
-        await this.#writeBatch(lane, batch.slice(0, middle), places);
-        return this.#writeBatch(lane, batch.slice(middle), places);
-      }
-      onRetry(failure.message);
-    }
-    throw new Error(`the task stopped before its records for ${topic.name}-${partition} were written`);
-  }
-
-  #producerId(): Promise<number> {
-    this.#producer ??= this.#newProducer().catch((error: unknown) => {
-      this.#producer = null;
-      throw error;
+    this.#producer = new Producer(engine, {
+      compression,
+      ...(transactionalId === undefined
+        ? { deliveryTimeoutMs: Infinity }
+        : { deliveryTimeoutMs: TRANSACTION_WRITE_MS, transactionalId }),
+      shouldRetry({ message }) {
+        onRetry(message);
+        return !signal.aborted;
+      },
+      stopsPartition: (failure) => onSkip === null || !isRecordFailure(failure),
     });
-    return this.#producer;
   }
 
-  async #newProducer(): Promise<number> {
-    const request = newInitProducerIdRequest({ transactionalId: null, transactionTimeoutMs: 60_000 });
-    const { producerId, errorCode } = await brokerCall(this.#options.engine, ApiKey.InitProducerId, request, null);
-    if (errorCode !== 0) throw new Error(`failed to get a producer id: error ${errorCode}`);
-    return producerId;
+  /** Fences the task's predecessor, and aborts its open transaction. */
+  async begin(): Promise<void> {
+    if (this.#options.transactionalId !== undefined) await this.#producer.initTransactions();
+  }
+
+  /** Resolves when all records are written or skipped. `offsets` are written in the same transaction. */
+  async write(records: readonly RawRecord[], offsets: readonly ProducerRecord[] = []): Promise<Places> {
+    const { signal, transactionalId } = this.#options;
+    const nowMs = Date.now();
+    let indexes = await this.#prepareTopics(records);
+    while (!signal.aborted) {
+      const batch = indexes.map((index) => {
+        const record = records[index]!;
+        return record.timestampMs < 0 ? { ...record, timestampMs: nowMs } : record;
+      });
+      if (transactionalId !== undefined) {
+        if (this.#producer.transactionPhase !== "ready") await this.#producer.initTransactions();
+        this.#producer.beginTransaction();
+      }
+      const results = await this.#producer.produceAll([...batch, ...offsets]);
+      const failures = [...results.failures].sort(([a], [b]) => a - b);
+      if (transactionalId === undefined) for (const [, failure] of failures) this.#skipOrThrow(failure);
+      else if (failures.length === 0) await this.#commit();
+      else {
+        const skipped = await this.#abort(failures, batch.length);
+        indexes = indexes.filter((_, at) => !skipped.has(at));
+        continue;
+      }
+      const places = {
+        partitions: new Int32Array(records.length).fill(-1),
+        offsets: new Float64Array(records.length).fill(-1),
+      };
+      indexes.forEach((index, at) => {
+        places.partitions[index] = results.partitions[at]!;
+        places.offsets[index] = results.offsets[at]!;
+      });
+      return places;
+    }
+    throw new Error("the task stopped before its records were written");
+  }
+
+  /** Creates missing topics. Returns the indexes of the records whose partition exists. */
+  async #prepareTopics(records: readonly RawRecord[]): Promise<number[]> {
+    const { topicOf } = this.#options;
+    const counts = new Map<string, number>();
+    const refreshed = new Set<string>();
+    const indexes: number[] = [];
+    for (const [index, { topic, partition }] of records.entries()) {
+      if (!counts.has(topic)) counts.set(topic, (await topicOf(topic)).partitions.length);
+      if (partition !== null && partition >= counts.get(topic)! && !refreshed.has(topic)) {
+        refreshed.add(topic);
+        counts.set(topic, (await topicOf(topic, partition)).partitions.length);
+      }
+      const count = counts.get(topic)!;
+      if (partition === null || partition < count) indexes.push(index);
+      else this.#skip(`${topic} has ${count} partitions, but the record specifies partition ${partition}`);
+    }
+    return indexes;
+  }
+
+  #skip(message: string): void {
+    const { onSkip } = this.#options;
+    if (onSkip === null) throw new Error(`${message}. errors.tolerance=all would skip it`);
+    onSkip(message);
+  }
+
+  /** Only a record that caused its failure is skipped. A missing permission would skip every record (CN33). */
+  #skipOrThrow(failure: Failure): void {
+    checkTopicIsThere(failure);
+    if (isRecordFailure(failure)) return this.#skip(failure.message);
+    const error = new KafkaError(failure);
+    if (!isRetriable(error)) throw error;
+    if (!this.#options.signal.aborted) throw new StartOver(failure.message, RETRY_MS);
+    throw new Error(`the task stopped before its records for ${failure.topic}-${failure.partition} were written`);
+  }
+
+  async #commit(): Promise<void> {
+    await this.#producer.commitTransaction().catch((error: Error) => {
+      throw new StartOver(`the outcome of the last transaction is unknown: ${error.message}`, 0);
+    });
+  }
+
+  /** Aborts, and returns the records to omit from the next attempt. Indexes from `recordCount` on are offsets. */
+  async #abort(failures: readonly (readonly [number, Failure])[], recordCount: number): Promise<Set<number>> {
+    const { onRetry, signal } = this.#options;
+    const checkNotFenced = ({ error, message }: Failure) => {
+      if (FENCED.has(error)) throw new StartOver(`another worker has taken over this task: ${message}`, FENCED_MS);
+    };
+    // If the abort fails for another reason, initializing the producer for the next attempt aborts too.
+    await this.#producer.abortTransaction().catch((error: KafkaError) => checkNotFenced(error.failure));
+    const skipped = new Set<number>();
+    for (const [index, failure] of failures) {
+      checkTopicIsThere(failure);
+      checkNotFenced(failure);
+      // Failures of AddPartitionsToTxn name no partition.
+      if (failure.partition === undefined || STATE_LOST.has(failure.error) || isRetriable(new KafkaError(failure))) {
+        onRetry(failure.message);
+        await sleep(RETRY_MS, signal);
+        break;
+      }
+      if (index >= recordCount) throw new Error(`the offset cannot be stored: ${failure.message}`);
+      this.#skipOrThrow(failure);
+      skipped.add(index);
+    }
+    return skipped;
   }
 }

@@ -11,14 +11,12 @@ import {
   type NewRecord,
   openRecordTail,
   type Producer,
+  type ProducerRecord,
   type RecordTail,
   type TopicSpec,
   untilSettled,
   within,
 } from "@vitrine/kafka-client";
-import { partitionOfKey } from "@vitrine/protocol";
-import type { Dealt } from "./deal-records.ts";
-import { writeWithRetries } from "./write-with-retries.ts";
 
 export interface TextRecord {
   readonly key: string;
@@ -40,6 +38,7 @@ export interface StateTopicOptions {
   readonly tell: (sentence: string) => void;
 }
 
+const WRITE_MS = 30_000;
 const ECHO_MS = 30_000;
 const PAUSE_MS = 1_000;
 const LIST_MS = 5_000;
@@ -74,26 +73,30 @@ export class StateTopic {
   /** Those of one partition are one batch. Resolves when this worker has read them back; fails with a KafkaError. */
   async write(records: readonly TextRecord[]): Promise<void> {
     if (records.length === 0) return;
-    const { engine, producer, closing, topic: spec } = this.#options;
+    const { engine, producer, topic: spec } = this.#options;
     const topic = await ensureTopic(engine, spec);
-    const byPartition = this.#deal(records, topic);
+    const timestampMs = Date.now();
+    const encoded = records.map(({ key, value }): NewRecord => ({
+      key: Buffer.from(key),
+      value: value === null ? null : Buffer.from(value),
+      headers: [],
+      timestampMs,
+    }));
+    const byPartition = Map.groupBy(encoded, ({ key }) => producer.partitionFor(topic, key));
     const ends = await Promise.all(
       Array.from(byPartition, async ([partition, batch]) => {
-        const firstOffset = await writeWithRetries(producer, { topic, partition }, batch, closing);
-        return [partition, firstOffset + batch.length] as const;
+        const outcome = await producer.send({ topic, partition, acks: "all", timeoutMs: WRITE_MS }, batch);
+        if (!outcome.ok) throw new KafkaError(outcome.failure);
+        return [partition, outcome.firstOffset + batch.length] as const;
       }),
     );
     await this.#isRead(ends);
   }
 
-  /** The same records for a transaction of somebody else. */
-  async dealt(records: readonly TextRecord[]): Promise<readonly Dealt[]> {
-    const topic = await ensureTopic(this.#options.engine, this.#options.topic);
-    return Array.from(this.#deal(records, topic), ([partition, made]) => ({
-      topic,
-      partition,
-      records: made.map((one) => ({ made: one, at: -1, record: null })),
-    }));
+  /** The same records for a task's transactional producer. */
+  async producerRecords(records: readonly TextRecord[]): Promise<readonly ProducerRecord[]> {
+    const { name } = await ensureTopic(this.#options.engine, this.#options.topic);
+    return records.map((record) => ({ topic: name, ...record }));
   }
 
   /** Resolves when all that was written before is applied, or undone. Fails where that cannot be known now. */
@@ -109,17 +112,6 @@ export class StateTopic {
     });
     if (!(await this.#isRead(ends)))
       throw new Error(`the topic ${spec.name} was not read to its end within ${ECHO_MS / 1_000} s`);
-  }
-
-  #deal(records: readonly TextRecord[], topic: TopicInfo): Map<number, NewRecord[]> {
-    const timestampMs = Date.now();
-    const made = records.map(({ key, value }): NewRecord => ({
-      key: Buffer.from(key),
-      value: value === null ? null : Buffer.from(value),
-      headers: [],
-      timestampMs,
-    }));
-    return Map.groupBy(made, ({ key }) => partitionOfKey(key!, topic.partitions.length));
   }
 
   /** Waits until it is; false: it takes too long. */

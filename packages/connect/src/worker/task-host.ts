@@ -1,13 +1,12 @@
 /** The interface through which a running task uses its worker. */
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import type { TopicSpec } from "@vitrine/kafka-client";
+import type { ProducerRecord, TopicSpec } from "@vitrine/kafka-client";
 import type { Settings } from "../cluster/connector-table.ts";
 import type { Progress } from "../cluster/status-table.ts";
 import type { FrameworkConfig } from "../config/task-config.ts";
 import type { Position } from "../plugin/record.ts";
 import type { PluginThread } from "../thread/plugin-thread.ts";
 import type { RawRecord } from "../thread/record-transfer.ts";
-import type { Dealt } from "./deal-records.ts";
 import type { PluginRef, TaskStart, Trouble } from "../thread/thread-calls.ts";
 
 export interface TaskHost {
@@ -36,10 +35,10 @@ export interface TaskHost {
 export interface TransactionHost {
   /** What ids of transactions begin with. */
   readonly prefix: string;
-  readonly dealtOffsets: (
+  readonly offsetRecords: (
     connector: string,
     offsets: readonly (readonly [partition: Position, offset: Position])[],
-  ) => Promise<readonly Dealt[]>;
+  ) => Promise<readonly ProducerRecord[]>;
 }
 
 export interface DeadLetter {

@@ -11,7 +11,7 @@ import { runSource } from "./source-loop.ts";
 import { StartOver } from "./start-over.ts";
 import type { Counters, TaskHost, TaskRoom, TaskSpec } from "./task-host.ts";
 import type { UnitRun } from "./units.ts";
-import { isTransient } from "./write-with-retries.ts";
+import { isTransient } from "./transient-errors.ts";
 
 /** After a transient error that no call could retry in place. */
 const RESTART_MS = 2_000;

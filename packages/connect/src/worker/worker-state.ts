@@ -1,6 +1,6 @@
 /** The three internal topics that workers share, and the state read from them. */
 import type { Engine } from "@vitrine/engine";
-import type { Producer } from "@vitrine/kafka-client";
+import type { Producer, ProducerRecord } from "@vitrine/kafka-client";
 import { ConnectorTable, type Restart } from "../cluster/connector-table.ts";
 import { OffsetTable } from "../cluster/offset-table.ts";
 import type { StateRecord } from "../cluster/state-record.ts";
@@ -8,7 +8,6 @@ import { StatusTable } from "../cluster/status-table.ts";
 import { jsonOf, parseJson } from "../data/json-value.ts";
 import { offsetKey } from "../data/offset-key.ts";
 import type { Position } from "../plugin/record.ts";
-import type { Dealt } from "./deal-records.ts";
 import { StateTopic, type TextRecord } from "./state-topic.ts";
 import type { WorkerConfig } from "./worker-settings.ts";
 
@@ -35,7 +34,10 @@ export interface WorkerState {
   /** An offset of null forgets the partition. */
   writeOffsets(connector: string, offsets: readonly (readonly [Position, Position | null])[]): Promise<void>;
   /** The same as part of a transaction. */
-  dealtOffsets(connector: string, offsets: readonly (readonly [Position, Position])[]): Promise<readonly Dealt[]>;
+  offsetRecords(
+    connector: string,
+    offsets: readonly (readonly [Position, Position])[],
+  ): Promise<readonly ProducerRecord[]>;
   /** Resolves when `offsets` has all that was kept before. */
   untilOffsetsRead(): Promise<void>;
 }
@@ -98,7 +100,7 @@ export async function openWorkerState(options: WorkerStateOptions): Promise<Work
     writeConnectors: (records) => configTopic.write(records.map(textRecord)),
     writeStatuses: (records) => statusTopic.write(records.map(textRecord)),
     writeOffsets: (connector, all) => offsetTopic.write(offsetRecords(connector, all)),
-    dealtOffsets: (connector, all) => offsetTopic.dealt(offsetRecords(connector, all)),
+    offsetRecords: (connector, all) => offsetTopic.producerRecords(offsetRecords(connector, all)),
     untilOffsetsRead: () => offsetTopic.readToEnd(),
   };
 }

@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { type Principal, principalText } from "@vitrine/core";
 import Type from "typebox";
-import { producerIdOf, type WriteIdentity } from "@vitrine/kafka-client";
+import { producerIdOf, type CallerIdentity } from "@vitrine/kafka-client";
 import { parameterProblem } from "../query.ts";
 import { refuse } from "../problem-error.ts";
 
@@ -34,7 +34,7 @@ const EPOCH_MAX = 32_767;
 const SEQUENCE_MAX = 0x7fff_ffff;
 
 /** What the headers of a request say; null: nothing, and a repeat is written again. Refuses with 422 what is said by half. */
-export function writeIdentity(headers: IncomingHttpHeaders, principal: Principal): WriteIdentity | null {
+export function writeIdentity(headers: IncomingHttpHeaders, principal: Principal): CallerIdentity | null {
   const key = headers["idempotency-key"]?.toString();
   const id = headers["producer-id"]?.toString();
   const epoch = headers["producer-epoch"]?.toString();

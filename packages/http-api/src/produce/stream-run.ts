@@ -5,7 +5,7 @@ import type { FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { BodyCut, bodyChunks } from "../body/read-body.ts";
-import { recordBytesMax, recordCheck } from "@vitrine/kafka-client";
+import { recordCheck, sizeOf } from "@vitrine/kafka-client";
 import type { RequestContext } from "../options.ts";
 import type { NewRecord, Producer } from "@vitrine/kafka-client";
 import { Fate, ReceiptBook } from "./receipts.ts";
@@ -29,8 +29,6 @@ export interface StreamReceipts extends ReceiptSink {
 interface Run {
   readonly fate: Fate;
   readonly records: NewRecord[];
-  /** Their sizes, as `recordBytesMax` has them. */
-  bytes: number;
 }
 
 export class StreamRun<Piece> {
@@ -101,10 +99,9 @@ export class StreamRun<Piece> {
             ? (anywhere ??= partitionFor(this.#producer, topic, record, null))
             : partitionFor(this.#producer, topic, record, asked);
         if (run?.fate.partition !== partition) run = runs.get(partition);
-        if (run === undefined) runs.set(partition, (run = { fate: new Fate(partition), records: [], bytes: 0 }));
+        if (run === undefined) runs.set(partition, (run = { fate: new Fate(partition), records: [] }));
         this.#book.add(run.fate);
         run.records.push(record);
-        run.bytes += recordBytesMax(record);
       } catch (error) {
         const problem = foreseenProblem(error);
         if (problem === null) throw error;
@@ -115,14 +112,15 @@ export class StreamRun<Piece> {
     this.#tell();
   }
 
-  #send({ fate, records, bytes }: Run): void {
+  #send({ fate, records }: Run): void {
+    const bytes = sizeOf(records);
     const { topic, options } = this.#write;
     const { acks, timeoutMs } = options;
     let left = records.length;
     this.#inFlightBytes += bytes;
     this.#inFlightRecords += left;
     const delivery = { topic, partition: fate.partition, acks, timeoutMs };
-    this.#producer.sendEach(delivery, { records, bytes }, (index, count, outcome) => {
+    this.#producer.sendEach(delivery, records, (index, count, outcome) => {
       fate.tell(index, count, outcome);
       left -= count;
       this.#inFlightRecords -= count;
@@ -139,7 +137,7 @@ export class StreamRun<Piece> {
 
   /** Reads on when the bytes in flight, the queue of the process and the unread receipts are below their bounds. */
   async #room(): Promise<void> {
-    await this.#producer.room();
+    await this.#producer.budget.room();
     while (this.#inFlightBytes > this.#context.limits.streamInFlightBytes || this.#book.pending > PENDING_RECORDS_MAX)
       await this.#next();
     await this.#receipts.room?.();

@@ -7,9 +7,9 @@ import type { TopicInfo } from "@vitrine/engine";
 import { partitionOfKey } from "@vitrine/protocol";
 import type { FastifyReply } from "fastify";
 import type { Envelope } from "../body/envelope.ts";
-import { recordCheck } from "@vitrine/kafka-client";
+import { type CallerIdentity, recordCheck } from "@vitrine/kafka-client";
 import { parameterProblem } from "../query.ts";
-import type { Failure, NewRecord, Acks, ProduceOutcome, Producer, WriteIdentity } from "@vitrine/kafka-client";
+import type { Acks, Failure, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
 import { partitionFor } from "./write-options.ts";
 import type { WriteOptions } from "./write-options.ts";
 import { ProblemError, refuse } from "../problem-error.ts";
@@ -20,7 +20,7 @@ export interface WholeWrite {
   readonly options: WriteOptions;
   readonly records: readonly Envelope[];
   /** Who writes, so that a request that comes again writes nothing; null: nobody said. */
-  readonly identity: WriteIdentity | null;
+  readonly identity: CallerIdentity | null;
 }
 
 export async function produceWhole(producer: Producer, reply: FastifyReply, write: WholeWrite): Promise<FastifyReply> {
@@ -36,9 +36,7 @@ export async function produceWhole(producer: Producer, reply: FastifyReply, writ
   const sends = [...byPartition].map(async ([partition, group]) => {
     const records = group.map(({ record }) => record);
     const delivery = { topic, partition, acks, timeoutMs };
-    const outcome =
-      refusedBefore(records, check) ??
-      (await (identity ? producer.sendOnce(identity, delivery, records) : producer.send(delivery, records)));
+    const outcome = refusedBefore(records, check) ?? (await producer.send(delivery, records, identity));
     return { partition, group, records, outcome };
   });
   if (acks === "0") {
@@ -66,7 +64,7 @@ export async function produceWhole(producer: Producer, reply: FastifyReply, writ
   return reply.send({ topic: topic.name, offsets, ...(isRepeat ? { duplicate: true } : {}) });
 }
 
-function checkIdentity(identity: WriteIdentity, acks: Acks, partitionCount: number): void {
+function checkIdentity(identity: CallerIdentity, acks: Acks, partitionCount: number): void {
   if (acks === "0")
     refuse(
       parameterProblem([

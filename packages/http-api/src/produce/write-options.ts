@@ -1,7 +1,6 @@
 /** Query parameters of the produce routes, and partition selection. */
 import { kafkaProblem } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
-import { partitionOfKey } from "@vitrine/protocol";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { SEPARATORS } from "../body/csv/csv-head.ts";
@@ -134,8 +133,7 @@ export function partitionFor(
     if (topic.partitions[asked] === undefined) fail(noPartition(topic, asked));
     return asked;
   }
-  if (record.key !== null) return partitionOfKey(record.key, topic.partitions.length);
   if (topic.partitions.length === 0)
     refuse(kafkaProblem("LEADER_NOT_AVAILABLE", `${topic.name} has no partitions yet`));
-  return producer.stickyPartition(topic);
+  return producer.partitionFor(topic, record.key);
 }

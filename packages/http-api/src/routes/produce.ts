@@ -14,7 +14,7 @@ import { readBody } from "../body/read-body.ts";
 import { JSON_TYPES } from "../body/read-json.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
 import { EVENT_BATCH, attributesIn, eventsOfBatch, isEvent } from "../cloud-events.ts";
-import { type WriteIdentity } from "@vitrine/kafka-client";
+import { type CallerIdentity } from "@vitrine/kafka-client";
 import { checkQuota } from "../quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
 import { produceStream } from "../produce/stream.ts";
@@ -106,7 +106,7 @@ function optionsOf(request: WriteRequest): WriteOptions {
   return partition === undefined ? options : { ...options, partition };
 }
 
-function identityOf(request: FastifyRequest): WriteIdentity | null {
+function identityOf(request: FastifyRequest): CallerIdentity | null {
   return writeIdentity(request.headers, request.principal);
 }
 
@@ -151,7 +151,7 @@ async function produceValues(request: WriteRequest, reply: FastifyReply) {
   if (rows !== null) return produceStreamed({ request, reply }, options, rows, true);
   const source = valueSource({ type, split: request.query.split, options, recordBytes });
   if (source !== null) return produceStreamed({ request, reply }, options, source);
-  await services.producer.room();
+  await services.producer.budget.room();
   const body = await readBody(request.raw, {
     bytesMax: context.limits.closedBodyBytes,
     idleMs: context.limits.closedBodyIdleMs,
@@ -227,7 +227,7 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply) {
         hint: "did you mean /values, which accepts any type?",
       }),
     );
-  await services.producer.room();
+  await services.producer.budget.room();
   const body = await readBody(request.raw, {
     bytesMax: context.limits.closedBodyBytes,
     idleMs: context.limits.closedBodyIdleMs,

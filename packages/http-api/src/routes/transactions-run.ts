@@ -47,7 +47,7 @@ export function transactionRunRoutes(app: FastifyInstance, { limits }: HttpConte
       if (request.headers["idempotency-key"] !== undefined) refuseIdempotencyKey();
       checkQuota(engine, reply, "produce");
       const { timeoutMs } = writeOptions(request.query);
-      await producer.room();
+      await producer.budget.room();
       const body = await readBody(request.raw, { bytesMax: limits.closedBodyBytes, idleMs: limits.closedBodyIdleMs });
       const { charset } = mediaType(request.headers["content-type"]);
       const transaction = parseTransactionBody(toUtf8(body, charset), Date.now());

@@ -3,46 +3,40 @@
  * rejected, the transaction is aborted and consumers with `isolation=committed` never see it.
  */
 import { httpProblem, kafkaProblem, type Problem } from "@vitrine/api";
-import { errorFromCode, errorInfo } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { ApiKey, newTxnOffsetCommitRequest, type TxnOffsetCommitResponse } from "@vitrine/protocol/types";
 import type { AddressedEnvelope } from "../body/envelope.ts";
 import {
-  fail,
-  addOffsetsToTransaction,
-  addPartitionsToTransaction,
-  coordinatorCall,
-  isPassing,
   byTopic,
-  stableOffsets,
+  fail,
+  type Failure,
+  KafkaError,
   type MemberIdentity,
-  notCommitted,
-  recordBytesMax,
   type NewRecord,
-  batchRoom,
+  notCommitted,
   type Producer,
   recordCheck,
+  stableOffsets,
   within,
 } from "@vitrine/kafka-client";
 import type { TopicMaker } from "../produce/auto-create.ts";
 import { partitionFor } from "../produce/write-options.ts";
+import type { ProducerPool } from "./producer-pool.ts";
 import type { OffsetOfGroup, TransactionBody } from "./transaction-body.ts";
-import type { TransactionalProducer, TransactionalProducers } from "@vitrine/kafka-client";
 import { untilReadable } from "./until-readable.ts";
 import { foreseenProblem, ProblemError, refuse } from "../problem-error.ts";
 import { problemOf } from "../failure-problems.ts";
 
-/** Markers take some milliseconds; with a leader away, until there is another. */
+/** Markers take a few milliseconds, or as long as a leader election. */
 const SETTLED_MS = 10_000;
 
 export interface TransactionServices {
   readonly engine: Engine;
   readonly producer: Producer;
   readonly topics: TopicMaker;
-  readonly producers: TransactionalProducers;
+  readonly producers: ProducerPool;
 }
 
-/** Where records went. */
+/** The offsets of written records. */
 export interface WrittenRange {
   readonly topic: string;
   readonly partition: number;
@@ -58,14 +52,14 @@ interface Part {
 }
 
 export interface TransactionTerms {
-  /** In whose name the offsets of a group are committed; the others are in nobody's, which the coordinator always takes. */
+  /** The member that commits each group's offsets. Without one, the coordinator always accepts them. */
   readonly members: ReadonlyMap<string, MemberIdentity>;
   readonly timeoutMs: number;
-  /** Whether the caller is still there: asked last before the commit. */
+  /** Whether the caller is still connected; checked just before the commit. */
   readonly isWanted: () => boolean;
 }
 
-/** Gives where the records are, once all of it counts. Fails with a problem, and then nothing does, unless the problem says that this is not known. */
+/** Resolves after the commit. After a failure nothing is committed, unless the problem reports an unknown outcome. */
 export async function runTransaction(
   services: TransactionServices,
   { records, offsets }: Pick<TransactionBody, "records" | "offsets">,
@@ -76,29 +70,21 @@ export async function runTransaction(
   const ranges = await producers.lend(async (producer) => {
     let written: readonly WrittenRange[];
     try {
-      await addPartitionsToTransaction(
-        engine,
-        producer,
-        parts.map(({ topic, partition }) => ({ topic: topic.name, partition })),
-      );
-      const writes = parts.map((part) => writePart(services, producer, part, timeoutMs));
-      // Also where one is refused: what arrived after the abort would be open for ever at brokers that let it in.
-      await Promise.allSettled(writes);
-      written = (await Promise.all(writes)).flat();
+      written = await writeParts(producer, parts, timeoutMs);
       for (const [group, of] of Map.groupBy(offsets, (offset) => offset.group))
-        await commitOffsets(services.engine, producer, { groupId: group, member: members.get(group), offsets: of });
-      // Who gave up begins again from the offsets that count: the same work must not count behind its back.
+        await sendOffsets(producer, group, members.get(group), of);
+      // A caller that gave up restarts from the committed offsets, so this work must not be committed too.
       if (!isWanted()) refuse(callerGone());
     } catch (error) {
-      // Where the abort does not get through either, the transaction's timeout does the same.
-      await producers.end(producer, false).catch(() => {});
+      // If the abort fails too, the transaction times out instead.
+      await producer.abortTransaction().catch(() => {});
       const problem = foreseenProblem(error);
       throw problem === null ? error : new ProblemError(aborted(problem));
     }
-    await producers.end(producer, true);
+    await producer.commitTransaction();
     return written;
   });
-  // The caller may read either next, to go on from there. It is committed, whatever becomes of this.
+  // The caller may read the offsets or the records next. The commit stands even if this wait fails.
   const settled = Array.from(
     Map.groupBy(offsets, (offset) => offset.group),
     ([group, of]) => stableOffsets(engine, group, { only: byTopic(of), isWanted: within(SETTLED_MS) }),
@@ -129,108 +115,41 @@ async function partsOf(
   return parts;
 }
 
-async function writePart(
-  { producer }: TransactionServices,
-  { transactionalId, producerId, producerEpoch }: TransactionalProducer,
-  { topic, partition, records }: Part,
-  timeoutMs: number,
-): Promise<WrittenRange[]> {
-  const delivery = { topic, partition, acks: "all", timeoutMs } as const;
-  const written: WrittenRange[] = [];
-  let baseSequence = 0;
-  for (const batch of batchesOf(records, batchRoom(topic))) {
-    const outcome = await producer.sendAs(
-      { transactionalId, producerId, producerEpoch, baseSequence },
-      delivery,
-      batch,
-    );
-    if (!outcome.ok) fail(outcome.failure);
-    const { firstOffset } = outcome;
-    written.push({
-      topic: topic.name,
-      partition,
-      first_offset: firstOffset,
-      last_offset: firstOffset + batch.length - 1,
+async function writeParts(producer: Producer, parts: readonly Part[], timeoutMs: number): Promise<WrittenRange[]> {
+  const failures: Failure[] = [];
+  const ranges = parts.map(({ topic, partition, records }) => {
+    const written: WrittenRange[] = [];
+    producer.sendEach({ topic, partition, acks: "all", timeoutMs }, records, (_index, count, outcome) => {
+      if (!outcome.ok) return void failures.push(outcome.failure);
+      const { firstOffset } = outcome;
+      written.push({ topic: topic.name, partition, first_offset: firstOffset, last_offset: firstOffset + count - 1 });
     });
-    baseSequence += batch.length;
-  }
-  return written;
+    return written;
+  });
+  await producer.flush();
+  return failures.length > 0 ? fail(failures[0]!) : ranges.flat();
 }
 
-function* batchesOf(records: readonly NewRecord[], bytesMax: number): Iterable<readonly NewRecord[]> {
-  let from = 0;
-  let bytes = 0;
-  for (const [index, record] of records.entries()) {
-    const size = recordBytesMax(record);
-    if (index > from && bytes + size > bytesMax) {
-      yield records.slice(from, index);
-      from = index;
-      bytes = 0;
-    }
-    bytes += size;
-  }
-  yield records.slice(from);
-}
-
-interface GroupCommit {
-  readonly groupId: string;
-  readonly member: MemberIdentity | undefined;
-  readonly offsets: readonly OffsetOfGroup[];
-}
-
-async function commitOffsets(
-  engine: Engine,
-  producer: TransactionalProducer,
-  { groupId, member, offsets }: GroupCommit,
+async function sendOffsets(
+  producer: Producer,
+  group: string,
+  member: MemberIdentity | undefined,
+  offsets: readonly OffsetOfGroup[],
 ): Promise<void> {
-  await addOffsetsToTransaction(engine, producer, groupId);
-  const { transactionalId, producerId, producerEpoch } = producer;
-  const topics = Array.from(
-    Map.groupBy(offsets, ({ topic }) => topic),
-    ([name, of]) => ({
-      name,
-      partitions: of.map(({ partition, offset }) => ({
-        partitionIndex: partition,
-        committedOffset: offset,
-        committedLeaderEpoch: -1,
-        committedMetadata: "",
-      })),
-    }),
-  );
-  const body = newTxnOffsetCommitRequest({
-    transactionalId,
-    groupId,
-    producerId,
-    producerEpoch,
-    topics,
-    ...(member && { memberId: member.memberId, generationId: member.generation, groupInstanceId: member.instanceId }),
-  });
-  const codesOf = (reply: TxnOffsetCommitResponse) =>
-    reply.topics.flatMap(({ name, partitions }) => partitions.map((row) => ({ ...row, name })));
-  const answer = await coordinatorCall(engine, groupId, {
-    apiKey: ApiKey.TxnOffsetCommit,
-    body,
-    errorOf: (reply) => codesOf(reply).find((row) => isPassing(errorFromCode(row.errorCode).name))?.errorCode ?? 0,
-  });
-  const refused = codesOf(answer.body).find((row) => row.errorCode !== 0);
-  if (!refused) return;
-  const { name: error } = errorFromCode(refused.errorCode);
-  const place = `${refused.name}-${refused.partitionIndex}`;
-  // A client that speaks Kafka would ask for fresh metadata and try again; here the name is the caller's own.
-  if (error === "UNKNOWN_TOPIC_OR_PARTITION")
-    refuse(
-      kafkaProblem(error, `group ${groupId} cannot commit an offset for ${place}: the partition does not exist`, {
-        retriable: false,
-        group: groupId,
-      }),
-    );
-  if (member) {
-    const at = { topic: refused.name, partition: refused.partitionIndex };
-    fail(notCommitted(error, { group: groupId, member: member.member }, at));
+  try {
+    await producer.sendOffsets(offsets, { groupId: group, ...member });
+  } catch (thrown) {
+    if (!(thrown instanceof KafkaError)) throw thrown;
+    const { error, message, topic, partition } = thrown.failure;
+    if (topic === undefined || partition === undefined) throw thrown;
+    // A Kafka client would refresh its metadata and retry, but here the caller chose the name.
+    if (error === "UNKNOWN_TOPIC_OR_PARTITION") {
+      const detail = `group ${group} cannot commit an offset for ${topic}-${partition}: the partition does not exist`;
+      refuse(kafkaProblem(error, detail, { retriable: false, group }));
+    }
+    if (member) fail(notCommitted(error, { group, member: member.member }, { topic, partition }));
+    refuse(kafkaProblem(error, message, { group }));
   }
-  refuse(
-    kafkaProblem(error, `the offset of ${place} for group ${groupId}: ${errorInfo(error).message}`, { group: groupId }),
-  );
 }
 
 function callerGone(): Problem {
@@ -246,7 +165,7 @@ function aborted(problem: Problem): Problem {
   };
 }
 
-/** A request that would be taken for one that may be repeated. */
+/** Ignoring the header would suggest that the request is safe to repeat. */
 export function refuseIdempotencyKey(): never {
   return refuse(
     httpProblem({

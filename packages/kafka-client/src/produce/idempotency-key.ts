@@ -6,9 +6,10 @@ import { createHash } from "node:crypto";
 import { failureOf } from "../failure.ts";
 import { lookUpProducer, type ProducerLookup } from "./look-up-producer.ts";
 import type { NewRecord } from "./new-record.ts";
-import type { ProduceOutcome } from "./producer.ts";
-import { notSentInTime } from "./why.ts";
-import { type IdentifiedWrite, sequenceErrorOf, SEQUENCES, type WriteIdentity } from "./write-identity.ts";
+import type { ProduceOutcome } from "./delivery.ts";
+import { SEQUENCES } from "./sequencers.ts";
+import { notSentInTime } from "./write-failures.ts";
+import { type IdentifiedWrite, sequenceErrorOf, type WriteIdentity } from "./write-identity.ts";
 
 /** Epoch 0 marks the batches of earlier releases, and Kafka reserves the last one. */
 const EPOCH_MAX = 32_766;

@@ -2,7 +2,7 @@ import { errorFromCode, type ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine } from "@vitrine/engine";
 import { ApiKey, newDescribeProducersRequest } from "@vitrine/protocol/types";
 import { nextMetadata } from "../metadata-wait.ts";
-import type { Delivery } from "./producer.ts";
+import type { Delivery } from "./delivery.ts";
 
 const RETRY_MS = 50;
 const REQUEST_MS_MAX = 5_000;

@@ -1,6 +1,7 @@
+import type { TopicInfo } from "@vitrine/engine";
 import type { RecordHeader } from "@vitrine/protocol";
 
-/** A record on its way in, before it has an offset. */
+/** A record that has no offset yet. */
 export interface NewRecord {
   readonly key: Uint8Array | null;
   /** null: a tombstone. */
@@ -12,9 +13,45 @@ export interface NewRecord {
   readonly hasOwnTimestamp?: true;
 }
 
-/** Upper bound of the room a record takes in a batch: its bytes and the varints around them. */
-export function recordBytesMax(record: NewRecord): number {
+/** The batch header, with a margin. */
+const BATCH_OVERHEAD_BYTES = 128;
+const BATCH_BYTES_MAX = 1_048_588;
+
+/** An upper bound of a record's size in a batch: its bytes and the varints around them. */
+function recordBytesMax(record: NewRecord): number {
   let bytes = 30 + (record.key?.length ?? 0) + (record.value?.length ?? 0);
   for (const header of record.headers) bytes += 10 + header.key.length * 3 + (header.value?.length ?? 0);
   return bytes;
+}
+
+export function sizeOf(records: readonly NewRecord[]): number {
+  let bytes = 0;
+  for (const record of records) bytes += recordBytesMax(record);
+  return bytes;
+}
+
+/** The largest `sizeOf` that fits one batch of the topic. */
+export function batchCapacity({ config }: TopicInfo): number {
+  const limit = Number(config.get("max.message.bytes") ?? BATCH_BYTES_MAX);
+  return Math.max(1, Math.min(limit, BATCH_BYTES_MAX) - BATCH_OVERHEAD_BYTES);
+}
+
+/** Splits records into runs within the limits. A record above `bytesMax` forms a run of its own. */
+export function* splitBySize<Item extends NewRecord>(
+  records: readonly Item[],
+  bytesMax: number,
+  countMax = Infinity,
+): Generator<readonly Item[]> {
+  let start = 0;
+  let bytes = 0;
+  for (let index = 0; index < records.length; index++) {
+    const size = recordBytesMax(records[index]!);
+    if (index > start && (bytes + size > bytesMax || index - start === countMax)) {
+      yield records.slice(start, index);
+      start = index;
+      bytes = 0;
+    }
+    bytes += size;
+  }
+  if (start < records.length) yield records.slice(start);
 }

@@ -1,7 +1,7 @@
 import type { Engine } from "@vitrine/engine";
 import { brokerSettings } from "../broker-settings.ts";
 import { LATEST, listOffsets } from "../read/list-offsets.ts";
-import type { Delivery } from "./producer.ts";
+import type { Delivery } from "./delivery.ts";
 
 const EXPIRATION_SETTING = "producer.id.expiration.ms";
 const DEFAULT_EXPIRATION_MS = 86_400_000;

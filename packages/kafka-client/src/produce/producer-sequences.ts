@@ -7,9 +7,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { failureOf } from "../failure.ts";
 import { lookUpProducer, type ProducerLookup } from "./look-up-producer.ts";
 import { mayHaveExpiredProducers } from "./producer-expiry.ts";
-import type { Delivery, ProduceOutcome } from "./producer.ts";
-import { notSentInTime } from "./why.ts";
-import { type IdentifiedWrite, sequenceErrorOf, SEQUENCES, type WriteIdentity } from "./write-identity.ts";
+import type { Delivery, ProduceOutcome } from "./delivery.ts";
+import { SEQUENCES } from "./sequencers.ts";
+import { notSentInTime } from "./write-failures.ts";
+import { type IdentifiedWrite, sequenceErrorOf, type WriteIdentity } from "./write-identity.ts";
 
 /** A producer that drops out of the cache costs one DescribeProducers request. */
 const CACHED_MAX = 10_000;

@@ -1,290 +1,294 @@
 /**
- * Sends records to partition leaders. Each lane (topic, partition, acks, timeout) has one Produce request in flight.
- * Records that arrive meanwhile form the next batch, so small requests share batches and a lane preserves arrival
- * order. Batches linger only when many requests are concurrent. `queueBytesMax` limits the bytes queued in all lanes;
- * at the limit, `room` waits.
+ * An idempotent and optionally transactional producer. `produce` and `produceAll` choose partitions and wait for buffer
+ * space. `send` and `sendEach` write to a given partition, for callers that apply backpressure themselves. Keys, values
+ * and headers are not copied, so they must not change until their outcome is known.
  */
-import type { Random } from "@vitrine/core";
+import { randomInt, randomUUID } from "node:crypto";
+import { seededRandom } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import type { Compression } from "@vitrine/protocol";
-import type { Failure } from "../failure.ts";
-import { FULL_BATCH_BYTES, StickyPartitioner } from "../sticky-partitioner.ts";
+import { type Compression, partitionOfKey } from "@vitrine/protocol";
+import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
+import { findTopic } from "../topic-lookup.ts";
+import { type GroupMetadata, type OffsetToSend, TransactionManager } from "../transactions/transaction-manager.ts";
+import type { TransactionPhase } from "../transactions/transaction-state.ts";
+import { BufferBudget } from "./buffer-budget.ts";
+import { type Acks, type BatchIdentity, type Delivery, isRecordFailure } from "./delivery.ts";
+import type { OutcomeListener, ProduceOutcome } from "./delivery.ts";
 import { sendWithKey } from "./idempotency-key.ts";
-import { LaneQueue } from "./lane-queue.ts";
-import type { Ended, Job } from "./lane-queue.ts";
-import { recordBytesMax } from "./new-record.ts";
 import type { NewRecord } from "./new-record.ts";
+import { groupByPartition, type ProducerRecord, type TopicLookup } from "./partitioning.ts";
+import { PendingCalls } from "./pending-calls.ts";
 import { ProducerSequences } from "./producer-sequences.ts";
-import { sendBatch, type BatchIdentity } from "./send-batch.ts";
-import { notSentInTime } from "./why.ts";
-import type { IdentifiedWrite, WriteIdentity } from "./write-identity.ts";
-import { type Writer, Writers } from "./writers.ts";
+import { SendLoop } from "./send-loop.ts";
+import { Sender, type Submission } from "./sender.ts";
+import { SequencerPool, SEQUENCES } from "./sequencers.ts";
+import type { WriteIdentity } from "./write-identity.ts";
 
-export type Acks = "0" | "1" | "all";
-
-export interface Delivery {
-  readonly topic: TopicInfo;
-  readonly partition: number;
-  readonly acks: Acks;
-  readonly timeoutMs: number;
-  /** Default: none. */
+export interface ProducerOptions {
+  /** Default "all", which transactions always use. */
+  readonly acks?: Acks;
   readonly compression?: Compression;
+  /** How long a record is queued and retried. Default two minutes; may be `Infinity`. */
+  readonly deliveryTimeoutMs?: number;
+  /** Default: 32 MiB for this producer alone. */
+  readonly budget?: BufferBudget;
+  readonly transactionalId?: string;
+  /** The coordinator aborts a transaction that is open for longer. Default one minute. */
+  readonly transactionTimeoutMs?: number;
+  /**
+   * Whether to retry a batch after a transient rejection, such as too few in-sync replicas. Without a delivery timeout
+   * it is also asked every 30 seconds. Leader changes and lost responses are always retried. Default: true.
+   */
+  readonly shouldRetry?: (failure: Failure) => boolean;
+  /** Whether a record's failure also fails the later records that are queued for its partition. Default: false. */
+  readonly stopsPartition?: (failure: Failure) => boolean;
 }
 
-export type ProduceOutcome =
-  | {
-      readonly ok: true;
-      /** Offset of the job's first record; the others follow without a hole. */
-      readonly firstOffset: number;
-      /** Set where the topic stamps records itself (message.timestamp.type=LogAppendTime). */
-      readonly logAppendTimeMs: number | null;
-      readonly leader: number;
-      readonly leaderEpoch: number;
-      /** The batch had been written before; these are its old offsets. */
-      readonly duplicate?: true;
-    }
-  | {
-      readonly ok: false;
-      readonly failure: Failure;
-      /** The records at fault, by index, where the leader names them. */
-      readonly faults?: readonly RecordFault[];
-    };
-
-export interface RecordFault {
-  readonly index: number;
-  readonly failure: Failure;
+/** By the index of the record. Partition and offset are -1 for a record that failed. */
+export interface ProduceResults {
+  readonly partitions: Int32Array;
+  readonly offsets: Float64Array;
+  readonly failures: ReadonlyMap<number, Failure>;
 }
 
-/** Told once for each run of neighbouring records that share an outcome. */
-export type TellRecords = (index: number, count: number, outcome: ProduceOutcome) => void;
+const BUFFER_BYTES = 32 << 20;
+const DELIVERY_TIMEOUT_MS = 120_000;
+/** Calls that wait for buffer space or metadata. Further calls fail. */
+const WAITING_CALLS_MAX = 100_000;
+const BUFFER_FULL = failureOf("REQUEST_TIMED_OUT", `${WAITING_CALLS_MAX} calls already wait for buffer space`, {
+  sideEffects: "none",
+});
 
-/** Records, and the sum of their sizes as `recordBytesMax` has them. */
-interface Load {
-  readonly records: readonly NewRecord[];
-  readonly bytes: number;
-}
-
-interface Lane {
-  readonly key: string;
-  /** Topic id and partition. */
-  readonly place: string;
-  readonly writer: Writer;
-  readonly delivery: Delivery;
-  readonly queue: LaneQueue;
-  running: boolean;
-  /** Jobs whose batch is under way. */
-  away: number;
-}
-
-/** Requests under way at the same time that are a crowd. */
-const CROWD_JOBS = 16;
-/** It is over when nobody has seen one for so long: between two batches nearly all of them wait for their writers. */
-const CROWD_MS = 50;
-/**
- * So long a batch waits for more records in a crowd; less than Kafka's producers wait by default (`linger.ms`, 5 since 4.0). With 64 writers that nearly
- * halves what the brokers spend on each record.
- */
-const LINGER_MS = 3;
-/** Header of a batch, and a little air. */
-const BATCH_OVERHEAD = 128;
-const BATCH_BYTES_MAX = 1_048_588;
-/** A partition whose batch has been away for so long gets no more records without a key: its leader may be gone. */
-const SLOW_MS = 50;
-
-/** Largest sum of record sizes that fits one batch of the topic. */
-export function batchRoom({ config }: TopicInfo): number {
-  const set = Number(config.get("max.message.bytes") ?? BATCH_BYTES_MAX);
-  return Math.max(1, Math.min(set, BATCH_BYTES_MAX) - BATCH_OVERHEAD);
-}
-
-function bytesOf(records: readonly NewRecord[]): number {
-  return records.reduce((sum, record) => sum + recordBytesMax(record), 0);
-}
+/** Called for the records at these indexes of a call, which share a partition and an outcome. */
+type ResultListener = (indexes: readonly number[], partition: number, outcome: ProduceOutcome) => void;
 
 export class Producer {
+  readonly budget: BufferBudget;
   readonly #engine: Engine;
-  readonly #queueBytesMax: number;
-  readonly #lanes = new Map<string, Lane>();
-  readonly #queuedBytes = new Map<string, number>();
-  readonly #sticky: StickyPartitioner;
-  readonly #writers = new Writers();
-  readonly #sequences = new ProducerSequences();
-  /** When the batch that is away left, by topic id and partition. */
-  readonly #leftAtMs = new Map<string, number>();
-  #bytes = 0;
-  #waiters: (() => void)[] = [];
-  #crowdSeenMs = -Infinity;
+  readonly #defaults: Omit<Delivery, "topic" | "partition">;
+  readonly #sender: Sender;
+  readonly #loop: SendLoop;
+  readonly #transaction: TransactionManager | null;
+  readonly #calls = new PendingCalls();
+  readonly #callerSequences = new ProducerSequences();
+  readonly #lookups = new Map<string, Promise<TopicInfo | Failure>>();
+  /** The last call that waits for buffer space or metadata. Later calls queue behind it, to preserve their order. */
+  #lastWaiting: Promise<unknown> = Promise.resolve();
+  #waitingCount = 0;
+  #isClosed = false;
 
-  constructor(options: { engine: Engine; queueBytesMax: number; random: Random }) {
-    this.#engine = options.engine;
-    this.#queueBytesMax = options.queueBytesMax;
-    this.#sticky = new StickyPartitioner(options.random);
+  constructor(engine: Engine, options: ProducerOptions = {}) {
+    const { acks = "all", compression = "none", deliveryTimeoutMs: timeoutMs = DELIVERY_TIMEOUT_MS } = options;
+    const { transactionalId, transactionTimeoutMs, shouldRetry = () => true, stopsPartition = () => false } = options;
+    const transaction =
+      transactionalId === undefined ? null : new TransactionManager(engine, transactionalId, transactionTimeoutMs);
+    this.budget = options.budget ?? new BufferBudget(BUFFER_BYTES);
+    this.#engine = engine;
+    this.#defaults = { acks, compression, timeoutMs };
+    this.#transaction = transaction;
+    this.#sender = new Sender({
+      cluster: engine,
+      random: seededRandom(randomInt(2 ** 32)),
+      sequencers: transaction?.state ?? new SequencerPool(randomUUID()),
+      isTransactional: transaction !== null,
+      shouldRetry: (failure) => (transaction?.state.failure ?? null) === null && shouldRetry(failure),
+      stopsPartition: (failure) => stopsPartition(failure) || (transaction !== null && !isRecordFailure(failure)),
+    });
+    const concurrentCalls = () => (this.#calls.flushCount > 0 ? null : this.#calls.count);
+    this.#loop = new SendLoop({ engine, sender: this.#sender, budget: this.budget, transaction, concurrentCalls });
   }
 
-  /** Bytes that wait or are in flight. */
-  get queuedBytes(): number {
-    return this.#bytes;
-  }
-
-  /** Resolves when the queue has room again; a body is read only then. */
-  async room(): Promise<void> {
-    while (this.#bytes >= this.#queueBytesMax) await new Promise<void>((resolve) => this.#waiters.push(resolve));
-  }
-
-  /** Partition for records without a key: sticky per batch, adaptive. */
-  stickyPartition({ topicId, partitions }: TopicInfo): number {
-    const queued = (partition: number) => this.#queuedBytes.get(`${topicId}/${partition}`) ?? 0;
-    const partition = this.#sticky.choose(topicId, partitions, queued);
-    const leftAtMs = this.#leftAtMs.get(`${topicId}/${partition}`);
-    if (leftAtMs === undefined || performance.now() - leftAtMs < SLOW_MS) return partition;
-    this.#sticky.leave(topicId, partition);
-    return this.#sticky.choose(topicId, partitions, queued);
-  }
-
-  /** Sends records as part of one batch: all of them are written, next to each other, or none. */
-  send(delivery: Delivery, records: readonly NewRecord[]): Promise<ProduceOutcome> {
-    const { promise, resolve } = Promise.withResolvers<ProduceOutcome>();
-    this.#add(delivery, { records, bytes: bytesOf(records) }, true, (_index, _count, outcome) => resolve(outcome));
-    return promise;
-  }
-
-  /** Sends records as a batch of its own, which its leader knows when it comes again. */
-  sendAs(identity: BatchIdentity, delivery: Delivery, records: readonly NewRecord[]): Promise<ProduceOutcome> {
-    return this.#sendAlone(delivery, records, ({ send }) => send(identity));
-  }
-
-  /** The same for a caller that identifies its request, so that a repeat writes nothing. */
-  sendOnce(identity: WriteIdentity, delivery: Delivery, records: readonly NewRecord[]): Promise<ProduceOutcome> {
-    return this.#sendAlone(delivery, records, (write) =>
-      identity.kind === "key" ? sendWithKey(identity, write) : this.#sequences.send(identity, write),
+  /** Resolves when the record is acknowledged, or rejects with a `KafkaError`. */
+  produce(record: ProducerRecord): Promise<{ readonly partition: number; readonly offset: number }> {
+    return new Promise((resolve, reject) =>
+      this.#admit([record], (_indexes, partition, outcome) => {
+        if (outcome.ok) resolve({ partition, offset: outcome.firstOffset });
+        else reject(new KafkaError(outcome.failure));
+      }),
     );
   }
 
-  async #sendAlone(
-    delivery: Delivery,
-    records: readonly NewRecord[],
-    run: (write: IdentifiedWrite) => Promise<ProduceOutcome>,
-  ): Promise<ProduceOutcome> {
-    const engine = this.#engine;
-    const deadline = performance.now() + delivery.timeoutMs;
-    const send = (identity: BatchIdentity) => sendBatch(engine, delivery, records, deadline, identity);
-    const bytes = bytesOf(records);
-    this.#count(delivery, bytes);
-    try {
-      return await run({ engine, delivery, records, deadline, send });
-    } finally {
-      this.#count(delivery, -bytes);
+  /** Resolves when every record has its outcome, and never rejects. Much cheaper than one `produce` per record. */
+  produceAll(records: readonly ProducerRecord[]): Promise<ProduceResults> {
+    const partitions = new Int32Array(records.length).fill(-1);
+    const offsets = new Float64Array(records.length).fill(-1);
+    const failures = new Map<number, Failure>();
+    let remaining = records.length;
+    if (remaining === 0) return Promise.resolve({ partitions, offsets, failures });
+    return new Promise((resolve) =>
+      this.#admit(records, (indexes, partition, outcome) => {
+        if (outcome.ok) {
+          let offset = outcome.firstOffset;
+          for (const index of indexes) {
+            partitions[index] = partition;
+            offsets[index] = offset++;
+          }
+        } else for (const index of indexes) failures.set(index, outcome.failure);
+        remaining -= indexes.length;
+        if (remaining === 0) resolve({ partitions, offsets, failures });
+      }),
+    );
+  }
+
+  /** The partition that `produce` would choose now. */
+  partitionFor(topic: TopicInfo, key: Uint8Array | null): number {
+    if (key !== null) return partitionOfKey(key, topic.partitions.length);
+    return this.#sender.stickyPartition(topic, performance.now());
+  }
+
+  /**
+   * Writes the records in one batch: all at consecutive offsets, or none. With an `identity`, repeating the call writes
+   * nothing, even from another process.
+   */
+  send(delivery: Delivery, records: readonly NewRecord[], identity: WriteIdentity | null = null) {
+    const rejection = this.#rejection();
+    if (rejection !== null) return Promise.resolve<ProduceOutcome>({ ok: false, failure: rejection });
+    if (identity !== null && this.#transaction !== null) throw new TypeError("a transaction has its own identity");
+    const deadlineMs = performance.now() + delivery.timeoutMs;
+    const send = (batchIdentity?: BatchIdentity) =>
+      new Promise<ProduceOutcome>((resolve) => {
+        const onOutcome: OutcomeListener = (_index, _count, outcome) => resolve(outcome);
+        this.#submit(delivery, { records, deadlineMs, isAtomic: true, onOutcome, identity: batchIdentity });
+      });
+    return this.#calls.track(() => {
+      if (identity === null) return send();
+      const write = { engine: this.#engine, delivery, records, deadline: deadlineMs, send };
+      if (identity.kind === "key") return sendWithKey(identity, write);
+      if (identity.kind === "producer") return this.#callerSequences.send(identity, write);
+      return send({ producerId: identity.producerId, producerEpoch: 0, baseSequence: identity.offset % SEQUENCES });
+    });
+  }
+
+  /** Writes the records in order. Each has its own outcome, so an invalid record does not affect the others. */
+  sendEach(delivery: Delivery, records: readonly NewRecord[], listener: OutcomeListener): void {
+    const failure = this.#rejection();
+    if (failure !== null) return listener(0, records.length, { ok: false, failure });
+    const end = this.#calls.begin();
+    let remaining = records.length;
+    const onOutcome: OutcomeListener = (index, count, outcome) => {
+      if ((remaining -= count) === 0) end();
+      listener(index, count, outcome);
+    };
+    const deadlineMs = performance.now() + delivery.timeoutMs;
+    this.#submit(delivery, { records, deadlineMs, isAtomic: false, onOutcome });
+  }
+
+  /** Resolves when all earlier calls have their outcome. It reports no failures; those calls do. */
+  flush(): Promise<void> {
+    this.#loop.schedule();
+    return this.#calls.flush();
+  }
+
+  /** Rejects further records, and aborts an open transaction or else flushes. The engine stays open. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    // If the abort fails, the transaction times out instead.
+    if (this.transactionPhase === "open") await this.abortTransaction().catch(() => undefined);
+    await this.flush();
+  }
+
+  get transactionPhase(): TransactionPhase {
+    return this.#transaction?.state.phase ?? "uninitialized";
+  }
+
+  /**
+   * Fences earlier producers with the same transactional id, and completes or aborts their last transaction. Call it
+   * before the first transaction, or to take the id back after a fatal error.
+   */
+  initTransactions(): Promise<void> {
+    return this.#transactional().init();
+  }
+
+  beginTransaction(): void {
+    this.#transactional().state.begin();
+  }
+
+  /** Commits a group's offsets with the transaction. With member fields, the group fences a stale member (KIP-447). */
+  sendOffsets(offsets: readonly OffsetToSend[], group: GroupMetadata): Promise<void> {
+    return this.#calls.track(() => this.#transactional().sendOffsets(offsets, group));
+  }
+
+  /** Flushes and commits. If a record or offset of the transaction has failed, it aborts instead and rejects. */
+  commitTransaction(): Promise<void> {
+    return this.#transactional().end("commit", () => this.flush());
+  }
+
+  /** Fails the queued records, waits for those in flight, and aborts. Does nothing if no transaction is open. */
+  abortTransaction(): Promise<void> {
+    return this.#transactional().end("abort", (failure) => {
+      if (failure !== null) this.#sender.failQueued(failure);
+      return this.flush();
+    });
+  }
+
+  #transactional(): TransactionManager {
+    return this.#transaction ?? fail(failureOf("INVALID_TXN_STATE", "the producer has no transactional id"));
+  }
+
+  /** Why no new records are accepted; null if they are. */
+  #rejection(): Failure | null {
+    if (this.#isClosed) return failureOf("INVALID_REQUEST", "the producer is closed");
+    return this.#transaction?.state.writeRejection() ?? null;
+  }
+
+  #submit(delivery: Delivery, submission: Submission): void {
+    if (submission.records.length === 0) throw new RangeError("a write must contain at least one record");
+    this.#loop.submit(this.#transaction === null ? delivery : { ...delivery, acks: "all" }, submission);
+  }
+
+  /** Queues the records once the buffer has space and their topics are known. */
+  #admit(records: readonly ProducerRecord[], listener: ResultListener): void {
+    const rejection = this.#rejection();
+    if (rejection !== null) return listener([...records.keys()], -1, { ok: false, failure: rejection });
+    const end = this.#calls.begin();
+    let remaining = records.length;
+    const report: ResultListener = (indexes, partition, outcome) => {
+      if (!outcome.ok) this.#transaction?.state.onFailure(outcome.failure);
+      if ((remaining -= indexes.length) === 0) end();
+      listener(indexes, partition, outcome);
+    };
+    if (this.#waitingCount >= WAITING_CALLS_MAX)
+      return report([...records.keys()], -1, { ok: false, failure: BUFFER_FULL });
+    const deadlineMs = performance.now() + this.#defaults.timeoutMs;
+    const topics = new Map<string, TopicInfo | Failure | Promise<TopicInfo | Failure>>();
+    let mustWait = this.#waitingCount > 0 || this.budget.isFull;
+    for (const { topic: name } of records) {
+      if (topics.has(name)) continue;
+      const known = this.#engine.topic(name);
+      mustWait ||= known === undefined;
+      topics.set(name, known ?? this.#lookUp(name));
     }
+    const lookup = (name: string) => topics.get(name) as TopicInfo | Failure;
+    if (!mustWait) return this.#enqueue(records, lookup, deadlineMs, report);
+    this.#waitingCount++;
+    this.#lastWaiting = this.#lastWaiting.then(async () => {
+      for (const [name, topic] of topics) topics.set(name, await topic);
+      await this.budget.room();
+      this.#waitingCount--;
+      const failure = this.#transaction?.state.failure ?? null;
+      this.#enqueue(records, failure === null ? lookup : () => failure, deadlineMs, report);
+    });
   }
 
-  /** Sends records of which each stands for itself: one that is refused does not keep the others from being written, in their order. */
-  sendEach(delivery: Delivery, load: Load, tell: TellRecords): void {
-    this.#add(delivery, load, false, tell);
-  }
-
-  #add(delivery: Delivery, { records, bytes }: Load, whole: boolean, tell: TellRecords): void {
-    const { topic, partition, acks, timeoutMs } = delivery;
-    const key = `${topic.topicId}/${partition}/${acks}/${timeoutMs}`;
-    let lane = this.#lanes.get(key);
-    if (lane === undefined) {
-      const place = `${topic.topicId}/${partition}`;
-      const writer = this.#writers.take(place);
-      lane = { key, place, writer, delivery, queue: new LaneQueue(), running: false, away: 0 };
-      this.#lanes.set(key, lane);
+  #lookUp(name: string): Promise<TopicInfo | Failure> {
+    let lookup = this.#lookups.get(name);
+    if (lookup === undefined) {
+      lookup = findTopic(this.#engine, name)
+        .catch((error: KafkaError) => error.failure)
+        .finally(() => this.#lookups.delete(name));
+      this.#lookups.set(name, lookup);
     }
-    this.#count(delivery, bytes);
-    lane.queue.add({ records, bytes, from: 0, deadline: performance.now() + timeoutMs, whole, tell });
-    if (!lane.running) {
-      lane.running = true;
-      // One turn of the loop later: requests that arrived in the same poll phase share the batch.
-      setImmediate(() => void this.#run(lane));
-    }
+    return lookup;
   }
 
-  async #run(lane: Lane): Promise<void> {
-    const { delivery, queue } = lane;
-    while (!queue.isEmpty) {
-      if (this.#isCrowded() && queue.bytes < FULL_BATCH_BYTES)
-        await new Promise((resolve) => setTimeout(resolve, LINGER_MS));
-      const { batch, late } = queue.take(performance.now(), this.#batchRoom(delivery.topic));
-      for (const job of late)
-        this.#end(lane, { job, outcome: { ok: false, failure: notSentInTime(this.#engine, delivery) } });
-      if (batch.length > 0) await this.#ship(lane, batch);
-    }
-    lane.running = false;
-    this.#lanes.delete(lane.key);
-    this.#writers.giveBack(lane.place, lane.writer);
-  }
-
-  #isCrowded(): boolean {
-    const nowMs = performance.now();
-    let jobs = 0;
-    // Each lane has one at least, so a few are looked at.
-    for (const { queue, away } of this.#lanes.values()) {
-      jobs += queue.length + away;
-      if (jobs < CROWD_JOBS) continue;
-      this.#crowdSeenMs = nowMs;
-      return true;
-    }
-    return nowMs - this.#crowdSeenMs < CROWD_MS;
-  }
-
-  async #ship(lane: Lane, batch: readonly Job[]): Promise<void> {
-    const { place } = lane;
-    const { topic, partition } = lane.delivery;
-    const records = batch.length === 1 ? batch[0]!.records : batch.flatMap((job) => job.records);
-    const bytes = batch.reduce((sum, job) => sum + job.bytes, 0);
-    this.#sticky.batchLeft(topic.topicId, partition, { records: records.length, bytes });
-    this.#leftAtMs.set(place, performance.now());
-    lane.away = batch.length;
-    const outcome = await this.#sendOnceOrTell(lane, records, batch[0]!.deadline);
-    lane.away = 0;
-    this.#leftAtMs.delete(place);
-    if (!outcome.ok) {
-      for (const ended of lane.queue.refused(batch, outcome)) this.#end(lane, ended);
-      return;
-    }
-    let index = 0;
-    for (const job of batch) {
-      this.#end(lane, { job, outcome: { ...outcome, firstOffset: outcome.firstOffset + index } });
-      index += job.records.length;
-    }
-  }
-
-  async #sendOnceOrTell(
-    { delivery, writer }: Lane,
-    records: readonly NewRecord[],
-    deadline: number,
-  ): Promise<ProduceOutcome> {
-    for (;;) {
-      const outcome = await sendBatch(this.#engine, delivery, records, deadline, writer.identity);
-      if (writer.settle(outcome, records.length) === "again") continue;
-      if (!outcome.ok) return outcome;
-      // That a leader had it already is our own business: the caller has sent it once.
-      const { duplicate: _, ...written } = outcome;
-      return written;
-    }
-  }
-
-  #batchRoom(topic: TopicInfo): number {
-    return batchRoom(this.#engine.topicById(topic.topicId) ?? topic);
-  }
-
-  #end(lane: Lane, { job, outcome }: Ended): void {
-    this.#count(lane.delivery, -job.bytes);
-    job.tell(job.from, job.records.length, outcome);
-  }
-
-  #count(delivery: Delivery, bytes: number): void {
-    this.#bytes += bytes;
-    const key = `${delivery.topic.topicId}/${delivery.partition}`;
-    const queued = (this.#queuedBytes.get(key) ?? 0) + bytes;
-    if (queued <= 0) this.#queuedBytes.delete(key);
-    else this.#queuedBytes.set(key, queued);
-    if (this.#bytes < this.#queueBytesMax && this.#waiters.length > 0) {
-      const waiters = this.#waiters;
-      this.#waiters = [];
-      for (const waiter of waiters) waiter();
+  #enqueue(records: readonly ProducerRecord[], lookup: TopicLookup, deadlineMs: number, report: ResultListener): void {
+    const { groups, failures } = groupByPartition(records, lookup, (topic) => this.partitionFor(topic, null));
+    for (const [index, failure] of failures) report([index], -1, { ok: false, failure });
+    for (const { topic, partition, records: ofPartition, indexes } of groups) {
+      const onOutcome: OutcomeListener = (from, count, outcome) =>
+        report(count === indexes.length ? indexes : indexes.slice(from, from + count), partition, outcome);
+      const delivery = { topic, partition, ...this.#defaults };
+      this.#submit(delivery, { records: ofPartition, deadlineMs, isAtomic: false, onOutcome });
     }
   }
 }

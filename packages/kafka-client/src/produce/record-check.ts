@@ -1,13 +1,13 @@
 /**
  * Validates each record against the topic's configuration before it is sent, because a leader rejects the whole batch
- * for one invalid record. Checks that depend on the leader's defaults or clock are left to the leader; `LaneQueue` then
+ * for one invalid record. Checks that depend on the leader's defaults or clock are left to the leader; `RecordQueue` then
  * resends the valid records.
  */
 import type { TopicInfo } from "@vitrine/engine";
 import { type Failure, failureOf } from "../failure.ts";
 import type { NewRecord } from "./new-record.ts";
 
-/** Gives a failure for a record without a key where the topic is compacted, and for one that no batch of the topic can hold. */
+/** The check fails a record that has no key although the topic is compacted, or that fits no batch of the topic. */
 export function recordCheck({ name, config }: TopicInfo): (record: NewRecord) => Failure | null {
   const needsKey = /\bcompact\b/.test(config.get("cleanup.policy") ?? "");
   const bytesMax = Number(config.get("max.message.bytes") ?? Infinity);

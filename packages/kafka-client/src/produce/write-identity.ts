@@ -8,13 +8,11 @@
  * `Producer-Id`, `Producer-Epoch` and `Producer-Seq` are for programs that send a sequence of requests to one
  * partition. Sequence gaps and older epochs are rejected.
  */
-import { createHash } from "node:crypto";
 import type { Engine } from "@vitrine/engine";
+import type { BatchIdentity, Delivery, ProduceOutcome } from "./delivery.ts";
 import type { NewRecord } from "./new-record.ts";
-import type { Delivery, ProduceOutcome } from "./producer.ts";
-import type { BatchIdentity } from "./send-batch.ts";
 
-export type WriteIdentity =
+export type CallerIdentity =
   | { readonly kind: "key"; readonly name: string; readonly producerId: number }
   | {
       readonly kind: "producer";
@@ -24,8 +22,10 @@ export type WriteIdentity =
       readonly sequence: number;
     };
 
-/** Sequences wrap around to 0 here. */
-export const SEQUENCES = 2 ** 31;
+export type WriteIdentity =
+  | CallerIdentity
+  /** For a partition's only writer: the expected offset is the sequence, so no offset can be written twice. */
+  | { readonly kind: "offset"; readonly producerId: number; readonly offset: number };
 
 /** The records of one request for one partition. */
 export interface IdentifiedWrite {
@@ -43,10 +43,4 @@ export function sequenceErrorOf(outcome: ProduceOutcome) {
   if (outcome.ok || outcome.failure.sideEffects !== "none") return null;
   const { error } = outcome.failure;
   return error === "OUT_OF_ORDER_SEQUENCE_NUMBER" || error === "INVALID_PRODUCER_EPOCH" ? error : null;
-}
-
-/** Upper half of the ids that a number holds exactly; the controller counts its own from 0. */
-export function producerIdOf(...parts: readonly string[]): number {
-  const digest = createHash("sha256").update(JSON.stringify(parts)).digest();
-  return 2 ** 52 + (digest.readUIntBE(0, 6) * 16 + (digest[6]! & 15));
 }

@@ -6,7 +6,7 @@ import type { ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { fail, type Failure, failureOf } from "../failure.ts";
 import { nextMetadata } from "../metadata-wait.ts";
-import { partitionFacts, partitionState } from "../produce/why.ts";
+import { partitionFacts, partitionState } from "../produce/write-failures.ts";
 import { earlierPositions } from "./earlier-topic.ts";
 import { lastStarts } from "./last-start.ts";
 import { DECOMPRESSION_ERRORS } from "./decompression-errors.ts";

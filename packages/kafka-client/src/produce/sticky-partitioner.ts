@@ -8,16 +8,16 @@ import type { Random } from "@vitrine/core";
 import { randomBelow } from "@vitrine/core";
 import type { PartitionInfo } from "@vitrine/engine";
 
-/** Beyond it the choices are forgotten; each is drawn anew. */
+/** Beyond this many topics, all choices are discarded. */
 const TOPICS_MAX = 10_000;
-/** A batch of fewer records leaves nobody waiting for another. */
-const CROWD_RECORDS = 4;
+/** A batch with fewer records indicates few concurrent writers. */
+const BUSY_RECORDS = 4;
 /** Kafka's `batch.size`. */
 export const FULL_BATCH_BYTES = 16_384;
 
 interface Choice {
   readonly partition: number;
-  /** Left for it since it was drawn. */
+  /** Bytes sent since the partition was chosen. */
   bytes: number;
 }
 
@@ -29,7 +29,7 @@ export class StickyPartitioner {
     this.#random = random;
   }
 
-  /** The partition for the next record without a key. `queued` tells how much waits for a partition (any unit). */
+  /** The partition for the next record without a key. `queued` returns a partition's backlog, in any unit. */
   choose(topicId: string, partitions: readonly PartitionInfo[], queued: (partition: number) => number): number {
     const current = this.#chosen.get(topicId)?.partition;
     if (current !== undefined && partitions[current] !== undefined && partitions[current].leader !== -1) return current;
@@ -39,15 +39,15 @@ export class StickyPartitioner {
     return drawn;
   }
 
-  /** A batch of this partition has left: the next record without a key gets a new draw, unless there is a crowd and room for more. */
-  batchLeft(topicId: string, partition: number, { records, bytes }: { records: number; bytes: number }): void {
+  /** Switches to another partition, unless writers are concurrent and have not yet sent a full batch. */
+  onBatchSent(topicId: string, partition: number, { records, bytes }: { records: number; bytes: number }): void {
     const choice = this.#chosen.get(topicId);
     if (choice?.partition !== partition) return;
     choice.bytes += bytes;
-    if (records < CROWD_RECORDS || choice.bytes >= FULL_BATCH_BYTES) this.#chosen.delete(topicId);
+    if (records < BUSY_RECORDS || choice.bytes >= FULL_BATCH_BYTES) this.#chosen.delete(topicId);
   }
 
-  /** The partition is slow: the next record without a key gets a new draw. */
+  /** The partition is slow: the next record without a key gets a new choice. */
   leave(topicId: string, partition: number): void {
     if (this.#chosen.get(topicId)?.partition === partition) this.#chosen.delete(topicId);
   }

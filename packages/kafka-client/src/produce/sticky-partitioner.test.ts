@@ -21,13 +21,13 @@ test("one partition is kept until its batch leaves", () => {
   const rows = partitions([1, 1, 1, 1]);
   const first = sticky.choose("t", rows, () => 0);
   for (let i = 0; i < 20; i++) expect(sticky.choose("t", rows, () => 0)).toBe(first);
-  sticky.batchLeft("t", (first + 1) % 4, ONE);
+  sticky.onBatchSent("t", (first + 1) % 4, ONE);
   expect(sticky.choose("t", rows, () => 0)).toBe(first);
   const seen = new Set<number>();
   for (let i = 0; i < 50; i++) {
     const next = sticky.choose("t", rows, () => 0);
     seen.add(next);
-    sticky.batchLeft("t", next, ONE);
+    sticky.onBatchSent("t", next, ONE);
   }
   expect(seen).toEqual(new Set([0, 1, 2, 3]));
 });
@@ -37,7 +37,7 @@ test("partitions without a leader are left out while others have one, and a choi
   for (let i = 0; i < 50; i++) {
     const next = sticky.choose("t", partitions([-1, 1, -1]), () => 0);
     expect(next).toBe(1);
-    sticky.batchLeft("t", next, ONE);
+    sticky.onBatchSent("t", next, ONE);
   }
   expect(sticky.choose("t", partitions([1, 1, -1]), () => 0)).toBeLessThan(2);
   expect([0, 1]).toContain(sticky.choose("u", partitions([-1, -1]), () => 0));
@@ -50,7 +50,7 @@ test("a long queue is drawn less often, as its share of the room says", () => {
   for (let i = 0; i < 2_000; i++) {
     const next = sticky.choose("t", partitions([1, 1]), (partition) => queued[partition]!);
     counts[next]! += 1;
-    sticky.batchLeft("t", next, ONE);
+    sticky.onBatchSent("t", next, ONE);
   }
   // Weights 1 and 10: one in eleven.
   expect(counts[0]! / 2_000).toBeGreaterThan(0.06);
@@ -68,14 +68,14 @@ test("a crowd with small records keeps its partition for a full batch, unless it
       if (next === last) runs[runs.length - 1]! += 1;
       else runs.push(1);
       last = next;
-      sticky.batchLeft("t", next, each);
+      sticky.onBatchSent("t", next, each);
     }
     return Math.min(...runs.slice(0, -1));
   };
   expect(keptFor(200, { records: 40, bytes: 4_096 })).toBe(4);
   expect(keptFor(200, { records: 40, bytes: 20_000 })).toBe(1);
   const slow = sticky.choose("t", rows, () => 0);
-  sticky.batchLeft("t", slow, { records: 40, bytes: 4_096 });
+  sticky.onBatchSent("t", slow, { records: 40, bytes: 4_096 });
   const others = new Set<number>();
   for (let i = 0; i < 50; i++) {
     sticky.leave(

@@ -1,0 +1,139 @@
+/** One batch from its first attempt to its outcome: where it goes, and which results are retried (PR4 to PR8). */
+import type { PartitionInfo } from "@vitrine/engine";
+import { buildBatch } from "@vitrine/protocol";
+import type { Failure } from "../failure.ts";
+import type { BatchIdentity, ClusterMetadata, Delivery, Failed, ProduceOutcome } from "./delivery.ts";
+import type { NewRecord } from "./new-record.ts";
+import type { AttemptResult } from "./produce-response.ts";
+import type { Job } from "./record-queue.ts";
+import { notConfirmedInTime, notSentInTime, rejectedAfterUnknown, rejectedByLeader } from "./write-failures.ts";
+
+const BACKOFF_MS = 10;
+const BACKOFF_MAX_MS = 200;
+/** A batch without a deadline reports a timeout to `shouldRetry` at this interval. */
+const PERIOD_MS = 30_000;
+/** Metadata may lack a new topic for a moment. After this time, the topic has been deleted. */
+const UNKNOWN_TOPIC_MS = 2_000;
+/** A batch stores timestamps as zig-zag differences from its first one, which must stay below 2^53. */
+const TIMESTAMP_SPREAD_MS = 2 ** 52;
+
+export interface BatchContext {
+  readonly cluster: ClusterMetadata;
+  readonly shouldRetry: (failure: Failure) => boolean;
+}
+
+export class Batch {
+  readonly delivery: Delivery;
+  readonly jobs: readonly Job[];
+  readonly records: readonly NewRecord[];
+  readonly identity: BatchIdentity | null;
+  /** No attempt starts before this time. */
+  retryAtMs = 0;
+  /** The deadline, or the end of the current period if there is none. */
+  expiresAtMs: number;
+  isLeaderless = false;
+  readonly #context: BatchContext;
+  readonly #createdMs: number;
+  #bytes: Uint8Array | null = null;
+  #backoffMs = BACKOFF_MS;
+  /** Set once an attempt has ended with an unknown outcome. */
+  #mayBeWritten = false;
+  /** The last retried rejection, which explains a timeout best. */
+  #rejection: Failure | null = null;
+
+  constructor(
+    context: BatchContext,
+    { delivery, jobs, identity }: Pick<Batch, "delivery" | "jobs" | "identity">,
+    nowMs: number,
+  ) {
+    this.#context = context;
+    this.delivery = delivery;
+    this.jobs = jobs;
+    this.records = jobs.length === 1 ? jobs[0]!.records : jobs.flatMap((job) => job.records);
+    this.identity = identity;
+    this.#createdMs = nowMs;
+    this.expiresAtMs = this.#expiry(nowMs);
+  }
+
+  /** Encoded once, so that every attempt sends the same bytes. */
+  get bytes(): Uint8Array {
+    const { compression = "none" } = this.delivery;
+    return (this.#bytes ??= buildBatch(this.records, { ...this.identity, compression }));
+  }
+
+  /** Returns the partition whose leader gets the next attempt, the final failure, or null to wait for `retryAtMs`. */
+  next(nowMs: number): PartitionInfo | Failed | null {
+    const { cluster } = this.#context;
+    const { delivery } = this;
+    const invalid = this.#bytes === null ? invalidTimestamps(this.records) : null;
+    if (invalid !== null) return this.#fail(rejectedByLeader(cluster, delivery, "INVALID_TIMESTAMP", invalid));
+    if (nowMs >= this.expiresAtMs) return this.#expire(nowMs);
+    if (nowMs < this.retryAtMs) return null;
+    const topic = cluster.topic(delivery.topic.name);
+    const partition = topic?.topicId === delivery.topic.topicId ? topic.partitions[delivery.partition] : undefined;
+    this.isLeaderless = partition === undefined || partition.leader === -1;
+    if (partition !== undefined && !this.isLeaderless) return partition;
+    if (partition !== undefined || nowMs - this.#createdMs <= UNKNOWN_TOPIC_MS) return this.#backOff(nowMs);
+    const message = `topic ${delivery.topic.name} no longer exists`;
+    return this.#fail(rejectedByLeader(cluster, delivery, "UNKNOWN_TOPIC_OR_PARTITION", message));
+  }
+
+  /** Returns the final outcome, or null if the batch will be retried. */
+  onAttempt(result: AttemptResult, nowMs: number): ProduceOutcome | null {
+    if (result === "not-appended") return this.#backOff(nowMs);
+    if (result.ok) return result;
+    const { failure } = result;
+    const hadEffects = failure.sideEffects !== "none";
+    // Without an identity, the leader cannot detect a duplicate.
+    if (hadEffects && this.identity === null) return result;
+    const isLost = failure.sideEffects === "possible" && failure.error !== "KAFKA_STORAGE_ERROR";
+    if (!isLost && result.isIsrRecovering !== true) {
+      if (!failure.retriable && !hadEffects) return this.#fail(failure, result.faults);
+      // Only a retry can resolve the unknown outcome of an earlier attempt.
+      const mustRetry = this.#mayBeWritten && failure.retriable;
+      if (this.#context.shouldRetry(failure)) this.#backoffMs = BACKOFF_MAX_MS;
+      else if (!mustRetry) return this.#fail(failure);
+    }
+    this.#mayBeWritten ||= hadEffects;
+    this.#rejection = failure;
+    return this.#backOff(nowMs);
+  }
+
+  #backOff(nowMs: number): null {
+    this.retryAtMs = Math.min(nowMs + this.#backoffMs, this.expiresAtMs);
+    this.#backoffMs = Math.min(2 * this.#backoffMs, BACKOFF_MAX_MS);
+    return null;
+  }
+
+  #expiry(nowMs: number): number {
+    const { deadlineMs } = this.jobs[0]!;
+    return deadlineMs === Infinity ? nowMs + PERIOD_MS : deadlineMs;
+  }
+
+  #expire(nowMs: number): Failed | null {
+    const { cluster, shouldRetry } = this.#context;
+    const delivery = this.delivery.timeoutMs === Infinity ? { ...this.delivery, timeoutMs: PERIOD_MS } : this.delivery;
+    const failure = this.#mayBeWritten
+      ? notConfirmedInTime(cluster, delivery)
+      : (this.#rejection ?? notSentInTime(cluster, delivery));
+    this.expiresAtMs = this.#expiry(nowMs);
+    this.#rejection = null;
+    return this.expiresAtMs > nowMs && shouldRetry(failure) ? this.#backOff(nowMs) : { ok: false, failure };
+  }
+
+  #fail(failure: Failure, faults?: Failed["faults"]): Failed {
+    if (!this.#mayBeWritten || failure.sideEffects !== "none") return { ok: false, failure, ...(faults && { faults }) };
+    return { ok: false, failure: rejectedAfterUnknown(this.#context.cluster, this.delivery, failure) };
+  }
+}
+
+/** Why no batch can represent the records' timestamps; null if one can. */
+function invalidTimestamps(records: readonly NewRecord[]): string | null {
+  const firstMs = records[0]!.timestampMs;
+  for (const { timestampMs } of records) {
+    if (!Number.isInteger(timestampMs)) return `timestamp ${timestampMs} is not an integer`;
+    if (Math.abs(timestampMs - firstMs) >= TIMESTAMP_SPREAD_MS)
+      return `timestamps ${firstMs} and ${timestampMs} are too far apart for one batch; use milliseconds since 1970`;
+  }
+  return null;
+}

@@ -1,0 +1,73 @@
+/** The destination of a write and its outcome. */
+import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Compression } from "@vitrine/protocol";
+import type { Failure } from "../failure.ts";
+
+export type Acks = "0" | "1" | "all";
+
+export interface Delivery {
+  /** The write fails if this topic is deleted, even if another one takes its name. */
+  readonly topic: TopicInfo;
+  readonly partition: number;
+  readonly acks: Acks;
+  /** Covers queueing and all retries. May be `Infinity`. */
+  readonly timeoutMs: number;
+  /** Default: none. */
+  readonly compression?: Compression;
+}
+
+export interface Written {
+  readonly ok: true;
+  /** The offset of the first record; the others follow without a gap. */
+  readonly firstOffset: number;
+  /** Set if the topic has `message.timestamp.type=LogAppendTime`. */
+  readonly logAppendTimeMs: number | null;
+  readonly leader: number;
+  readonly leaderEpoch: number;
+  /** The batch had been written before, at these offsets. */
+  readonly duplicate?: true;
+}
+
+export interface Failed {
+  readonly ok: false;
+  readonly failure: Failure;
+  /** The invalid records, if the leader identified them. */
+  readonly faults?: readonly RecordFault[];
+}
+
+export type ProduceOutcome = Written | Failed;
+
+export interface RecordFault {
+  readonly index: number;
+  readonly failure: Failure;
+}
+
+/** Called once for each run of adjacent records that share an outcome. */
+export type OutcomeListener = (index: number, count: number, outcome: ProduceOutcome) => void;
+
+/** The fields by which a leader recognizes a retried batch (KIP-98). */
+export interface BatchIdentity {
+  readonly producerId: number;
+  readonly producerEpoch: number;
+  readonly baseSequence: number;
+  readonly isTransactional?: true;
+}
+
+/** The part of an engine that does no I/O. */
+export type ClusterMetadata = Pick<
+  Engine,
+  "topic" | "topicById" | "broker" | "hasQuorum" | "outage" | "ages" | "selfId"
+>;
+
+const RECORD_ERRORS: ReadonlySet<string> = new Set([
+  "MESSAGE_TOO_LARGE",
+  "RECORD_LIST_TOO_LARGE",
+  "INVALID_RECORD",
+  "INVALID_TIMESTAMP",
+  "CORRUPT_MESSAGE",
+]);
+
+/** Whether records were rejected for their size, timestamp or content, and certainly not written. */
+export function isRecordFailure({ error, sideEffects }: Failure): boolean {
+  return sideEffects === "none" && RECORD_ERRORS.has(error);
+}

@@ -1,0 +1,74 @@
+/** Groups the batches that are ready into as few Produce requests as possible (PR2, PR3). */
+import type { NodeId } from "@vitrine/core";
+import { newProduceRequest, type ProduceRequest } from "@vitrine/protocol/types";
+import type { Attempt } from "./produce-response.ts";
+
+/** Well below `socket.request.max.bytes`. A larger batch is sent alone. */
+const REQUEST_BYTES_MAX = 4 << 20;
+
+export interface ReadyBatch extends Attempt {
+  /** Topic id and partition. */
+  readonly partitionKey: string;
+  /** The time until the batch expires. */
+  readonly remainingMs: number;
+}
+
+export interface BrokerRequest<Item extends ReadyBatch = ReadyBatch> {
+  readonly node: NodeId;
+  /** By partition key, because a request has at most one batch per partition. */
+  readonly batches: Map<string, Item>;
+  readonly first: Item;
+  sizeBytes: number;
+  timeoutMs: number;
+}
+
+/** Batches of one partition stay in their order. */
+export function groupIntoRequests<Item extends ReadyBatch>(
+  batches: readonly Item[],
+  selfId: NodeId | null,
+): BrokerRequest<Item>[] {
+  const requests: BrokerRequest<Item>[] = [];
+  for (const batch of batches) {
+    const { partitionKey, sentTo, bytes, remainingMs } = batch;
+    const last = requests.findLast((other) => other.batches.has(partitionKey) || canJoin(other, batch, selfId));
+    let request = last?.batches.has(partitionKey) === false ? last : undefined;
+    if (request === undefined) {
+      request = { node: sentTo.leader, batches: new Map(), first: batch, sizeBytes: 0, timeoutMs: Infinity };
+      requests.push(request);
+    }
+    request.batches.set(partitionKey, batch);
+    request.sizeBytes += bytes.length;
+    request.timeoutMs = Math.min(request.timeoutMs, Math.ceil(remainingMs));
+  }
+  return requests;
+}
+
+function canJoin({ node, first, sizeBytes }: BrokerRequest, batch: ReadyBatch, selfId: NodeId | null): boolean {
+  if (node !== batch.sentTo.leader || sizeBytes + batch.bytes.length > REQUEST_BYTES_MAX) return false;
+  if (acksOf(first) !== acksOf(batch)) return false;
+  // A request has one timeout, which must not cut another batch's wait short by much.
+  if (batch.remainingMs > 2 * first.remainingMs || first.remainingMs > 2 * batch.remainingMs) return false;
+  // A response waits for the request's slowest partition. A connection returns responses in order, so separate
+  // requests would wait too. Only within the leader's process can a batch avoid waiting for another one's followers.
+  if (node !== selfId || acksOf(batch) !== -1) return true;
+  const { isr } = first.sentTo;
+  return isr.length === batch.sentTo.isr.length && isr.every((replica) => batch.sentTo.isr.includes(replica));
+}
+
+/** acks=0 is sent as 1: its caller does not wait, but the lane needs the response to send its next batch. */
+function acksOf({ delivery }: ReadyBatch): number {
+  return delivery.acks === "all" ? -1 : 1;
+}
+
+export function requestBody(
+  { batches, first, timeoutMs }: BrokerRequest,
+  transactionalId: string | null,
+): ProduceRequest {
+  const byTopic = Map.groupBy(batches.values(), ({ delivery }) => delivery.topic.topicId);
+  const topicData = Array.from(byTopic, ([topicId, ofTopic]) => ({
+    name: ofTopic[0]!.delivery.topic.name,
+    topicId,
+    partitionData: ofTopic.map(({ delivery, bytes }) => ({ index: delivery.partition, records: bytes })),
+  }));
+  return newProduceRequest({ transactionalId, acks: acksOf(first), timeoutMs, topicData });
+}

@@ -1,0 +1,302 @@
+/**
+ * The producer's state machine (SPEC.md). Records queue in lanes, each with one batch in flight, and records that
+ * arrive meanwhile form the next batch. It has no clock and does no I/O: `poll` returns the requests to send.
+ */
+import type { Random } from "@vitrine/core";
+import type { CallResult, TopicInfo } from "@vitrine/engine";
+import type { ProduceResponse } from "@vitrine/protocol/types";
+import type { Failure } from "../failure.ts";
+import { Batch, type BatchContext } from "./batch.ts";
+import type { BatchIdentity, Delivery, ProduceOutcome } from "./delivery.ts";
+import { batchCapacity, sizeOf } from "./new-record.ts";
+import { type BrokerRequest, groupIntoRequests, type ReadyBatch } from "./produce-request.ts";
+import { type AttemptResult, resultOfCallFailure, resultOfResponse } from "./produce-response.ts";
+import { type CompletedJob, type Job, RecordQueue } from "./record-queue.ts";
+import type { Sequencer } from "./sequencers.ts";
+import { FULL_BATCH_BYTES, StickyPartitioner } from "./sticky-partitioner.ts";
+import { notSentInTime } from "./write-failures.ts";
+
+/** With this many calls in progress, small batches linger. */
+const BUSY_CALLS = 16;
+/** How long the producer then counts as busy, because between two batches most callers have no call in progress. */
+const BUSY_MS = 50;
+/** Below Kafka's default `linger.ms` of 5. With 64 writers it nearly halves the brokers' cost per record. */
+const LINGER_MS = 3;
+/** Records without a key avoid a partition whose batch has been in flight this long: its leader may be down. */
+const SLOW_MS = 50;
+
+export interface SenderOptions extends BatchContext {
+  readonly random: Random;
+  readonly sequencers: {
+    acquire(partitionKey: string): Sequencer;
+    release?(partitionKey: string, sequencer: Sequencer): void;
+  };
+  /** A transaction has one sequence per partition, and therefore one lane. */
+  readonly isTransactional: boolean;
+  readonly stopsPartition: (failure: Failure) => boolean;
+}
+
+export interface Submission extends Pick<Job, "records" | "deadlineMs" | "isAtomic" | "onOutcome"> {
+  /** The caller's identity. The records then form a batch of their own, which waits for no other. */
+  readonly identity?: BatchIdentity | undefined;
+}
+
+interface Lane {
+  readonly key: string;
+  readonly partitionKey: string;
+  readonly delivery: Delivery;
+  readonly sequencer: Sequencer;
+  readonly hasCallerIdentity: boolean;
+  readonly queue: RecordQueue;
+  batch: Batch | null;
+}
+
+interface SentBatch extends ReadyBatch {
+  readonly lane: Lane;
+}
+
+export type SenderRequest = BrokerRequest<SentBatch>;
+
+export interface PollResult {
+  readonly requests: readonly SenderRequest[];
+  /** When to poll again if nothing else happens. */
+  readonly wakeAtMs: number;
+  /** Topics with a batch that waits for a leader, whose metadata should be refreshed. */
+  readonly leaderless: readonly string[];
+}
+
+export class Sender {
+  readonly #options: SenderOptions;
+  readonly #sticky: StickyPartitioner;
+  readonly #lanes = new Map<string, Lane>();
+  /** The lanes that have no batch in flight. */
+  readonly #waiting = new Set<Lane>();
+  readonly #inFlight = new Set<SenderRequest>();
+  /** By partition key: the bytes that are queued or in flight, and when the current batch was formed. */
+  readonly #pendingBytes = new Map<string, number>();
+  readonly #batchStartMs = new Map<string, number>();
+  #completed: CompletedJob[] = [];
+  #jobCount = 0;
+  #busyUntilMs = -Infinity;
+  #lingerUntilMs: number | null = null;
+
+  constructor(options: SenderOptions) {
+    this.#options = options;
+    this.#sticky = new StickyPartitioner(options.random);
+  }
+
+  get isIdle(): boolean {
+    return this.#lanes.size === 0;
+  }
+
+  /** The partition for records without a key. */
+  stickyPartition({ topicId, partitions }: TopicInfo, nowMs: number): number {
+    const pending = (partition: number) => this.#pendingBytes.get(`${topicId}/${partition}`) ?? 0;
+    const partition = this.#sticky.choose(topicId, partitions, pending);
+    if (nowMs - (this.#batchStartMs.get(`${topicId}/${partition}`) ?? nowMs) < SLOW_MS) return partition;
+    this.#sticky.leave(topicId, partition);
+    return this.#sticky.choose(topicId, partitions, pending);
+  }
+
+  /** Queues at least one record, and returns the size that their completed jobs will add up to. */
+  submit(delivery: Delivery, { records, deadlineMs, isAtomic, onOutcome, identity }: Submission): number {
+    const { sequencers, isTransactional } = this.#options;
+    const { topic, partition, acks, timeoutMs, compression = "none" } = delivery;
+    const id = this.#jobCount++;
+    const partitionKey = `${topic.topicId}/${partition}`;
+    const shared = isTransactional ? partitionKey : `${partitionKey}/${acks}/${timeoutMs}/${compression}`;
+    const key = identity === undefined ? shared : String(id);
+    let lane = this.#lanes.get(key);
+    if (lane === undefined) {
+      const hasCallerIdentity = identity !== undefined;
+      const sequencer: Sequencer = identity ? { identity, settle: () => "done" } : sequencers.acquire(partitionKey);
+      lane = { key, partitionKey, delivery, sequencer, hasCallerIdentity, queue: new RecordQueue(), batch: null };
+      this.#lanes.set(key, lane);
+      this.#waiting.add(lane);
+    }
+    const bytes = sizeOf(records);
+    lane.queue.add({ id, records, bytes, from: 0, deadlineMs, isAtomic, onOutcome });
+    this.#addPending(partitionKey, bytes);
+    return bytes;
+  }
+
+  /** `concurrentCalls` is the number of calls in progress, or null if nothing may linger. */
+  poll(nowMs: number, concurrentCalls: number | null): PollResult {
+    const lingerUntilMs = this.#linger(nowMs, concurrentCalls);
+    const ready: SentBatch[] = [];
+    const leaderless: string[] = [];
+    let wakeAtMs = Infinity;
+    for (const lane of this.#waiting) {
+      const lingers = lingerUntilMs !== null && lane.batch === null && !lane.hasCallerIdentity;
+      const sent = lingers ? null : this.#advance(lane, nowMs);
+      if (sent !== null) ready.push(sent);
+      else wakeAtMs = Math.min(wakeAtMs, lingers ? lingerUntilMs : (lane.batch?.retryAtMs ?? Infinity));
+      if (lane.batch?.isLeaderless === true) leaderless.push(lane.delivery.topic.name);
+    }
+    const requests = groupIntoRequests(ready, this.#options.cluster.selfId);
+    for (const request of requests) this.#inFlight.add(request);
+    return { requests, wakeAtMs, leaderless };
+  }
+
+  onResponse(request: SenderRequest, result: CallResult<ProduceResponse>, nowMs: number): void {
+    const { cluster } = this.#options;
+    this.#inFlight.delete(request);
+    for (const sent of request.batches.values()) {
+      const attempt = result.ok
+        ? resultOfResponse(cluster, sent, result.body)
+        : resultOfCallFailure(cluster, sent, result.reason);
+      this.#endAttempt(sent.lane, attempt, nowMs);
+    }
+  }
+
+  /** The request was not sent, because its partitions could not be added to the transaction. */
+  onRequestRejected(request: SenderRequest, failure: Failure, nowMs: number): void {
+    for (const { lane } of request.batches.values()) {
+      this.#waiting.add(lane);
+      this.#finishBatch(lane, { ok: false, failure }, nowMs);
+    }
+    this.#inFlight.delete(request);
+  }
+
+  /**
+   * Ends all backoffs, and retries batches whose partition has a new leader: a frozen or isolated leader would respond
+   * too late (PR7). Returns the requests that no batch waits for any more.
+   */
+  onMetadata(nowMs: number): SenderRequest[] {
+    const { cluster } = this.#options;
+    const abandoned: SenderRequest[] = [];
+    for (const request of this.#inFlight) {
+      for (const [key, sent] of request.batches) {
+        const { leader, leaderEpoch, partition } = sent.sentTo;
+        const current = cluster.topicById(sent.delivery.topic.topicId)?.partitions[partition] ?? sent.sentTo;
+        if (current.leader === -1 || current.leader === leader || current.leaderEpoch <= leaderEpoch) continue;
+        request.batches.delete(key);
+        this.#endAttempt(sent.lane, resultOfCallFailure(cluster, sent, "disconnected"), nowMs);
+      }
+      if (request.batches.size === 0 && this.#inFlight.delete(request)) abandoned.push(request);
+    }
+    for (const { batch } of this.#waiting) if (batch !== null) batch.retryAtMs = nowMs;
+    return abandoned;
+  }
+
+  /** Fails the records that are not yet in a batch. */
+  failQueued(failure: Failure): void {
+    for (const lane of this.#lanes.values())
+      for (const job of lane.queue.takeAfter(null)) this.#complete(lane, job, { ok: false, failure });
+  }
+
+  /** The jobs that have their outcome, each returned once. */
+  takeCompleted(): readonly CompletedJob[] {
+    const completed = this.#completed;
+    this.#completed = [];
+    return completed;
+  }
+
+  /** Returns the time until which new batches wait, or null. Lanes linger together so that they share requests. */
+  #linger(nowMs: number, concurrentCalls: number | null): number | null {
+    if (concurrentCalls !== null && concurrentCalls >= BUSY_CALLS) this.#busyUntilMs = nowMs + BUSY_MS;
+    const untilMs = this.#lingerUntilMs ?? nowMs + LINGER_MS;
+    this.#lingerUntilMs = null;
+    if (concurrentCalls === null || nowMs >= this.#busyUntilMs || nowMs >= untilMs) return null;
+    let hasRecords = false;
+    for (const { batch, queue, hasCallerIdentity, partitionKey } of this.#waiting) {
+      if (batch !== null || queue.isEmpty || hasCallerIdentity) continue;
+      if (this.#pendingBytes.get(partitionKey)! >= FULL_BATCH_BYTES) return null;
+      hasRecords = true;
+    }
+    return hasRecords ? (this.#lingerUntilMs = untilMs) : null;
+  }
+
+  /** Returns the lane's next attempt, or null if it must wait or has no records left. */
+  #advance(lane: Lane, nowMs: number): SentBatch | null {
+    const { partitionKey, delivery } = lane;
+    for (;;) {
+      const batch = (lane.batch ??= this.#formBatch(lane, nowMs));
+      if (batch === null) break;
+      const next = batch.next(nowMs);
+      if (next === null) return null;
+      if ("ok" in next) {
+        this.#finishBatch(lane, next, nowMs);
+        continue;
+      }
+      this.#waiting.delete(lane);
+      return { lane, partitionKey, delivery, sentTo: next, bytes: batch.bytes, remainingMs: batch.expiresAtMs - nowMs };
+    }
+    this.#removeIfEmpty(lane);
+    return null;
+  }
+
+  #formBatch(lane: Lane, nowMs: number): Batch | null {
+    const { cluster } = this.#options;
+    const { delivery, queue, sequencer } = lane;
+    const { topicId } = delivery.topic;
+    const { batch: jobs, expired } = queue.take(nowMs, batchCapacity(cluster.topicById(topicId) ?? delivery.topic));
+    const failure = expired.length > 0 ? notSentInTime(cluster, delivery) : null;
+    if (failure !== null) {
+      const failed = this.#options.stopsPartition(failure) ? [...expired, ...jobs.splice(0)] : expired;
+      this.#fail(
+        lane,
+        failed.map((job) => ({ job, outcome: { ok: false, failure } })),
+      );
+    }
+    if (jobs.length === 0) return null;
+    const batch = new Batch(this.#options, { delivery, jobs, identity: sequencer.identity }, nowMs);
+    if (lane.hasCallerIdentity) return batch;
+    const bytes = jobs.reduce((sum, job) => sum + job.bytes, 0);
+    this.#sticky.onBatchSent(topicId, delivery.partition, { records: batch.records.length, bytes });
+    this.#batchStartMs.set(lane.partitionKey, nowMs);
+    return batch;
+  }
+
+  #endAttempt(lane: Lane, result: AttemptResult, nowMs: number): void {
+    this.#waiting.add(lane);
+    const outcome = lane.batch!.onAttempt(result, nowMs);
+    if (outcome !== null) this.#finishBatch(lane, outcome, nowMs);
+  }
+
+  #finishBatch(lane: Lane, outcome: ProduceOutcome, nowMs: number): void {
+    const { delivery, sequencer, queue, hasCallerIdentity } = lane;
+    const { jobs, records } = lane.batch!;
+    if (sequencer.settle(outcome, records.length) === "resend") {
+      lane.batch = new Batch(this.#options, { delivery, jobs, identity: sequencer.identity }, nowMs);
+      return;
+    }
+    lane.batch = null;
+    if (!hasCallerIdentity) this.#batchStartMs.delete(lane.partitionKey);
+    if (outcome.ok) {
+      // A duplicate of the producer's own retry is no duplicate to the caller, which sent the records once.
+      const { duplicate: _, ...written } = outcome;
+      let { firstOffset } = outcome;
+      for (const job of jobs) {
+        this.#complete(lane, job, hasCallerIdentity ? outcome : { ...written, firstOffset });
+        firstOffset += job.records.length;
+      }
+    } else this.#fail(lane, queue.onBatchFailed(jobs, outcome));
+    this.#removeIfEmpty(lane);
+  }
+
+  #fail(lane: Lane, failed: readonly CompletedJob[]): void {
+    for (const { job, outcome } of failed) this.#complete(lane, job, outcome);
+    const stop = failed.find(({ outcome }) => !outcome.ok && this.#options.stopsPartition(outcome.failure));
+    if (stop === undefined || stop.outcome.ok) return;
+    const failure: Failure = { ...stop.outcome.failure, sideEffects: "none" };
+    for (const job of lane.queue.takeAfter(stop.job)) this.#complete(lane, job, { ok: false, failure });
+  }
+
+  #complete({ partitionKey }: Lane, job: Job, outcome: ProduceOutcome): void {
+    this.#addPending(partitionKey, -job.bytes);
+    this.#completed.push({ job, outcome });
+  }
+
+  #removeIfEmpty(lane: Lane): void {
+    if (!lane.queue.isEmpty || !this.#waiting.delete(lane)) return;
+    this.#lanes.delete(lane.key);
+    if (!lane.hasCallerIdentity) this.#options.sequencers.release?.(lane.partitionKey, lane.sequencer);
+  }
+
+  #addPending(partitionKey: string, bytes: number): void {
+    const pending = (this.#pendingBytes.get(partitionKey) ?? 0) + bytes;
+    if (pending > 0) this.#pendingBytes.set(partitionKey, pending);
+    else this.#pendingBytes.delete(partitionKey);
+  }
+}

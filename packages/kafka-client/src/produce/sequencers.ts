@@ -1,0 +1,102 @@
+/**
+ * Producer ids and sequences (KIP-98), which let a batch be resent without duplicates after a lost response. A leader
+ * accepts a producer's batches only in sequence, so a lane holds its sequencer exclusively while it has records. The
+ * partition's next lane reuses that sequencer, which keeps the leader's producer state small.
+ */
+import { createHash } from "node:crypto";
+import type { BatchIdentity, ProduceOutcome } from "./delivery.ts";
+
+/** Sequences wrap around to 0 here. */
+export const SEQUENCES = 2 ** 31;
+/** Partitions whose sequencers are kept. Others continue under a new producer id. */
+const PARTITIONS_MAX = 10_000;
+
+/** The leader has lost the producer's state, or has a different one. */
+const STATE_LOST: ReadonlySet<string> = new Set([
+  "UNKNOWN_PRODUCER_ID",
+  "OUT_OF_ORDER_SEQUENCE_NUMBER",
+  "INVALID_PRODUCER_EPOCH",
+]);
+/** Before Apache Kafka 3.0, idempotence needed the `IDEMPOTENT_WRITE` permission (KIP-679). */
+const NOT_ALLOWED = "CLUSTER_AUTHORIZATION_FAILED";
+
+/** Assigns identities to the batches of one partition, one batch at a time. */
+export interface Sequencer {
+  /** The identity of the next batch; null if the cluster does not allow idempotence. */
+  readonly identity: BatchIdentity | null;
+  /** Applies a batch's final outcome. "resend": nothing was written, and the new identity may succeed. */
+  settle(outcome: ProduceOutcome, count: number): "done" | "resend";
+}
+
+/** An id in the upper half of the safe integers. The controller assigns its ids from 0, so they never collide. */
+export function producerIdOf(...parts: readonly string[]): number {
+  const digest = createHash("sha256").update(JSON.stringify(parts)).digest();
+  return 2 ** 52 + (digest.readUIntBE(0, 6) * 16 + (digest[6]! & 15));
+}
+
+class IdempotentSequencer implements Sequencer {
+  readonly #pool: SequencerPool;
+  #producerId: number;
+  #sequence = 0;
+
+  constructor(pool: SequencerPool) {
+    this.#pool = pool;
+    this.#producerId = pool.newProducerId();
+  }
+
+  get identity(): BatchIdentity | null {
+    if (!this.#pool.isIdempotent) return null;
+    return { producerId: this.#producerId, producerEpoch: 0, baseSequence: this.#sequence };
+  }
+
+  settle(outcome: ProduceOutcome, count: number): "done" | "resend" {
+    if (outcome.ok) {
+      this.#sequence = (this.#sequence + count) % SEQUENCES;
+      return "done";
+    }
+    const { error, sideEffects } = outcome.failure;
+    const isIdentityRejected = error === NOT_ALLOWED || STATE_LOST.has(error);
+    if (sideEffects === "none" && !isIdentityRejected) return "done";
+    if (!this.#pool.isIdempotent) return "done";
+    // The sequence that the leader expects is unknown.
+    this.#producerId = this.#pool.newProducerId();
+    this.#sequence = 0;
+    if (error === NOT_ALLOWED) this.#pool.isIdempotent = false;
+    // Under a new producer id, a batch that is already in the log would be written twice. Only a sequence error rules
+    // that out: the leader knows this producer, and would have recognized its last batch.
+    if (sideEffects !== "none" && error !== "OUT_OF_ORDER_SEQUENCE_NUMBER") return "done";
+    return isIdentityRejected ? "resend" : "done";
+  }
+}
+
+/** The sequencers of a producer without a transactional id. */
+export class SequencerPool {
+  isIdempotent = true;
+  readonly #uniqueName: string;
+  #idCount = 0;
+  /** Unused sequencers, by topic id and partition. */
+  readonly #free = new Map<string, Sequencer[]>();
+
+  /** Producer ids derive from `uniqueName`, so that the first write needs neither a request nor a controller. */
+  constructor(uniqueName: string) {
+    this.#uniqueName = uniqueName;
+  }
+
+  newProducerId(): number {
+    return producerIdOf("producer of a process", this.#uniqueName, String(this.#idCount++));
+  }
+
+  acquire(partitionKey: string): Sequencer {
+    const free = this.#free.get(partitionKey);
+    const sequencer = free?.pop() ?? new IdempotentSequencer(this);
+    if (free?.length === 0) this.#free.delete(partitionKey);
+    return sequencer;
+  }
+
+  release(partitionKey: string, sequencer: Sequencer): void {
+    const free = this.#free.get(partitionKey);
+    if (free !== undefined) free.push(sequencer);
+    else this.#free.set(partitionKey, [sequencer]);
+    if (this.#free.size > PARTITIONS_MAX) this.#free.delete(this.#free.keys().next().value!);
+  }
+}
