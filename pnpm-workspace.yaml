@@ -39,6 +39,8 @@ catalog:
   cross-spawn: 8.0.0
   csv-parse: 7.0.3
   date-fns: 4.4.0
+  diff: 10.0.1
+  eventsource-parser: 3.1.1
   fast-check: 4.10.2
   fastify: 5.12.8
   hdr-histogram-js: 3.0.1

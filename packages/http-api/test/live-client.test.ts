@@ -10,7 +10,7 @@ import {
   type RecordsRequest,
   ProblemError,
   HttpClient,
-  SseParser,
+  sseEvents,
   watchView,
 } from "@vitrine/live-client";
 import { afterEach, describe, expect, test } from "vitest";
@@ -344,11 +344,9 @@ describe("SSE", () => {
       signal: abort.signal,
     });
     expect(stream.headers.get("cache-control")).toBe("no-store");
-    const parser = new SseParser();
     const seen: (number | string)[] = [];
-    for await (const chunk of stream.body!.pipeThrough(new TextDecoderStream())) {
-      for (const { type, data } of parser.feed(chunk))
-        seen.push(type === "event" ? (JSON.parse(data) as { e: { leader: number } }).e.leader : type);
+    for await (const { type, data } of sseEvents(stream.body!)) {
+      seen.push(type === "event" ? (JSON.parse(data) as { e: { leader: number } }).e.leader : type);
       if (seen.length === 2) engine.setPartition("orders", 0, { leader: 1 });
       if (seen.length >= 3) break;
     }
@@ -365,10 +363,7 @@ describe("SSE", () => {
       headers: { accept: "text/event-stream" },
       signal: abort.signal,
     });
-    const parser = new SseParser();
-    for await (const chunk of stream.body!.pipeThrough(new TextDecoderStream())) {
-      const [first] = parser.feed(chunk);
-      if (first === undefined) continue;
+    for await (const first of sseEvents(stream.body!)) {
       expect(first.type).toBe("snap");
       const snap = JSON.parse(first.data) as { seq: number; next: string };
       expect(snap).toMatchObject({ seq: 1, next: first.id });

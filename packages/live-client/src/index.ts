@@ -22,8 +22,7 @@ export type {
 export { openNodeLine } from "./node-line.ts";
 export type { NodeLineHandlers } from "./node-line.ts";
 export { ProblemError, problemOf } from "./problem-error.ts";
-export { SseParser } from "./sse-parser.ts";
-export type { SseEvent } from "./sse-parser.ts";
+export { sseEvents } from "./sse-events.ts";
 export { parseRecordsFrame } from "./tail-record.ts";
 export type { RecordBatch, TailRecord } from "./tail-record.ts";
 export type { OpenTransport, Transport, TransportEvents } from "./transport.ts";

@@ -13,7 +13,7 @@ import {
 } from "@vitrine/api";
 import { problemOf } from "./problem-error.ts";
 import { withoutOthers } from "./record-filter.ts";
-import { SseParser } from "./sse-parser.ts";
+import { sseEvents } from "./sse-events.ts";
 import type { Transport, TransportEvents } from "./transport.ts";
 
 /** Views that come within this time are asked for in one stream. */
@@ -183,12 +183,9 @@ class SseTransport implements Transport {
         refused(problem);
         return;
       }
-      const parser = new SseParser();
-      const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-      for (;;) {
-        const { done, value } = await reader.read();
-        if (done || stream.signal.aborted) break;
-        for (const event of parser.feed(value)) onEvent(event.type, event.data, event.id);
+      for await (const { type, data, id } of sseEvents(response.body)) {
+        if (stream.signal.aborted) break;
+        onEvent(type, data, id);
       }
       if (!stream.signal.aborted) this.#fail(new Error("the stream ended"));
     } catch (error) {

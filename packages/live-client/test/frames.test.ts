@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { Backoff, parseRecordsFrame, SseParser } from "../src/index.ts";
+import { Backoff, parseRecordsFrame, sseEvents } from "../src/index.ts";
 import { itemSlices, memberSlices } from "../src/json-slices.ts";
 
 const spaced = (value: unknown) => fc.constantFrom(JSON.stringify(value), JSON.stringify(value, null, 1));
@@ -62,20 +62,31 @@ test("a value keeps its digits; text is unescaped; a tombstone is null", () => {
   ]);
 });
 
-test("server-sent events come out the same however the stream is cut", () => {
+test("server-sent events come out the same however the stream is cut", async () => {
   const stream =
     ': hello\r\nretry: 2000\n\nid: e:1\nevent: snap\ndata: {"a":1}\n\ndata: one\ndata: two\n\nevent: nothing\n\n';
-  fc.assert(
-    fc.property(fc.array(fc.nat({ max: stream.length }), { maxLength: 8 }), (cuts) => {
-      const parser = new SseParser();
+  await fc.assert(
+    fc.asyncProperty(fc.array(fc.nat({ max: stream.length }), { maxLength: 8 }), async (cuts) => {
       const edges = [0, ...cuts.toSorted((a, b) => a - b), stream.length];
-      const events = edges.slice(1).flatMap((to, index) => [...parser.feed(stream.slice(edges[index], to))]);
+      const chunks = edges.slice(1).map((to, index) => Buffer.from(stream.slice(edges[index], to)));
+      const events = await Array.fromAsync(sseEvents(ReadableStream.from(chunks)));
       expect(events).toEqual([
         { type: "snap", data: '{"a":1}', id: "e:1" },
         { type: "message", data: "one\ntwo", id: "e:1" },
       ]);
     }),
   );
+});
+
+test("an endless server-sent line is rejected, and its stream is cancelled", async () => {
+  const cancelled = Promise.withResolvers<void>();
+  const endless = new ReadableStream<Uint8Array<ArrayBuffer>>({
+    start: (controller) => controller.enqueue(Buffer.from("data: ")),
+    pull: (controller) => controller.enqueue(Buffer.alloc(100, "x")),
+    cancel: () => cancelled.resolve(),
+  });
+  await expect(Array.fromAsync(sseEvents(endless, 1_000))).rejects.toThrow("exceeded max buffer size");
+  await cancelled.promise;
 });
 
 test("waits double from 250 ms to 5 s, with up to half taken off", () => {

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { lineDiff } from "./line-diff.ts";
 
-test("what was taken out stands beside what came instead, and the rest on both sides", () => {
+test("removed lines are beside their replacements, and unchanged lines on both sides", () => {
   expect(lineDiff("a\nb\nc\nd", "a\nx\ny\nd\ne")).toEqual([
     { left: "a", right: "a" },
     { left: "b", right: "x" },
@@ -22,4 +22,16 @@ test("each side is its whole text, in order", () => {
       expect(side(rows.map(({ right }) => right))).toBe(after);
     }),
   );
+});
+
+test("texts with too many changes are paired line by line", () => {
+  const lines = (prefix: string) => ["{", ...Array.from({ length: 5_000 }, (_, at) => `${prefix}${at}`)];
+  const [left, right] = [
+    [...lines("old"), "}"],
+    [...lines("new"), "extra", "}"],
+  ];
+  expect(lineDiff(left.join("\n"), right.join("\n")).slice(-2)).toEqual([
+    { left: "}", right: "extra" },
+    { left: null, right: "}" },
+  ]);
 });

@@ -1,4 +1,5 @@
 /** A line-by-line diff of two texts, as the rows of a side-by-side table. */
+import { diffArrays } from "diff";
 
 export interface DiffRow {
   /** null: the line is only on the other side. */
@@ -6,45 +7,24 @@ export interface DiffRow {
   readonly right: string | null;
 }
 
-/** Beyond it the table of lengths takes too much memory; then everything counts as changed. */
-const cellsMax = 4_000_000;
+/** The diff runs on the main thread. Beyond these limits, lines are paired by their numbers instead. */
+const limits = { maxEditLength: 4_000, timeout: 1_000 };
 
 export function lineDiff(before: string, after: string): readonly DiffRow[] {
-  const [a, b] = [before.split("\n"), after.split("\n")];
-  let start = 0;
-  while (start < a.length && start < b.length && a[start] === b[start]) start++;
-  const same = a.slice(0, start).map((line) => ({ left: line, right: line }));
-  return [...same, ...changedRows(a.slice(start), b.slice(start))];
+  const [left, right] = [before.split("\n"), after.split("\n")];
+  const changes = diffArrays(left, right, limits);
+  if (changes === undefined) return sideBySide(left, right);
+  // Removed lines share their rows with the added lines that directly follow them.
+  return changes.flatMap(({ value, added, removed }, at) => {
+    if (removed) return sideBySide(value, changes[at + 1]?.added ? changes[at + 1]!.value : []);
+    if (added) return changes[at - 1]?.removed ? [] : sideBySide([], value);
+    return sideBySide(value, value);
+  });
 }
 
-/** By the longest lines in common; what was taken out stands beside what came instead. */
-function changedRows(a: readonly string[], b: readonly string[]): readonly DiffRow[] {
-  if (a.length * b.length > cellsMax) return beside(a, b);
-  const width = b.length + 1;
-  const common = new Uint32Array((a.length + 1) * width);
-  for (let i = a.length - 1; i >= 0; i--)
-    for (let j = b.length - 1; j >= 0; j--)
-      common[i * width + j] =
-        a[i] === b[j]
-          ? common[(i + 1) * width + j + 1]! + 1
-          : Math.max(common[(i + 1) * width + j]!, common[i * width + j + 1]!);
-  const rows: DiffRow[] = [];
-  let [i, j] = [0, 0];
-  let [removed, added]: [string[], string[]] = [[], []];
-  while (i < a.length || j < b.length) {
-    if (i < a.length && j < b.length && a[i] === b[j]) {
-      rows.push(...beside(removed, added), { left: a[i++]!, right: b[j++]! });
-      [removed, added] = [[], []];
-    } else if (j === b.length || (i < a.length && common[(i + 1) * width + j]! >= common[i * width + j + 1]!))
-      removed.push(a[i++]!);
-    else added.push(b[j++]!);
-  }
-  return [...rows, ...beside(removed, added)];
-}
-
-function beside(removed: readonly string[], added: readonly string[]): readonly DiffRow[] {
-  return Array.from({ length: Math.max(removed.length, added.length) }, (_, at) => ({
-    left: removed[at] ?? null,
-    right: added[at] ?? null,
+function sideBySide(left: readonly string[], right: readonly string[]): readonly DiffRow[] {
+  return Array.from({ length: Math.max(left.length, right.length) }, (_, at) => ({
+    left: left[at] ?? null,
+    right: right[at] ?? null,
   }));
 }

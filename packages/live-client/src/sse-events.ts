@@ -1,0 +1,38 @@
+import { createParser } from "eventsource-parser";
+
+interface SseEvent {
+  readonly type: string;
+  readonly data: string;
+  /** The last id in the stream so far, as with EventSource. */
+  readonly id: string | null;
+}
+
+/** Half of V8's longest string, and more than the largest record in base64. */
+const EVENT_LENGTH_MAX = 2 ** 28;
+
+/** The server-sent events of a response body. Throws if an unfinished event exceeds `lengthMax` characters. */
+export async function* sseEvents(
+  body: NonNullable<Response["body"]>,
+  lengthMax = EVENT_LENGTH_MAX,
+): AsyncGenerator<SseEvent> {
+  const events: SseEvent[] = [];
+  let lastId: string | null = null;
+  const parser = createParser({
+    maxBufferSize: lengthMax,
+    onEvent: ({ event = "message", data, id }) => events.push({ type: event, data, id: (lastId = id ?? lastId) }),
+    onError(error) {
+      // The standard ignores unknown fields.
+      if (error.type === "max-buffer-size-exceeded") throw error;
+    },
+  });
+  // Safari cannot iterate over a stream.
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  try {
+    for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+      parser.feed(chunk.value);
+      yield* events.splice(0);
+    }
+  } finally {
+    reader.cancel().catch(() => {});
+  }
+}
