@@ -12,11 +12,14 @@ const ENTRIES = {
   react: "packages/live-client/src/react.ts",
 };
 
-/** Adds the files to `outDir`. */
-export async function buildForPages(outDir: string): Promise<void> {
+/** Adds the files to `outDir`. Resolves with the paths of the bundled source files. */
+export async function buildForPages(outDir: string): Promise<readonly string[]> {
+  const files: string[] = [];
   for (const [name, source] of Object.entries(ENTRIES)) {
     const bundle = await rolldown({ input: join(ROOT, source), platform: "browser", external: ["react"] });
-    await bundle.write({ file: join(outDir, `${name}.js`), format: "esm", minify: true });
+    const { output } = await bundle.write({ file: join(outDir, `${name}.js`), format: "esm", minify: true });
+    files.push(...output[0].moduleIds);
     await bundle.close();
   }
+  return files;
 }

@@ -136,6 +136,6 @@ export async function build(outDir: string, checkout: string | null): Promise<re
     },
   });
   await bundle.close();
-  await buildForPages(outDir);
-  return output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : []));
+  const pageFiles = await buildForPages(outDir);
+  return [...output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : [])), ...pageFiles];
 }
