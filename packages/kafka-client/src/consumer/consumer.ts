@@ -221,10 +221,13 @@ export class Consumer {
     return { isStable: state === "stable", canCommit, assignor: protocol };
   }
 
-  /** Stops fetching and leaves the group. It neither commits nor calls `onRevoked`. Never rejects. */
-  async close(reason = "the consumer is closing"): Promise<void> {
+  /**
+   * Stops fetching and leaves the group. It neither commits nor calls `onRevoked`. Never rejects. With `isTemporary`,
+   * a static member's partitions stay reserved for its instance id until its session expires (GM15).
+   */
+  async close(reason = "the consumer is closing", { isTemporary = false } = {}): Promise<void> {
     this.#polls++;
-    const left = this.#membership?.driver.leave(reason);
+    const left = this.#membership?.driver.leave(reason, { isTemporary });
     this.#end(failureOf("INVALID_REQUEST", "the consumer is closed"));
     await left;
   }
