@@ -3,7 +3,7 @@
  * no file may contain.
  */
 import { readdirSync, readFileSync, statSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 
@@ -211,6 +211,24 @@ describe("tidy", () => {
         !path.startsWith("e2e/"),
     );
     expect(wrong).toEqual([]);
+  });
+
+  test("only the wiring files of http-api name the unscoped cluster and live source", () => {
+    const home = "packages/http-api/src/";
+    const naming = (names: RegExp) =>
+      sources
+        .filter((path) => path.startsWith(home) && !isTest(path))
+        .filter((path) =>
+          text(path)
+            .match(/^import [^;]+;/gm)
+            ?.some((line) => names.test(line)),
+        )
+        .map((path) => basename(path, ".ts"))
+        .toSorted();
+    expect(naming(/\b(?:Cluster|SharedEngine|sharedCluster)\b/)).toEqual(["caller", "options", "principal-services"]);
+    // These options contain the cluster; routes get `RouteOptions`.
+    expect(naming(/\bHttpApiOptions\b/)).toEqual(["plugin", "principal-services", "server"]);
+    expect(naming(/\b(?:LiveSource|LiveCluster|ViewHub)\b/)).toEqual(["live-endpoints", "past-views"]);
   });
 
   test("every import of ours is declared in its package.json", () => {

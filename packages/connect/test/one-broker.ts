@@ -1,7 +1,7 @@
 /** A complete broker in a test's process, with real groups and logs, but without a disk or a port. */
 import { Broker, type PeerNetwork, type Scheduler } from "@vitrine/broker";
 import { randomUuid, seededRandom } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { SharedEngine } from "@vitrine/engine";
 import { embeddedEngine } from "@vitrine/engine-embedded";
 import { ensureTopic, Producer } from "@vitrine/kafka-client";
 import { MemoryLogStore } from "@vitrine/log";
@@ -14,7 +14,8 @@ const ALONE: PeerNetwork = {
 };
 
 export interface OneBroker {
-  readonly engine: Engine;
+  readonly broker: Broker;
+  readonly engine: SharedEngine;
   /** Writes values as JSON, and texts as they are. */
   write(topic: string, records: readonly TestValue[]): Promise<void>;
   stop(): Promise<void>;
@@ -65,6 +66,7 @@ export async function startBroker(): Promise<OneBroker> {
   await promise;
   stopLooking();
   return {
+    broker,
     engine,
     async write(name, records) {
       const topic = await ensureTopic(engine, { name, partitions: 1, replicationFactor: 1, configs: {} });

@@ -1,10 +1,18 @@
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import { registerLiveRoutes } from "./live-sse.ts";
 import type { LiveSource } from "@vitrine/live";
-import { ViewHub } from "@vitrine/live";
+import { LiveViews, ViewHub } from "@vitrine/live";
 import type { HttpContext, HttpExtension } from "./options.ts";
 import type { SessionTiming } from "./subscriptions/session.ts";
 import { serveWebSocket } from "./ws.ts";
+import { PastViews } from "./past/past-views.ts";
+
+declare module "fastify" {
+  interface FastifyRequest {
+    /** The live views, events and charts that the request's principal may see. */
+    readonly live: LiveViews;
+  }
+}
 
 export interface LiveEndpointsOptions {
   /** Other gateways, as `ws://host:port/v1/ws`, told to clients when this one closes. */
@@ -18,8 +26,13 @@ export interface LiveEndpointsOptions {
 export function liveEndpoints(source: LiveSource, options: LiveEndpointsOptions = {}): HttpExtension {
   return (app: FastifyInstance, context: HttpContext) => {
     const hub = new ViewHub(source, { errors: context.errors });
-    registerLiveRoutes(app, context, source, { hub });
-    serveWebSocket(app, context, { source, hub, ...options });
+    app.decorateRequest("live", {
+      getter(this: FastifyRequest) {
+        return new LiveViews(source, hub, this.engine.visibility);
+      },
+    });
+    registerLiveRoutes(app, context, new PastViews(source));
+    serveWebSocket(app, context, options);
     app.addHook("onClose", (_app, done) => {
       hub.close();
       done();

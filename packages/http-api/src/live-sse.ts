@@ -5,23 +5,23 @@
  */
 import { describeEvent, httpProblem, parseView, type ViewSpec } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
+import type { PastCluster } from "@vitrine/engine";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { refuse, toProblem } from "./problem-error.ts";
-import type { RingEntry, LiveSource } from "@vitrine/live";
-import { snapBody, type ViewHub, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/live";
+import type { LiveViews, RingEntry } from "@vitrine/live";
+import { snapBody, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/live";
 import { afterCatchingUp, needsMetadata } from "./catching-up.ts";
 import { negotiate } from "./negotiation.ts";
 import { RETRY_MS } from "./error-reply.ts";
 import type { HttpContext } from "./options.ts";
 import { clusterAt } from "./past/cluster-at.ts";
-import { pastRows, PastViews } from "./past/past-views.ts";
+import { pastRows, type PastViews } from "./past/past-views.ts";
 import { parameterProblem } from "./query.ts";
 import { chartRoutes } from "./routes/charts.ts";
 import { InTypes, replies } from "./routes/schemas.ts";
 import { StreamReply } from "./stream-reply.ts";
 import { badEventCursor, unknownView } from "./subscriptions/subscription-problems.ts";
-import { agesOf } from "./ws.ts";
 
 const VIEWS_MAX = 16;
 /** Bytes that may wait in a stream before ticks are skipped, as for the socket. */
@@ -62,23 +62,13 @@ const EventsReply = new InTypes({
   "text/event-stream": Lines,
 });
 
-export interface LiveRoutesOptions {
-  readonly hub: ViewHub;
-  readonly streamsMax?: number;
-}
-
 /** Adds the routes at `/` and under `/v1`. */
-export function registerLiveRoutes(
-  app: FastifyInstance,
-  context: HttpContext,
-  source: LiveSource,
-  options: LiveRoutesOptions,
-): void {
-  const streams = { open: 0, max: options.streamsMax ?? context.limits.tailsMax };
-  const parts = { context, source, past: new PastViews(source), hub: options.hub, streams };
+export function registerLiveRoutes(app: FastifyInstance, context: HttpContext, past: PastViews): void {
+  const streams = { open: 0, max: context.limits.tailsMax };
+  const parts = { context, past, streams };
   for (const prefix of ["/v1", ""]) {
     const hide = prefix === "";
-    chartRoutes(app, source, prefix);
+    chartRoutes(app, prefix);
     app.get(
       `${prefix}/live`,
       {
@@ -130,9 +120,7 @@ function asksForMetadata({ query }: FastifyRequest): boolean {
 
 interface Parts {
   readonly context: HttpContext;
-  readonly source: LiveSource;
   readonly past: PastViews;
-  readonly hub: ViewHub;
   readonly streams: { open: number; readonly max: number };
 }
 
@@ -148,24 +136,26 @@ function live(request: FastifyRequest, reply: FastifyReply, parts: Parts): Fasti
   const type = negotiate(request.headers.accept, query.one("accept"), [JSON_TYPE, SSE]);
   const at = query.one("at");
   if (type === JSON_TYPE)
-    return at === undefined
-      ? sendSnaps(reply, parts.source, names, views)
-      : sendPast(reply, parts, { names, views, at });
+    return sendSnaps(
+      reply,
+      names,
+      at === undefined ? request.live.snapshots(views) : pastSnaps(parts.past, clusterAt(request.engine, at), views),
+    );
   if (at !== undefined)
     refuse(
       parameterProblem([
         { pointer: "?at", detail: "applies only to snapshots, not to streams", hint: "add accept=application/json" },
       ]),
     );
-  const from = cursorOf(request, query, parts.source);
+  const from = cursorOf(request, query);
   const stream = openStream(request, reply, parts);
   const subscriptions = views.map((view, index) => {
     const name = names.length > 1 ? `"view":${JSON.stringify(names[index])},` : "";
-    return parts.hub.subscribe({ view, hz, from, sink: sseSink(stream, name) });
+    return request.live.subscribe({ view, hz, from, sink: sseSink(stream, name) });
   });
   const clock = setInterval(() => {
     if (stream.bufferedBytes < BUFFER_MAX)
-      stream.write(`event: clock\ndata: ${JSON.stringify({ ts: Date.now(), ages: agesOf(parts.source) })}\n\n`);
+      stream.write(`event: clock\ndata: ${JSON.stringify({ ts: Date.now(), ages: request.live.ages() })}\n\n`);
   }, 1_000);
   stream.gone.addEventListener("abort", () => {
     clearInterval(clock);
@@ -175,47 +165,26 @@ function live(request: FastifyRequest, reply: FastifyReply, parts: Parts): Fasti
   return reply;
 }
 
-/** One snap as a document; with several views a list of them. It counts as a look: some rows are there only while somebody does. */
+/** Sends one view's snapshot as a document, and those of several views as a list. */
 async function sendSnaps(
   reply: FastifyReply,
-  source: LiveSource,
   names: readonly string[],
-  views: readonly ViewSpec[],
+  bodies: Promise<string[]> | string[],
 ): Promise<FastifyReply> {
-  const stops = views.map((view) => source.watch?.(view));
-  const snaps: string[] = [];
-  try {
-    await Promise.all(views.map(async (view) => source.gathered?.(view)));
-    source.refresh();
-    for (const [index, view] of views.entries()) {
-      const { rows, info } = viewQuery(source.tables, view, source.selfId).snapshot();
-      const body = snapBody({ view, nowMs: Date.now(), next: source.events.cursor, rows, info });
-      snaps.push(`{"view":${JSON.stringify(names[index])},${body}}`);
-    }
-  } finally {
-    for (const stop of stops) stop?.();
-  }
+  const snaps = (await bodies).map((body, index) => `{"view":${JSON.stringify(names[index])},${body}}`);
   const text = snaps.length === 1 ? snaps[0]! : `[${snaps.join(",")}]`;
   return reply.header("cache-control", "no-store").type(JSON_TYPE).serializer(String).send(`${text}\n`);
 }
 
-/** The same documents of a moment that has passed; `ts` is its time, and `at` its place in the metadata log. */
-function sendPast(
-  reply: FastifyReply,
-  { past }: Parts,
-  asked: { readonly names: readonly string[]; readonly views: readonly ViewSpec[]; readonly at: string },
-): FastifyReply {
-  const moment = clusterAt(reply.request.engine, asked.at);
+/** Snapshots of a past point in time: `ts` is its time, and `at` its offset in the metadata log. */
+function pastSnaps(past: PastViews, moment: PastCluster, views: readonly ViewSpec[]): string[] {
   const source = past.at(moment);
   source.refresh();
-  const snaps = asked.views.map((view, index) => {
+  return views.map((view) => {
     const { rows, info } = viewQuery(source.tables, view, null).snapshot();
     const { timestampMs: nowMs, offset } = moment;
-    const body = snapBody({ view, nowMs, next: source.events.cursor, rows: pastRows(view, rows), info });
-    return `{"view":${JSON.stringify(asked.names[index])},"at":${offset},${body}}`;
+    return `"at":${offset},${snapBody({ view, nowMs, next: source.events.cursor, rows: pastRows(view, rows), info })}`;
   });
-  const text = snaps.length === 1 ? snaps[0]! : `[${snaps.join(",")}]`;
-  return reply.header("cache-control", "no-store").type(JSON_TYPE).serializer(String).send(`${text}\n`);
 }
 
 function clusterEvents(request: FastifyRequest, reply: FastifyReply, parts: Parts): FastifyReply {
@@ -223,18 +192,14 @@ function clusterEvents(request: FastifyRequest, reply: FastifyReply, parts: Part
   const limit = query.number("limit", 1, 10_000) ?? EVENTS_DEFAULT;
   const follow = query.flag("follow");
   const type = negotiate(request.headers.accept, query.one("accept"), [JSON_TYPE, SSE, NDJSON]);
-  const from = cursorOf(request, query, parts.source);
-  const { events } = parts.source;
+  const from = cursorOf(request, query);
   if (type === SSE || (type === NDJSON && follow)) {
-    followEvents(openStream(request, reply, parts, type), { from, type, ...parts });
+    followEvents(openStream(request, reply, parts, type), { from, type, views: request.live });
     return reply;
   }
-  const start =
-    from === undefined ? Math.max(events.begin, events.end - limit) : (events.resume(from)?.index ?? events.end);
-  const entries = [...events.from(start)].slice(0, limit);
+  const { entries, next } = request.live.events(from, limit);
   reply.header("cache-control", "no-store").serializer(String).type(type);
   if (type === NDJSON) return reply.send(entries.map(eventLine).join(""));
-  const next = entries.at(-1)?.next ?? events.cursor;
   return reply.send(
     `{"data":[${entries.map((entry) => eventLine(entry).trimEnd()).join(",")}],"next":${JSON.stringify(next)}}\n`,
   );
@@ -243,9 +208,8 @@ function clusterEvents(request: FastifyRequest, reply: FastifyReply, parts: Part
 /** Events as they happen: the view `events`. Lines of NDJSON are events only, and gaps, so that each can be read alike. */
 function followEvents(
   stream: StreamReply,
-  options: Parts & { readonly from: string | undefined; readonly type: string },
+  { views, from, type }: { readonly views: LiveViews; readonly from: string | undefined; readonly type: string },
 ): void {
-  const { hub, type } = options;
   const write = (messages: readonly ViewMessage[]) => {
     for (const message of messages) {
       if (message.t === "event") stream.write(`{${message.body}}\n`);
@@ -258,7 +222,7 @@ function followEvents(
     failed: () => stream.end(),
   };
   const sink = type === SSE ? sseSink(stream, "") : lines;
-  const subscription = hub.subscribe({ view: { kind: "events" }, from: options.from, sink });
+  const subscription = views.subscribe({ view: { kind: "events" }, from, sink });
   stream.gone.addEventListener("abort", () => subscription.close());
   subscription.begin();
 }
@@ -305,10 +269,10 @@ function sseText(message: ViewMessage, name: string): string {
 }
 
 /** Last-Event-ID, else `?from=`; undefined: from now. */
-function cursorOf(request: FastifyRequest, query: Query, source: LiveSource): string | undefined {
+function cursorOf(request: FastifyRequest, query: Query): string | undefined {
   const header = request.headers["last-event-id"];
   const text = typeof header === "string" && header !== "" ? header : query.one("from");
-  if (text !== undefined && source.events.resume(text) === null) refuse(badEventCursor(text));
+  if (text !== undefined && !request.live.isEventCursor(text)) refuse(badEventCursor(text));
   return text;
 }
 

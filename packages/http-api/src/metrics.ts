@@ -101,6 +101,19 @@ export function clusterGauges(context: HttpContext, engine: Engine, gauges: Http
   processMetrics(gauge, registry);
 }
 
+/** Removes the series whose `topic` or `group` label names something that the caller may not see. */
+export function visibleSeries(exposition: string, { visibility }: Engine): string {
+  if (visibility === undefined) return exposition;
+  const isVisible = (line: string) =>
+    // Clients label their own metrics freely, usually with topics and groups.
+    !line.startsWith("vitrine_client_metric{") &&
+    line.matchAll(/[{,](topic|group)="((?:[^"\\]|\\.)*)"/gs).every(([, type, escaped = ""]) => {
+      const name = escaped.replaceAll(/\\(.)/g, (_escape, character: string) => (character === "n" ? "\n" : character));
+      return visibility.canSee(type === "topic" ? "topic" : "group", name);
+    });
+  return exposition.split("\n").filter(isVisible).join("\n");
+}
+
 /** Under the names that Prometheus' dashboards look for. */
 function processMetrics(
   gauge: (name: string, help: string, read: () => number) => void,

@@ -1,5 +1,6 @@
 /** Proxies a request to another process unchanged and relays the response. */
 import { type IncomingMessage, request as httpRequest } from "node:http";
+import { ANONYMOUS, principalText } from "@vitrine/core";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { discardRest } from "./body/linger.ts";
 
@@ -50,9 +51,18 @@ export async function passOn(request: FastifyRequest, reply: FastifyReply, onwar
   return reply.code(answer.statusCode ?? 502).send(answer);
 }
 
-function ask({ raw, method }: FastifyRequest, onward: Onward): Promise<IncomingMessage> {
+/**
+ * The credentials for a request that is sent to another process for this caller. That process authenticates them
+ * itself; no header asserts a principal. An anonymous caller's header is withheld, because it is the start-up token.
+ */
+export function credentialsOf({ principal, headers: { authorization } }: FastifyRequest): Record<string, string> {
+  return authorization === undefined || principalText(principal) === principalText(ANONYMOUS) ? {} : { authorization };
+}
+
+function ask(request: FastifyRequest, onward: Onward): Promise<IncomingMessage> {
+  const { raw, method } = request;
   const { hostname, port, path, body, signal, silenceMs } = onward;
-  const headers: Record<string, string> = { ...onward.headers };
+  const headers: Record<string, string> = { ...credentialsOf(request), ...onward.headers };
   for (const name of SENT_ON) {
     const value = raw.headers[name];
     if (value !== undefined) headers[name] = String(value);

@@ -19,30 +19,50 @@ export interface Services {
   readonly schemas: RequestContext["schemas"];
 }
 
+type ProcessLimits = Pick<HttpContext, "limits" | "members" | "closing">;
+
+const PRINCIPALS_MAX = 1_000;
+const IDLE_MS = 10 * 60_000;
+
+/**
+ * Creates services on first use, and evicts them when idle or least recently used. A request in progress keeps using
+ * evicted services, and they hold no timer or listener afterwards, so they need no closing. Services with group members
+ * stay; members have a process-wide limit of their own.
+ */
 export class PrincipalServices {
   /** One limit for the producers of all principals. */
   readonly produceBudget: BufferBudget;
-  readonly #held = new Map<string, Services>();
+  /** Least recently used first. */
+  readonly #held = new Map<string, { readonly services: Services; readonly usedMs: number }>();
   readonly #cluster: Cluster;
-  readonly #context: HttpContext;
+  readonly #context: ProcessLimits;
   readonly #schemas: HttpApiOptions["schemas"];
 
-  constructor(cluster: Cluster, context: HttpContext, schemas: HttpApiOptions["schemas"]) {
+  constructor(cluster: Cluster, context: ProcessLimits, schemas: HttpApiOptions["schemas"]) {
     this.produceBudget = new BufferBudget(context.limits.produceQueueBytes);
     this.#cluster = cluster;
     this.#context = context;
     this.#schemas = schemas;
   }
 
-  of(principal: Principal): Services {
+  of(principal: Principal, nowMs = performance.now()): Services {
     const key = principalText(principal);
-    const services = this.#held.get(key) ?? this.#create(principal);
-    this.#held.set(key, services);
+    const services = this.#held.get(key)?.services ?? this.#create(principal);
+    this.#held.delete(key);
+    this.#evict(nowMs);
+    this.#held.set(key, { services, usedMs: nowMs });
     return services;
   }
 
   all(): Services[] {
-    return [...this.#held.values()];
+    return Array.from(this.#held.values(), ({ services }) => services);
+  }
+
+  #evict(nowMs: number): void {
+    for (const [key, { services, usedMs }] of this.#held) {
+      if (this.#held.size < PRINCIPALS_MAX && nowMs - usedMs < IDLE_MS) return;
+      if (services.sessions.isEmpty) this.#held.delete(key);
+    }
   }
 
   #create(principal: Principal): Services {

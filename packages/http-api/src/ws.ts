@@ -8,7 +8,6 @@ import type {} from "@fastify/swagger";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { WebSocket } from "ws";
 import { sendProblem } from "./error-reply.ts";
-import type { LiveSource, ViewHub } from "@vitrine/live";
 import type { HttpContext } from "./options.ts";
 import { engineRecordSource } from "./subscriptions/record-source.ts";
 import { GroupMemberships } from "./subscriptions/group-memberships.ts";
@@ -16,8 +15,6 @@ import { Session, type SessionTiming } from "./subscriptions/session.ts";
 import { WS_PATHS } from "./upgrade.ts";
 
 export interface WsOptions {
-  readonly source: LiveSource;
-  readonly hub: ViewHub;
   /** Other gateways to go to when this one closes, as `ws://host:port/v1/ws`. */
   readonly alt?: () => readonly string[];
   readonly timing?: Partial<SessionTiming>;
@@ -45,7 +42,6 @@ export function serveWebSocket(app: FastifyInstance, context: HttpContext, optio
   };
   const groups = new GroupMemberships(context.members);
   const host = {
-    ...options,
     groups,
     timing,
     overfull,
@@ -54,7 +50,7 @@ export function serveWebSocket(app: FastifyInstance, context: HttpContext, optio
     },
   };
 
-  const clock = setInterval(() => tellAges(options.source, sessions), 1_000);
+  const clock = setInterval(() => sendClock(sessions), 1_000);
   clock.unref();
   context.closing.addEventListener("abort", () => {
     for (const session of sessions)
@@ -79,9 +75,9 @@ export function serveWebSocket(app: FastifyInstance, context: HttpContext, optio
       },
       handler: (_request, reply) =>
         sendProblem(reply, upgradeNeeded(), { upgrade: "websocket", connection: "Upgrade" }),
-      wsHandler(socket, { engine, principal, context: caller }) {
+      wsHandler(socket, { engine, principal, live, context: caller }) {
         sayTooLarge(socket);
-        sessions.add(new Session(socket, { ...host, engine, principal, records: engineRecordSource(caller) }));
+        sessions.add(new Session(socket, { ...host, engine, principal, live, records: engineRecordSource(caller) }));
       },
     });
 }
@@ -113,21 +109,12 @@ function upgradeNeeded(): Problem {
   });
 }
 
-function tellAges(source: LiveSource, sessions: ReadonlySet<Session>): void {
-  const watching = [...sessions].filter((session) => session.watches);
-  if (watching.length === 0) return;
-  const text = clockText(source);
-  for (const session of watching) session.sendShared(text);
-}
-
-/** The `clock` frame: server time and how long ago each node was heard. */
-export function clockText(source: LiveSource): string {
-  return JSON.stringify({ t: "clock", ts: Date.now(), ages: agesOf(source) });
-}
-
-/** Milliseconds since each node was heard, by its id. */
-export function agesOf(source: LiveSource): Record<string, number> {
-  return Object.fromEntries([...source.ages()].map(([node, ms]) => [node, Math.round(ms)]));
+/** The `clock` frame has the server's time and the age of each node's data. It is the same for every principal. */
+function sendClock(sessions: ReadonlySet<Session>): void {
+  let text: string | undefined;
+  for (const session of sessions)
+    if (session.watches)
+      session.sendShared((text ??= JSON.stringify({ t: "clock", ts: Date.now(), ages: session.ages() })));
 }
 
 /** Asks at most once in 50 ms: it is asked before every frame. */

@@ -59,8 +59,8 @@ export class Line {
   #wake: (() => void) | null = null;
   #closed: { code: number; reason: string } | null = null;
 
-  constructor(port: number) {
-    this.socket = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`, [WS_SUBPROTOCOL]);
+  constructor(port: number, headers: Record<string, string> = {}) {
+    this.socket = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`, [WS_SUBPROTOCOL], { headers });
     this.socket.on("message", (data: Buffer) => {
       const value = JSON.parse(data.toString()) as Frame | Frame[];
       for (const frame of Array.isArray(value) ? value : [value]) {
@@ -77,15 +77,15 @@ export class Line {
   }
 
   /** Opened and welcomed. */
-  static async ready(port: number): Promise<Line> {
-    const line = await Line.opened(port);
+  static async ready(port: number, headers?: Record<string, string>): Promise<Line> {
+    const line = await Line.opened(port, headers);
     line.send({ t: "hello", client: "test" });
     await line.next("welcome");
     return line;
   }
 
-  static async opened(port: number): Promise<Line> {
-    const line = new Line(port);
+  static async opened(port: number, headers?: Record<string, string>): Promise<Line> {
+    const line = new Line(port, headers);
     await new Promise((resolve, reject) => {
       line.socket.once("open", resolve);
       line.socket.once("error", reject);

@@ -57,6 +57,10 @@ export class MemberSessions {
     this.#room = room;
   }
 
+  get isEmpty(): boolean {
+    return this.#sessions.size === 0;
+  }
+
   /** The member of that name, joined anew where it is not here; `created` says which. */
   join(group: string, body: JoinGroupBody): { readonly session: MemberSession; readonly created: boolean } {
     const member = body.member ?? `${this.#prefix()}${randomBytes(5).toString("hex")}`;

@@ -3,7 +3,7 @@
  * null, never current values.
  */
 import { httpProblem, type Row, unknownColumns, viewCols, viewName, type ViewSpec } from "@vitrine/api";
-import type { PastCluster } from "@vitrine/engine";
+import type { PastCluster, Visibility } from "@vitrine/engine";
 import { refuse } from "../problem-error.ts";
 import type { LiveSource } from "@vitrine/live";
 
@@ -12,21 +12,21 @@ const MOMENTS_HELD = 4;
 
 export class PastViews {
   readonly #source: LiveSource;
-  readonly #held = new Map<string, LiveSource>();
+  readonly #held: { key: string; visibility: Visibility | undefined; views: LiveSource }[] = [];
 
   constructor(source: LiveSource) {
     this.#source = source;
   }
 
-  /** Where the views of that moment are read. */
+  /** The views of that point in time. They are built from its engine, so they show only what its caller may see. */
   at(past: PastCluster): LiveSource {
     const key = `${past.offset}/${past.timestampMs}/${past.hasQuorum}`;
-    const known = this.#held.get(key);
-    if (known !== undefined) return known;
-    const made = this.#source.past?.(past) ?? refuse(notKept("live views"));
-    this.#held.set(key, made);
-    for (const oldest of this.#held.keys()) if (this.#held.size > MOMENTS_HELD) this.#held.delete(oldest);
-    return made;
+    const { visibility } = past.engine;
+    const known = this.#held.find((held) => held.key === key && held.visibility === visibility);
+    if (known !== undefined) return known.views;
+    const views = this.#source.past?.(past) ?? refuse(notKept("live views"));
+    if (this.#held.push({ key, visibility, views }) > MOMENTS_HELD) this.#held.shift();
+    return views;
   }
 }
 

@@ -1,13 +1,11 @@
 /**
  * Chart data: per second for the last minutes, per minute for up to a day. Periods that were not observed have no rows.
  */
-import { httpProblem, metricsColumns } from "@vitrine/api";
-import { ownValue } from "@vitrine/core";
+import { httpProblem } from "@vitrine/api";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
-import type { KeptMinutes, LiveSource } from "@vitrine/live";
-import { CLUSTER_SERIES, type Figures, GROUP_SERIES, type Minute, MINUTE_MS, TOPIC_SERIES } from "@vitrine/live";
+import { type ChartRow, CLUSTER_SERIES, GROUP_SERIES, MINUTE_MS, TOPIC_SERIES } from "@vitrine/live";
 import { refuse } from "../problem-error.ts";
 import { negotiate } from "../negotiation.ts";
 import { DURATION, durationMs } from "../query.ts";
@@ -42,9 +40,8 @@ const Reply = new InTypes({
 });
 
 type Query = { Querystring: Static<typeof ChartQuery> };
-type Row = readonly [ts: number, figures: Figures];
 
-export function chartRoutes(app: FastifyInstance, source: LiveSource, prefix: string): void {
+export function chartRoutes(app: FastifyInstance, prefix: string): void {
   const schema = (operationId: string, tag: string, summary: string) => ({
     hide: prefix === "",
     tags: [tag],
@@ -53,11 +50,6 @@ export function chartRoutes(app: FastifyInstance, source: LiveSource, prefix: st
     querystring: ChartQuery,
     response: replies({ 200: Reply }, [406, 422, 501]),
   });
-  const minutes = (fromMs: number, figuresOf: (minute: Minute) => Figures | undefined): readonly Row[] =>
-    [...keptBy(source).since(fromMs)].flatMap((minute): Row[] => {
-      const figures = figuresOf(minute);
-      return figures === undefined ? [] : [[minute.ts, figures]];
-    });
 
   app.get<Query>(
     `${prefix}/cluster/metrics`,
@@ -72,11 +64,11 @@ export function chartRoutes(app: FastifyInstance, source: LiveSource, prefix: st
       const lastMs = lastOf(request.query);
       const fromMs = Date.now() - lastMs;
       return lastMs <= SECONDS_MS
-        ? send(request, reply, { stepMs: 1_000, names: CLUSTER_SERIES, rows: secondsOf(source, fromMs) })
+        ? send(request, reply, { stepMs: 1_000, names: CLUSTER_SERIES, rows: request.live.seconds(fromMs) })
         : send(request, reply, {
             stepMs: MINUTE_MS,
             names: CLUSTER_SERIES,
-            rows: minutes(fromMs, ({ cluster }) => cluster),
+            rows: request.live.minutes(fromMs) ?? refuseOnBroker(),
           });
     },
   );
@@ -84,7 +76,9 @@ export function chartRoutes(app: FastifyInstance, source: LiveSource, prefix: st
     `${prefix}/topics/:topic/metrics`,
     { schema: { ...schema("topicMetrics", "topics", "Get a topic's traffic per minute"), params: TopicParams } },
     (request, reply) => {
-      const rows = minutes(Date.now() - lastOf(request.query), ({ topics }) => ownValue(topics, request.params.topic));
+      const rows =
+        request.live.minutes(Date.now() - lastOf(request.query), { type: "topic", name: request.params.topic }) ??
+        refuseOnBroker();
       return send(request, reply, { stepMs: MINUTE_MS, names: TOPIC_SERIES, rows });
     },
   );
@@ -92,15 +86,16 @@ export function chartRoutes(app: FastifyInstance, source: LiveSource, prefix: st
     `${prefix}/groups/:group/metrics`,
     { schema: { ...schema("groupMetrics", "groups", "Get a group's consumer lag per minute"), params: GroupParams } },
     (request, reply) => {
-      const rows = minutes(Date.now() - lastOf(request.query), ({ groups }) => ownValue(groups, request.params.group));
+      const rows =
+        request.live.minutes(Date.now() - lastOf(request.query), { type: "group", name: request.params.group }) ??
+        refuseOnBroker();
       return send(request, reply, { stepMs: MINUTE_MS, names: GROUP_SERIES, rows });
     },
   );
 }
 
 /** The gateway hears of all brokers; a broker beside it knows its own share only. */
-function keptBy({ minutes }: LiveSource): KeptMinutes {
-  if (minutes) return minutes;
+function refuseOnBroker(): never {
   const detail = "chart history is stored by the gateway, not by this broker";
   return refuse(httpProblem({ status: 501, slug: "kept-elsewhere", title: "Not available on this broker", detail }));
 }
@@ -109,23 +104,14 @@ function lastOf({ last = LAST_DEFAULT }: Static<typeof ChartQuery>): number {
   return durationMs(last) ?? 0;
 }
 
-function secondsOf(source: LiveSource, fromMs: number): readonly Row[] {
-  // Counts as a look: a broker behind a gateway has samples only once somebody looks.
-  source.watch?.({ kind: "metrics" })();
-  return source.tables
-    .snapshot("metrics", (row) => metricsColumns.get(row, "ts") >= fromMs)
-    .map((row): Row => [metricsColumns.get(row, "ts"), CLUSTER_SERIES.map((name) => metricsColumns.get(row, name))])
-    .toSorted(([a], [b]) => a - b);
-}
-
 function send(
   request: FastifyRequest<Query>,
   reply: FastifyReply,
-  chart: { readonly stepMs: number; readonly names: readonly string[]; readonly rows: readonly Row[] },
+  chart: { readonly stepMs: number; readonly names: readonly string[]; readonly rows: readonly ChartRow[] },
 ): FastifyReply {
   const type = negotiate(request.headers.accept, request.query.accept, [JSON_TYPE, NDJSON, CSV]);
   const { names, rows, stepMs } = chart;
-  const document = ([ts, figures]: Row) =>
+  const document = ([ts, figures]: ChartRow) =>
     `{"ts":${ts},${names.map((name, at) => `"${name}":${figures[at] ?? null}`).join(",")}}`;
   reply
     .header("cache-control", "no-store")
@@ -133,7 +119,7 @@ function send(
     .serializer(String);
   if (type === JSON_TYPE) return reply.send(`{"step_ms":${stepMs},"data":[${rows.map(document).join(",")}]}\n`);
   if (type === NDJSON) return reply.send(rows.map((row) => `${document(row)}\n`).join(""));
-  const line = ([ts, figures]: Row) =>
+  const line = ([ts, figures]: ChartRow) =>
     `${[new Date(ts).toISOString(), ...figures.map((value) => value ?? "")].join(",")}\r\n`;
   return reply.send(`${["time", ...names].join(",")}\r\n${rows.map(line).join("")}`);
 }

@@ -4,6 +4,7 @@ import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { isCatchingUp } from "../catching-up.ts";
+import { visibleSeries } from "../metrics.ts";
 import type { HealthCheck, RouteOptions, HttpContext } from "../options.ts";
 import { InTypes, replies } from "./schemas.ts";
 
@@ -67,11 +68,11 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
   app.get(
     "/metrics",
     { schema: { tags: ["health"], summary: "OpenMetrics", response: replies({ 200: Metrics }, []) } },
-    async (_request, reply) =>
+    async (request, reply) =>
       reply
         .header("cache-control", "no-store")
         .header("content-type", context.registry.contentType)
-        .send(await context.registry.metrics()),
+        .send(visibleSeries(await context.registry.metrics(), request.engine)),
   );
 }
 

@@ -7,6 +7,7 @@ import type { Static } from "typebox";
 import { fail, unreadable, noPartition, findTopic } from "@vitrine/kafka-client";
 import { HOP, passToBroker } from "../groups/member-forward.ts";
 import type { RouteOptions, RequestContext } from "../options.ts";
+import { credentialsOf } from "../pass-on.ts";
 import { DURATION, durationMs } from "../query.ts";
 import { StreamReply } from "../stream-reply.ts";
 import type { TailGate } from "../tail-gate.ts";
@@ -105,7 +106,10 @@ async function trace(
     const out = new StreamReply(request, reply, NDJSON);
     const times = { waitMs: timeOf(request.query.wait, WAIT_MS), quietMs: timeOf(request.query.quiet, QUIET_MS) };
     const signal = AbortSignal.any([out.gone, closing]);
-    await tellTrace({ engine, follower, at }, begun, out, { times, signal });
+    await tellTrace({ caller: { engine, credentials: credentialsOf(request) }, follower, at }, begun, out, {
+      times,
+      signal,
+    });
   } finally {
     begun.stop();
   }
@@ -120,6 +124,7 @@ async function tellCommits(
   const place = { topic: topic.name, partition: request.params.partition, offset: behind };
   const stop =
     follower.commitsBehind(place, ({ group = "", clientId = null }) => {
+      if (request.engine.visibility?.canSee("group", group) === false) return;
       const line: CommitLine = { stage: "committed", group, client_id: clientId };
       out?.write(`${JSON.stringify(line)}\n`);
     }) ?? tooMany();

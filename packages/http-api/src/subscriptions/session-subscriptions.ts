@@ -19,7 +19,7 @@ import type { Principal } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { toProblem } from "../problem-error.ts";
 import { readOnlyProblem } from "../read-only.ts";
-import type { LiveSource, ViewHub, ViewMessage, ViewSubscription } from "@vitrine/live";
+import type { LiveViews, ViewMessage, ViewSubscription } from "@vitrine/live";
 import type { GroupMemberships } from "./group-memberships.ts";
 import { GroupSubscription } from "./group-subscription.ts";
 import type { RecordSource } from "./record-source.ts";
@@ -30,8 +30,7 @@ import { badEventCursor, tooManySubs, unknownView, wrongKind } from "./subscript
 export interface SubscriptionHost {
   readonly principal: Principal;
   readonly engine: Engine;
-  readonly source: LiveSource;
-  readonly hub: ViewHub;
+  readonly live: LiveViews;
   readonly records: RecordSource;
   readonly groups: GroupMemberships;
   /** All sockets of the process together hold more than they may. */
@@ -104,13 +103,13 @@ export class SessionSubscriptions {
       this.#line.error(frame.id, unknownView(frame.view));
       return;
     }
-    if (frame.from !== undefined && this.#host.source.events.resume(frame.from) === null) {
+    if (frame.from !== undefined && !this.#host.live.isEventCursor(frame.from)) {
       this.#line.error(frame.id, badEventCursor(frame.from));
       return;
     }
     const head = `"id":${JSON.stringify(frame.id)}`;
     const focused = view.kind === "partition" && this.#hasFastPartition();
-    const subscription = this.#host.hub.subscribe({
+    const subscription = this.#host.live.subscribe({
       view,
       hz: focused ? Math.min(frame.hz ?? 4, 4) : frame.hz,
       from: frame.from,

@@ -91,6 +91,10 @@ export class Session implements SubscriptionLine {
     return this.#subs.hasView;
   }
 
+  ages(): Record<number, number> {
+    return this.#host.live.ages();
+  }
+
   /** Sends a text that many sessions share; dropped where views are blocked. */
   sendShared(text: string): void {
     if (this.#ready && this.bufferedAmount <= VIEWS_BUFFER) this.send(text);
@@ -170,7 +174,7 @@ export class Session implements SubscriptionLine {
     this.#resumed = resume;
     clearTimeout(this.#helloTimer);
     const { frame, subs, partitions, messages_per_second } = WS_LIMITS;
-    const { selfId, clusterId } = this.#host.source;
+    const { selfId, clusterId } = this.#host.engine;
     this.sendJson({
       t: "welcome",
       session: this.id,

@@ -1,7 +1,6 @@
 /** Reports the stages of one traced record, line by line. */
-import type { Engine } from "@vitrine/engine";
 import type { StreamReply } from "../stream-reply.ts";
-import { followCommits } from "./commit-lines.ts";
+import { followCommits, type TraceCaller } from "./commit-lines.ts";
 import type { RecordFollower, RecordMark } from "./record-follower.ts";
 
 export interface TracedPartition {
@@ -52,10 +51,10 @@ export class MarkQueue {
 
 export async function tellTrace(
   {
-    engine,
+    caller,
     follower,
     at,
-  }: { readonly engine: Engine; readonly follower: RecordFollower; readonly at: TracedPartition },
+  }: { readonly caller: TraceCaller; readonly follower: RecordFollower; readonly at: TracedPartition },
   { offset, marks }: { readonly offset: number; readonly marks: MarkQueue },
   out: StreamReply,
   { times: { waitMs, quietMs }, signal }: { readonly times: TraceTimes; readonly signal: AbortSignal },
@@ -68,6 +67,7 @@ export async function tellTrace(
   const last = setTimeout(() => end("done"), WHOLE_MS);
   const tell = (mark: RecordMark) => {
     if (mark.stage === "lost") return end("moved");
+    if (mark.group !== undefined && caller.engine.visibility?.canSee("group", mark.group) === false) return;
     // Commits can only be behind a record that came, but a group may jump ahead.
     if (mark.stage === "received") receivedMs = mark.atMs;
     if (receivedMs === null) return;
@@ -79,7 +79,7 @@ export async function tellTrace(
   const place = { topic, partition, offset };
   write({ trace: { state: "waiting", ...place, leader, leader_epoch: leaderEpoch } });
   const stopCommits = follower.commitsBehind(place, tell);
-  followCommits(engine, place, tell, over.signal);
+  followCommits(caller, place, tell, over.signal);
   marks.open(tell);
   if (signal.aborted) end("gone");
   signal.addEventListener("abort", () => end("gone"), { once: true });

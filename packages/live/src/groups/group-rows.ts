@@ -374,6 +374,6 @@ function infoOf(group: HeldGroup, summary: GroupFields, history: GroupViewInfo["
   };
 }
 
-function noGroup(id: string): GroupViewInfo {
+export function noGroup(id: string): GroupViewInfo {
   return { group: id, summary: null, coordinator_partition: null, members: [], members_omitted: 0, history: [] };
 }

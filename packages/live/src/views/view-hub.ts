@@ -1,7 +1,9 @@
 import { defaultHz, eventConcerns, maxHz, type Row, viewCols, viewName, type ViewSpec } from "@vitrine/api";
 import { ContainedErrors } from "@vitrine/core";
+import type { Visibility } from "@vitrine/engine";
 import type { LiveSource } from "../source.ts";
 import { type ViewQuery, viewQuery } from "./view-query.ts";
+import { isEventVisible } from "./visible.ts";
 
 /** A message of a view without its envelope: `body` is the JSON of its members but `t`, `id` and `seq`. */
 export interface ViewMessage {
@@ -21,6 +23,13 @@ export interface ViewSink {
   failed?(error: unknown): void;
 }
 
+export interface ViewRequest {
+  readonly view: ViewSpec;
+  readonly hz?: number | undefined;
+  readonly from?: string | undefined;
+  readonly sink: ViewSink;
+}
+
 export interface ViewSubscription {
   /** Frames a second that were granted; 0: pushed only. */
   readonly hz: number;
@@ -37,6 +46,7 @@ interface Sub {
   readonly view: ViewSpec;
   readonly name: string;
   readonly query: ViewQuery;
+  readonly visibility: Visibility | undefined;
   readonly intervalMs: number;
   readonly sink: ViewSink;
   seq: number;
@@ -51,6 +61,8 @@ interface Sub {
 
 /** A delta encoded for all who hold the same version; text null: nothing changed. */
 type DeltaBody = { readonly lost: true } | { readonly lost: false; readonly text: string | null };
+/** The deltas of one tick, by visibility and then by version and view. */
+type DeltaBodies = Map<Visibility | undefined, Map<string, DeltaBody>>;
 
 /** Steps of the ticker: 10 Hz and 4 Hz are multiples. */
 const TICK_MS = 50;
@@ -62,7 +74,8 @@ const CLOSE_MS = 250;
 
 /**
  * Serves live views from one source to all subscribers. On each tick it reads and encodes the changes for the due
- * subscribers, once per view and version. A lagging subscriber costs a version number and a ring index, never a queue.
+ * subscribers, once per view, version and visibility. A lagging subscriber costs a version number and a ring index,
+ * never a queue.
  */
 export class ViewHub {
   readonly #source: LiveSource;
@@ -85,18 +98,14 @@ export class ViewHub {
   }
 
   /** `from` must be a cursor that the ring can read; see `EventRing.resume`. */
-  subscribe(options: {
-    readonly view: ViewSpec;
-    readonly hz?: number | undefined;
-    readonly from?: string | undefined;
-    readonly sink: ViewSink;
-  }): ViewSubscription {
+  subscribe(options: ViewRequest, visibility?: Visibility): ViewSubscription {
     const { view, sink } = options;
     const hz = Math.min(options.hz ?? defaultHz(view), maxHz(view));
     const sub: Sub = {
       view,
       name: viewName(view),
-      query: viewQuery(this.#source.tables, view, this.#source.selfId),
+      query: viewQuery(this.#source.tables, view, this.#source.selfId, visibility),
+      visibility,
       intervalMs: hz === 0 ? 0 : Math.max(TICK_MS, Math.round(1000 / hz / TICK_MS) * TICK_MS),
       sink,
       seq: 0,
@@ -137,7 +146,7 @@ export class ViewHub {
     );
     const waiting = [...this.#subs].filter((sub) => sub.intervalMs === 0 && !sub.sink.blocked());
     if (due.length > 0) this.#source.refresh();
-    const bodies = new Map<string, DeltaBody>();
+    const bodies: DeltaBodies = new Map();
     const version = this.#source.tables.version;
     for (const sub of due) {
       const { seq } = sub;
@@ -202,7 +211,7 @@ export class ViewHub {
     }
     const messages: ViewMessage[] = [];
     for (const entry of events.from(sub.eventIndex)) {
-      if (eventConcerns(sub.view, entry.e))
+      if (eventConcerns(sub.view, entry.e) && isEventVisible(sub.visibility, entry.e))
         messages.push({ t: "event", seq: ++sub.seq, body: entry.body, next: entry.next });
     }
     sub.eventIndex = events.end;
@@ -220,8 +229,10 @@ export class ViewHub {
     this.#write(sub, "snap", snapBody({ view: sub.view, nowMs: this.#nowMs(), next, rows, info }), next);
   }
 
-  #delta(sub: Sub, nowMs: number, version: number, bodies: Map<string, DeltaBody>): void {
+  #delta(sub: Sub, nowMs: number, version: number, byVisibility: DeltaBodies): void {
     if (sub.since === version) return;
+    const bodies = byVisibility.get(sub.visibility) ?? new Map<string, DeltaBody>();
+    byVisibility.set(sub.visibility, bodies);
     const key = `${sub.since} ${sub.name}`;
     let delta = bodies.get(key);
     if (delta === undefined) {

@@ -11,6 +11,8 @@ import {
   type ViewSpec,
 } from "@vitrine/api";
 import { type NodeId, partitionKey } from "@vitrine/core";
+import type { Visibility } from "@vitrine/engine";
+import { isKeyVisible, isViewVisible, visibleInfo, visibleRow } from "./visible.ts";
 
 export interface ViewContent {
   readonly rows: readonly Row[];
@@ -42,9 +44,14 @@ interface Source {
 }
 
 /** The query of a view. `selfId` is the broker that this process is, for its `node` view. */
-export function viewQuery(tables: LiveTables, view: ViewSpec, selfId: NodeId | null): ViewQuery {
-  const sources = sourcesOf(view, selfId);
-  const info = infoQuery(tables, view);
+export function viewQuery(
+  tables: LiveTables,
+  view: ViewSpec,
+  selfId: NodeId | null,
+  visibility?: Visibility,
+): ViewQuery {
+  const sources = sourcesOf(view, selfId).map((source) => restrictSource(source, visibility));
+  const info = restrictInfo(infoQuery(tables, view), view, visibility);
   return {
     snapshot: () => ({ rows: sources.flatMap((source) => snapshotOf(tables, source)), info: info.read() }),
     changesSince(version) {
@@ -60,6 +67,26 @@ export function viewQuery(tables: LiveTables, view: ViewSpec, selfId: NodeId | n
       if (rows.length === 0 && gone.length === 0 && !infoChanged) return null;
       return { rows, gone, info: infoChanged ? info.read() : undefined };
     },
+  };
+}
+
+function restrictSource(source: Source, visibility: Visibility | undefined): Source {
+  if (visibility === undefined) return source;
+  const { table, show = (row) => row } = source;
+  return {
+    ...source,
+    row: (row, key) => source.row?.(row, key) !== false && isKeyVisible(visibility, table, key),
+    gone: (key) => source.gone?.(key) !== false && isKeyVisible(visibility, table, key),
+    show: (row) => show(visibleRow(visibility, table, row)),
+  };
+}
+
+function restrictInfo(info: InfoQuery, view: ViewSpec, visibility: Visibility | undefined): InfoQuery {
+  if (visibility === undefined) return info;
+  return {
+    read: () => visibleInfo(visibility, view, info.read()),
+    // Even an empty delta would reveal that a hidden topic or group is active.
+    changedSince: (version) => isViewVisible(visibility, view) && info.changedSince(version),
   };
 }
 
