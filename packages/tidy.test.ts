@@ -133,6 +133,7 @@ const MACHINES = [
   "packages/group-member",
   "packages/broker",
   "packages/connect/src/cluster",
+  "packages/kafka-client/src/produce/state",
 ];
 
 const POISONED = [

@@ -8,7 +8,7 @@ import { failureOf } from "../failure.ts";
 import { lookUpProducer, type ProducerLookup } from "./look-up-producer.ts";
 import { mayHaveExpiredProducers } from "./producer-expiry.ts";
 import type { Delivery, ProduceOutcome } from "./delivery.ts";
-import { SEQUENCES } from "./sequencers.ts";
+import { SEQUENCES } from "./state/sequencers.ts";
 import { notSentInTime } from "./write-failures.ts";
 import { type IdentifiedWrite, sequenceErrorOf, type WriteIdentity } from "./write-identity.ts";
 

@@ -9,20 +9,26 @@ import type { Engine, TopicInfo } from "@vitrine/engine";
 import { type Compression, partitionOfKey } from "@vitrine/protocol";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
 import { findTopic } from "../topic-lookup.ts";
-import { type GroupMetadata, type OffsetToSend, TransactionManager } from "../transactions/transaction-manager.ts";
-import type { TransactionPhase } from "../transactions/transaction-state.ts";
+import { type GroupMetadata, type OffsetToSend, TransactionManager } from "./transaction-manager.ts";
+import type { TransactionPhase } from "./state/transaction-state.ts";
 import { BufferBudget } from "./buffer-budget.ts";
-import { type Acks, type BatchIdentity, type Delivery, isRecordFailure } from "./delivery.ts";
-import type { OutcomeListener, ProduceOutcome } from "./delivery.ts";
+import {
+  type Acks,
+  type BatchIdentity,
+  type Delivery,
+  isRecordFailure,
+  type OutcomeListener,
+  type ProduceOutcome,
+} from "./delivery.ts";
 import { sendWithKey } from "./idempotency-key.ts";
 import type { NewRecord } from "./new-record.ts";
 import { groupByPartition, type ProducerRecord, type TopicLookup } from "./partitioning.ts";
 import { PendingCalls } from "./pending-calls.ts";
 import { ProducerSequences } from "./producer-sequences.ts";
 import { SendLoop } from "./send-loop.ts";
-import { Sender, type Submission } from "./sender.ts";
-import { SequencerPool, SEQUENCES } from "./sequencers.ts";
-import type { WriteIdentity } from "./write-identity.ts";
+import { Sender, type Submission } from "./state/sender.ts";
+import { SequencerPool, SEQUENCES } from "./state/sequencers.ts";
+import { producerIdOf, type WriteIdentity } from "./write-identity.ts";
 
 export interface ProducerOptions {
   /** Default "all", which transactions always use. */
@@ -89,8 +95,10 @@ export class Producer {
     this.#sender = new Sender({
       cluster: engine,
       random: seededRandom(randomInt(2 ** 32)),
-      sequencers: transaction?.state ?? new SequencerPool(randomUUID()),
+      // A random producer id needs no request, so the first write is fast and works without a controller.
+      sequencers: transaction?.state ?? new SequencerPool(() => producerIdOf(randomUUID())),
       isTransactional: transaction !== null,
+      cancellation: () => transaction?.state.cancellation ?? null,
       shouldRetry: (failure) => (transaction?.state.failure ?? null) === null && shouldRetry(failure),
       stopsPartition: (failure) => stopsPartition(failure) || (transaction !== null && !isRecordFailure(failure)),
     });
@@ -215,10 +223,7 @@ export class Producer {
 
   /** Fails the queued records, waits for those in flight, and aborts. Does nothing if no transaction is open. */
   abortTransaction(): Promise<void> {
-    return this.#transactional().end("abort", (failure) => {
-      if (failure !== null) this.#sender.failQueued(failure);
-      return this.flush();
-    });
+    return this.#transactional().end("abort", () => this.flush());
   }
 
   #transactional(): TransactionManager {

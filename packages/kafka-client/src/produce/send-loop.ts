@@ -1,11 +1,11 @@
 /** Drives the `Sender`: supplies the time, sends its requests, and passes on responses, metadata and outcomes. */
 import type { Engine } from "@vitrine/engine";
 import { ApiKey } from "@vitrine/protocol/types";
-import type { TransactionManager } from "../transactions/transaction-manager.ts";
+import type { TransactionManager } from "./transaction-manager.ts";
 import type { BufferBudget } from "./buffer-budget.ts";
 import type { Delivery } from "./delivery.ts";
-import { requestBody } from "./produce-request.ts";
-import type { Sender, SenderRequest, Submission } from "./sender.ts";
+import { requestBody } from "./state/produce-request.ts";
+import type { Sender, SenderRequest, Submission } from "./state/sender.ts";
 
 /** The leader's REQUEST_TIMED_OUT is more informative than a local timeout, so it gets this long to arrive. */
 const RESPONSE_GRACE_MS = 400;

@@ -8,6 +8,7 @@
  * `Producer-Id`, `Producer-Epoch` and `Producer-Seq` are for programs that send a sequence of requests to one
  * partition. Sequence gaps and older epochs are rejected.
  */
+import { createHash } from "node:crypto";
 import type { Engine } from "@vitrine/engine";
 import type { BatchIdentity, Delivery, ProduceOutcome } from "./delivery.ts";
 import type { NewRecord } from "./new-record.ts";
@@ -43,4 +44,10 @@ export function sequenceErrorOf(outcome: ProduceOutcome) {
   if (outcome.ok || outcome.failure.sideEffects !== "none") return null;
   const { error } = outcome.failure;
   return error === "OUT_OF_ORDER_SEQUENCE_NUMBER" || error === "INVALID_PRODUCER_EPOCH" ? error : null;
+}
+
+/** An id in the upper half of the safe integers. The controller assigns its ids from 0, so they never collide. */
+export function producerIdOf(...parts: readonly string[]): number {
+  const digest = createHash("sha256").update(JSON.stringify(parts)).digest();
+  return 2 ** 52 + (digest.readUIntBE(0, 6) * 16 + (digest[6]! & 15));
 }

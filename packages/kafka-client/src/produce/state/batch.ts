@@ -1,12 +1,12 @@
 /** One batch from its first attempt to its outcome: where it goes, and which results are retried (PR4 to PR8). */
 import type { PartitionInfo } from "@vitrine/engine";
 import { buildBatch } from "@vitrine/protocol";
-import type { Failure } from "../failure.ts";
-import type { BatchIdentity, ClusterMetadata, Delivery, Failed, ProduceOutcome } from "./delivery.ts";
-import type { NewRecord } from "./new-record.ts";
+import type { Failure } from "../../failure.ts";
+import type { BatchIdentity, ClusterMetadata, Delivery, Failed, ProduceOutcome } from "../delivery.ts";
+import type { NewRecord } from "../new-record.ts";
 import type { AttemptResult } from "./produce-response.ts";
 import type { Job } from "./record-queue.ts";
-import { notConfirmedInTime, notSentInTime, rejectedAfterUnknown, rejectedByLeader } from "./write-failures.ts";
+import { notConfirmedInTime, notSentInTime, rejectedAfterUnknown, rejectedByLeader } from "../write-failures.ts";
 
 const BACKOFF_MS = 10;
 const BACKOFF_MAX_MS = 200;
@@ -20,6 +20,8 @@ const TIMESTAMP_SPREAD_MS = 2 ** 52;
 export interface BatchContext {
   readonly cluster: ClusterMetadata;
   readonly shouldRetry: (failure: Failure) => boolean;
+  /** If it returns a failure, no further attempt starts. */
+  readonly cancellation: () => Failure | null;
 }
 
 export class Batch {
@@ -65,6 +67,8 @@ export class Batch {
   next(nowMs: number): PartitionInfo | Failed | null {
     const { cluster } = this.#context;
     const { delivery } = this;
+    const cancellation = this.#context.cancellation();
+    if (cancellation !== null) return this.#fail(cancellation);
     const invalid = this.#bytes === null ? invalidTimestamps(this.records) : null;
     if (invalid !== null) return this.#fail(rejectedByLeader(cluster, delivery, "INVALID_TIMESTAMP", invalid));
     if (nowMs >= this.expiresAtMs) return this.#expire(nowMs);
@@ -131,7 +135,8 @@ export class Batch {
 function invalidTimestamps(records: readonly NewRecord[]): string | null {
   const firstMs = records[0]!.timestampMs;
   for (const { timestampMs } of records) {
-    if (!Number.isInteger(timestampMs)) return `timestamp ${timestampMs} is not an integer`;
+    if (!Number.isInteger(timestampMs) || Math.abs(timestampMs) > 2 ** 63)
+      return `timestamp ${timestampMs} is not a 64-bit integer`;
     if (Math.abs(timestampMs - firstMs) >= TIMESTAMP_SPREAD_MS)
       return `timestamps ${firstMs} and ${timestampMs} are too far apart for one batch; use milliseconds since 1970`;
   }

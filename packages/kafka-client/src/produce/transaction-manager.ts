@@ -13,9 +13,9 @@ import {
 } from "@vitrine/protocol/types";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
 import { coordinatorCall, groupFailure, isPassing, transactionCall } from "../groups/coordinator-call.ts";
-import type { Delivery } from "../produce/delivery.ts";
+import type { Delivery } from "./delivery.ts";
 import { retry } from "../retry.ts";
-import { type ProducerEpoch, TransactionState } from "./transaction-state.ts";
+import { type ProducerEpoch, TransactionState } from "./state/transaction-state.ts";
 
 const TRANSACTION_TIMEOUT_MS = 60_000;
 /** The coordinator may learn of a new topic later than the producer. */
@@ -93,11 +93,11 @@ export class TransactionManager {
     }
   }
 
-  /** `drain` resolves when no record or offset is pending. It receives the reason if the transaction must abort. */
-  async end(intent: "commit" | "abort", drain: (failure: Failure | null) => Promise<void>): Promise<void> {
+  /** `drain` resolves when no record or offset is pending. */
+  async end(intent: "commit" | "abort", drain: () => Promise<void>): Promise<void> {
     const { state } = this;
     if (!state.startEnd(intent)) return;
-    await drain(state.failure);
+    await drain();
     this.#added.clear();
     if (state.failure === null) {
       try {

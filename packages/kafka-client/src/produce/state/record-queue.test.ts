@@ -1,10 +1,9 @@
 import type { ErrorName } from "@vitrine/core";
 import { expect, test } from "vitest";
-import { failureOf } from "../failure.ts";
+import { failureOf } from "../../failure.ts";
 import { RecordQueue } from "./record-queue.ts";
 import type { Job } from "./record-queue.ts";
-import { sizeOf } from "./new-record.ts";
-import type { NewRecord } from "./new-record.ts";
+import { sizeOf, type NewRecord } from "../new-record.ts";
 
 const ROOM = 1_000_000;
 

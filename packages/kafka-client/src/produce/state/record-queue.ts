@@ -9,8 +9,8 @@ import {
   type OutcomeListener,
   type ProduceOutcome,
   type RecordFault,
-} from "./delivery.ts";
-import { type NewRecord, sizeOf, splitBySize } from "./new-record.ts";
+} from "../delivery.ts";
+import { type NewRecord, sizeOf, splitBySize } from "../new-record.ts";
 
 /** The records of one call for one partition, or a part of them. */
 export interface Job {
@@ -77,9 +77,9 @@ export class RecordQueue {
     return { batch, expired };
   }
 
-  /** Removes the jobs that were submitted after `job`, or all of them. */
-  takeAfter(job: Job | null): Job[] {
-    const isLater = ({ id, from }: Job) => job === null || id > job.id || (id === job.id && from > job.from);
+  /** Removes the jobs that were submitted after `job`. */
+  takeAfter(job: Job): Job[] {
+    const isLater = ({ id, from }: Job) => id > job.id || (id === job.id && from > job.from);
     const first = this.#jobs.findIndex(isLater);
     return first < 0 ? [] : this.#jobs.splice(first);
   }

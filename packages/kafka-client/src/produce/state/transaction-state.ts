@@ -1,6 +1,6 @@
 /** The state machine of a transactional producer: its phase, epoch and sequences (PR13 to PR19). It does no I/O. */
-import { fail, type Failure, failureOf } from "../failure.ts";
-import { type Sequencer, SEQUENCES } from "../produce/sequencers.ts";
+import { fail, type Failure, failureOf } from "../../failure.ts";
+import { type Sequencer, SEQUENCES } from "./sequencers.ts";
 
 /**
  * "busy": InitProducerId or the end of a transaction is in progress. "in-doubt": the outcome of a commit is unknown,
@@ -13,6 +13,8 @@ export interface ProducerEpoch {
   readonly producerEpoch: number;
 }
 
+const ABORTED = failureOf("TRANSACTION_ABORTABLE", "the transaction was aborted");
+
 export class TransactionState {
   phase: TransactionPhase = "uninitialized";
   /** The first failure of the transaction, which must then abort, or the fatal error. */
@@ -24,6 +26,11 @@ export class TransactionState {
   readonly #sequences = new Map<string, number>();
   /** A write has failed, so the leaders' sequences are unknown, and a late request could still arrive. */
   #needsNewEpoch = false;
+
+  /** Set while the transaction is being aborted, when nothing more should be sent. */
+  get cancellation(): Failure | null {
+    return this.phase === "busy" && this.failure !== null ? ABORTED : null;
+  }
 
   acquire(partitionKey: string): Sequencer {
     const sequences = this.#sequences;
@@ -67,7 +74,7 @@ export class TransactionState {
     if (intent === "abort" && this.phase === "ready") return false;
     this.#expect(`${intent} a transaction`, "open", intent === "commit" ? "in-doubt" : "open");
     this.phase = "busy";
-    if (intent === "abort") this.failure ??= failureOf("TRANSACTION_ABORTABLE", "the transaction was aborted");
+    if (intent === "abort") this.failure ??= ABORTED;
     return true;
   }
 

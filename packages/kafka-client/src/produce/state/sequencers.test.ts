@@ -1,8 +1,10 @@
 import { expect, test } from "vitest";
-import { failureOf } from "../failure.ts";
-import type { ProduceOutcome } from "./delivery.ts";
+import { failureOf } from "../../failure.ts";
+import type { ProduceOutcome } from "../delivery.ts";
 import { SequencerPool } from "./sequencers.ts";
 
+let producerId = 0;
+const newPool = () => new SequencerPool(() => producerId++);
 const WRITTEN: ProduceOutcome = { ok: true, firstOffset: 7, logAppendTimeMs: null, leader: 1, leaderEpoch: 0 };
 const rejected = (
   error: Parameters<typeof failureOf>[0],
@@ -13,7 +15,7 @@ const rejected = (
 });
 
 test("PR10 the sequence advances with written records, and not after a rejection", () => {
-  const sequencer = new SequencerPool("test").acquire("orders/0");
+  const sequencer = newPool().acquire("orders/0");
   const first = sequencer.identity!;
   expect(first.baseSequence).toBe(0);
   expect(sequencer.settle(WRITTEN, 5)).toBe("done");
@@ -22,7 +24,7 @@ test("PR10 the sequence advances with written records, and not after a rejection
 });
 
 test("PR10 an unknown outcome or lost producer state leads to a new producer id", () => {
-  const sequencer = new SequencerPool("test").acquire("orders/0");
+  const sequencer = newPool().acquire("orders/0");
   const ids = [sequencer.identity!.producerId];
   sequencer.settle(WRITTEN, 5);
   expect(sequencer.settle(rejected("REQUEST_TIMED_OUT", "possible"), 1)).toBe("done");
@@ -37,11 +39,11 @@ test("PR10 an unknown outcome or lost producer state leads to a new producer id"
 
 test.each(["UNKNOWN_PRODUCER_ID", "INVALID_PRODUCER_EPOCH", "CLUSTER_AUTHORIZATION_FAILED"] as const)(
   "PR10 a batch that may be in the log is not sent again under another producer id: %s",
-  (error) => expect(new SequencerPool("test").acquire("orders/0").settle(rejected(error, "possible"), 1)).toBe("done"),
+  (error) => expect(newPool().acquire("orders/0").settle(rejected(error, "possible"), 1)).toBe("done"),
 );
 
 test("a partition's sequencer is reused, by one lane at a time", () => {
-  const pool = new SequencerPool("test");
+  const pool = newPool();
   const [one, two] = [pool.acquire("orders/0"), pool.acquire("orders/0")];
   expect(two.identity!.producerId).not.toBe(one.identity!.producerId);
   pool.release("orders/0", one);
@@ -51,7 +53,7 @@ test("a partition's sequencer is reused, by one lane at a time", () => {
 });
 
 test("PR10 a cluster that forbids idempotence gets batches without a producer id", () => {
-  const pool = new SequencerPool("test");
+  const pool = newPool();
   const sequencer = pool.acquire("orders/0");
   expect(sequencer.settle(rejected("CLUSTER_AUTHORIZATION_FAILED"), 1)).toBe("resend");
   expect(sequencer.identity).toBeNull();

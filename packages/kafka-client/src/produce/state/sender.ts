@@ -5,16 +5,16 @@
 import type { Random } from "@vitrine/core";
 import type { CallResult, TopicInfo } from "@vitrine/engine";
 import type { ProduceResponse } from "@vitrine/protocol/types";
-import type { Failure } from "../failure.ts";
+import type { Failure } from "../../failure.ts";
 import { Batch, type BatchContext } from "./batch.ts";
-import type { BatchIdentity, Delivery, ProduceOutcome } from "./delivery.ts";
-import { batchCapacity, sizeOf } from "./new-record.ts";
+import type { BatchIdentity, Delivery, ProduceOutcome } from "../delivery.ts";
+import { batchCapacity, sizeOf } from "../new-record.ts";
 import { type BrokerRequest, groupIntoRequests, type ReadyBatch } from "./produce-request.ts";
 import { type AttemptResult, resultOfCallFailure, resultOfResponse } from "./produce-response.ts";
 import { type CompletedJob, type Job, RecordQueue } from "./record-queue.ts";
 import type { Sequencer } from "./sequencers.ts";
 import { FULL_BATCH_BYTES, StickyPartitioner } from "./sticky-partitioner.ts";
-import { notSentInTime } from "./write-failures.ts";
+import { notSentInTime } from "../write-failures.ts";
 
 /** With this many calls in progress, small batches linger. */
 const BUSY_CALLS = 16;
@@ -177,12 +177,6 @@ export class Sender {
     }
     for (const { batch } of this.#waiting) if (batch !== null) batch.retryAtMs = nowMs;
     return abandoned;
-  }
-
-  /** Fails the records that are not yet in a batch. */
-  failQueued(failure: Failure): void {
-    for (const lane of this.#lanes.values())
-      for (const job of lane.queue.takeAfter(null)) this.#complete(lane, job, { ok: false, failure });
   }
 
   /** The jobs that have their outcome, each returned once. */

@@ -6,8 +6,8 @@ import type {
   ProduceResponse,
   ProduceResponsePartitionProduceResponse as PartitionResponse,
 } from "@vitrine/protocol/types";
-import type { ClusterMetadata, Delivery, Failed, Written } from "./delivery.ts";
-import { batchTooLarge, notConfirmedInTime, rejectedByLeader, responseLost } from "./write-failures.ts";
+import type { ClusterMetadata, Delivery, Failed, Written } from "../delivery.ts";
+import { batchTooLarge, notConfirmedInTime, rejectedByLeader, responseLost } from "../write-failures.ts";
 
 /** Rejections before the append that newer metadata resolves. */
 const WRONG_LEADER: ReadonlySet<ErrorName> = new Set([

@@ -3,8 +3,7 @@
  * accepts a producer's batches only in sequence, so a lane holds its sequencer exclusively while it has records. The
  * partition's next lane reuses that sequencer, which keeps the leader's producer state small.
  */
-import { createHash } from "node:crypto";
-import type { BatchIdentity, ProduceOutcome } from "./delivery.ts";
+import type { BatchIdentity, ProduceOutcome } from "../delivery.ts";
 
 /** Sequences wrap around to 0 here. */
 export const SEQUENCES = 2 ** 31;
@@ -26,12 +25,6 @@ export interface Sequencer {
   readonly identity: BatchIdentity | null;
   /** Applies a batch's final outcome. "resend": nothing was written, and the new identity may succeed. */
   settle(outcome: ProduceOutcome, count: number): "done" | "resend";
-}
-
-/** An id in the upper half of the safe integers. The controller assigns its ids from 0, so they never collide. */
-export function producerIdOf(...parts: readonly string[]): number {
-  const digest = createHash("sha256").update(JSON.stringify(parts)).digest();
-  return 2 ** 52 + (digest.readUIntBE(0, 6) * 16 + (digest[6]! & 15));
 }
 
 class IdempotentSequencer implements Sequencer {
@@ -72,18 +65,12 @@ class IdempotentSequencer implements Sequencer {
 /** The sequencers of a producer without a transactional id. */
 export class SequencerPool {
   isIdempotent = true;
-  readonly #uniqueName: string;
-  #idCount = 0;
+  readonly newProducerId: () => number;
   /** Unused sequencers, by topic id and partition. */
   readonly #free = new Map<string, Sequencer[]>();
 
-  /** Producer ids derive from `uniqueName`, so that the first write needs neither a request nor a controller. */
-  constructor(uniqueName: string) {
-    this.#uniqueName = uniqueName;
-  }
-
-  newProducerId(): number {
-    return producerIdOf("producer of a process", this.#uniqueName, String(this.#idCount++));
+  constructor(newProducerId: () => number) {
+    this.newProducerId = newProducerId;
   }
 
   acquire(partitionKey: string): Sequencer {
