@@ -317,6 +317,9 @@ importers:
       '@vitrine/log-sqlite':
         specifier: workspace:*
         version: link:../../packages/log-sqlite
+      '@vitrine/operations':
+        specifier: workspace:*
+        version: link:../../packages/operations
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../../packages/protocol
@@ -389,6 +392,9 @@ importers:
       '@vitrine/move':
         specifier: workspace:*
         version: link:../../packages/move
+      '@vitrine/operations':
+        specifier: workspace:*
+        version: link:../../packages/operations
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../../packages/protocol
@@ -934,15 +940,15 @@ importers:
       '@vitrine/engine':
         specifier: workspace:*
         version: link:../engine
-      '@vitrine/http-api':
-        specifier: workspace:*
-        version: link:../http-api
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
       '@vitrine/kafka-connections':
         specifier: workspace:*
         version: link:../kafka-connections
+      '@vitrine/operations':
+        specifier: workspace:*
+        version: link:../operations
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -1038,15 +1044,9 @@ importers:
       '@vitrine/engine-kafka':
         specifier: workspace:*
         version: link:../engine-kafka
-      '@vitrine/http-api':
-        specifier: workspace:*
-        version: link:../http-api
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
 
   packages/operations:
     dependencies:
@@ -1125,9 +1125,6 @@ importers:
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
-      '@vitrine/operations':
-        specifier: workspace:*
-        version: link:../operations
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol

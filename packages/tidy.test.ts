@@ -44,9 +44,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/operations": ["core", "api", "engine", "group-member", "kafka-client", "protocol", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
-  "packages/move": ["core", "engine", "engine-kafka", "http-api", "kafka-client", "protocol/types"].map(
-    (name) => `@vitrine/${name}`,
-  ),
+  "packages/move": ["core", "engine", "engine-kafka", "kafka-client"].map((name) => `@vitrine/${name}`),
   "packages/engine-kafka": ["core", "engine", "kafka-connections", "protocol", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
@@ -56,9 +54,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/connect": ["core", "api", "engine", "group-member", "kafka-client", "protocol", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
-  "packages/schema-registry": ["core", "engine", "kafka-client", "operations", "protocol/types"].map(
-    (name) => `@vitrine/${name}`,
-  ),
+  "packages/schema-registry": ["core", "engine", "kafka-client", "protocol/types"].map((name) => `@vitrine/${name}`),
   "packages/live": ["core", "api", "engine", "group-member", "kafka-client", "operations", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
@@ -96,14 +92,14 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/kafka-connections": ["core", "protocol", "protocol/types", "protocol/copy-into"].map(
     (name) => `@vitrine/${name}`,
   ),
-  // Its clients are those of http-api, and some of their own on Kafka's ports.
+  // Some scenarios need their own connections to the Kafka ports.
   "packages/lab": [
     "core",
     "api",
     "engine",
-    "http-api",
     "kafka-client",
     "kafka-connections",
+    "operations",
     "protocol",
     "protocol/types",
   ].map((name) => `@vitrine/${name}`),

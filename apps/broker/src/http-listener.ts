@@ -12,10 +12,10 @@ import {
   type HealthCheck,
   type HttpApiOptions,
   liveEndpoints,
-  type ProcessControl,
 } from "@vitrine/http-api";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 import type { openSqliteLogStore } from "@vitrine/log-sqlite";
+import type { ProcessControl } from "@vitrine/operations";
 import type { NodeConfig } from "./config.ts";
 import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
 

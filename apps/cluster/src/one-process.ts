@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { PROCESS_ACTIONS, type ProcessRow } from "@vitrine/api";
 import type { RunningNode } from "@vitrine/app-broker";
-import type { ProcessControl } from "@vitrine/http-api";
+import type { ProcessControl } from "@vitrine/operations";
 import { childEnv } from "./child-env.ts";
 import type { Run, StartFailure } from "./cluster-run.ts";
 import { prepareConsole } from "./console-build.ts";

@@ -1,6 +1,6 @@
 /** Process control in the gateway: sends commands to the supervisor over IPC and receives process states from it. */
 import type { ProcessRow } from "@vitrine/api";
-import type { ProcessCommand, ProcessControl, ProcessResult } from "@vitrine/http-api";
+import type { ProcessCommand, ProcessControl, ProcessResult } from "@vitrine/operations";
 import type { CommandResult } from "./control-messages.ts";
 
 /** Longer than any process action takes in the supervisor. */

@@ -8,18 +8,13 @@ import { type ContainedErrors, randomUuid, seededRandom, VERSION } from "@vitrin
 import { awaitKafkaEngine } from "@vitrine/engine-kafka";
 import { embeddedEngine } from "@vitrine/engine-embedded";
 import { GatewayMerge, KeptMinutes, LiveCluster } from "@vitrine/live";
-import {
-  asyncApiDocument,
-  createHttpServer,
-  type HealthCheck,
-  liveEndpoints,
-  type ProcessControl,
-} from "@vitrine/http-api";
+import { asyncApiDocument, createHttpServer, type HealthCheck, liveEndpoints } from "@vitrine/http-api";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import { ClusterLab } from "@vitrine/lab";
 import { MemoryLogStore } from "@vitrine/log";
 import { GATEWAY_SPEAKS } from "@vitrine/protocol/types";
+import type { ProcessControl } from "@vitrine/operations";
 import { type AttachedCluster, engineOptions, serveAttached } from "./attached-cluster.ts";
 import { OWN_COLOUR, OWN_NAME } from "./attached-specs.ts";
 import type { GatewayStart } from "./control-messages.ts";

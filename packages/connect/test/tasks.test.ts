@@ -1,6 +1,6 @@
 /** Tests of tasks and their components against a broker, for cases that need control over timing. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { deleteTopic, ensureTopic, failureOf, KafkaError } from "@vitrine/kafka-client";
+import { Admin, ensureTopic, failureOf, KafkaError } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol/types";
 import { readFramework } from "../src/config/task-config.ts";
 import type { Position } from "../src/plugin/record.ts";
@@ -87,7 +87,7 @@ test("CN31 offsets that cannot be kept for a while are kept later, and the task 
 test("CN38 records on their way to a topic that is deleted are given again, for the next of its name", async () => {
   const { engine } = cluster;
   const gone = await ensureTopic(engine, { name: "gone", partitions: 1, replicationFactor: 1, configs: {} });
-  await deleteTopic(engine, "gone");
+  await new Admin(engine).deleteTopic("gone");
   const writer = new SourceWriter({
     engine,
     signal: new AbortController().signal,

@@ -1,6 +1,6 @@
 /** Connectors and their topics: creation, recreation, and the client settings that decide what is read. */
 import { writeFileSync } from "node:fs";
-import { commitFromOutside, committedOffsets, deleteTopic, Producer } from "@vitrine/kafka-client";
+import { Admin, committedOffsets, Producer } from "@vitrine/kafka-client";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ConnectorOffsets } from "../src/index.ts";
 import { create, startWorker, statusOf, type TestFile, type TestWorker, testFile, until } from "./harness.ts";
@@ -42,7 +42,7 @@ const linesUpTo = (file: TestFile, last: number) =>
   until(() => file.lines().includes(String(last)) && file.lines().join());
 
 async function recreate(topic: string, ...values: number[]): Promise<void> {
-  await deleteTopic(cluster.engine, topic);
+  await new Admin(cluster.engine).deleteTopic(topic);
   await until(() => cluster.engine.topic(topic) === undefined);
   await write(topic, ...values);
 }
@@ -75,7 +75,7 @@ describe.concurrent("sinks", () => {
     ["upgraded", "connect-upgraded", "", "3"],
   ])("CN32 CN46 a commit counts unless it names another topic: %s", async (name, group, metadata, expected) => {
     await write(name, 1, 2, 3);
-    await commitFromOutside(cluster.engine, group, [
+    await new Admin(cluster.engine).alterOffsets(group, [
       { topic: name, partition: 0, offset: 2, leaderEpoch: -1, metadata },
     ]);
     const file = await sink(name, { "consumer.override.group.id": `own-${name}` });

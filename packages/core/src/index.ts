@@ -6,6 +6,7 @@ export * from "./cluster-label.ts";
 export * from "./config-def.ts";
 export * from "./contained-errors.ts";
 export * from "./deadline-heap.ts";
+export { closest, editDistance } from "./did-you-mean.ts";
 export * from "./error-message.ts";
 export * from "./errors.ts";
 export * from "./exact-json.ts";

@@ -4,9 +4,8 @@
  */
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
-import type { ContainedErrors } from "@vitrine/core";
+import { closest, type ContainedErrors } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { closest } from "@vitrine/kafka-client";
 import { pathHint } from "./path-hint.ts";
 import { foreseenProblem, ProblemError, toProblem } from "./problem-error.ts";
 

@@ -1,75 +1,17 @@
 /** Options of the HTTP API: the cluster it serves, the access guard, and endpoints that other packages add. */
 import type { ServiceAddresses } from "./services/service-routes.ts";
-import type { Compaction, LabLine, LabScenarioName, ProcessReply, ProcessRow, ProcessAction } from "@vitrine/api";
+import type { Compaction } from "@vitrine/api";
 import type { ContainedErrors, Principal } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/engine";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
+import type { Lab, ProcessControl } from "@vitrine/operations";
 import type { BrokerReading } from "./broker-metrics.ts";
 import type { MemberRoom } from "./groups/member-sessions.ts";
 import type { ServedClusters } from "./clusters/pass-on.ts";
 import type { Guard, GuardOptions } from "./guard.ts";
 import type { SchemaValues } from "./schemas/schema-values.ts";
 import type { RecordFollower } from "./trace/record-follower.ts";
-
-/** The side that owns the processes (the supervisor). Only the gateway has one. */
-export interface ProcessControl {
-  /** Every broker and controller process, also those that are gone. Cheap: called per request and per tick. */
-  rows(): readonly ProcessRow[];
-  /** Runs one action and resolves when the new state is reached or the attempt is abandoned. Never rejects. */
-  run(command: ProcessCommand): Promise<ProcessResult>;
-  /** A broker refuses what a full disk refuses, for so long; 0 ends it. Nothing is filled. */
-  playFullDisk?(broker: number, forMs: number): void;
-  /** Called after each change of a row; returns the way to stop. */
-  onChange(listener: () => void): () => void;
-}
-
-export interface ProcessCommand {
-  readonly verb: ProcessAction;
-  readonly kind: "broker" | "controller";
-  readonly id: number;
-  /** The caller brings the process back; should this process end before, its owner does. */
-  readonly lent?: boolean;
-}
-
-export type ProcessResult =
-  | { readonly ok: true; readonly reply: ProcessReply }
-  | {
-      readonly ok: false;
-      /** unknown: no such process. unsupported: this platform cannot. conflict: it means nothing in this state. failed: tried, did not work. */
-      readonly reason: "unknown" | "unsupported" | "conflict" | "failed";
-      readonly detail: string;
-    };
-
-/** What a scenario of the lab would do, and why it cannot run now; null: it can. */
-export interface LabPrognosis {
-  readonly acts: readonly { readonly verb: ProcessAction; readonly node: number }[];
-  readonly hindrance: string | null;
-}
-
-export interface LabRun {
-  readonly tell: (line: LabLine) => void;
-  /** Reports a broker process's state change for the audit log. */
-  readonly acted: (broker: number, before: string, after: string) => void;
-  /** The caller does not listen any more: the scenario ends, and the cluster is made whole all the same. */
-  readonly gone: AbortSignal;
-  /** This server ends. */
-  readonly closing: AbortSignal;
-  /** The scenario's topics and groups stay, to be looked at. */
-  readonly keepsTopics: boolean;
-}
-
-/** Plays scenarios on this cluster, one at a time. Only the gateway has one. */
-export interface Lab {
-  readonly running: LabScenarioName | null;
-  /** Those of its scenarios: whoever writes to them is nobody to be disturbed. */
-  readonly topics: ReadonlySet<string>;
-  prognosis(scenario: LabScenarioName): LabPrognosis;
-  /** Resolves when the cluster is whole again. Never rejects. */
-  run(scenario: LabScenarioName, run: LabRun): Promise<void>;
-  /** Ends what runs; whoever listens to it hears the end. */
-  stop(): void;
-}
 
 /** One line of `/readyz?verbose=1`. */
 export interface HealthCheck {

@@ -1,5 +1,5 @@
 /** Builds the hint for an unknown path: where it diverges from the registered paths, and what is available there. */
-import { closest } from "@vitrine/kafka-client";
+import { closest } from "@vitrine/core";
 
 /** More than any path of ours has. */
 const SEGMENTS_MAX = 16;

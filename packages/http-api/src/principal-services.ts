@@ -1,12 +1,11 @@
 /** The stateful services that a principal's requests share. Different principals share none of them. */
 import { type Principal, principalText } from "@vitrine/core";
 import type { Cluster } from "@vitrine/engine";
-import { BufferBudget, Producer } from "@vitrine/kafka-client";
-import { CommittedTimes } from "@vitrine/operations";
+import { Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
+import { CommittedTimes, Reassignments } from "@vitrine/operations";
 import { MemberSessions } from "./groups/member-sessions.ts";
 import type { HttpApiOptions, HttpContext, RequestContext } from "./options.ts";
 import { TopicMaker } from "./produce/auto-create.ts";
-import { Reassignments } from "./reassignments/reassignments.ts";
 import { ProducerPool } from "./transactions/producer-pool.ts";
 
 export interface Services {
@@ -80,7 +79,7 @@ export class PrincipalServices {
       topics: new TopicMaker(engine),
       times: new CommittedTimes(engine),
       sessions: new MemberSessions(engine, members),
-      reassignments: new Reassignments(engine, closing),
+      reassignments: new Reassignments(new Admin(engine), closing),
       schemas: schemas === undefined ? null : () => schemas(principal),
     };
   }

@@ -1,6 +1,6 @@
 import Type from "typebox";
 import { expect, test } from "vitest";
-import { closest, editDistance } from "@vitrine/kafka-client";
+import { closest, editDistance } from "@vitrine/core";
 import { durationMs, parameterParser } from "./query.ts";
 import { ProblemError } from "./problem-error.ts";
 

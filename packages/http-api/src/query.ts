@@ -5,8 +5,7 @@
  */
 import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
-import { objectOf, ownValue, type ErrorName } from "@vitrine/core";
-import { closest } from "@vitrine/kafka-client";
+import { closest, type ErrorName, objectOf, ownValue } from "@vitrine/core";
 import { ProblemError } from "./problem-error.ts";
 import { NOT_UTF8 } from "./query-string.ts";
 

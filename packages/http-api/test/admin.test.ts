@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ProcessRow, ProcessAction } from "@vitrine/api";
 import { expect, test } from "vitest";
-import type { ProcessCommand, ProcessControl } from "../src/index.ts";
+import type { ProcessCommand, ProcessControl } from "@vitrine/operations";
 import { TOKEN, serve } from "./harness.ts";
 
 test("create, ensure, refuse to differ, describe, grow, delete", async () => {

@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { resetTarget } from "../src/groups/reset-offsets.ts";
-import { inconsistency } from "@vitrine/kafka-client";
+import { resetTarget } from "../src/groups/reset-target.ts";
 import { serve } from "./harness.ts";
 
 const NOW = Date.parse("2026-11-20T09:00:00Z");
@@ -28,25 +27,6 @@ describe("where a reset goes", () => {
     [{ to: "2026-99-99T00:00:00Z" }],
   ])("%j says nothing that can be done", (body) => {
     expect(() => resetTarget(body, NOW)).toThrow(/\/to|\/shift/);
-  });
-});
-
-describe("a group that does not take a member says what to set on either side", () => {
-  const nothing = { topics: [], assigned: {}, target: {}, revoking: {} };
-  const member = { member_id: "m", instance_id: null, client_id: "billing-app", host: "/1", ...nothing };
-  const group = { protocol_type: "consumer", protocol: "RoundRobinAssigner", members: [member, member] };
-  const change = "configure billing-app with range (partition.assignment.strategy; partitionAssigners in kafkajs)";
-
-  test.each([
-    [
-      {},
-      `the group uses the assignor RoundRobinAssigner, but this member offers range; join with "assignor":"roundrobin", or ${change}`,
-    ],
-    [{ protocol: "Mine" }, `the group uses the assignor Mine, which this server does not support; ${change}`],
-    [{ protocol: null }, `the group's members support none of this member's assignors; ${change}`],
-    [{ protocol_type: "connect" }, `the group's protocol type is "connect", not "consumer"; use another group id`],
-  ])("%j", (fields, sentence) => {
-    expect(inconsistency({ ...group, ...fields }, ["range"])).toBe(sentence);
   });
 });
 

@@ -7,7 +7,7 @@ import {
   newListPartitionReassignmentsRequest,
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
-import { controllerCall, passing } from "./admin-call.ts";
+import { controllerCall } from "./admin-call.ts";
 
 /** A controller whose requests end with these results, in order. */
 function scripted(...results: readonly CallResult<unknown>[]): Engine {
@@ -26,9 +26,7 @@ function response(error: ErrorName, partitionError: ErrorName = "NONE"): CallRes
 }
 
 const reassign = (engine: Engine) =>
-  controllerCall(engine, ApiKey.AlterPartitionReassignments, newAlterPartitionReassignmentsRequest(), (body) =>
-    passing(body.errorCode),
-  );
+  controllerCall(engine, ApiKey.AlterPartitionReassignments, newAlterPartitionReassignmentsRequest(), (body) => body);
 const REJECTED = response("NONE", "INVALID_REPLICA_ASSIGNMENT");
 
 test.each(["NOT_CONTROLLER", "REQUEST_TIMED_OUT"] as const)(
@@ -52,10 +50,10 @@ test("a lost response has side effects only if the request changes something", a
       lost(),
       ApiKey.IncrementalAlterConfigs,
       newIncrementalAlterConfigsRequest({ validateOnly }),
-      () => null,
+      () => undefined,
     );
   const list = () =>
-    controllerCall(lost(), ApiKey.ListPartitionReassignments, newListPartitionReassignmentsRequest(), () => null);
+    controllerCall(lost(), ApiKey.ListPartitionReassignments, newListPartitionReassignmentsRequest(), () => undefined);
   await expect(alter(false)).rejects.toMatchObject({ failure: { sideEffects: "possible" } });
   await expect(alter(true)).rejects.toMatchObject({ failure: { sideEffects: "none" } });
   await expect(list()).rejects.toMatchObject({ failure: { sideEffects: "none" } });

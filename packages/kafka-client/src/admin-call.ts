@@ -9,41 +9,51 @@ import { apiName } from "@vitrine/protocol";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
 import { Attempts } from "./attempts.ts";
 import { fail, type Failure, type FailureDetails, failureOf, unserved } from "./failure.ts";
-import { nextMetadata, untilMetadata } from "./metadata-wait.ts";
+import { untilMetadata } from "./metadata-wait.ts";
+import { Backoff } from "./retry.ts";
 import { informativeMessage } from "./rights.ts";
 
 /** How long an admin request may take, retries included. */
 export const ADMIN_MS = 10_000;
 /** How long this process's own metadata may take to show what the controller confirmed. */
-const ECHO_MS = 5_000;
+const METADATA_MS = 5_000;
+
+export interface ChangeOptions {
+  /** Checks the change without applying it. */
+  readonly validateOnly?: boolean;
+  /** Starts the error message if the broker supplies none. */
+  readonly errorPrefix?: string;
+}
+
+export function adminBackoff(engine: Engine): Backoff {
+  return new Backoff({ timeoutMs: ADMIN_MS, backoffMs: 100, wakeOn: engine });
+}
 
 /**
- * Sends a request to the active controller, and retries while it was not sent or `retry` names an error. Fails with a
- * KafkaError, also if the response reports an error after an attempt with an unknown outcome. A caller that passes its
- * own `attempts` receives that response instead, and reports failures through them.
+ * Sends a request to the active controller, and retries while it was not sent or `resultOf` has a retriable error.
+ * Fails if the response reports an error after an attempt with an unknown outcome. A caller that passes its own
+ * `attempts` receives that response instead, and reports failures through them.
  */
 export async function controllerCall<K extends ApiKeyNumber>(
   engine: Engine,
   apiKey: K,
   body: RequestOf<K>,
-  retry: (body: ResponseOf<K>) => ErrorName | null,
+  resultOf: (body: ResponseOf<K>) => { readonly errorCode: number } | undefined,
   attempts?: Attempts,
 ): Promise<ResponseOf<K>> {
-  const deadline = performance.now() + ADMIN_MS;
+  const backoff = adminBackoff(engine);
   const sent = attempts ?? new Attempts();
   for (;;) {
-    const leftMs = Math.max(100, deadline - performance.now());
-    const result = await engine.call(apiKey, body, { to: "controller", timeoutMs: leftMs });
+    const result = await engine.call(apiKey, body, { to: "controller", timeoutMs: Math.max(100, backoff.remainingMs) });
     if (!result.ok && result.reason === "unserved") fail(sent.failure(unserved(apiKey)));
-    const again = result.ok ? retry(result.body) : isHarmless(result.reason) ? "LEADER_NOT_AVAILABLE" : null;
-    if (result.ok && again === null) {
+    const error = result.ok ? errorFromCode(resultOf(result.body)?.errorCode ?? 0).name : result.reason;
+    if (result.ok && !isRetriableControllerError(error)) {
       if (attempts === undefined) sent.checkResponse(result.body, `${apiName(apiKey)} failed`);
       return result.body;
     }
-    if (isChange(apiKey, body)) sent.record(result.ok ? again! : result.reason);
-    if (again === null || performance.now() >= deadline)
-      fail(sent.failure(noController(engine, result.ok ? null : result.reason)));
-    await nextMetadata(engine, Math.min(100, deadline - performance.now()));
+    if (isChange(apiKey, body)) sent.record(error);
+    const isLost = !result.ok && !isUnsent(result.reason);
+    if (isLost || !(await backoff.wait())) fail(sent.failure(noController(engine, isLost)));
   }
 }
 
@@ -51,31 +61,27 @@ function isChange(apiKey: number, body: object): boolean {
   return !/^(List|Describe)/.test(apiName(apiKey)) && !("validateOnly" in body && body.validateOnly === true);
 }
 
-function isHarmless(reason: CallFailure): boolean {
+function isUnsent(reason: CallFailure): boolean {
   return reason === "refused" || reason === "not-sent" || reason === "no-controller";
 }
 
-function noController(engine: Engine, reason: CallFailure | null): Failure {
-  const lost = !engine.hasQuorum();
+function noController(engine: Engine, isResponseLost: boolean): Failure {
   const why =
     engine.outage?.()?.reason ??
-    (lost
+    (!engine.hasQuorum()
       ? "the controller quorum is lost; metadata cannot be changed until a majority of the controllers is available"
       : engine.controllerId() === -1
         ? "no controller is active yet"
         : `the active controller ${engine.controllerId()} is not responding`);
-  const harmless = reason === null || isHarmless(reason);
-  return failureOf(harmless ? "NOT_CONTROLLER" : "REQUEST_TIMED_OUT", why, {
+  return failureOf(isResponseLost ? "REQUEST_TIMED_OUT" : "NOT_CONTROLLER", why, {
     controller: engine.controllerId(),
     quorum: engine.hasQuorum(),
     sideEffects: "none",
   });
 }
 
-/** Errors of the controller that pass by themselves. */
-export function passing(code: number): ErrorName | null {
-  const { name } = errorFromCode(code);
-  return name === "NOT_CONTROLLER" || name === "REQUEST_TIMED_OUT" || name === "LEADER_NOT_AVAILABLE" ? name : null;
+export function isRetriableControllerError(error: ErrorName | CallFailure): boolean {
+  return error === "NOT_CONTROLLER" || error === "REQUEST_TIMED_OUT" || error === "LEADER_NOT_AVAILABLE";
 }
 
 /** Fails unless the code is NONE. */
@@ -91,11 +97,19 @@ export function check(code: number, message: string | null, about: string, detai
 }
 
 /** Waits until this process sees what the controller confirmed, so that the caller reads its own write. */
-export function echo(engine: Engine, seen: () => boolean): Promise<boolean> {
-  return untilMetadata(engine, seen, performance.now() + ECHO_MS);
+export function awaitMetadata(engine: Engine, isVisible: () => boolean): Promise<boolean> {
+  return untilMetadata(engine, isVisible, performance.now() + METADATA_MS);
 }
 
-/** The first living broker that answers, for requests that any broker can serve. */
+/** The preferred target of a request that any broker can serve: this process, the controller, or an unfenced broker. */
+export function anyBroker(engine: Engine): { node: number } | "self" | null {
+  if (engine.selfId !== null) return "self";
+  const alive = engine.brokers().filter((broker) => !broker.fenced);
+  const choice = alive.find((broker) => broker.id === engine.controllerId()) ?? alive[0] ?? engine.brokers()[0];
+  return choice === undefined ? null : { node: choice.id };
+}
+
+/** Sends a request that any broker can serve: first to `to`, then to each unfenced broker until one responds. */
 export async function brokerCall<K extends ApiKeyNumber>(
   engine: Engine,
   apiKey: K,

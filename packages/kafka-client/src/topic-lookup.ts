@@ -1,7 +1,6 @@
 /** Looks up a topic by name in this process's metadata. Unknown and invalid names produce a `Failure`. */
-import { checkTopicName } from "@vitrine/core";
+import { checkTopicName, closest } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { closest } from "./did-you-mean.ts";
 import { fail, failureOf } from "./failure.ts";
 import { untilMetadata } from "./metadata-wait.ts";
 import { hiddenTopic } from "./rights.ts";

@@ -1,17 +1,13 @@
 /** Checks whether the cluster is fully healthy, and assigns brokers their roles in a scenario. */
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { ProcessControl } from "@vitrine/http-api";
-import { ApiKey, newElectLeadersRequest } from "@vitrine/protocol/types";
+import type { ProcessControl } from "@vitrine/operations";
 
 /** Something happens to the victim; the others see it. */
 export interface Cast {
   readonly victim: NodeId;
   readonly others: readonly NodeId[];
 }
-
-const PREFERRED = 0;
-const ELECT_MS = 5_000;
 
 /** What is missing in the cluster, as a sentence; null: nothing. */
 export function sickness(engine: Engine, control: ProcessControl | null): string | null {
@@ -34,10 +30,4 @@ export function castOf(engine: Engine): Cast {
   const ids = engine.brokers().map(({ id }) => id);
   const victim = ids.find((id) => id !== engine.controllerId()) ?? ids[0] ?? -1;
   return { victim, others: ids.filter((id) => id !== victim).slice(0, 2) };
-}
-
-/** Gives every partition back to its first replica. Where that does not go now, the controller does it later by itself. */
-export async function leadAsPreferred(engine: Engine): Promise<void> {
-  const body = newElectLeadersRequest({ electionType: PREFERRED, topicPartitions: null, timeoutMs: ELECT_MS });
-  await engine.call(ApiKey.ElectLeaders, body, { to: "controller", timeoutMs: ELECT_MS });
 }

@@ -1,7 +1,7 @@
 /** The lab of one cluster. Runs one scenario at a time and restores the cluster after each. */
 import { httpProblem, type LabLine, type LabScenarioName, labScenario } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
-import { foreseenProblem, type Lab, type LabPrognosis, type LabRun, type ProcessControl } from "@vitrine/http-api";
+import { foreseenProblem, type Lab, type LabPrognosis, type LabRun, type ProcessControl } from "@vitrine/operations";
 import { castOf, sickness } from "./cluster-health.ts";
 import { SCRIPTS } from "./scenarios/index.ts";
 import { LabStopped, Stage, type StageParts } from "./stage.ts";

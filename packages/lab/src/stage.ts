@@ -5,9 +5,9 @@
 import type { LabClient, LabLine, ProcessAction } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine, PartitionInfo } from "@vitrine/engine";
-import { deleteGroup, deleteTopic, untilMetadata } from "@vitrine/kafka-client";
-import { putTopic, type LabRun, type ProcessControl } from "@vitrine/http-api";
-import { type Cast, leadAsPreferred, sickness } from "./cluster-health.ts";
+import { Admin, untilMetadata } from "@vitrine/kafka-client";
+import { type LabRun, type ProcessControl, putTopic } from "@vitrine/operations";
+import { type Cast, sickness } from "./cluster-health.ts";
 import { Producer, type ProducerPlan } from "./producer.ts";
 import { readBack, type ReadBack } from "./read-back.ts";
 
@@ -79,7 +79,7 @@ export class Stage {
     const assignments = Object.fromEntries(Array.from({ length: partitions }, (_, at) => [at, [...replicas]]));
     const config = { "min.insync.replicas": String(minInsync) };
     this.#topics.push(name);
-    if (await putTopic(this.engine, name, { assignments, config }, false)) return;
+    if (await putTopic(new Admin(this.engine), name, { assignments, config }, false)) return;
     this.#topics.pop();
     throw new Error(`another client created topic ${name} at the same time`);
   }
@@ -181,10 +181,12 @@ export class Stage {
     const ends = Promise.allSettled([...this.#endings.map((end) => end()), this.stopProducers()]);
     const healthy = await this.heal();
     await ends;
-    await leadAsPreferred(this.engine);
+    const admin = new Admin(this.engine);
+    // If the election fails now, the controller restores the preferred leaders later.
+    await admin.electPreferredLeaders(this.engine.topics()).catch(() => undefined);
     if (keepsTopics) return healthy;
-    await Promise.allSettled(this.#groups.map((group) => deleteGroup(this.engine, group, true)));
-    await Promise.allSettled(this.#topics.map((topic) => deleteTopic(this.engine, topic)));
+    await Promise.allSettled(this.#groups.map((group) => admin.deleteGroup(group)));
+    await Promise.allSettled(this.#topics.map((topic) => admin.deleteTopic(topic)));
     return healthy;
   }
 

@@ -1,35 +1,22 @@
 /** A cluster of Vitrine or Apache Kafka, reached over Kafka's protocol. */
-import { errorFromCode, objectOf } from "@vitrine/core";
+import { objectOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
-import { alterConfig } from "@vitrine/http-api";
 import {
-  ADMIN_MS,
-  anyBroker,
-  brokerCall,
-  check,
-  commitFromOutside,
-  controllerCall,
-  createTopic,
+  Admin,
+  Backoff,
   EARLIEST,
-  echo,
   fail,
   fetchFromLeader,
   hiddenTopic,
+  isRetriable,
+  KafkaError,
   LATEST,
-  listGroups,
-  listOffsets,
-  offsetsOnceStable,
-  passing,
   Producer,
   producerIdOf,
+  retry,
+  type RetryOptions,
 } from "@vitrine/kafka-client";
-import {
-  ApiKey,
-  newCreatePartitionsRequest,
-  newDeleteRecordsRequest,
-  newDescribeConfigsRequest,
-} from "@vitrine/protocol/types";
 import {
   type Batch,
   type Bounds,
@@ -42,25 +29,30 @@ import {
   type SettingChanges,
   type Topic,
 } from "./cluster.ts";
-import { Backoff, retrying } from "./retry.ts";
 
 const FETCH_BYTES = 4 << 20;
 const WRITE_MS = 60_000;
-const TOPIC_RESOURCE = 2;
-const DYNAMIC_TOPIC_CONFIG = 1;
+const LIST_MS = 10_000;
+/** Long enough for a broker restart or a leader change. */
+const RETRY_MS = 60_000;
+const BACKOFF_MS = 200;
 
 export class KafkaCluster implements Cluster {
   readonly id: string;
   readonly #engine: KafkaEngine;
+  readonly #admin: Admin;
   readonly #signal: AbortSignal;
   readonly #producer: Producer;
+  readonly #retries: RetryOptions;
 
   /** After `signal`, reads and writes fail, but settings and offsets can still be changed to clean up. */
   constructor(engine: KafkaEngine, signal: AbortSignal) {
     this.id = engine.clusterId;
     this.#engine = engine;
+    this.#admin = new Admin(engine);
     this.#signal = signal;
     this.#producer = new Producer(engine, { shouldRetry: () => false });
+    this.#retries = { timeoutMs: RETRY_MS, backoffMs: BACKOFF_MS, signal };
   }
 
   brokerCount(): number {
@@ -90,28 +82,22 @@ export class KafkaCluster implements Cluster {
 
   async createTopic({ name, partitions, replication, overrides }: NewTopic): Promise<Topic> {
     const configs = objectOf([...overrides]);
-    await createTopic(this.#engine, { name, partitions, replicationFactor: replication, configs });
+    await this.#admin.createTopic({ name, partitions, replicationFactor: replication, configs });
     const created = await this.topic(name);
     if (created === null) throw new Error(`topic ${name} was created but is not visible yet; run the move again`);
     return created;
   }
 
   async addPartitions(topic: string, total: number): Promise<void> {
-    const topics = [{ name: topic, count: total, assignments: null }];
-    const request = newCreatePartitionsRequest({ topics, timeoutMs: ADMIN_MS });
-    const { results } = await controllerCall(this.#engine, ApiKey.CreatePartitions, request, (response) =>
-      passing(response.results[0]?.errorCode ?? 0),
-    );
-    check(results[0]?.errorCode ?? -1, results[0]?.errorMessage ?? null, `cannot add partitions to ${topic}`);
-    await echo(this.#engine, () => (this.#engine.topic(topic)?.partitions.length ?? 0) >= total);
+    await this.#admin.createPartitions(topic, total, { errorPrefix: `cannot add partitions to ${topic}` });
   }
 
   /** Brokers learn of a change one by one, and the next write depends on it: waits for all leaders of the topic. */
   async alterSettings(topic: string, changes: SettingChanges): Promise<void> {
-    await retrying(this.#signal, () => alterConfig(this.#engine, topic, changes, false));
+    await retry(() => this.#admin.alterTopicConfigs(topic, changes), this.#retries);
     const applied = this.#engine.topic(topic);
     const leaders = new Set(applied?.partitions.map(({ leader }) => leader).filter((leader) => leader >= 0));
-    const backoff = new Backoff(this.#signal);
+    const backoff = new Backoff(this.#retries);
     for (const node of leaders)
       for (;;) {
         const { overrides } = await this.#settings(topic, node);
@@ -120,19 +106,19 @@ export class KafkaCluster implements Cluster {
           value === null ? !overrides.has(name) : overrides.has(name) && overrides.get(name) === known?.get(name),
         );
         if (isApplied || this.#signal.aborted) break;
-        if (!(await backoff.pause())) throw new Error(`broker ${node} has not applied the new settings of ${topic}`);
+        if (!(await backoff.wait())) throw new Error(`broker ${node} has not applied the new settings of ${topic}`);
       }
   }
 
   async bounds(of: Partition): Promise<Bounds> {
     const { partition } = of;
-    const backoff = new Backoff(this.#signal);
+    const backoff = new Backoff(this.#retries);
     const list = async (timestamp: number, isolation: "committed" | "uncommitted") => {
       for (;;) {
-        const query = { partitions: [partition], timestamp, isolation, timeoutMs: ADMIN_MS } as const;
-        const { offset, error } = (await listOffsets(this.#engine, this.#infoOf(of), query)).get(partition)!;
+        const query = { partitions: [partition], timestamp, isolation, timeoutMs: LIST_MS } as const;
+        const { offset, error } = (await this.#admin.listOffsets(this.#infoOf(of), query)).get(partition)!;
         if (error === "NONE") return offset;
-        if (!(await backoff.pause())) throw new Error(`cannot list the offsets of ${nameOf(of)}: ${error}`);
+        if (!(await backoff.wait())) throw new Error(`cannot list the offsets of ${nameOf(of)}: ${error}`);
       }
     };
     // In this order, so that records written meanwhile do not appear to be held back.
@@ -142,7 +128,7 @@ export class KafkaCluster implements Cluster {
   }
 
   async *read(of: Partition, from: number, to: number): AsyncGenerator<Chunk> {
-    const backoff = new Backoff(this.#signal);
+    const backoff = new Backoff(this.#retries);
     for (let offset = from; offset < to;) {
       const topic = this.#infoOf(of);
       const leader = topic.partitions[of.partition]?.leader ?? -1;
@@ -160,12 +146,12 @@ export class KafkaCluster implements Cluster {
         offset = start;
       } else if (chunk === undefined || error !== "NONE" || chunk.next.offset <= offset) {
         const reason = error === "NONE" ? "the leader returns no records" : error;
-        if (!(await backoff.pause())) throw new Error(`cannot read ${nameOf(of)} at offset ${offset}: ${reason}`);
+        if (!(await backoff.wait())) throw new Error(`cannot read ${nameOf(of)} at offset ${offset}: ${reason}`);
       } else {
-        backoff.reset();
         offset = chunk.next.offset;
         const records = chunk.records.filter((record) => record.offset < to);
         if (records.length > 0) yield { records, compression: chunk.compression };
+        backoff.reset();
       }
     }
   }
@@ -185,23 +171,18 @@ export class KafkaCluster implements Cluster {
   }
 
   async deleteRecords(of: Partition, before: number): Promise<void> {
-    const topics = [{ name: of.topic, partitions: [{ partitionIndex: of.partition, offset: before }] }];
-    const request = newDeleteRecordsRequest({ topics, timeoutMs: ADMIN_MS });
-    await retrying(this.#signal, async () => {
-      const node = this.#infoOf(of).partitions[of.partition]?.leader ?? -1;
-      const response = await brokerCall(this.#engine, ApiKey.DeleteRecords, request, { node });
-      const code = response.topics[0]?.partitions[0]?.errorCode ?? -1;
-      check(code, null, `cannot delete the records of ${nameOf(of)} before offset ${before} at the target`);
-    });
+    const errorPrefix = `cannot delete the records of ${nameOf(of)} before offset ${before} at the target`;
+    const current = () => ({ topic: this.#infoOf(of).name, partition: of.partition });
+    await retry(() => this.#admin.deleteRecords(current(), before, { errorPrefix }), this.#retries);
   }
 
   /** Each broker lists only the groups that it coordinates, so the list is incomplete unless all respond. */
   async groups(): Promise<readonly string[]> {
-    const backoff = new Backoff(this.#signal);
+    const backoff = new Backoff(this.#retries);
     for (;;) {
-      const { groups, unavailable } = await listGroups(this.#engine);
+      const { groups, unavailable } = await this.#admin.listGroups();
       if (unavailable.length === 0) return [...new Set(groups.map(({ group }) => group))];
-      if (!(await backoff.pause()))
+      if (!(await backoff.wait()))
         throw new Error(
           `group offsets were not copied: broker ${unavailable.join(", ")} of cluster ${this.id} does not list its ` +
             "groups; run the move again when it is back",
@@ -210,19 +191,19 @@ export class KafkaCluster implements Cluster {
   }
 
   offsets(group: string): Promise<readonly GroupOffset[]> {
-    return retrying(this.#signal, () => offsetsOnceStable(this.#engine, group));
+    return retry(() => this.#admin.fetchStableOffsets(group), this.#retries);
   }
 
   async commit(group: string, offsets: readonly GroupOffset[]): Promise<void> {
     const rows = offsets.map((row) => ({ ...row, leaderEpoch: -1 }));
-    await retrying(this.#signal, () => commitFromOutside(this.#engine, group, rows));
+    await retry(() => this.#admin.alterOffsets(group, rows), this.#retries);
   }
 
   /** Waits out a short outage, during which a topic that is not cached may still exist. */
   async #load(names: readonly string[] | null): Promise<void> {
-    const backoff = new Backoff(this.#signal);
+    const backoff = new Backoff(this.#retries);
     while (!(await this.#engine.loadTopics(names)))
-      if (!(await backoff.pause())) throw new Error(this.#engine.outage()?.reason);
+      if (!(await backoff.wait())) throw new Error(this.#engine.outage()?.reason);
   }
 
   /** Called before every request about records, which makes it the point where an interrupted move stops. */
@@ -234,23 +215,19 @@ export class KafkaCluster implements Cluster {
   }
 
   async #settings(topic: string, node?: number): Promise<Pick<Topic, "overrides" | "effective">> {
-    const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: topic, configurationKeys: null }];
-    const request = newDescribeConfigsRequest({ resources });
-    const backoff = new Backoff(this.#signal);
-    for (;;) {
-      const to = node === undefined ? anyBroker(this.#engine) : { node };
-      const response = await retrying(this.#signal, () =>
-        brokerCall(this.#engine, ApiKey.DescribeConfigs, request, to),
-      );
-      const { errorCode = -1, errorMessage = null, configs = [] } = response.results[0] ?? {};
-      // A broker may not know a new topic yet.
-      const isUnknown = errorFromCode(errorCode).name === "UNKNOWN_TOPIC_OR_PARTITION";
-      if (isUnknown && this.#engine.topic(topic) !== undefined && (await backoff.pause())) continue;
-      check(errorCode, errorMessage, `cannot read the settings of ${topic}`);
-      const valuesOf = (rows: typeof configs) =>
-        new Map(rows.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const])));
-      const own = configs.filter(({ configSource }) => configSource === DYNAMIC_TOPIC_CONFIG);
-      return { overrides: valuesOf(own), effective: valuesOf(configs) };
-    }
+    const options = { node, errorPrefix: `cannot read the settings of ${topic}` };
+    // A broker may not know a new topic yet.
+    const isNew = (error: unknown) =>
+      error instanceof KafkaError &&
+      error.failure.error === "UNKNOWN_TOPIC_OR_PARTITION" &&
+      this.#engine.topic(topic) !== undefined;
+    const configs = await retry(() => this.#admin.describeConfigs({ type: "topic", name: topic }, options), {
+      ...this.#retries,
+      isRetriable: (error) => isRetriable(error) || isNew(error),
+    });
+    const valuesOf = (rows: typeof configs) =>
+      new Map(rows.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const])));
+    const own = configs.filter(({ source }) => source === "DYNAMIC_TOPIC_CONFIG");
+    return { overrides: valuesOf(own), effective: valuesOf(configs) };
   }
 }

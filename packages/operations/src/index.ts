@@ -1,14 +1,31 @@
 /** Multi-step cluster operations, with the result types of the public API. */
+export type { Lab, LabPrognosis, LabRun } from "./cluster/lab.ts";
+export type { ProcessCommand, ProcessControl, ProcessResult } from "./cluster/process-control.ts";
+export { resetCluster } from "./cluster/reset-cluster.ts";
 export { CommittedTimes, type TimeQuestion } from "./groups/committed-times.ts";
-export { LAG_SURVEY_LIMITS, surveyLag, type LagSurvey } from "./groups/lag-survey.ts";
+export { groupDetail, groupSummaries, revokingOf } from "./groups/group-details.ts";
 export { endsOf, groupLag, secondsSince } from "./groups/group-lag.ts";
-export { awayFromHome, electPreferred } from "./topics/elect-leaders.ts";
+export { LAG_SURVEY_LIMITS, surveyLag, type LagSurvey } from "./groups/lag-survey.ts";
+export {
+  deleteOffsets,
+  existingOffsets,
+  invalidField,
+  resetOffsets,
+  type ResetTarget,
+} from "./groups/reset-offsets.ts";
+export { problemOf } from "./problems/failure-problems.ts";
+export { foreseenProblem, ProblemError, refuse, withSideEffects } from "./problems/problem-error.ts";
+export { Reassignments } from "./reassignments/reassignments.ts";
+export type { ValueDecoder } from "./search/record-texts.ts";
+export type { OffsetRange, SearchOrder } from "./search/search-window.ts";
 export type { FoundRecord } from "./search/time-merge.ts";
 export { TopicSearch, type SearchPlan } from "./search/topic-search.ts";
+export { deleteRecords } from "./topics/delete-records.ts";
 export { leaderEpochs } from "./topics/leader-epochs.ts";
+export { logBounds } from "./topics/log-bounds.ts";
+export { putTopic } from "./topics/put-topic.ts";
+export { alterTopicConfig, configEntries, wouldDelete } from "./topics/topic-config.ts";
 export { abortTransaction } from "./transactions/abort-transaction.ts";
 export { abortHanging, partitionProducers } from "./transactions/hanging-transactions.ts";
 export { withPositions } from "./transactions/partition-producers.ts";
-export { describeTransactions, findTransaction, listTransactions, isOpen } from "./transactions/transaction-reads.ts";
-export type { ValueDecoder } from "./search/record-texts.ts";
-export type { OffsetRange, SearchOrder } from "./search/search-window.ts";
+export { describeTransactions, isOpen, transactionOf } from "./transactions/transaction-reads.ts";

@@ -7,7 +7,7 @@
 import type { ErrorName } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import {
-  brokerCall,
+  Admin,
   ensureTopic,
   fail,
   type Failure,
@@ -18,8 +18,6 @@ import {
   untilSettled,
   within,
 } from "@vitrine/kafka-client";
-import { findTransaction } from "@vitrine/operations";
-import { ApiKey, newDescribeConfigsRequest } from "@vitrine/protocol/types";
 import { type Refusal, refusals } from "./refusal.ts";
 import { ID_MAX_HEADER, SCHEMAS_TOPIC } from "./schema-log.ts";
 import type { RegistryRecord } from "./state/decision.ts";
@@ -36,8 +34,6 @@ const ENDED: ReadonlySet<string> = new Set(["CompleteCommit", "CompleteAbort"]);
 const REPLICAS_MAX = 3;
 const CLEANUP_POLICY = "cleanup.policy";
 const KEPT = "compact";
-/** Type of a resource that has settings. */
-const TOPIC = 2;
 
 /** The offsets of records that are written but not committed. */
 export interface WrittenRecords {
@@ -119,7 +115,7 @@ export class SchemaWriter {
 
   async #isSomebodyWriting(): Promise<boolean> {
     try {
-      return !ENDED.has((await findTransaction(this.#engine, TRANSACTIONAL_ID)).state);
+      return !ENDED.has((await new Admin(this.#engine).describeTransaction(TRANSACTIONAL_ID)).state);
     } catch (error) {
       if (error instanceof KafkaError && UNTOLD.has(error.failure.error)) return false;
       throw error;
@@ -158,15 +154,15 @@ export class SchemaWriter {
 
   /** A topic that was made by somebody else, or by reading from it, has the brokers' policy. */
   async #policyInEffect(): Promise<string> {
-    const resources = [{ resourceType: TOPIC, resourceName: SCHEMAS_TOPIC, configurationKeys: [CLEANUP_POLICY] }];
-    const { results } = await brokerCall(
-      this.#engine,
-      ApiKey.DescribeConfigs,
-      newDescribeConfigsRequest({ resources }),
-      null,
-    );
-    // Who may not see it has to trust that it is right.
-    return results[0]?.configs[0]?.value ?? KEPT;
+    const resource = { type: "topic", name: SCHEMAS_TOPIC } as const;
+    try {
+      const [policy] = await new Admin(this.#engine).describeConfigs(resource, { names: [CLEANUP_POLICY] });
+      return policy?.value ?? KEPT;
+    } catch (error) {
+      // A user that may not read the policy has to assume that it is right.
+      if (error instanceof KafkaError && error.failure.error !== "BROKER_NOT_AVAILABLE") return KEPT;
+      throw error;
+    }
   }
 }
 

@@ -1,5 +1,5 @@
 /** Warnings for unused settings (CN28). Most are misspelt, or belong to another connector. */
-import { closest, editDistance } from "@vitrine/kafka-client";
+import { closest, editDistance } from "@vitrine/core";
 import type { Settings } from "../cluster/connector-table.ts";
 import type { SettingFault } from "../plugin/connector.ts";
 

@@ -1,7 +1,7 @@
 /** Earlier releases ignored `consumer.override.group.id` and committed in `connect-NAME`. Those offsets move once. */
 import type { Engine } from "@vitrine/engine";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
-import { byTopic, committedOffsets, deleteOffsets, fail, failureOf, type MemberDriver } from "@vitrine/kafka-client";
+import { Admin, byTopic, committedOffsets, fail, failureOf, type MemberDriver } from "@vitrine/kafka-client";
 
 export async function adoptOffsets(
   { engine, connector, groupId }: { readonly engine: Engine; readonly connector: string; readonly groupId: string },
@@ -17,5 +17,5 @@ export async function adoptOffsets(
   const result = await member.commit(earlier.filter((at) => !own.has(partitionId(at))));
   if (!result.ok)
     fail(failureOf(result.error, `offsets could not be moved from ${earlierGroup} to ${groupId}`, { retriable: true }));
-  await deleteOffsets(engine, earlierGroup, byTopic(earlier));
+  await new Admin(engine).deleteOffsets(earlierGroup, byTopic(earlier));
 }

@@ -1,5 +1,5 @@
 /** Reads, alters and resets a connector's offsets. Changes require a stopped connector (CN24). */
-import { commitFromOutside, committedOffsets, deleteOffsets } from "@vitrine/kafka-client";
+import { Admin, committedOffsets } from "@vitrine/kafka-client";
 import { objectOf } from "@vitrine/core";
 import { refusal, unknownConnector } from "../cluster/commands.ts";
 import type { ConnectorRow } from "../cluster/connector-table.ts";
@@ -83,15 +83,14 @@ export class ConnectorOffsets {
       ({ topic }) => topic,
     );
     if (forgotten.size > 0)
-      await deleteOffsets(
-        engine,
+      await new Admin(engine).deleteOffsets(
         group,
         objectOf(Array.from(forgotten, ([topic, rows]) => [topic, rows.map(({ partition }) => partition)])),
       );
     const kept = offsets.flatMap(({ topic, partition, offset }) =>
       offset === null ? [] : [{ topic, partition, offset, leaderEpoch: -1, metadata: "" }],
     );
-    if (kept.length > 0) await commitFromOutside(engine, group, kept);
+    if (kept.length > 0) await new Admin(engine).alterOffsets(group, kept);
     return { ok: true, value: null };
   }
 

@@ -2,13 +2,12 @@ import type { SourceContext, SourceRecord, SourceTask } from "@vitrine/connect/p
 import type { Engine } from "@vitrine/engine";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
 import {
+  Admin,
   type Committed,
-  KafkaError,
-  type RecordTail,
-  commitFromOutside,
   committedOffsets,
-  listGroups,
+  KafkaError,
   openRecordTail,
+  type RecordTail,
 } from "@vitrine/kafka-client";
 import { pause } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
@@ -104,7 +103,7 @@ export class MirrorCheckpointTask implements SourceTask {
     const records: SourceRecord[] = [];
     // Not told before all of them are: where a group cannot be asked, those before it come again.
     const told = new Map<string, number>();
-    for (const { group } of (await listGroups(source)).groups) {
+    for (const { group } of (await new Admin(source).listGroups()).groups) {
       if (!this.#isWanted(group)) continue;
       const places = (await committedOffsets(source, group)).flatMap((at) => this.#translate(at) ?? []);
       const fresh = places.filter(
@@ -142,7 +141,7 @@ export class MirrorCheckpointTask implements SourceTask {
         return own === undefined || own.offset < offset;
       });
       const offsets = ahead.map((place) => ({ ...place, leaderEpoch: -1 }));
-      if (offsets.length > 0) await commitFromOutside(target, group, offsets);
+      if (offsets.length > 0) await new Admin(target).alterOffsets(group, offsets);
     } catch (error) {
       // Who cannot be asked now may be ahead already.
       if (error instanceof KafkaError && error.failure.retriable) throw error;

@@ -3,7 +3,7 @@
  * order.
  */
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { createPartitions, echo, ensureTopic } from "@vitrine/kafka-client";
+import { Admin, ensureTopic } from "@vitrine/kafka-client";
 
 /** Creates it where it is missing, and adds partitions where the original has got more. */
 export async function ensureRemoteTopic(
@@ -25,6 +25,6 @@ export async function ensureRemoteTopic(
       replicationFactor: Math.min(replicationFactor, engine.brokers().length),
       configs: Object.fromEntries(copied),
     });
-  } else if (known.partitions.length < partitions) await createPartitions(engine, name, partitions);
-  await echo(engine, isReady);
+  } else if (known.partitions.length < partitions) await new Admin(engine).createPartitions(name, partitions);
+  await new Admin(engine).awaitMetadata(isReady);
 }

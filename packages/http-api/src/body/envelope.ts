@@ -4,8 +4,8 @@
  */
 import { ENVELOPE_MEMBERS, httpProblem } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
-import { closest } from "@vitrine/kafka-client";
 import type { NewRecord } from "@vitrine/kafka-client";
+import { closest } from "@vitrine/core";
 import { parseDateMs } from "../parse-date.ts";
 import {
   JsonSyntaxError,

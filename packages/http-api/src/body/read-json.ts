@@ -8,7 +8,7 @@ import type { FieldError } from "@vitrine/api";
 import type { Static, TSchema } from "typebox";
 import { Compile } from "typebox/compile";
 import type { Validator } from "typebox/compile";
-import { closest } from "@vitrine/kafka-client";
+import { closest } from "@vitrine/core";
 import { nameChoices, type SchemaFault } from "../schema-faults.ts";
 import { JsonSyntaxError, lineAndColumn, scanText } from "./json-scanner.ts";
 import { mediaType } from "./media-type.ts";

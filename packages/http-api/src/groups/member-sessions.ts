@@ -7,7 +7,7 @@ import { httpProblem, type JoinGroupBody } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
-import { fail, findGroup, memberGone, MemberSession } from "@vitrine/kafka-client";
+import { Admin, fail, memberGone, MemberSession } from "@vitrine/kafka-client";
 import { refuse } from "../problem-error.ts";
 
 /** Members of REST and WebSocket callers in one process; each costs a heartbeat every three seconds. Beyond it 503. */
@@ -132,11 +132,11 @@ export class MemberSessions {
       const where = home[2] === undefined ? "the gateway" : `broker ${home[2]}`;
       return `${where} hosts it, if that process is still running; poll there`;
     }
-    const there = await findGroup(this.#engine, group).catch(() => null);
-    const other = there?.members.find((row) => row.instance_id === member);
+    const there = await new Admin(this.#engine).findGroup(group).catch(() => null);
+    const other = there?.members.find((row) => row.instanceId === member);
     if (other !== undefined)
       return (
-        `the group has a member with that name (client ${other.client_id} at ${other.host}), hosted by another ` +
+        `the group has a member with that name (client ${other.clientId} at ${other.host}), hosted by another ` +
         "process that may have stopped; poll where you joined, or join here to replace it"
       );
     return `${this.servedBy} does not host this member; it may have restarted, which removes its members`;

@@ -4,24 +4,12 @@
  */
 import { kafkaProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
-import { errorFromCode, errorInfo, isInternalTopic } from "@vitrine/core";
+import { isInternalTopic } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { newCreateTopicsRequest } from "@vitrine/protocol/types";
-import {
-  failureOf,
-  hiddenTopic,
-  informativeMessage,
-  passing,
-  brokerSettings,
-  nextMetadata,
-  untilMetadata,
-  FRESHNESS_MS,
-  checkName,
-} from "@vitrine/kafka-client";
+import { Admin, checkName, FRESHNESS_MS, hiddenTopic, KafkaError, sleep, untilMetadata } from "@vitrine/kafka-client";
 import { problemOf } from "../failure-problems.ts";
 import { refuse } from "../problem-error.ts";
 
-const CREATE_TOPICS = 19;
 const ASK_MS = 2_000;
 /** How long this process's metadata may take to show a new topic before the controller is asked again. */
 const ECHO_MS = 1_000;
@@ -64,7 +52,7 @@ export class TopicMaker {
       const isMade = await asking;
       const until = Math.min(deadline, performance.now() + ECHO_MS);
       if (isMade) await untilMetadata(engine, () => engine.topic(name) !== undefined, until, [name]);
-      else await nextMetadata(engine, Math.min(PAUSE_MS, deadline - performance.now()));
+      else await sleep(Math.min(PAUSE_MS, deadline - performance.now()), undefined, engine);
     }
   }
 
@@ -74,7 +62,7 @@ export class TopicMaker {
     const hidden = await hiddenTopic(engine, name);
     if (hidden !== null) refuse(problemOf(hidden));
     const setting = "auto.create.topics.enable";
-    if ((await brokerSettings(engine, [setting])).get(setting) === "false") {
+    if ((await new Admin(engine).brokerConfigs([setting])).get(setting)?.value === "false") {
       // Somebody may have created it by hand a moment ago.
       if (await untilMetadata(engine, () => engine.topic(name) !== undefined, performance.now() + FRESHNESS_MS, [name]))
         return true;
@@ -90,19 +78,11 @@ export class TopicMaker {
         ),
       );
     }
-    const byDefault = { numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] };
-    const request = newCreateTopicsRequest({ topics: [{ name, ...byDefault }], timeoutMs });
-    const result = await caller.call(CREATE_TOPICS, request, { to: "controller", timeoutMs });
-    // Creating twice does what creating once does, so an answer that was lost is no harm.
-    if (!result.ok) return false;
-    const { errorCode = -1, errorMessage = null } = result.body.topics[0] ?? {};
-    const error = errorFromCode(errorCode).name;
-    if (error === "NONE" || error === "TOPIC_ALREADY_EXISTS") return true;
-    if (passing(errorCode) !== null) return false;
-    // The writer chose no replication factor: what is wrong is that brokers are missing, and that may pass.
-    const missing = error === "INVALID_REPLICATION_FACTOR" ? { status: 503, retriable: true } : {};
-    const detail = `${name} does not exist and cannot be created: ${informativeMessage(error, errorMessage) ?? errorInfo(error).message}`;
-    return refuse({ ...problemOf(failureOf(error, detail, { topic: name })), ...missing });
+    return new Admin(caller).autoCreateTopic(name, timeoutMs).catch((error: unknown) => {
+      if (!(error instanceof KafkaError) || error.failure.error !== "INVALID_REPLICATION_FACTOR") throw error;
+      // The producer chose no replication factor, so the cause is that brokers are missing, which may be temporary.
+      return refuse({ ...problemOf(error.failure), status: 503, retriable: true });
+    });
   }
 
   #notInTime(name: string, timeoutMs: number): Problem {

@@ -1,19 +1,12 @@
 /** PATCH /cluster: sets the cluster's display name and colour. */
 import { ClusterReply, LabelClusterBody, httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
-import { newIncrementalAlterConfigsRequest } from "@vitrine/protocol/types";
 import { refuseWhereAttached } from "../attached.ts";
-import { check, controllerCall, echo, passing } from "@vitrine/kafka-client";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { clusterReply } from "./brokers.ts";
 import { bodies, replies } from "./schemas.ts";
 import { refuse } from "../problem-error.ts";
-
-const INCREMENTAL_ALTER_CONFIGS = 44;
-const BROKER = 4;
-const SET = 0;
-const DELETE = 1;
 
 function notSeen() {
   return httpProblem({
@@ -39,22 +32,17 @@ export function clusterLabelRoutes(app: FastifyInstance, context: HttpContext): 
       },
     },
     async (request, reply) => {
-      const { engine } = request;
+      const { engine, admin } = request;
       refuseWhereAttached(engine, "the name and colour are stored as Vitrine broker settings");
       const body = await readJson(request.raw, LabelClusterBody, { idleMs: context.limits.closedBodyIdleMs });
       const wanted = Object.entries(body).map(
         ([word, value]) => [`vitrine.cluster.${word}`, typeof value === "string" ? value.trim() : null] as const,
       );
-      const configs = wanted.map(([name, value]) => ({ name, configOperation: value === null ? DELETE : SET, value }));
-      const change = newIncrementalAlterConfigsRequest({
-        resources: [{ resourceType: BROKER, resourceName: "", configs }],
-      });
-      const answer = await controllerCall(engine, INCREMENTAL_ALTER_CONFIGS, change, (r) =>
-        passing(r.responses[0]?.errorCode ?? 0),
+      const errorPrefix = "the cluster name or colour cannot be set";
+      await admin.alterConfigs([{ type: "broker", name: "", changes: wanted, errorPrefix }]);
+      const isSeen = await admin.awaitMetadata(() =>
+        wanted.every(([name, value]) => engine.clusterSetting(name) === value),
       );
-      const result = answer.responses[0];
-      check(result?.errorCode ?? -1, result?.errorMessage ?? null, "the cluster name or colour cannot be set");
-      const isSeen = await echo(engine, () => wanted.every(([name, value]) => engine.clusterSetting(name) === value));
       if (!isSeen) refuse(notSeen());
       return reply.header("cache-control", "no-store").send(clusterReply(request.context));
     },

@@ -12,9 +12,9 @@ import {
 import Type from "typebox";
 import type { Static } from "typebox";
 import { readJson } from "../body/read-json.ts";
-import { asOffsets, describeGroup, findTopic } from "@vitrine/kafka-client";
+import { asOffsets, findTopic, type MemberSession, type PollResult } from "@vitrine/kafka-client";
+import { groupDetail } from "@vitrine/operations";
 import { holderOf, passToBroker } from "../groups/member-forward.ts";
-import type { MemberSession, PollResult } from "@vitrine/kafka-client";
 import { negotiate } from "../negotiation.ts";
 import type { HttpContext } from "../options.ts";
 import { DURATION, durationMs } from "../query.ts";
@@ -106,7 +106,10 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
         response: replies({ 200: Type.Object({ data: Type.Array(GroupMember), next: Type.Null() }) }, [404, 422, 503]),
       },
     },
-    async (request) => ({ data: (await describeGroup(request.engine, request.params.group)).members, next: null }),
+    async (request) => ({
+      data: groupDetail(await request.admin.describeGroup(request.params.group)).members,
+      next: null,
+    }),
   );
 
   app.get<Member & { Querystring: Static<typeof PollQuery> }>(

@@ -1,5 +1,5 @@
 /** Groups: list, describe, lag, offsets (read, set, reset, delete), deletion. Members are in group-members.ts. */
-import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import {
   CommitOffsetsBody,
   CommitOffsetsReply,
@@ -15,38 +15,35 @@ import {
   ResetOffsetsBody,
   ResetOffsetsReply,
 } from "@vitrine/api";
-import type { ActionChange } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { readJson } from "../body/read-json.ts";
 import {
-  fail,
+  type Admin,
   asOffsets,
-  commitFromOutside,
-  type OffsetToCommit,
-  groupFailure,
-  deleteGroup,
-  deleteOffsets,
   type Committed,
-  committedOffsets,
-  describeGroup,
-  findGroup,
-  listGroups,
-  offsetsOnceStable,
-  summarize,
+  fail,
   findTopic,
+  type OffsetToCommit,
+  unknownGroup,
 } from "@vitrine/kafka-client";
-import { groupLag } from "@vitrine/operations";
+import {
+  deleteOffsets,
+  existingOffsets,
+  groupDetail,
+  groupLag,
+  groupSummaries,
+  resetOffsets,
+} from "@vitrine/operations";
 import { isNotModified } from "../etag.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";
-import { planReset, resetScope, resetTarget } from "../groups/reset-offsets.ts";
+import { resetTarget } from "../groups/reset-target.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../if-match.ts";
 import type { HttpContext } from "../options.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
 import { bodies, replies } from "./schemas.ts";
 import { refuse, withSideEffects } from "../problem-error.ts";
-import { problemOf } from "../failure-problems.ts";
 
 export const GroupParams = Type.Object({
   group: Type.String({ maxLength: 1_000, description: "the group id (group.id), percent-encoded if necessary" }),
@@ -100,15 +97,15 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       },
     },
     async (request, reply) => {
-      const { engine } = request;
+      const { admin } = request;
       const { prefix = "", state } = request.query;
-      const listed = await listGroups(engine);
+      const listed = await admin.listGroups();
       if (listed.unavailable.length > 0) reply.header("vitrine-unavailable", listed.unavailable.join(","));
       const wanted = listed.groups.filter(
         (row) => row.group.startsWith(prefix) && (state === undefined || row.state === state),
       );
       const { data } = pageOf(wanted, (row) => row.group, request.query);
-      const rows = new Map((await summarize(engine, data)).map((row) => [row.group, row]));
+      const rows = new Map((await groupSummaries(admin, data)).map((row) => [row.group, row]));
       const all = wanted.map((row) => rows.get(row.group) ?? { group: row.group });
       return page(request, reply, all, (row) => row.group, request.query);
     },
@@ -126,10 +123,10 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       },
     },
     async (request) => {
-      const { engine } = request;
-      const group = await describeGroup(engine, request.params.group);
-      const { lag } = await groupLag(engine, group, request.services.times, Date.now);
-      return { ...group, lag };
+      const { admin } = request;
+      const group = await admin.describeGroup(request.params.group);
+      const { lag } = await groupLag(admin, group, request.services.times, Date.now);
+      return { ...groupDetail(group), lag };
     },
   );
 
@@ -144,13 +141,8 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
         response: replies({ 200: GroupLagReply }, [404, 422, 503]),
       },
     },
-    async (request) =>
-      groupLag(
-        request.engine,
-        await describeGroup(request.engine, request.params.group),
-        request.services.times,
-        Date.now,
-      ),
+    async ({ admin, params, services }) =>
+      groupLag(admin, await admin.describeGroup(params.group), services.times, Date.now),
   );
 
   app.get<Group & { Querystring: Static<typeof OffsetsQuery> }>(
@@ -166,11 +158,12 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       },
     },
     async (request, reply) => {
-      const { engine } = request;
+      const { admin } = request;
       const { group } = request.params;
-      const read = request.query.stable === true ? offsetsOnceStable : committedOffsets;
-      const committed = await read(engine, group);
-      if (committed.length === 0) await describeGroup(engine, group);
+      const committed = await (request.query.stable === true
+        ? admin.fetchStableOffsets(group)
+        : admin.fetchOffsets(group));
+      if (committed.length === 0) await admin.describeGroup(group);
       reply.headers({ etag: offsetsTag(committed), "cache-control": "no-cache" });
       if (isNotModified(request, reply)) return reply.code(304).send();
       const data = committed.map((row) => ({
@@ -201,11 +194,11 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       },
     },
     async (request) => {
-      const { engine } = request;
+      const { admin } = request;
       const { group } = request.params;
-      const offsets = await offsetsOf(engine, await readJson(request.raw, CommitOffsetsBody, { idleMs }));
-      await checkOffsets(request, engine, group);
-      return { group, committed: await commitOffsets(engine, group, offsets, request.services.sessions) };
+      const offsets = await offsetsOf(request.engine, await readJson(request.raw, CommitOffsetsBody, { idleMs }));
+      await checkOffsets(request);
+      return { group, committed: await commitOffsets(admin, group, offsets, request.services.sessions) };
     },
   );
 
@@ -226,12 +219,16 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
     },
     async (request, reply) => {
       const body = await readJson(request.raw, ResetOffsetsBody, { idleMs });
-      return resetOffsets(request.engine, body, {
-        request,
-        reply,
-        group: request.params.group,
-        dryRun: request.query.dry_run === true,
+      const { group } = request.params;
+      const dryRun = request.query.dry_run === true;
+      const { partitions, committed } = await resetOffsets(request.admin, group, body, {
+        target: resetTarget(body, Date.now()),
+        dryRun,
+        precondition: request.headers["if-match"] === undefined ? null : (offsets) => checkOffsetsTag(request, offsets),
       });
+      const etag = offsetsTag(committed);
+      reply.header("etag", etag);
+      return { group, dry_run: dryRun, etag, partitions };
     },
   );
 
@@ -249,16 +246,10 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       },
     },
     async (request) => {
-      const { engine } = request;
       const body = await readJson(request.raw, PartitionsByTopic, { idleMs, empty: {} });
       const { group } = request.params;
-      await checkOffsets(request, engine, group);
-      const reply = await deleteOffsets(engine, group, body);
-      const gone = Object.entries(reply.deleted).flatMap(([topic, partitions]) =>
-        partitions.map((partition) => movedOffset(group, { topic, partition, before: "committed", after: null })),
-      );
-      engine.noteAction("alter-group-offsets", gone);
-      return reply;
+      await checkOffsets(request);
+      return { group, deleted: await deleteOffsets(request.admin, group, body) };
     },
   );
 
@@ -275,10 +266,11 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       },
     },
     async (request, reply) => {
-      const { engine } = request;
+      const { admin } = request;
       const { group: name } = request.params;
-      if (await deleteGroup(engine, name, request.query.missing_ok === true))
-        engine.noteAction("delete-groups", [{ of: "group", name, field: "group", before: "empty", after: null }]);
+      if (await admin.deleteGroup(name))
+        admin.engine.noteAction("delete-groups", [{ of: "group", name, field: "group", before: "empty", after: null }]);
+      else if (request.query.missing_ok !== true) fail(unknownGroup(name));
       return reply.code(204).send();
     },
   );
@@ -319,70 +311,17 @@ export async function offsetsOf(engine: Engine, body: CommitOffsetsBody): Promis
 
 /** Each offset as the member that has its partition, where that is one of ours; the others in nobody's name. */
 async function commitOffsets(
-  engine: Engine,
+  admin: Admin,
   group: string,
   offsets: readonly OffsetToCommit[],
   sessions: MemberSessions,
 ): Promise<OffsetsByTopic> {
   const owners = [...Map.groupBy(offsets, (row) => sessions.ownerOf(group, row))];
   for (const [index, [owner, rows]] of owners.entries()) {
-    const commit = owner === null ? commitFromOutside(engine, group, rows) : owner.commitAsOwner(rows);
-    await withSideEffects(index > 0 ? "applied" : "none", commit);
+    const commit = owner === null ? admin.alterOffsets(group, rows) : owner.commitAsOwner(rows);
+    await withSideEffects<unknown>(index > 0 ? "applied" : "none", commit);
   }
   return asOffsets(offsets);
-}
-
-interface ResetAsked {
-  readonly request: FastifyRequest;
-  readonly reply: FastifyReply;
-  readonly group: string;
-  readonly dryRun: boolean;
-}
-
-async function resetOffsets(engine: Engine, body: ResetOffsetsBody, { request, reply, group, dryRun }: ResetAsked) {
-  const target = resetTarget(body, Date.now());
-  const found = await findGroup(engine, group);
-  const named = body.topics !== undefined || body.partitions !== undefined;
-  if (found === null && !named) fail(groupFailure("GROUP_ID_NOT_FOUND", group, `group ${group} does not exist`));
-  const live = found?.members.length ?? 0;
-  if (live > 0) {
-    const members = live === 1 ? "a member" : `${live} members`;
-    const detail = `group ${group} is ${found!.state} with ${members}: its offsets can be reset only when it is empty`;
-    refuse({ ...problemOf(groupFailure("NON_EMPTY_GROUP", group, detail)), members: live, state: found!.state });
-  }
-  let committed = await committedOffsets(engine, group);
-  checkIfMatch(request, found === null ? null : offsetsTag(committed), `the offsets of group ${group}`);
-  const scope = await resetScope(engine, body, committed);
-  const partitions = await planReset(engine, scope, target, committed);
-  if (!dryRun && partitions.length > 0) {
-    const offsets = partitions.map((row) => ({
-      topic: row.topic,
-      partition: row.partition,
-      offset: row.after,
-      leaderEpoch: -1,
-      metadata: "",
-    }));
-    // Asking the leaders took its time: somebody may have committed meanwhile.
-    if (request.headers["if-match"] !== undefined) await checkOffsets(request, engine, group);
-    await commitFromOutside(engine, group, offsets);
-    engine.noteAction(
-      "alter-group-offsets",
-      partitions.map((row) => movedOffset(group, row)),
-    );
-    committed = await committedOffsets(engine, group);
-  }
-  const etag = offsetsTag(committed);
-  reply.header("etag", etag);
-  return { group, dry_run: dryRun, etag, partitions };
-}
-
-function movedOffset(
-  group: string,
-  row: { topic: string; partition: number; before: number | string | null; after: number | null },
-): ActionChange {
-  const text = (offset: number | string | null) => (offset === null ? null : String(offset));
-  const field = `offset of ${row.topic}-${row.partition}`;
-  return { of: "group", name: group, field, before: text(row.before), after: text(row.after) };
 }
 
 /** The version of what a group has committed. */
@@ -391,10 +330,12 @@ function offsetsTag(committed: readonly Committed[]): string {
   return tagOf(rows.toSorted((a, b) => (a[0] < b[0] ? -1 : a[0] > b[0] ? 1 : a[1] - b[1])));
 }
 
-/** 412 where the caller means other offsets than those that the group has committed now. */
-async function checkOffsets(request: FastifyRequest, engine: Engine, group: string): Promise<void> {
+/** Fails with 412 unless If-Match has the tag of these offsets; null stands for a group that does not exist. */
+function checkOffsetsTag(request: FastifyRequest<Group>, committed: readonly Committed[] | null): void {
+  checkIfMatch(request, committed && offsetsTag(committed), `the offsets of group ${request.params.group}`);
+}
+
+async function checkOffsets(request: FastifyRequest<Group>): Promise<void> {
   if (request.headers["if-match"] === undefined) return;
-  const committed = await committedOffsets(engine, group);
-  const isThere = committed.length > 0 || (await findGroup(engine, group)) !== null;
-  checkIfMatch(request, isThere ? offsetsTag(committed) : null, `the offsets of group ${group}`);
+  checkOffsetsTag(request, await existingOffsets(request.admin, request.params.group));
 }

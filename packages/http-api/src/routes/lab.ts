@@ -14,8 +14,9 @@ import {
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { closest } from "@vitrine/kafka-client";
-import type { RouteOptions, HttpContext, RequestContext, Lab } from "../options.ts";
+import { closest } from "@vitrine/core";
+import type { Lab } from "@vitrine/operations";
+import type { HttpContext, RequestContext, RouteOptions } from "../options.ts";
 import { StreamReply } from "../stream-reply.ts";
 import { preflightOf, topicDefaults } from "./process-control.ts";
 import { InTypes, NO_CONTENT_SCHEMA, replies } from "./schemas.ts";

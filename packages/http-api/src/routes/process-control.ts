@@ -9,8 +9,10 @@ import type { Engine } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { afterCatchingUp } from "../catching-up.ts";
-import { brokerSettings, closest } from "@vitrine/kafka-client";
-import type { HttpContext, ProcessControl, ProcessResult } from "../options.ts";
+import { Admin } from "@vitrine/kafka-client";
+import { closest } from "@vitrine/core";
+import type { ProcessControl, ProcessResult } from "@vitrine/operations";
+import type { HttpContext } from "../options.ts";
 import { replies } from "./schemas.ts";
 import { refuse } from "../problem-error.ts";
 
@@ -176,6 +178,6 @@ function isAlive(row: ProcessRow): boolean {
 
 /** The cluster's defaults for topics, from a broker's own table; Kafka's when none answers, for the preflight is most wanted when brokers are dying. */
 export async function topicDefaults(engine: Engine): Promise<TopicDefaults> {
-  const settings = await brokerSettings(engine, ["unclean.leader.election.enable"]);
-  return { uncleanLeaderElection: settings.get("unclean.leader.election.enable") === "true" };
+  const settings = await new Admin(engine).brokerConfigs(["unclean.leader.election.enable"]);
+  return { uncleanLeaderElection: settings.get("unclean.leader.election.enable")?.value === "true" };
 }

@@ -13,7 +13,6 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { readJson } from "../body/read-json.ts";
 import { fail, noPartition, findTopic } from "@vitrine/kafka-client";
-import { awayFromHome, electPreferred } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { bodies, replies } from "./schemas.ts";
 import { refuse } from "../problem-error.ts";
@@ -50,7 +49,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
       const body = await readJson(request.raw, ReassignBody, { idleMs: context.limits.closedBodyIdleMs });
       reply.header("cache-control", "no-store");
       if (request.query.dry_run === true) return reply.send(await request.services.reassignments.plan(body));
-      const plan = await request.services.reassignments.start(body, request.engine);
+      const plan = await request.services.reassignments.start(body, request.admin);
       if (plan.partitions.length > 0) reply.code(202).header("location", "/v1/reassignments");
       return reply.send(plan);
     },
@@ -82,9 +81,8 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
       },
     },
     async (request) => {
-      const { engine } = request;
-      await scopeOf(engine, request.query);
-      return request.services.reassignments.cancel(request.query, engine);
+      await scopeOf(request.engine, request.query);
+      return request.services.reassignments.cancel(request.query, request.admin);
     },
   );
 
@@ -100,10 +98,9 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
       },
     },
     async (request) => {
-      const { engine } = request;
-      const { partition, dry_run: dryRun } = request.query;
-      const found = awayFromHome(engine, await scopeOf(engine, request.query), partition);
-      return dryRun === true ? found : electPreferred(engine, found);
+      const { partition, dry_run: validateOnly = false } = request.query;
+      const topics = await scopeOf(request.engine, request.query);
+      return request.admin.electPreferredLeaders(topics, { partition, validateOnly });
     },
   );
 }

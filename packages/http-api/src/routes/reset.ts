@@ -1,9 +1,9 @@
 /** POST /reset: returns an ephemeral cluster to its initial state in milliseconds, without a restart. */
 import { httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
+import { resetCluster } from "@vitrine/operations";
 import { refuse, withSideEffects } from "../problem-error.ts";
 import type { RouteOptions } from "../options.ts";
-import { resetCluster } from "../reset-cluster.ts";
 import { NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 
 export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
@@ -34,7 +34,7 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
               "individually with DELETE /topics/NAME",
           }),
         );
-      const reset = () => withSideEffects("possible", resetCluster(request.engine));
+      const reset = () => withSideEffects("possible", resetCluster(request.admin));
       const detail = await (aroundReset?.(reset) ?? reset().then(() => null));
       if (detail !== null)
         refuse(

@@ -6,23 +6,11 @@ import { isInternalTopic } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
-import {
-  fail,
-  createPartitions,
-  deleteTopic,
-  EARLIEST,
-  LATEST,
-  listOffsets,
-  noPartition,
-  checkName,
-  findTopic,
-  unknownTopic,
-} from "@vitrine/kafka-client";
-import { leaderEpochs } from "@vitrine/operations";
+import { Admin, checkName, fail, findTopic, noPartition, unknownTopic } from "@vitrine/kafka-client";
+import { leaderEpochs, logBounds, putTopic } from "@vitrine/operations";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
-import { putTopic } from "./put-topic.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
 import { refuse, withSideEffects } from "../problem-error.ts";
@@ -99,7 +87,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
           ),
         );
       const dryRun = request.query.dry_run === true;
-      const created = await putTopic(request.engine, name, body, dryRun);
+      const created = await putTopic(request.admin, name, body, dryRun);
       if (dryRun) return reply.send({ topic: name, would_create: created });
       if (created) reply.code(201).header("location", `/v1/topics/${name}`);
       return reply.send(await withSideEffects(created ? "applied" : "none", detailOf(request.context, name)));
@@ -166,7 +154,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       for (const partition of partitions)
         if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
       reply.header("cache-control", "no-store");
-      return { data: await leaderEpochs(engine, topic, { partitions, last }), next: null };
+      return { data: await leaderEpochs(request.admin, topic, { partitions, last }), next: null };
     },
   );
 
@@ -189,7 +177,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       const { partitions } = await readJson(request.raw, PatchTopicBody, { idleMs });
       const validateOnly = request.query.dry_run === true;
       const isChanged = partitions !== topic.partitions.length;
-      if (isChanged) await createPartitions(engine, topic.name, partitions, validateOnly);
+      if (isChanged) await request.admin.createPartitions(topic.name, partitions, { validateOnly });
       if (validateOnly) return reply.send({ topic: topic.name, would_have: partitions });
       return reply.send(await withSideEffects(isChanged ? "applied" : "none", detailOf(request.context, topic.name)));
     },
@@ -217,7 +205,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
             topic: name,
           }),
         );
-      const isGone = await deleteTopic(engine, name);
+      const isGone = await request.admin.deleteTopic(name);
       if (!isGone && request.query.missing_ok !== true) unknownTopic(engine, name);
       return reply.code(204).send();
     },
@@ -240,15 +228,7 @@ const OFFSETS_MS = 1_000;
 
 async function describe({ engine, compactionOf }: RequestContext, topic: TopicInfo): Promise<TopicDetail> {
   const partitions = topic.partitions.map((row) => row.partition);
-  const ask = { partitions, isolation: "uncommitted", timeoutMs: OFFSETS_MS } as const;
-  const [starts, ends] = await Promise.all([
-    listOffsets(engine, topic, { ...ask, timestamp: EARLIEST }),
-    listOffsets(engine, topic, { ...ask, timestamp: LATEST }),
-  ]);
-  const known = (found: typeof starts, partition: number) => {
-    const row = found.get(partition);
-    return row?.error === "NONE" ? row.offset : null;
-  };
+  const bounds = await logBounds(new Admin(engine), topic, partitions, OFFSETS_MS);
   return {
     name: topic.name,
     topic_id: topic.topicId,
@@ -262,8 +242,8 @@ async function describe({ engine, compactionOf }: RequestContext, topic: TopicIn
       replicas: [...row.replicas],
       isr: [...row.isr],
       elr: [...row.elr],
-      log_start: known(starts, row.partition),
-      high_watermark: known(ends, row.partition),
+      log_start: bounds.get(row.partition)?.logStart ?? null,
+      high_watermark: bounds.get(row.partition)?.end ?? null,
     })),
     config: Object.fromEntries(topic.config),
     compaction: compactionOf(topic.name),

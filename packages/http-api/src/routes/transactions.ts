@@ -16,13 +16,12 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { findTopic } from "@vitrine/kafka-client";
 import {
-  abortTransaction,
   abortHanging,
-  partitionProducers,
-  withPositions,
+  abortTransaction,
   describeTransactions,
-  findTransaction,
-  listTransactions,
+  partitionProducers,
+  transactionOf,
+  withPositions,
 } from "@vitrine/operations";
 import { ListQuery, page, pageOf } from "./page.ts";
 import { PartitionParams, replies } from "./schemas.ts";
@@ -76,18 +75,18 @@ export function transactionRoutes(app: FastifyInstance): void {
       },
     },
     async (request, reply) => {
-      const { engine } = request;
+      const { admin } = request;
       const { prefix = "", state, open, positions } = request.query;
       const wanted = (name: string) =>
         (state === undefined || name === state) && (open !== true || OPEN_TRANSACTION_STATES.includes(name));
       const states = state === undefined && open !== true ? [] : TRANSACTION_STATES.filter(wanted);
       const isNothing = states.length === 0 && (state !== undefined || open === true);
-      const listed = isNothing ? { transactions: [], unavailable: [] } : await listTransactions(engine, { states });
+      const listed = isNothing ? { transactions: [], unavailable: [] } : await admin.listTransactions({ states });
       if (listed.unavailable.length > 0) reply.header("vitrine-unavailable", listed.unavailable.join(","));
       const rows = listed.transactions.filter((row) => row.transactionalId.startsWith(prefix));
       const { data } = pageOf(rows, (row) => row.transactionalId, request.query);
-      const described = await describeTransactions(engine, data);
-      const full = positions === true ? await withPositions(engine, described) : described;
+      const described = await describeTransactions(admin, data);
+      const full = positions === true ? await withPositions(admin, described) : described;
       const byId = new Map(full.map((row) => [row.transactional_id, row]));
       const all = rows.map((row) => byId.get(row.transactionalId) ?? { transactional_id: row.transactionalId });
       return page(request, reply, all, (row) => row.transactional_id, request.query);
@@ -107,10 +106,10 @@ export function transactionRoutes(app: FastifyInstance): void {
       },
     },
     async (request, reply) => {
-      const { engine } = request;
-      const found = await findTransaction(engine, request.params.transaction);
+      const { admin } = request;
+      const found = await admin.describeTransaction(request.params.transaction).then(transactionOf);
       reply.header("cache-control", "no-store");
-      return (await withPositions(engine, [found]))[0];
+      return (await withPositions(admin, [found]))[0];
     },
   );
 
@@ -130,10 +129,10 @@ export function transactionRoutes(app: FastifyInstance): void {
       },
     },
     async (request) => {
-      const { engine } = request;
+      const { engine, admin } = request;
       const { transaction: name } = request.params;
       const dryRun = request.query.dry_run === true;
-      const reply = await abortTransaction(engine, name, dryRun);
+      const reply = await abortTransaction(admin, name, dryRun);
       const change = { of: "transaction", name, field: "state", before: reply.state, after: "aborted" };
       if (!dryRun) engine.noteAction("abort-transaction", [change]);
       return reply;
@@ -153,9 +152,9 @@ export function transactionRoutes(app: FastifyInstance): void {
       },
     },
     async (request, reply) => {
-      const { engine } = request;
+      const { engine, admin } = request;
       const topic = await findTopic(engine, request.params.topic);
-      const producers = await partitionProducers(engine, { topic, partition: request.params.partition });
+      const producers = await partitionProducers(admin, { topic, partition: request.params.partition });
       const keyOf = (row: { producer_id: number }) => String(row.producer_id).padStart(16, "0");
       return page(request, reply, producers, keyOf, request.query);
     },
@@ -177,11 +176,11 @@ export function transactionRoutes(app: FastifyInstance): void {
       },
     },
     async (request) => {
-      const { engine } = request;
+      const { engine, admin } = request;
       const { topic: name, partition, producer: producerId } = request.params;
       const topic = await findTopic(engine, name);
       const dryRun = request.query.dry_run === true;
-      const reply = await abortHanging(engine, { topic, partition }, { producerId, dryRun });
+      const reply = await abortHanging(admin, { topic, partition }, { producerId, dryRun });
       const field = `transaction of producer ${producerId} in partition ${partition}`;
       const change = { of: "topic", name, field, before: "open", after: "aborted" };
       if (!dryRun) engine.noteAction("abort-transaction", [change]);

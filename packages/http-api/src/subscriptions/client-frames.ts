@@ -1,6 +1,6 @@
 import { CLIENT_FRAMES, type ClientFrame, type FieldError, httpProblem, type Problem } from "@vitrine/api";
 import { Compile, type Validator } from "typebox/compile";
-import { closest } from "@vitrine/kafka-client";
+import { closest } from "@vitrine/core";
 import { nameChoices } from "../schema-faults.ts";
 
 /** A frame as it came in, or why it is none. */

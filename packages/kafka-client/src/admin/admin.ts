@@ -1,9 +1,27 @@
-/** The admin client. It keeps no state, so one can be created for every request. */
+/**
+ * The admin client. It keeps no state, so one can be created for every request. Methods retry for up to ten seconds and
+ * then throw a `KafkaError`. Those marked "best effort" send one request per broker and omit what got no response.
+ */
+import type { NodeId, Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { createPartitions } from "../create-partitions.ts";
-import { createTopic, type TopicSpec } from "../create-topic.ts";
-import { deleteTopic } from "../delete-topic.ts";
-import { ensureTopic } from "../ensure-topic.ts";
+import type { TopicPartition } from "@vitrine/group-member";
+import { awaitMetadata, type ChangeOptions } from "../admin-call.ts";
+import { fail } from "../failure.ts";
+import type { OffsetToCommit } from "../groups/commit-offsets.ts";
+import { committedOffsets, offsetsOnceStable } from "../groups/group-reads.ts";
+import { listOffsets, type OffsetsQuestion } from "../read/list-offsets.ts";
+import { type LeaderQuestion, offsetsOfLeader } from "../read/offsets-of-leader.ts";
+import * as clients from "./clients.ts";
+import * as configs from "./configs.ts";
+import * as groupOffsets from "./group-offsets.ts";
+import * as groups from "./groups.ts";
+import * as logs from "./logs.ts";
+import * as replicas from "./replicas.ts";
+import * as topics from "./topics.ts";
+import * as transactions from "./transactions.ts";
+
+type PartitionsByTopic = Readonly<Record<string, readonly number[]>>;
+type Validation = Pick<ChangeOptions, "validateOnly">;
 
 export class Admin {
   readonly engine: Engine;
@@ -12,19 +30,219 @@ export class Admin {
     this.engine = engine;
   }
 
-  createTopic(spec: TopicSpec, validateOnly = false): Promise<boolean> {
-    return createTopic(this.engine, spec, validateOnly);
+  /** Waits up to five seconds until the metadata shows a confirmed change. Returns whether it does. */
+  awaitMetadata(isVisible: () => boolean) {
+    return awaitMetadata(this.engine, isVisible);
   }
 
-  ensureTopic(spec: TopicSpec): Promise<TopicInfo> {
-    return ensureTopic(this.engine, spec);
+  /** Returns once every partition has a leader, or false if the topic already exists. */
+  createTopic(spec: topics.TopicSpec, options: Validation = {}) {
+    return topics.createTopic(this.engine, spec, options);
   }
 
-  deleteTopic(name: string): Promise<boolean> {
-    return deleteTopic(this.engine, name);
+  /** Returns the topic, and creates it if necessary. An existing topic is not compared with `spec`. */
+  ensureTopic(spec: topics.TopicSpec) {
+    return topics.ensureTopic(this.engine, spec);
   }
 
-  createPartitions(name: string, count: number, validateOnly = false): Promise<void> {
-    return createPartitions(this.engine, name, count, validateOnly);
+  /** Makes one attempt to create a topic with the cluster's defaults. True if it exists; false if a retry may help. */
+  autoCreateTopic(name: string, timeoutMs: number) {
+    return topics.autoCreateTopic(this.engine, name, timeoutMs);
+  }
+
+  /** Increases the partition count to `count`. */
+  createPartitions(topic: string, count: number, options: ChangeOptions = {}) {
+    return topics.createPartitions(this.engine, topic, count, options);
+  }
+
+  /** False if the topic did not exist, and no attempt can have deleted it. */
+  deleteTopic(name: string) {
+    return topics.deleteTopic(this.engine, name);
+  }
+
+  deleteTopicsById(topicIds: readonly Uuid[]) {
+    return topics.deleteTopicsById(this.engine, topicIds);
+  }
+
+  describeConfigs(resource: configs.ConfigResource, options: configs.DescribeConfigsOptions = {}) {
+    return configs.describeConfigs(this.engine, resource, options);
+  }
+
+  /** These configs of any one broker, by name. Best effort. */
+  brokerConfigs(names: readonly string[]) {
+    return configs.brokerConfigs(this.engine, names);
+  }
+
+  listConfigResources(types: readonly configs.ConfigResource["type"][]) {
+    return configs.listConfigResources(this.engine, types);
+  }
+
+  /** Changes several resources in one request to the controller, without waiting for the metadata. */
+  alterConfigs(alterations: readonly configs.ConfigAlteration[]) {
+    return configs.alterConfigs(this.engine, alterations);
+  }
+
+  /** Returns once the metadata shows the changes. */
+  alterTopicConfigs(topic: string, changes: configs.ConfigChanges, options: Validation = {}) {
+    return configs.alterTopicConfigs(this.engine, topic, changes, options);
+  }
+
+  /** Sends one request to the broker. False if it did not respond. */
+  alterBrokerConfigs(node: NodeId, changes: configs.ConfigChanges, errorPrefix: string) {
+    return configs.alterBrokerConfigs(this.engine, node, changes, errorPrefix);
+  }
+
+  /** Sets the given configs and removes all other overrides of these resources. */
+  replaceConfigs(replacements: readonly configs.ConfigReplacement[]) {
+    return configs.replaceConfigs(this.engine, replacements);
+  }
+
+  /** The offset or the error of each requested partition, by number. Never retries. */
+  listOffsets(topic: TopicInfo, query: OffsetsQuestion) {
+    return listOffsets(this.engine, topic, query);
+  }
+
+  /** The same for partitions of any topics that one broker leads, by `partitionKey`. */
+  listLeaderOffsets(query: LeaderQuestion) {
+    return offsetsOfLeader(this.engine, query);
+  }
+
+  /** Deletes the records below `offset`, which may be `LATEST`. Returns the new log start offset. */
+  deleteRecords(partition: TopicPartition, offset: number, options: Pick<ChangeOptions, "errorPrefix"> = {}) {
+    return logs.deleteRecords(this.engine, partition, offset, options);
+  }
+
+  /** Where one leader epoch per partition ends, according to the leader `node`. Best effort. */
+  epochEnds(node: NodeId, topic: string, epochs: ReadonlyMap<number, number>) {
+    return logs.epochEnds(this.engine, node, topic, epochs);
+  }
+
+  /** With null for `partitions`, all replicas are listed. Returns null if the broker did not respond. */
+  describeLogDirs(node: NodeId, partitions: readonly TopicPartition[] | null, timeoutMs: number) {
+    return logs.describeLogDirs(this.engine, node, partitions, timeoutMs);
+  }
+
+  /** What retention would delete at once after these changes. Best effort; Apache Kafka reports nothing. */
+  previewRetention(topic: TopicInfo, changes: configs.ConfigChanges) {
+    return logs.previewRetention(this.engine, topic, changes);
+  }
+
+  /** The offset ranges that may contain a key, from the key index of Vitrine's brokers. Never retries. */
+  locateKey(topic: TopicInfo, queries: readonly logs.KeyQuery[]) {
+    return logs.locateKey(this.engine, topic, queries);
+  }
+
+  /** Best effort: the groups of the brokers in `unavailable` are missing. */
+  listGroups() {
+    return groups.listGroups(this.engine);
+  }
+
+  /** Best effort, in any order. */
+  describeGroups(listed: readonly groups.ListedGroup[]) {
+    return groups.describeGroups(this.engine, listed);
+  }
+
+  /** Null if the group does not exist. */
+  findGroup(groupId: string) {
+    return groups.findGroup(this.engine, groupId);
+  }
+
+  async describeGroup(groupId: string): Promise<groups.GroupDescription> {
+    return (await this.findGroup(groupId)) ?? fail(groups.unknownGroup(groupId));
+  }
+
+  /** Fails if the group has members. False if it did not exist, and no attempt can have deleted it. */
+  deleteGroup(groupId: string) {
+    return groups.deleteGroup(this.engine, groupId);
+  }
+
+  /** Committed offsets, ordered by topic and partition. A group that does not exist has none. */
+  fetchOffsets(groupId: string, only: PartitionsByTopic | null = null) {
+    return committedOffsets(this.engine, groupId, only);
+  }
+
+  /** All committed offsets, once no open transaction has pending ones (KIP-447). Waits up to five seconds. */
+  fetchStableOffsets(groupId: string) {
+    return offsetsOnceStable(this.engine, groupId);
+  }
+
+  /** Commits offsets for a group without members, and creates the group if necessary. */
+  alterOffsets(groupId: string, offsets: readonly OffsetToCommit[]) {
+    return groupOffsets.alterOffsets(this.engine, groupId, offsets);
+  }
+
+  /** `[]` selects a whole topic and `{}` everything. Returns the deleted partitions, as does a failure's `deleted`. */
+  deleteOffsets(groupId: string, selection: PartitionsByTopic) {
+    return groupOffsets.deleteOffsets(this.engine, groupId, selection);
+  }
+
+  /** Makes the first replica the leader. Fails if elections are needed and none is possible. */
+  electPreferredLeaders(of: Iterable<TopicInfo>, options: replicas.ElectionOptions = {}) {
+    return replicas.electPreferredLeaders(this.engine, of, options);
+  }
+
+  /** The reassignments in progress, ordered by topic. */
+  listReassignments() {
+    return replicas.listReassignments(this.engine);
+  }
+
+  /** Starts or cancels reassignments, without waiting for them to complete. */
+  alterReassignments(targets: readonly replicas.ReassignmentTarget[]) {
+    return replicas.alterReassignments(this.engine, targets);
+  }
+
+  /** Null if no controller responded, or the one that did is no longer the leader. */
+  describeQuorum(timeoutMs: number) {
+    return replicas.describeQuorum(this.engine, timeoutMs);
+  }
+
+  /** Best effort: the transactional ids of the brokers in `unavailable` are missing. */
+  listTransactions(filters: transactions.TransactionFilters = {}, timeoutMs?: number) {
+    return transactions.listTransactions(this.engine, filters, timeoutMs);
+  }
+
+  /** Best effort, in any order. */
+  describeTransactions(listed: readonly transactions.ListedTransaction[]) {
+    return transactions.describeTransactions(this.engine, listed);
+  }
+
+  describeTransaction(transactionalId: string) {
+    return transactions.describeTransaction(this.engine, transactionalId);
+  }
+
+  /** The coordinator of each transactional id. Best effort. */
+  findTransactionCoordinators(transactionalIds: readonly string[]) {
+    return transactions.findTransactionCoordinators(this.engine, transactionalIds);
+  }
+
+  /** Raises the producer epoch of a transactional id, which aborts its open transaction. */
+  fenceProducer(transactionalId: string, transactionTimeoutMs: number) {
+    return transactions.fenceProducer(this.engine, transactionalId, transactionTimeoutMs);
+  }
+
+  /** The producers that each partition's leader knows, by `partitionKey`. Best effort. */
+  describeProducers(partitions: readonly TopicPartition[], timeoutMs: number) {
+    return transactions.describeProducers(this.engine, partitions, timeoutMs);
+  }
+
+  /** Writes an abort marker to one partition, bypassing the coordinator. Only for hanging transactions. */
+  abortTransaction(partition: TopicPartition, producer: transactions.ProducerState) {
+    return transactions.abortTransaction(this.engine, partition, producer);
+  }
+
+  listClientQuotas() {
+    return clients.listClientQuotas(this.engine);
+  }
+
+  deleteClientQuotas(quotas: readonly clients.ClientQuota[]) {
+    return clients.deleteClientQuotas(this.engine, quotas);
+  }
+
+  listScramCredentials() {
+    return clients.listScramCredentials(this.engine);
+  }
+
+  deleteScramCredentials(credentials: readonly clients.ScramCredential[]) {
+    return clients.deleteScramCredentials(this.engine, credentials);
   }
 }

@@ -3,7 +3,7 @@ import { errorInfo, type ErrorName, invariant, isInTopic, lagOf, type Position }
 import type { Engine } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
 import { fail, type Failure, failureOf } from "../failure.ts";
-import { commitFromOutside, type OffsetToCommit } from "../groups/commit-offsets.ts";
+import type { OffsetToCommit } from "../groups/commit-offsets.ts";
 import { groupFailure } from "../groups/coordinator-call.ts";
 import { byTopic, type Committed, committedOffsets } from "../groups/group-reads.ts";
 import { isRetriable, sleep } from "../retry.ts";
@@ -15,6 +15,7 @@ import { ConsumerState } from "./state/consumer-state.ts";
 import type { PartitionState } from "./state/partition-state.ts";
 import type { ConsumerBatch, PartitionStatus, SeekTarget, TakeLimits, TopicPosition } from "./state/types.ts";
 import { WakeUp } from "./wake-up.ts";
+import { alterOffsets } from "../admin/group-offsets.ts";
 
 const DEFAULTS = {
   offsetReset: "earliest",
@@ -197,7 +198,7 @@ export class Consumer {
       return { topic, partition, offset: next.offset, leaderEpoch: next.epoch, metadata };
     });
     if (rows.length === 0) return this.#ended === null ? rows : fail(this.#ended);
-    if (this.#membership === null) return commitFromOutside(this.#engine, groupId, rows).then(() => rows);
+    if (this.#membership === null) return alterOffsets(this.#engine, groupId, rows).then(() => rows);
     const result = await this.#membership.driver.commit(rows);
     if (result.ok) return rows;
     const { error, topic, partition, sideEffects } = result;

@@ -1,20 +1,12 @@
-/**
- * Commits and deletes a group's offsets from outside the group. As with Kafka's tools, the group must have no members.
- */
-import type { OffsetsByTopic } from "@vitrine/api";
+/** Builds OffsetCommit requests and interprets their responses. */
 import { errorFromCode, objectOf } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
 import {
-  ApiKey,
-  newOffsetCommitRequest,
   newOffsetCommitRequestOffsetCommitRequestPartition,
   newOffsetCommitRequestOffsetCommitRequestTopic,
   type OffsetCommitRequest,
   type OffsetCommitResponse,
 } from "@vitrine/protocol/types";
-import { Attempts } from "../attempts.ts";
-import { fail } from "../failure.ts";
-import { coordinatorCall, groupFailure, isPassing } from "./coordinator-call.ts";
+import { isPassing } from "./coordinator-call.ts";
 
 /** An offset to commit: the next one to read. */
 export interface OffsetToCommit {
@@ -43,32 +35,6 @@ export function commitTopics(offsets: readonly OffsetToCommit[]): OffsetCommitRe
   );
 }
 
-/** Commits in the name of no member. Fails while the group has members. */
-export async function commitFromOutside(
-  engine: Engine,
-  groupId: string,
-  offsets: readonly OffsetToCommit[],
-): Promise<OffsetsByTopic> {
-  const attempts = new Attempts();
-  const { body } = await coordinatorCall(engine, groupId, {
-    apiKey: ApiKey.OffsetCommit,
-    body: newOffsetCommitRequest({ groupId, topics: commitTopics(offsets) }),
-    errorOf: passingOf,
-    attempts,
-  });
-  const failed = firstError(body);
-  if (failed === null) return asOffsets(offsets);
-  const { error, topic, partition } = failed;
-  // A commit of nobody in a group with members is answered like one of a member that is not known.
-  if (error === "UNKNOWN_MEMBER_ID" || error === "ILLEGAL_GENERATION" || error === "REBALANCE_IN_PROGRESS") {
-    const detail = `group ${groupId} has active members; its offsets can be changed only while it is empty`;
-    fail(attempts.failure(groupFailure("NON_EMPTY_GROUP", groupId, detail)));
-  }
-  const detail = `${topic}-${partition} of group ${groupId}: ${errorFromCode(failed.code).message}`;
-  const details = { topic, partition, ...(commitsAny(body) && { sideEffects: "applied" as const }) };
-  return fail(attempts.failure(groupFailure(error, groupId, detail, details)));
-}
-
 /** A coordinator commits the valid partitions of a request even if it rejects others. */
 export function commitsAny(body: OffsetCommitResponse): boolean {
   return body.topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode === 0));
@@ -92,10 +58,10 @@ export function passingOf(body: OffsetCommitResponse): number {
   return codes.find((code) => code !== 0 && isPassing(errorFromCode(code).name)) ?? 0;
 }
 
-/** Topic to partition to offset. */
+/** Offsets by topic and partition. */
 export function asOffsets(
   rows: Iterable<{ readonly topic: string; readonly partition: number; readonly offset: number }>,
-): OffsetsByTopic {
+): Record<string, Record<string, number>> {
   const topics = Map.groupBy(rows, ({ topic }) => topic);
   const offsets = (of: typeof rows) => objectOf(Array.from(of, ({ partition, offset }) => [String(partition), offset]));
   return objectOf(Array.from(topics, ([topic, of]) => [topic, offsets(of)]));

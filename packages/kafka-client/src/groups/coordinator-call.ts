@@ -11,11 +11,10 @@ import {
 import { ADMIN_MS } from "../admin-call.ts";
 import { Attempts } from "../attempts.ts";
 import { fail, type Failure, type FailureDetails, type FailureFacts, failureOf, unserved } from "../failure.ts";
-import { nextMetadata } from "../metadata-wait.ts";
+import { Backoff } from "../retry.ts";
 
 const ASK_MS = 5_000;
-const PAUSE_MS_MIN = 5;
-const PAUSE_MS_MAX = 100;
+const BACKOFF_MS = 5;
 
 /** Errors that pass by themselves: the coordinator moves, loads, its log waits for replicas, or the producer's last transaction is still being ended. */
 const PASSING: ReadonlySet<ErrorName> = new Set<ErrorName>([
@@ -109,16 +108,15 @@ async function call<K extends ApiKeyNumber>(
   subject: Subject,
   request: CoordinatorRequest<K>,
 ): Promise<CoordinatorAnswer<ResponseOf<K>>> {
-  const deadline = performance.now() + ADMIN_MS;
+  const backoff = new Backoff({ timeoutMs: ADMIN_MS, backoffMs: BACKOFF_MS, wakeOn: engine });
   const attempts = request.attempts ?? new Attempts();
   const isChange = request.attempts !== undefined || CHANGES.has(request.apiKey);
-  // What passes mostly does so within milliseconds: a transaction's markers, a coordinator that loads.
-  for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(PAUSE_MS_MAX, 2 * pauseMs)) {
-    const found = await findCoordinator(engine, subject, deadline);
+  for (;;) {
+    const found = await findCoordinator(engine, subject, backoff);
     if (found.isFinal) fail(attempts.failure(subject.failureOf(found.error)));
     let failure: ErrorName | CallFailure = found.error;
     if (found.error === "NONE") {
-      const leftMs = Math.max(100, Math.min(ASK_MS, deadline - performance.now()));
+      const leftMs = Math.max(100, Math.min(ASK_MS, backoff.remainingMs));
       const to = { node: found.coordinator };
       const result = await engine.call(request.apiKey, request.body, { to, timeoutMs: leftMs });
       if (!result.ok && result.reason === "unserved") fail(attempts.failure(unserved(request.apiKey)));
@@ -129,8 +127,7 @@ async function call<K extends ApiKeyNumber>(
       }
       if (isChange) attempts.record(failure);
     }
-    if (performance.now() >= deadline) fail(attempts.failure(noCoordinator(subject, found.coordinator, failure)));
-    await nextMetadata(engine, Math.min(pauseMs, deadline - performance.now()));
+    if (!(await backoff.wait())) fail(attempts.failure(noCoordinator(subject, found.coordinator, failure)));
   }
 }
 
@@ -140,12 +137,12 @@ type Lookup =
   | { readonly isFinal: true; readonly error: ErrorName };
 
 /** Asks any living broker who coordinates it. */
-async function findCoordinator(engine: Engine, subject: Subject, deadline: number): Promise<Lookup> {
+async function findCoordinator(engine: Engine, subject: Subject, backoff: Backoff): Promise<Lookup> {
   const body = newFindCoordinatorRequest({ keyType: subject.keyType, coordinatorKeys: [subject.key] });
   let failure: ErrorName | CallFailure = "COORDINATOR_NOT_AVAILABLE";
   for (const broker of engine.brokers()) {
     if (broker.fenced) continue;
-    const timeoutMs = Math.max(100, Math.min(2_000, deadline - performance.now()));
+    const timeoutMs = Math.max(100, Math.min(2_000, backoff.remainingMs));
     const result = await engine.call(ApiKey.FindCoordinator, body, {
       to: { node: broker.id },
       timeoutMs,

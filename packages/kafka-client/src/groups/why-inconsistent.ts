@@ -2,10 +2,9 @@
  * Explains why a group rejects a member's assignors, and what to configure on either side. Kafka's
  * INCONSISTENT_GROUP_PROTOCOL error gives no details.
  */
-import type { GroupDetail } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { assignorOf, type AssignorName } from "@vitrine/group-member";
-import { findGroup } from "./group-reads.ts";
+import { findGroup, type GroupDescription } from "../admin/groups.ts";
 
 const CLIENTS_SHOWN = 3;
 const CLIENT_ID_CHARS = 100;
@@ -22,12 +21,12 @@ export async function whyInconsistent(
 
 /** The sentence. */
 export function inconsistency(
-  group: Pick<GroupDetail, "protocol_type" | "protocol" | "members">,
+  group: Pick<GroupDescription, "protocolType" | "protocol" | "members">,
   offered: readonly AssignorName[],
 ): string {
-  if (group.protocol_type !== "" && group.protocol_type !== "consumer")
-    return `the group's protocol type is "${group.protocol_type}", not "consumer"; use another group id`;
-  const clients = [...new Set(group.members.map((member) => member.client_id.slice(0, CLIENT_ID_CHARS)))];
+  if (group.protocolType !== "" && group.protocolType !== "consumer")
+    return `the group's protocol type is "${group.protocolType}", not "consumer"; use another group id`;
+  const clients = [...new Set(group.members.map((member) => member.clientId.slice(0, CLIENT_ID_CHARS)))];
   const shown = clients.slice(0, CLIENTS_SHOWN);
   if (shown.length < clients.length || shown.length === 0) shown.push("the other clients");
   const others = shown.join(", ");

@@ -1,5 +1,5 @@
 import type { Engine } from "@vitrine/engine";
-import { brokerSettings } from "../broker-settings.ts";
+import { brokerConfigs } from "../admin/configs.ts";
 import { LATEST, listOffsets } from "../read/list-offsets.ts";
 import type { Delivery } from "./delivery.ts";
 
@@ -20,7 +20,9 @@ export async function mayHaveExpiredProducers(engine: Engine, { topic, partition
   const end = await offsetAt(LATEST);
   if (end === null) return null;
   if (end === 0) return false;
-  const settings = await brokerSettings(engine, [EXPIRATION_SETTING]);
-  const firstRecent = await offsetAt(Date.now() - Number(settings.get(EXPIRATION_SETTING) ?? DEFAULT_EXPIRATION_MS));
+  const settings = await brokerConfigs(engine, [EXPIRATION_SETTING]);
+  const firstRecent = await offsetAt(
+    Date.now() - Number(settings.get(EXPIRATION_SETTING)?.value ?? DEFAULT_EXPIRATION_MS),
+  );
   return firstRecent === null ? null : firstRecent !== 0;
 }

@@ -7,7 +7,7 @@ import { type LeaderQuestion, type ListedOffset, offsetsOfLeader } from "./offse
 export const LATEST = -1;
 export const EARLIEST = -2;
 
-interface OffsetsQuestion extends Pick<LeaderQuestion, "timestamp" | "isolation" | "timeoutMs" | "signal"> {
+export interface OffsetsQuestion extends Pick<LeaderQuestion, "timestamp" | "isolation" | "timeoutMs" | "signal"> {
   readonly partitions: readonly number[];
 }
 

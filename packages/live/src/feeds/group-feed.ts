@@ -15,7 +15,8 @@ import {
 } from "@vitrine/api";
 import { type ContainedErrors, type NodeId, unreachable } from "@vitrine/core";
 import { readAssignment, readSubscription } from "@vitrine/group-member";
-import { byTopic, revokingOf } from "@vitrine/kafka-client";
+import { byTopic } from "@vitrine/kafka-client";
+import { revokingOf } from "@vitrine/operations";
 import type { GroupBoard } from "../groups/group-board.ts";
 import type { CoordinatedGroup, GroupNotice, NodeGroups } from "../source.ts";
 

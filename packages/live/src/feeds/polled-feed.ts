@@ -4,8 +4,7 @@
  */
 import { type NodeId, partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { ApiKey, newDescribeLogDirsRequest } from "@vitrine/protocol/types";
-import { EARLIEST, LATEST, offsetsOfLeader } from "@vitrine/kafka-client";
+import { Admin, EARLIEST, LATEST } from "@vitrine/kafka-client";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
 import type { NodeReport } from "../nodes/node-board.ts";
 import { PolledGroups } from "./polled-groups.ts";
@@ -111,7 +110,7 @@ export class PolledFeed implements PositionFeed {
     const asked = partitions.map(({ topic, partition }) => ({ topic: topic.name, partition }));
     const ask = async (timestamp: number, isolation: "committed" | "uncommitted") => {
       const question = { node, partitions: asked, timestamp, isolation, timeoutMs: ASK_MS };
-      const listed = await offsetsOfLeader(this.#engine, question);
+      const listed = await new Admin(this.#engine).listLeaderOffsets(question);
       return new Map([...listed].flatMap(([key, { error, offset }]) => (error === "NONE" ? [[key, offset]] : [])));
     };
     const [starts, stable, ends] = await Promise.all([
@@ -159,21 +158,19 @@ export class PolledFeed implements PositionFeed {
     const nowMs = performance.now();
     if (nowMs - this.#sizesReadMs < SIZES_EVERY_MS) return;
     this.#sizesReadMs = nowMs;
-    const asked = newDescribeLogDirsRequest({ topics: null });
     await Promise.all(
       this.#engine.brokers().map(async ({ id, fenced }) => {
         if (fenced) return;
-        const reply = await this.#engine.call(ApiKey.DescribeLogDirs, asked, { to: { node: id }, timeoutMs: ASK_MS });
-        if (!reply.ok) return;
+        const dirs = await new Admin(this.#engine).describeLogDirs(id, null, ASK_MS);
+        if (dirs === null) return;
         const disk = { usedBytes: 0, freeBytes: null as number | null };
-        for (const { topics, usableBytes } of reply.body.results) {
+        for (const { replicas, usableBytes } of dirs) {
           if (usableBytes >= 0) disk.freeBytes = (disk.freeBytes ?? 0) + usableBytes;
-          for (const { name, partitions } of topics)
-            for (const { partitionIndex, partitionSize, isFutureKey } of partitions) {
-              if (isFutureKey) continue;
-              disk.usedBytes += partitionSize;
-              this.#sizes.set(`${id}/${partitionKey(name, partitionIndex)}`, partitionSize);
-            }
+          for (const { topic, partition, sizeBytes, isFuture } of replicas) {
+            if (isFuture) continue;
+            disk.usedBytes += sizeBytes;
+            this.#sizes.set(`${id}/${partitionKey(topic, partition)}`, sizeBytes);
+          }
         }
         this.#disks.set(id, disk);
       }),

@@ -10,7 +10,8 @@ import {
 } from "@vitrine/api";
 import { groupPartition, type NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { type Committed, committedOffsets, findGroup, type ListedGroup, listGroups } from "@vitrine/kafka-client";
+import { Admin, type Committed, type ListedGroup } from "@vitrine/kafka-client";
+import { groupDetail } from "@vitrine/operations";
 import type { LiveCluster } from "../live-cluster.ts";
 
 const OFFSETS_TOPIC = "__consumer_offsets";
@@ -43,7 +44,7 @@ export class PolledGroups {
     const partitions = this.#engine.topic(OFFSETS_TOPIC)?.partitions;
     if (partitions === undefined) return;
     const board = this.#cluster.groups;
-    const list = await listGroups(this.#engine);
+    const list = await new Admin(this.#engine).listGroups();
     for (const { partition, leader, leaderEpoch } of partitions)
       if (leader >= 0)
         board.take(leader, "coordinators", coordinatorColumns.row({ partition, epoch: Math.max(0, leaderEpoch) }));
@@ -64,13 +65,13 @@ export class PolledGroups {
   }
 
   async #read({ group: id, coordinator }: ListedGroup): Promise<void> {
-    const [found, committed] = await Promise.all([
-      findGroup(this.#engine, id),
-      committedOffsets(this.#engine, id),
-    ]).catch(() => [null, []] as const);
+    const admin = new Admin(this.#engine);
+    const [found, committed] = await Promise.all([admin.findGroup(id), admin.fetchOffsets(id)]).catch(
+      () => [null, []] as const,
+    );
     const at = this.#placeOf(id);
     if (found === null || at === null) return;
-    this.#show({ found, committed, coordinator, ...at });
+    this.#show({ found: groupDetail(found), committed, coordinator, ...at });
   }
 
   #placeOf(id: string): { readonly partition: number; readonly epoch: number } | null {

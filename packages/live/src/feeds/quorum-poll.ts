@@ -1,11 +1,9 @@
 import type { QuorumFields } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { newDescribeQuorumRequest } from "@vitrine/protocol/types";
 import type { DescribeQuorumResponseReplicaState } from "@vitrine/protocol/types";
+import { Admin } from "@vitrine/kafka-client";
 
-const DESCRIBE_QUORUM = 55;
-const METADATA_TOPIC = "__cluster_metadata";
 const ANSWER_MS = 800;
 
 export interface PolledQuorum {
@@ -19,16 +17,9 @@ export interface PolledQuorum {
  * leader.
  */
 export async function pollQuorum(engine: Engine, nowMs: () => number): Promise<PolledQuorum | null> {
-  const request = newDescribeQuorumRequest({
-    topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }],
-  });
-  const result = await engine.call(DESCRIBE_QUORUM, request, {
-    to: "controller",
-    timeoutMs: ANSWER_MS,
-  });
-  const partition = result.ok ? result.body.topics[0]?.partitions[0] : undefined;
-  if (partition === undefined || partition.errorCode !== 0) return null;
-  const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = partition;
+  const quorum = await new Admin(engine).describeQuorum(ANSWER_MS);
+  if (quorum === null) return null;
+  const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = quorum;
   const end = currentVoters.find((state) => state.replicaId === leaderId)?.logEndOffset ?? highWatermark;
   const row = (state: DescribeQuorumResponseReplicaState, voter: boolean): QuorumFields => {
     const leads = state.replicaId === leaderId;

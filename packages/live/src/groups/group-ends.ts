@@ -7,6 +7,7 @@ import { type Ends, partitionKey } from "@vitrine/core";
 import { partitionColumns, type LiveTables } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { CommittedTimes, type TimeQuestion, endsOf } from "@vitrine/operations";
+import { Admin } from "@vitrine/kafka-client";
 
 /** Times read per round; the others are unknown until their turn comes. */
 const TIMES_MAX = 500;
@@ -53,7 +54,7 @@ export class GroupEnds {
     if (this.#isAsking) return;
     this.#isAsking = true;
     try {
-      const [ends] = await Promise.all([endsOf(this.#engine, unknown), this.readTimes(times)]);
+      const [ends] = await Promise.all([endsOf(new Admin(this.#engine), unknown), this.readTimes(times)]);
       this.#remote = ends;
     } catch {
       // A topic that was deleted meanwhile: the next round has another list.

@@ -16,18 +16,15 @@ import {
   type TransactionsViewInfo,
   type ViewSpec,
 } from "@vitrine/api";
-import { type ContainedErrors, type NodeId, partitionKey } from "@vitrine/core";
+import { type ContainedErrors, partitionKey } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { ApiKey, newFindCoordinatorRequest } from "@vitrine/protocol/types";
-import { withPositions, describeTransactions, isOpen, listTransactions } from "@vitrine/operations";
+import { describeTransactions, isOpen, withPositions } from "@vitrine/operations";
+import { Admin } from "@vitrine/kafka-client";
 
 /** A broker that does not answer must not hold up the rows of the others. */
 const ASK_MS = 1_000;
-/** FindCoordinator itself waits a second for a coordinator to be there. */
-const FIND_MS = 1_500;
 /** Where there are too many to show, those open for longer come first. */
 const LONG_MS = 10_000;
-const OF_TRANSACTIONS = 1;
 
 export interface TransactionRowsParts {
   readonly engine: Engine;
@@ -76,14 +73,15 @@ export class TransactionRows {
 
   async #ask(): Promise<void> {
     const { engine } = this.#parts;
+    const admin = new Admin(engine);
     const lost = Array.from(this.#shown.values()).filter(({ coordinator }) => coordinator < 0);
     // Before the lists: whoever coordinates by then and lists it not, knows that it has ended.
-    const successors = await this.#coordinatorsOf(lost.map(({ id }) => id));
+    const successors = await admin.findTransactionCoordinators(lost.map(({ id }) => id));
     const asked = engine.brokers().flatMap(({ id, fenced }) => (fenced ? [] : [id]));
-    const listed = await listTransactions(engine, { states: OPEN_TRANSACTION_STATES }, ASK_MS);
+    const listed = await admin.listTransactions({ states: OPEN_TRANSACTION_STATES }, ASK_MS);
     const chosen = await this.#choose(listed.transactions);
-    const described = (await describeTransactions(engine, chosen)).filter(isOpen);
-    const rows = (await withPositions(engine, described, ASK_MS)).map((row) =>
+    const described = (await describeTransactions(admin, chosen)).filter(isOpen);
+    const rows = (await withPositions(admin, described, ASK_MS)).map((row) =>
       fieldsOf(row, this.#shown.get(row.transactional_id)),
     );
     if (this.#watchers === 0) return;
@@ -106,25 +104,10 @@ export class TransactionRows {
   async #choose<Row extends { readonly transactionalId: string }>(listed: readonly Row[]): Promise<readonly Row[]> {
     if (listed.length <= TRANSACTIONS_SHOWN) return listed;
     const filters = { states: OPEN_TRANSACTION_STATES, openMs: LONG_MS };
-    const { transactions } = await listTransactions(this.#parts.engine, filters, ASK_MS);
+    const { transactions } = await new Admin(this.#parts.engine).listTransactions(filters, ASK_MS);
     const long = new Set(transactions.map(({ transactionalId }) => transactionalId));
     const rank = ({ transactionalId: id }: Row) => (long.has(id) ? 0 : 2) + (this.#shown.has(id) ? 0 : 1);
     return listed.toSorted((a, b) => rank(a) - rank(b)).slice(0, TRANSACTIONS_SHOWN);
-  }
-
-  /** Who coordinates these by now; those that nobody coordinates are missing. */
-  async #coordinatorsOf(ids: readonly string[]): Promise<ReadonlyMap<string, NodeId>> {
-    const { engine } = this.#parts;
-    if (ids.length === 0) return new Map();
-    const request = newFindCoordinatorRequest({ keyType: OF_TRANSACTIONS, coordinatorKeys: [...ids] });
-    for (const { id, fenced } of engine.brokers()) {
-      if (fenced) continue;
-      const result = await engine.call(ApiKey.FindCoordinator, request, { to: { node: id }, timeoutMs: FIND_MS });
-      if (!result.ok) continue;
-      const known = result.body.coordinators.filter(({ errorCode }) => errorCode === 0);
-      return new Map(known.map(({ key, nodeId }) => [key, nodeId]));
-    }
-    return new Map();
   }
 
   #show(rows: readonly TransactionFields[]): void {

@@ -1,47 +1,28 @@
 /** Computes consumer lag in records, and in seconds from the timestamp of the record at the committed offset. */
 import { type Ends, firstWaiting } from "@vitrine/core";
-import type { GroupDetail, GroupLagReply, PartitionLag } from "@vitrine/api";
-import type { Engine, TopicInfo } from "@vitrine/engine";
-import { EARLIEST, LATEST, listOffsets, committedOffsets } from "@vitrine/kafka-client";
+import type { GroupLagReply, PartitionLag } from "@vitrine/api";
+import type { Admin, GroupDescription } from "@vitrine/kafka-client";
 import type { CommittedTimes } from "./committed-times.ts";
+import { logBounds } from "../topics/log-bounds.ts";
 
 /** Leaders get this long; partitions of those that do not answer have no end. */
 const OFFSETS_MS = 2_000;
 
 /** Asks the leaders for the ends of partitions, topic by topic in parallel. Topics that do not exist have none. */
 export async function endsOf(
-  engine: Engine,
+  admin: Admin,
   wanted: ReadonlyMap<string, ReadonlySet<number>>,
 ): Promise<Map<string, Map<number, Ends>>> {
   const found = new Map<string, Map<number, Ends>>();
   await Promise.all(
     Array.from(wanted, async ([name, partitions]) => {
-      const topic = engine.topic(name);
+      const topic = admin.engine.topic(name);
       if (topic === undefined) return;
-      found.set(name, await endsOfTopic(engine, topic, [...partitions]));
+      const existing = [...partitions].filter((partition) => topic.partitions[partition] !== undefined);
+      found.set(name, await logBounds(admin, topic, existing, OFFSETS_MS));
     }),
   );
   return found;
-}
-
-async function endsOfTopic(
-  engine: Engine,
-  topic: TopicInfo,
-  partitions: readonly number[],
-): Promise<Map<number, Ends>> {
-  const there = partitions.filter((partition) => topic.partitions[partition] !== undefined);
-  const ask = { partitions: there, isolation: "uncommitted", timeoutMs: OFFSETS_MS } as const;
-  const [starts, ends] = await Promise.all([
-    listOffsets(engine, topic, { ...ask, timestamp: EARLIEST }),
-    listOffsets(engine, topic, { ...ask, timestamp: LATEST }),
-  ]);
-  const known = (rows: typeof starts, partition: number) => {
-    const row = rows.get(partition);
-    return row?.error === "NONE" ? row.offset : null;
-  };
-  return new Map(
-    there.map((partition) => [partition, { logStart: known(starts, partition), end: known(ends, partition) }]),
-  );
 }
 
 /** Seconds since a time, to the millisecond; clocks of producers may be ahead. */
@@ -51,16 +32,16 @@ export function secondsSince(timeMs: number, nowMs: number): number {
 
 /** The lag of a group, over what it has committed and what its members are assigned. */
 export async function groupLag(
-  engine: Engine,
-  group: Omit<GroupDetail, "lag">,
+  admin: Admin,
+  group: GroupDescription,
   times: CommittedTimes,
   nowMs: () => number,
 ): Promise<GroupLagReply> {
-  const committed = await committedOffsets(engine, group.group);
+  const committed = await admin.fetchOffsets(group.group);
   const rows = new Map<string, { topic: string; partition: number; committed: number | null; metadata: string }>();
   for (const { topic, partition, offset, metadata } of committed)
     rows.set(`${topic}/${partition}`, { topic, partition, committed: offset, metadata });
-  const owners = new Map<string, { member_id: string; client_id: string }>();
+  const owners = new Map<string, { memberId: string; clientId: string }>();
   for (const member of group.members) {
     for (const [topic, partitions] of Object.entries(member.assigned)) {
       for (const partition of partitions) {
@@ -72,7 +53,7 @@ export async function groupLag(
   }
   const wanted = new Map<string, Set<number>>();
   for (const { topic, partition } of rows.values()) wanted.set(topic, (wanted.get(topic) ?? new Set()).add(partition));
-  const ends = await endsOf(engine, wanted);
+  const ends = await endsOf(admin, wanted);
   const bounds = (row: { topic: string; partition: number }) =>
     ends.get(row.topic)?.get(row.partition) ?? { logStart: null, end: null };
   const waiting = [...rows.values()].flatMap((row) => {
@@ -92,8 +73,8 @@ export async function groupLag(
       end: bounds(row).end,
       lag,
       lag_seconds: lag === 0 ? 0 : time === undefined || time === null ? null : secondsSince(time, now),
-      member_id: owners.get(key)?.member_id ?? null,
-      client_id: owners.get(key)?.client_id ?? null,
+      member_id: owners.get(key)?.memberId ?? null,
+      client_id: owners.get(key)?.clientId ?? null,
       ...(row.metadata === "" ? {} : { metadata: row.metadata }),
     };
   });

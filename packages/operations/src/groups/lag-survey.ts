@@ -2,7 +2,7 @@
 import type { PartitionLag } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { KafkaError, findGroup, listGroups } from "@vitrine/kafka-client";
+import { Admin, KafkaError } from "@vitrine/kafka-client";
 import type { CommittedTimes } from "./committed-times.ts";
 import { groupLag } from "./group-lag.ts";
 
@@ -30,7 +30,8 @@ export interface LagSurvey {
 export async function surveyLag(engine: Engine, times: CommittedTimes, options: LagSurveyOptions): Promise<LagSurvey> {
   const { groupsMax, partitionsMax, withinMs, coordinator } = options;
   const deadlineMs = performance.now() + withinMs;
-  const listed = await listGroups(engine);
+  const admin = new Admin(engine);
+  const listed = await admin.listGroups();
   const isWanted = (node: NodeId) => coordinator === null || node === coordinator;
   const wanted = listed.groups.filter((row) => isWanted(row.coordinator) && CONSUMER_PROTOCOLS.has(row.protocolType));
   // Two brokers can list a group while its coordinator moves.
@@ -42,7 +43,7 @@ export async function surveyLag(engine: Engine, times: CommittedTimes, options: 
   const work = async () => {
     while (started < groups.length && hasCapacity() && performance.now() < deadlineMs) {
       const group = groups[started++]!;
-      const result = await lagOfGroup(engine, times, group);
+      const result = await lagOfGroup(admin, times, group);
       results.set(group, result);
       if (result !== "error") partitionCount += result.length;
     }
@@ -70,10 +71,10 @@ export async function surveyLag(engine: Engine, times: CommittedTimes, options: 
   return { partitions, omitted, isComplete };
 }
 
-async function lagOfGroup(engine: Engine, times: CommittedTimes, id: string): Promise<PartitionLag[] | "error"> {
+async function lagOfGroup(admin: Admin, times: CommittedTimes, id: string): Promise<PartitionLag[] | "error"> {
   try {
-    const group = await findGroup(engine, id);
-    return group === null ? [] : (await groupLag(engine, group, times, Date.now)).partitions;
+    const group = await admin.findGroup(id);
+    return group === null ? [] : (await groupLag(admin, group, times, Date.now)).partitions;
   } catch (error) {
     if (error instanceof KafkaError) return "error";
     throw error;

@@ -12,7 +12,7 @@ import {
   isFaultOfBatch,
 } from "@vitrine/kafka-client";
 import { DecodedMatches } from "./decoded-matches.ts";
-import { learnKeyPlaces } from "./key-places.ts";
+import { learnKeyRanges } from "./key-ranges.ts";
 import { NewestKeys } from "./newest-keys.ts";
 import { RecordTexts, type ValueDecoder } from "./record-texts.ts";
 import { type OffsetRange, type SearchOrder, SearchWindow } from "./search-window.ts";
@@ -221,7 +221,7 @@ export class TopicSearch {
       const windows = this.#windows.filter((window) => window.wantsPlaces);
       if (windows.length === 0 || signal.aborted) return null;
       if (this.isDeleted) return { partition: windows[0]!.partition, error: "UNKNOWN_TOPIC_ID" };
-      const failure = await learnKeyPlaces(this.#engine, this.#topic, windows, { hash, order });
+      const failure = await learnKeyRanges(this.#engine, this.#topic, windows, { hash, order });
       if (failure === null) return null;
       if (performance.now() >= retryDeadlineMs) return failure;
       await nextMetadata(this.#engine, PAUSE_MS);

@@ -3,38 +3,29 @@
  * leader (KIP-101), newest epoch first.
  */
 import type { LeaderEpochs } from "@vitrine/api";
-import type { Engine, PartitionInfo, TopicInfo } from "@vitrine/engine";
-import { ApiKey, newOffsetForLeaderEpochRequest } from "@vitrine/protocol/types";
-
-const ASK_MS = 2_000;
+import type { PartitionInfo, TopicInfo } from "@vitrine/engine";
+import type { Admin, EpochEnd } from "@vitrine/kafka-client";
 
 type LeaderEpoch = NonNullable<LeaderEpochs["epochs"]>[number];
 
-/** One partition on the way back. */
+/** The progress of one partition, from its newest epoch backwards. */
 interface Walk {
   readonly at: PartitionInfo;
   readonly epochs: LeaderEpoch[];
-  /** Newest epoch that is not told yet, and where it ends; null: nothing was heard. */
+  /** The newest epoch that is not in `epochs` yet; null before the first response. */
   newest: { readonly epoch: number; readonly endOffset: number } | null;
-  state: "open" | "done" | "silent";
-}
-
-interface Answer {
-  readonly partition: number;
-  readonly errorCode: number;
-  readonly leaderEpoch: number;
-  readonly endOffset: number;
+  state: "open" | "done" | "failed";
 }
 
 /** The `last` epochs of each partition, newest first. Every round asks each leader once. */
 export async function leaderEpochs(
-  engine: Engine,
+  admin: Admin,
   topic: TopicInfo,
   { partitions, last }: { readonly partitions: readonly number[]; readonly last: number },
 ): Promise<LeaderEpochs[]> {
   const walks = partitions.map((partition): Walk => {
     const at = topic.partitions[partition]!;
-    return { at, epochs: [], newest: null, state: at.leader < 0 ? "silent" : "open" };
+    return { at, epochs: [], newest: null, state: at.leader < 0 ? "failed" : "open" };
   });
   // The first round finds the newest epoch, each further one where that began.
   for (let round = 0; round <= last; round++) {
@@ -43,7 +34,7 @@ export async function leaderEpochs(
     await Promise.all(
       Array.from(
         Map.groupBy(open, ({ at }) => at.leader),
-        ([leader, asked]) => ask(engine, topic.name, leader, asked),
+        ([leader, led]) => queryLeader(admin, topic.name, leader, led),
       ),
     );
   }
@@ -51,37 +42,25 @@ export async function leaderEpochs(
     partition: at.partition,
     leader: at.leader,
     leader_epoch: at.leaderEpoch,
-    epochs: state === "silent" ? null : epochs.slice(0, last),
+    epochs: state === "failed" ? null : epochs.slice(0, last),
   }));
 }
 
-async function ask(engine: Engine, topic: string, leader: number, walks: readonly Walk[]): Promise<void> {
-  const request = newOffsetForLeaderEpochRequest({
-    topics: [
-      {
-        topic,
-        partitions: walks.map(({ at, newest }) => ({
-          partition: at.partition,
-          currentLeaderEpoch: -1,
-          leaderEpoch: newest === null ? at.leaderEpoch : newest.epoch - 1,
-        })),
-      },
-    ],
-  });
-  const result = await engine.call(ApiKey.OffsetForLeaderEpoch, request, { to: { node: leader }, timeoutMs: ASK_MS });
-  const answers = new Map(result.ok ? result.body.topics[0]?.partitions.map((row) => [row.partition, row]) : []);
-  for (const walk of walks) goBack(walk, answers.get(walk.at.partition));
+async function queryLeader(admin: Admin, topic: string, leader: number, walks: readonly Walk[]): Promise<void> {
+  const epochs = new Map(walks.map(({ at, newest }) => [at.partition, newest ? newest.epoch - 1 : at.leaderEpoch]));
+  const ends = await admin.epochEnds(leader, topic, epochs);
+  for (const walk of walks) goBack(walk, ends.get(walk.at.partition));
 }
 
-function goBack(walk: Walk, answer: Answer | undefined): void {
-  if (answer === undefined || answer.errorCode !== 0) {
-    walk.state = "silent";
+function goBack(walk: Walk, end: EpochEnd | undefined): void {
+  if (end === undefined) {
+    walk.state = "failed";
     return;
   }
   const { newest, epochs } = walk;
-  const { leaderEpoch: epoch, endOffset } = answer;
+  const { leaderEpoch: epoch, endOffset } = end;
   if (newest !== null) {
-    // An epoch that the log does not know is answered with its own number, and ends where it begins.
+    // For an epoch below its first one, the leader returns that same epoch and the start of the first one.
     if (epochs.length > 0 && endOffset === newest.endOffset) {
       walk.state = "done";
       return;

@@ -2,31 +2,25 @@
  * Reads producer state from partition leaders: where open transactions start, and how far the high watermark is ahead.
  */
 import type { Transaction, TransactionPosition } from "@vitrine/api";
-import { type NodeId, partitionKey } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import { partitionKey } from "@vitrine/core";
 import type { TopicPartition } from "@vitrine/group-member";
-import {
-  ApiKey,
-  type DescribeProducersResponseProducerState as ProducerState,
-  newDescribeProducersRequest,
-} from "@vitrine/protocol/types";
-import { fail, unserved, LATEST, offsetsOfLeader } from "@vitrine/kafka-client";
+import { type Admin, LATEST } from "@vitrine/kafka-client";
 import { isOpen } from "./transaction-reads.ts";
 
-const ASK_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 
 /** Fills in `positions` of those that are open; two requests to each leader. */
 export async function withPositions(
-  engine: Engine,
+  admin: Admin,
   transactions: readonly Transaction[],
-  timeoutMs = ASK_MS,
+  timeoutMs = TIMEOUT_MS,
 ): Promise<Transaction[]> {
   const wanted = new Map<string, TopicPartition>();
   for (const transaction of transactions)
     for (const at of partitionsOf(transaction)) wanted.set(partitionKey(at.topic, at.partition), at);
   const [producers, ends] = await Promise.all([
-    producersOf(engine, [...wanted.values()], timeoutMs),
-    highWatermarks(engine, [...wanted.values()], timeoutMs),
+    admin.describeProducers([...wanted.values()], timeoutMs),
+    highWatermarks(admin, [...wanted.values()], timeoutMs),
   ]);
   return transactions.map((transaction) => {
     if (!isOpen(transaction)) return transaction;
@@ -52,58 +46,16 @@ function partitionsOf(transaction: Transaction): TopicPartition[] {
   );
 }
 
-/** Producers by `topic/partition`; partitions whose leader does not answer are missing. */
-export async function producersOf(
-  engine: Engine,
-  partitions: readonly TopicPartition[],
-  timeoutMs = ASK_MS,
-): Promise<Map<string, readonly ProducerState[]>> {
-  const found = new Map<string, readonly ProducerState[]>();
-  await eachLeader(engine, partitions, async (node, topics) => {
-    const request = newDescribeProducersRequest({
-      topics: topics.map(([name, partitionIndexes]) => ({ name, partitionIndexes })),
-    });
-    const result = await engine.call(ApiKey.DescribeProducers, request, { to: { node }, timeoutMs });
-    if (!result.ok && result.reason === "unserved") fail(unserved(ApiKey.DescribeProducers));
-    if (!result.ok) return;
-    for (const { name, partitions: rows } of result.body.topics)
-      for (const { partitionIndex, errorCode, activeProducers } of rows)
-        if (errorCode === 0) found.set(partitionKey(name, partitionIndex), activeProducers);
-  });
-  return found;
-}
-
-async function highWatermarks(
-  engine: Engine,
-  partitions: readonly TopicPartition[],
-  timeoutMs: number,
-): Promise<Map<string, number>> {
+/** By partition key. Partitions whose leader does not respond are missing. */
+async function highWatermarks(admin: Admin, all: readonly TopicPartition[], timeoutMs: number) {
   const found = new Map<string, number>();
-  await eachLeader(engine, partitions, async (node, topics) => {
-    const led = topics.flatMap(([topic, indexes]) => indexes.map((partition) => ({ topic, partition })));
-    const ask = { node, partitions: led, timestamp: LATEST, isolation: "uncommitted", timeoutMs } as const;
-    for (const [key, { error, offset }] of await offsetsOfLeader(engine, ask))
+  const byLeader = Map.groupBy(all, (at) => admin.engine.topic(at.topic)?.partitions[at.partition]?.leader ?? -1);
+  byLeader.delete(-1);
+  const calls = Array.from(byLeader, async ([node, partitions]) => {
+    const query = { node, partitions, timestamp: LATEST, isolation: "uncommitted", timeoutMs } as const;
+    for (const [key, { error, offset }] of await admin.listLeaderOffsets(query))
       if (error === "NONE") found.set(key, offset);
   });
+  await Promise.all(calls);
   return found;
-}
-
-type TopicPartitions = readonly [topic: string, partitions: readonly number[]];
-
-async function eachLeader(
-  engine: Engine,
-  partitions: readonly TopicPartition[],
-  ask: (leader: NodeId, topics: readonly TopicPartitions[]) => Promise<void>,
-): Promise<void> {
-  const leaderOf = ({ topic, partition }: TopicPartition) => engine.topic(topic)?.partitions[partition]?.leader ?? -1;
-  await Promise.all(
-    Array.from(Map.groupBy(partitions, leaderOf), async ([leader, rows]) => {
-      if (leader < 0) return;
-      const topics = Map.groupBy(rows, ({ topic }) => topic);
-      await ask(
-        leader,
-        Array.from(topics, ([topic, of]) => [topic, of.map(({ partition }) => partition)] as const),
-      );
-    }),
-  );
 }

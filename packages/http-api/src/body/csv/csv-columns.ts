@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
-import { closest } from "@vitrine/kafka-client";
+import { closest } from "@vitrine/core";
 import { ENCODING_HINT, readAsWindows1252 } from "../not-utf8.ts";
 import { refuse } from "../../problem-error.ts";
 

@@ -5,11 +5,10 @@
 import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { ReassignablePartition, ReassignBody } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { fail, noPartition, findTopic } from "@vitrine/kafka-client";
+import { fail, findTopic, noPartition, type Reassignment } from "@vitrine/kafka-client";
 import { planReplicas, type PlanBroker, type PlanPartition } from "./plan-replicas.ts";
 import { replicaKey } from "./replica-sizes.ts";
-import type { Reassignment } from "./under-way.ts";
-import { refuse } from "../problem-error.ts";
+import { refuse } from "../problems/problem-error.ts";
 
 export interface ClusterPartition extends PlanPartition {
   readonly leader: number;

@@ -1,29 +1,19 @@
 /** Reassignment progress: the bytes that new replicas still lack relative to their leader, and the copy rate. */
 import type { PartitionUnderWay, ReassignmentsUnderWay } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
+import type { Admin, Reassignment } from "@vitrine/kafka-client";
 import type { CopyRates } from "./copy-rates.ts";
 import { replicaKey, replicaSizes, type BrokerSizes } from "./replica-sizes.ts";
 import { throttledTopics } from "./replication-throttle.ts";
-import { reassignmentsUnderWay, type Reassignment } from "./under-way.ts";
 
 const SHOWN_MAX = 1_000;
 
-/** With bytes, rates and times left; `nowMs` is of a clock that only goes forward. */
-export async function progressOf(
-  engine: Engine,
-  rates: CopyRates,
-  nowMs: () => number,
-): Promise<ReassignmentsUnderWay> {
-  const moves = await reassignmentsUnderWay(engine);
-  const asked = new Map<string, number[]>();
-  for (const { topic, partition } of moves) {
-    const partitions = asked.get(topic);
-    if (partitions === undefined) asked.set(topic, [partition]);
-    else partitions.push(partition);
-  }
-  const holders = new Set(moves.flatMap((move) => [...move.adding, leaderOf(engine, move)]));
-  const topics = [...asked].map(([topic, partitions]) => ({ topic, partitions }));
-  const sizes = await replicaSizes(engine, holders, topics);
+/** The bytes, rates and remaining times of all reassignments. `nowMs` must be monotonic. */
+export async function progressOf(admin: Admin, rates: CopyRates, nowMs: () => number): Promise<ReassignmentsUnderWay> {
+  const { engine } = admin;
+  const moves = await admin.listReassignments();
+  const brokers = new Set(moves.flatMap((move) => [...move.adding, leaderOf(engine, move)]));
+  const sizes = await replicaSizes(admin, brokers, moves);
   const measured = moves.map((move) => measure(engine, move, sizes));
   const copied = new Map(measured.map(({ key, bytes, left }) => [key, left === null ? null : bytes! - left]));
   const speeds = rates.measure(copied, nowMs());

@@ -1,7 +1,6 @@
-import { failureOf, groupFailure, KafkaError, memberGone } from "@vitrine/kafka-client";
+import { failureOf, groupFailure, memberGone } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
 import { problemOf } from "./failure-problems.ts";
-import { ProblemError, toProblem } from "./problem-error.ts";
 
 test("facts keep their values under the names that documents have", () => {
   const failure = failureOf("NOT_ENOUGH_REPLICAS", "orders-0 has ISR [1]", {
@@ -56,13 +55,4 @@ test("an offset is gone below the log (410), and not there yet beyond it (416)",
   const at = { topic: "t", partition: 0, logStart: 5, end: 9, reason: { kind: "outside-log" } } as const;
   expect(problemOf(failureOf("OFFSET_OUT_OF_RANGE", "", { ...at, offset: 4 }))).toMatchObject({ status: 410 });
   expect(problemOf(failureOf("OFFSET_OUT_OF_RANGE", "", { ...at, offset: 10 }))).toMatchObject({ status: 416 });
-});
-
-test("whoever threw it, the answer is a document; what nobody foresaw says nothing of its inside", () => {
-  expect(toProblem(new KafkaError(failureOf("INVALID_RECORD", "bad")))).toMatchObject({ status: 422, detail: "bad" });
-  expect(toProblem(new ProblemError(problemOf(failureOf("INVALID_RECORD", "bad"))))).toMatchObject({ detail: "bad" });
-  expect(toProblem(new TypeError("inside"))).toMatchObject({
-    status: 500,
-    detail: expect.not.stringContaining("inside"),
-  });
 });

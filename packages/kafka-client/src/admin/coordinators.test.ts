@@ -1,6 +1,6 @@
 import type { BrokerInfo, TopicInfo } from "@vitrine/engine";
 import { expect, test } from "vitest";
-import { silentCoordinators } from "./silent-coordinators.ts";
+import { unavailableCoordinators } from "./coordinators.ts";
 
 /** Broker 3 is down. */
 const engineWith = (leaders: readonly number[]) => ({
@@ -9,8 +9,8 @@ const engineWith = (leaders: readonly number[]) => ({
 });
 
 test("who is down is missing in a list only while no other coordinates in its place", () => {
-  expect(silentCoordinators(engineWith([1, 2]), "t", [])).toEqual([]);
-  expect(silentCoordinators(engineWith([1, 2]), "t", [2])).toEqual([2]);
-  expect(silentCoordinators(engineWith([1, 3]), "t", [2])).toEqual([2, 3]);
-  expect(silentCoordinators(engineWith([1, -1]), "t", [])).toEqual([3]);
+  expect(unavailableCoordinators(engineWith([1, 2]), "t", [])).toEqual([]);
+  expect(unavailableCoordinators(engineWith([1, 2]), "t", [2])).toEqual([2]);
+  expect(unavailableCoordinators(engineWith([1, 3]), "t", [2])).toEqual([2, 3]);
+  expect(unavailableCoordinators(engineWith([1, -1]), "t", [])).toEqual([3]);
 });

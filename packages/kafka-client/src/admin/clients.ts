@@ -1,0 +1,51 @@
+/** Lists and removes client quotas and SCRAM credentials. */
+import type { Engine } from "@vitrine/engine";
+import {
+  ApiKey,
+  type DescribeClientQuotasResponse,
+  newAlterClientQuotasRequest,
+  newAlterUserScramCredentialsRequest,
+  newDescribeClientQuotasRequest,
+  newDescribeUserScramCredentialsRequest,
+} from "@vitrine/protocol/types";
+import { anyBroker, brokerCall, check, controllerCall } from "../admin-call.ts";
+
+export type ClientQuota = NonNullable<DescribeClientQuotasResponse["entries"]>[number];
+
+export interface ScramCredential {
+  readonly name: string;
+  /** 1 is SCRAM-SHA-256 and 2 is SCRAM-SHA-512. */
+  readonly mechanism: number;
+}
+
+export async function listClientQuotas(engine: Engine): Promise<readonly ClientQuota[]> {
+  const request = newDescribeClientQuotasRequest({});
+  return (await brokerCall(engine, ApiKey.DescribeClientQuotas, request, anyBroker(engine))).entries ?? [];
+}
+
+export async function deleteClientQuotas(engine: Engine, quotas: readonly ClientQuota[]): Promise<void> {
+  if (quotas.length === 0) return;
+  const entries = quotas.map(({ entity, values }) => ({
+    entity,
+    ops: values.map(({ key }) => ({ key, value: 0, remove: true })),
+  }));
+  const request = newAlterClientQuotasRequest({ entries });
+  const response = await controllerCall(engine, ApiKey.AlterClientQuotas, request, (body) => body.entries[0]);
+  for (const row of response.entries) check(row.errorCode, row.errorMessage, "a quota cannot be removed");
+}
+
+export async function listScramCredentials(engine: Engine): Promise<ScramCredential[]> {
+  const request = newDescribeUserScramCredentialsRequest({ users: null });
+  const { results } = await brokerCall(engine, ApiKey.DescribeUserScramCredentials, request, anyBroker(engine));
+  return results.flatMap(({ user, credentialInfos }) =>
+    credentialInfos.map(({ mechanism }) => ({ name: user, mechanism })),
+  );
+}
+
+export async function deleteScramCredentials(engine: Engine, deletions: readonly ScramCredential[]): Promise<void> {
+  if (deletions.length === 0) return;
+  const request = newAlterUserScramCredentialsRequest({ deletions });
+  const response = await controllerCall(engine, ApiKey.AlterUserScramCredentials, request, (body) => body.results[0]);
+  for (const { user, errorCode, errorMessage } of response.results)
+    check(errorCode, errorMessage, `the credentials of ${user} cannot be removed`);
+}

@@ -1,0 +1,205 @@
+/** Describes and changes the configs of topics, brokers and other resources. */
+import { type ConfigDef, isConfigValueKept, type NodeId } from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
+import {
+  ApiKey,
+  type DescribeConfigsResponse,
+  newAlterConfigsRequest,
+  newDescribeConfigsRequest,
+  newIncrementalAlterConfigsRequest,
+  newListConfigResourcesRequest,
+} from "@vitrine/protocol/types";
+import {
+  ADMIN_MS,
+  anyBroker,
+  awaitMetadata,
+  brokerCall,
+  type ChangeOptions,
+  check,
+  controllerCall,
+} from "../admin-call.ts";
+
+const RESOURCE_TYPES = { topic: 2, broker: 4, clientMetrics: 16, group: 32 } as const;
+/** Indexed by Kafka's ids. */
+const SOURCES = [
+  "UNKNOWN",
+  "DYNAMIC_TOPIC_CONFIG",
+  "DYNAMIC_BROKER_CONFIG",
+  "DYNAMIC_DEFAULT_BROKER_CONFIG",
+  "STATIC_BROKER_CONFIG",
+  "DEFAULT_CONFIG",
+  "DYNAMIC_BROKER_LOGGER_CONFIG",
+] as const;
+const TYPES = [null, "boolean", "string", "int", "short", "long", "double", "list", "class", "password"] as const;
+const SET = 0;
+const DELETE = 1;
+const BROKER_CONFIGS_MS = 2_000;
+
+export type ConfigSource = (typeof SOURCES)[number];
+
+export interface ConfigResource {
+  readonly type: keyof typeof RESOURCE_TYPES;
+  /** For a broker its id, or "" for the defaults of all brokers. */
+  readonly name: string;
+}
+
+export interface Config {
+  readonly name: string;
+  readonly value: string | null;
+  readonly source: ConfigSource;
+  readonly type: ConfigDef["type"];
+  readonly isReadOnly: boolean;
+  readonly isSensitive: boolean;
+  readonly documentation: string | null;
+  /** The value at each source, in order of precedence. Only `brokerConfigs` requests them. */
+  readonly synonyms: readonly { readonly source: ConfigSource; readonly value: string | null }[];
+}
+
+/** A null value removes the override. */
+export type ConfigChanges = readonly (readonly [name: string, value: string | null])[];
+
+export interface ConfigAlteration extends ConfigResource {
+  readonly changes: ConfigChanges;
+  readonly errorPrefix: string;
+}
+
+export interface DescribeConfigsOptions extends Pick<ChangeOptions, "errorPrefix"> {
+  /** By default all configs. */
+  readonly names?: readonly string[];
+  readonly includeDocumentation?: boolean;
+  /** The broker to try first. Brokers apply a change at different times. */
+  readonly node?: NodeId | undefined;
+}
+
+function resourceOf({ type, name }: ConfigResource) {
+  return { resourceType: RESOURCE_TYPES[type], resourceName: name };
+}
+
+function configsOf({ results }: DescribeConfigsResponse): Config[] {
+  return (results[0]?.configs ?? []).map((row) => ({
+    name: row.name,
+    value: row.value,
+    source: SOURCES[row.configSource] ?? "UNKNOWN",
+    type: TYPES[row.configType] ?? "string",
+    isReadOnly: row.readOnly,
+    isSensitive: row.isSensitive,
+    documentation: row.documentation === "" ? null : row.documentation,
+    synonyms: row.synonyms.map(({ source, value }) => ({ source: SOURCES[source] ?? "UNKNOWN", value })),
+  }));
+}
+
+export async function describeConfigs(
+  engine: Engine,
+  resource: ConfigResource,
+  options: DescribeConfigsOptions,
+): Promise<Config[]> {
+  const { names = null, includeDocumentation = false, errorPrefix } = options;
+  const resources = [{ ...resourceOf(resource), configurationKeys: names }];
+  const request = newDescribeConfigsRequest({ resources, includeDocumentation });
+  // Only a broker itself knows its static configs.
+  const node = resource.type === "broker" && resource.name !== "" ? Number(resource.name) : options.node;
+  const to = node === undefined ? anyBroker(engine) : { node };
+  const response = await brokerCall(engine, ApiKey.DescribeConfigs, request, to);
+  const { errorCode = -1, errorMessage = null } = response.results[0] ?? {};
+  check(errorCode, errorMessage, errorPrefix ?? `the configuration of ${resource.name} cannot be read`);
+  return configsOf(response);
+}
+
+export async function brokerConfigs(engine: Engine, names: readonly string[]): Promise<ReadonlyMap<string, Config>> {
+  const to = anyBroker(engine);
+  if (to === null) return new Map();
+  const name = String(to === "self" ? engine.selfId : to.node);
+  const resources = [{ ...resourceOf({ type: "broker", name }), configurationKeys: names }];
+  const request = newDescribeConfigsRequest({ resources, includeSynonyms: true });
+  const result = await engine.call(ApiKey.DescribeConfigs, request, { to, timeoutMs: BROKER_CONFIGS_MS });
+  return new Map(result.ok ? configsOf(result.body).map((config) => [config.name, config]) : []);
+}
+
+export async function listConfigResources(engine: Engine, types: readonly ConfigResource["type"][]) {
+  const request = newListConfigResourcesRequest({ resourceTypes: types.map((type) => RESOURCE_TYPES[type]) });
+  const { configResources } = await brokerCall(engine, ApiKey.ListConfigResources, request, anyBroker(engine));
+  return types.flatMap((type) =>
+    configResources
+      .filter(({ resourceType }) => resourceType === RESOURCE_TYPES[type])
+      .map(({ resourceName }): ConfigResource => ({ type, name: resourceName })),
+  );
+}
+
+function alterRequest(alterations: readonly ConfigAlteration[], validateOnly = false) {
+  const resources = alterations.map((alteration) => ({
+    ...resourceOf(alteration),
+    configs: alteration.changes.map(([name, value]) => ({
+      name,
+      configOperation: value === null ? DELETE : SET,
+      value,
+    })),
+  }));
+  return newIncrementalAlterConfigsRequest({ resources, validateOnly });
+}
+
+export async function alterConfigs(engine: Engine, alterations: readonly ConfigAlteration[]): Promise<void> {
+  const request = alterRequest(alterations);
+  const { responses } = await controllerCall(engine, ApiKey.IncrementalAlterConfigs, request, firstResult);
+  for (const alteration of alterations) {
+    // Kafka does not return the results in the order of the request.
+    const { resourceType, resourceName } = resourceOf(alteration);
+    const result = responses.find((row) => row.resourceName === resourceName && row.resourceType === resourceType);
+    check(result?.errorCode ?? -1, result?.errorMessage ?? null, alteration.errorPrefix);
+  }
+}
+
+export async function alterTopicConfigs(
+  engine: Engine,
+  topic: string,
+  changes: ConfigChanges,
+  { validateOnly = false },
+): Promise<void> {
+  const errorPrefix = `the configuration of ${topic} cannot be changed`;
+  const request = alterRequest([{ type: "topic", name: topic, changes, errorPrefix }], validateOnly);
+  const result = firstResult(await controllerCall(engine, ApiKey.IncrementalAlterConfigs, request, firstResult));
+  check(result?.errorCode ?? -1, result?.errorMessage ?? null, errorPrefix, { topic });
+  if (validateOnly) return;
+  await awaitMetadata(engine, () => {
+    const config = engine.topic(topic)?.config;
+    return config === undefined || changes.every(([name, value]) => isApplied(config.get(name), value));
+  });
+}
+
+/** The controller may store another spelling of the requested value. */
+function isApplied(stored: string | undefined, requested: string | null): boolean {
+  if (requested === null) return stored === undefined;
+  return stored !== undefined && isConfigValueKept(stored, requested);
+}
+
+export async function alterBrokerConfigs(
+  engine: Engine,
+  node: NodeId,
+  changes: ConfigChanges,
+  errorPrefix: string,
+): Promise<boolean> {
+  const request = alterRequest([{ type: "broker", name: String(node), changes, errorPrefix }]);
+  // Apache Kafka accepts a broker's own configs only at that broker.
+  const response = await engine.call(ApiKey.IncrementalAlterConfigs, request, { to: { node }, timeoutMs: ADMIN_MS });
+  const result = response.ok ? firstResult(response.body) : undefined;
+  if (result !== undefined) check(result.errorCode, result.errorMessage, errorPrefix);
+  return result !== undefined;
+}
+
+export interface ConfigReplacement extends ConfigResource {
+  readonly configs: Readonly<Record<string, string>>;
+}
+
+export async function replaceConfigs(engine: Engine, replacements: readonly ConfigReplacement[]): Promise<void> {
+  const resources = replacements.map((replacement) => ({
+    ...resourceOf(replacement),
+    configs: Object.entries(replacement.configs).map(([name, value]) => ({ name, value })),
+  }));
+  const request = newAlterConfigsRequest({ resources });
+  const { responses } = await controllerCall(engine, ApiKey.AlterConfigs, request, firstResult);
+  for (const { resourceName, errorCode, errorMessage } of responses)
+    check(errorCode, errorMessage, `the settings of ${resourceName || "all brokers"} cannot be removed`);
+}
+
+function firstResult<Result>({ responses }: { readonly responses: readonly Result[] }): Result | undefined {
+  return responses[0];
+}

@@ -1,0 +1,174 @@
+/** Lists, describes and deletes groups of the classic protocol and of the consumer protocol (KIP-848). */
+import { errorFromCode, type NodeId, objectOf } from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
+import { readAssignment, readSubscription } from "@vitrine/group-member";
+import {
+  ApiKey,
+  type ConsumerGroupDescribeResponseAssignment,
+  type ConsumerGroupDescribeResponseDescribedGroup,
+  type DescribeGroupsResponseDescribedGroup,
+  newConsumerGroupDescribeRequest,
+  newDeleteGroupsRequest,
+  newDescribeGroupsRequest,
+  newListGroupsRequest,
+} from "@vitrine/protocol/types";
+import { Attempts } from "../attempts.ts";
+import { fail, type Failure } from "../failure.ts";
+import { coordinatorCall, groupFailure } from "../groups/coordinator-call.ts";
+import { byTopic } from "../groups/group-reads.ts";
+import { describeAtCoordinators, LIST_MS, listAtCoordinators } from "./coordinators.ts";
+
+export interface ListedGroup {
+  readonly group: string;
+  readonly state: string;
+  /** "classic", "consumer", or another group type in lower case. */
+  readonly type: string;
+  readonly protocolType: string;
+  readonly coordinator: NodeId;
+}
+
+export interface GroupDescription extends ListedGroup {
+  /** The assignor; null while there is none. */
+  readonly protocol: string | null;
+  readonly members: readonly MemberDescription[];
+}
+
+export interface MemberDescription {
+  readonly memberId: string;
+  readonly instanceId: string | null;
+  readonly clientId: string;
+  readonly host: string;
+  readonly topics: readonly string[];
+  readonly topicRegex: string | null;
+  /** Partitions by topic. */
+  readonly assigned: Record<string, number[]>;
+  /** Differs from `assigned` only while a member of the consumer protocol reconciles. */
+  readonly target: Record<string, number[]>;
+}
+
+export async function listGroups(engine: Engine) {
+  const { entries, unavailable } = await listAtCoordinators(engine, "__consumer_offsets", async (node) => {
+    const result = await engine.call(ApiKey.ListGroups, newListGroupsRequest(), { to: { node }, timeoutMs: LIST_MS });
+    if (!result.ok || result.body.errorCode !== 0) return null;
+    return result.body.groups.map(({ groupId, groupState, groupType, protocolType }): ListedGroup => {
+      const type = groupType === "" ? "classic" : groupType.toLowerCase();
+      return { group: groupId, state: groupState, type, protocolType, coordinator: node };
+    });
+  });
+  return { groups: entries, unavailable };
+}
+
+export async function describeGroups(engine: Engine, groups: readonly ListedGroup[]): Promise<GroupDescription[]> {
+  const classic = describeAtCoordinators(
+    groups.filter(({ type }) => type !== "consumer"),
+    async (node, batch) => {
+      const request = newDescribeGroupsRequest({ groups: batch.map(({ group }) => group) });
+      const result = await engine.call(ApiKey.DescribeGroups, request, { to: { node }, timeoutMs: LIST_MS });
+      const rows = result.ok ? result.body.groups : [];
+      return rows
+        .filter((row) => row.errorCode === 0 && row.groupState !== "Dead")
+        .map((row) => classicGroup(row, node));
+    },
+  );
+  const consumer = describeAtCoordinators(
+    groups.filter(({ type }) => type === "consumer"),
+    async (node, batch) => {
+      const request = newConsumerGroupDescribeRequest({ groupIds: batch.map(({ group }) => group) });
+      const result = await engine.call(ApiKey.ConsumerGroupDescribe, request, { to: { node }, timeoutMs: LIST_MS });
+      const rows = result.ok ? result.body.groups : [];
+      return rows.filter((row) => row.errorCode === 0).map((row) => consumerGroup(row, node));
+    },
+  );
+  return (await Promise.all([classic, consumer])).flat();
+}
+
+export async function findGroup(engine: Engine, groupId: string): Promise<GroupDescription | null> {
+  const { body, coordinator } = await coordinatorCall(engine, groupId, {
+    apiKey: ApiKey.DescribeGroups,
+    body: newDescribeGroupsRequest({ groups: [groupId] }),
+    errorOf: ({ groups }) => groups[0]?.errorCode ?? -1,
+  });
+  const row = body.groups[0]!;
+  const error = errorFromCode(row.errorCode).name;
+  // A group that is not a classic one is reported as Dead, or as not found from version 6.
+  if (error === "GROUP_ID_NOT_FOUND" || row.groupState === "Dead") return findConsumerGroup(engine, groupId);
+  if (error !== "NONE") fail(groupFailure(error, groupId, row.errorMessage ?? undefined));
+  return classicGroup(row, coordinator);
+}
+
+async function findConsumerGroup(engine: Engine, groupId: string): Promise<GroupDescription | null> {
+  const { body, coordinator } = await coordinatorCall(engine, groupId, {
+    apiKey: ApiKey.ConsumerGroupDescribe,
+    body: newConsumerGroupDescribeRequest({ groupIds: [groupId] }),
+    errorOf: ({ groups }) => groups[0]?.errorCode ?? -1,
+  });
+  const row = body.groups[0]!;
+  return row.errorCode === 0 ? consumerGroup(row, coordinator) : null;
+}
+
+function classicGroup(row: DescribeGroupsResponseDescribedGroup, coordinator: NodeId): GroupDescription {
+  return {
+    group: row.groupId,
+    state: row.groupState,
+    type: "classic",
+    protocolType: row.protocolType,
+    protocol: row.protocolData === "" ? null : row.protocolData,
+    coordinator,
+    members: row.members.map((member) => {
+      const assigned = byTopic(readAssignment(member.memberAssignment) ?? []);
+      return {
+        memberId: member.memberId,
+        instanceId: member.groupInstanceId,
+        clientId: member.clientId,
+        host: member.clientHost,
+        topics: readSubscription(member.memberMetadata)?.topics ?? [],
+        topicRegex: null,
+        assigned,
+        target: assigned,
+      };
+    }),
+  };
+}
+
+function consumerGroup(row: ConsumerGroupDescribeResponseDescribedGroup, coordinator: NodeId): GroupDescription {
+  const partitionsOf = ({ topicPartitions }: ConsumerGroupDescribeResponseAssignment) =>
+    objectOf(topicPartitions.map(({ topicName, partitions }) => [topicName, [...partitions]]));
+  return {
+    group: row.groupId,
+    state: row.groupState,
+    type: "consumer",
+    protocolType: "consumer",
+    protocol: row.members.length > 0 ? row.assignorName : null,
+    coordinator,
+    members: row.members.map((member) => ({
+      memberId: member.memberId,
+      instanceId: member.instanceId,
+      clientId: member.clientId,
+      host: member.clientHost,
+      topics: member.subscribedTopicNames,
+      topicRegex: member.subscribedTopicRegex || null,
+      assigned: partitionsOf(member.assignment),
+      target: partitionsOf(member.targetAssignment),
+    })),
+  };
+}
+
+export function unknownGroup(groupId: string): Failure {
+  return groupFailure("GROUP_ID_NOT_FOUND", groupId, `group ${groupId} does not exist`);
+}
+
+export async function deleteGroup(engine: Engine, groupId: string): Promise<boolean> {
+  const attempts = new Attempts();
+  const { body } = await coordinatorCall(engine, groupId, {
+    apiKey: ApiKey.DeleteGroups,
+    body: newDeleteGroupsRequest({ groupsNames: [groupId] }),
+    errorOf: ({ results }) => results[0]?.errorCode ?? -1,
+    attempts,
+  });
+  const error = errorFromCode(body.results[0]!.errorCode).name;
+  if (error === "NONE") return true;
+  if (error === "GROUP_ID_NOT_FOUND") return attempts.mayBeApplied;
+  const message =
+    error === "NON_EMPTY_GROUP" ? `group ${groupId} has members: it can be deleted only when it is empty` : undefined;
+  return fail(attempts.failure(groupFailure(error, groupId, message)));
+}

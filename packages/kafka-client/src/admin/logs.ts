@@ -1,0 +1,182 @@
+/** Requests about partition logs: their start, epochs and size, and Vitrine's extensions of ListOffsets. */
+import { errorFromCode, type ErrorName, type NodeId } from "@vitrine/core";
+import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
+import type { TopicPartition } from "@vitrine/group-member";
+import {
+  ApiKey,
+  type DeleteRecordsResponse,
+  jsonTag,
+  type KeyAnswer,
+  keyAnswerOf,
+  keyQuestionTag,
+  type ListOffsetsRequest,
+  newDeleteRecordsRequest,
+  newDescribeLogDirsRequest,
+  newListOffsetsRequest,
+  newOffsetForLeaderEpochRequest,
+  RETENTION_TAG,
+  tagJson,
+} from "@vitrine/protocol/types";
+import { ADMIN_MS, type ChangeOptions, check } from "../admin-call.ts";
+import { Attempts } from "../attempts.ts";
+import { fail, failureOf } from "../failure.ts";
+import { byTopic } from "../groups/group-reads.ts";
+import { EARLIEST, LATEST } from "../read/list-offsets.ts";
+import type { ConfigChanges } from "./configs.ts";
+import { leaderCall } from "./leader-call.ts";
+
+const EPOCHS_MS = 2_000;
+const EXTENSION_MS = 5_000;
+
+export async function deleteRecords(
+  engine: Engine,
+  { topic, partition }: TopicPartition,
+  offset: number,
+  { errorPrefix = `records of ${topic}-${partition} cannot be deleted` }: Pick<ChangeOptions, "errorPrefix">,
+): Promise<number> {
+  const topics = [{ name: topic, partitions: [{ partitionIndex: partition, offset }] }];
+  const resultOf = (response: DeleteRecordsResponse) => response.topics[0]?.partitions[0];
+  const attempts = new Attempts();
+  const request = {
+    apiKey: ApiKey.DeleteRecords,
+    body: newDeleteRecordsRequest({ topics, timeoutMs: ADMIN_MS }),
+    errorOf: (response: DeleteRecordsResponse) => resultOf(response)?.errorCode ?? -1,
+    retriable: ["NOT_LEADER_OR_FOLLOWER", "LEADER_NOT_AVAILABLE"],
+    attempts,
+  } as const;
+  const response = await leaderCall(engine, { topic, partition }, request);
+  const { errorCode = -1, lowWatermark = -1 } = resultOf(response) ?? {};
+  if (errorFromCode(errorCode).name === "OFFSET_OUT_OF_RANGE") {
+    const message = `cannot delete records before offset ${offset}: ${topic}-${partition} ends before that offset`;
+    fail(failureOf("OFFSET_OUT_OF_RANGE", message, { topic, partition }));
+  }
+  attempts.checkResponse(response, errorPrefix);
+  check(errorCode, null, errorPrefix, { topic, partition });
+  return lowWatermark;
+}
+
+export interface EpochEnd {
+  /** The newest epoch that is not above the requested one; -1 if there is none. */
+  readonly leaderEpoch: number;
+  readonly endOffset: number;
+}
+
+export async function epochEnds(
+  engine: Engine,
+  node: NodeId,
+  topic: string,
+  epochs: ReadonlyMap<number, number>,
+): Promise<Map<number, EpochEnd>> {
+  const partitions = Array.from(epochs, ([partition, leaderEpoch]) => ({
+    partition,
+    currentLeaderEpoch: -1,
+    leaderEpoch,
+  }));
+  const request = newOffsetForLeaderEpochRequest({ topics: [{ topic, partitions }] });
+  const result = await engine.call(ApiKey.OffsetForLeaderEpoch, request, { to: { node }, timeoutMs: EPOCHS_MS });
+  const rows = result.ok ? (result.body.topics[0]?.partitions ?? []) : [];
+  return new Map(rows.filter(({ errorCode }) => errorCode === 0).map((row) => [row.partition, row]));
+}
+
+export interface LogDir {
+  readonly error: ErrorName;
+  /** -1 if the broker does not report it. */
+  readonly usableBytes: number;
+  /** A future replica is being copied from another directory of the same broker. */
+  readonly replicas: readonly (TopicPartition & { readonly sizeBytes: number; readonly isFuture: boolean })[];
+}
+
+export async function describeLogDirs(
+  engine: Engine,
+  node: NodeId,
+  only: readonly TopicPartition[] | null,
+  timeoutMs: number,
+): Promise<LogDir[] | null> {
+  const topics = only && Object.entries(byTopic(only)).map(([topic, partitions]) => ({ topic, partitions }));
+  const request = newDescribeLogDirsRequest({ topics });
+  const result = await engine.call(ApiKey.DescribeLogDirs, request, { to: { node }, timeoutMs });
+  if (!result.ok) return null;
+  return result.body.results.map((dir) => ({
+    error: errorFromCode(dir.errorCode).name,
+    usableBytes: dir.usableBytes,
+    replicas: dir.topics.flatMap(({ name, partitions }) =>
+      partitions.map((row) => ({
+        topic: name,
+        partition: row.partitionIndex,
+        sizeBytes: row.partitionSize,
+        isFuture: row.isFutureKey,
+      })),
+    ),
+  }));
+}
+
+/** Sends ListOffsets with tagged fields to the leaders. Returns each partition's result, or why there is none. */
+async function taggedListOffsets(
+  engine: Engine,
+  topic: TopicInfo,
+  partitions: readonly Omit<ListOffsetsRequest["topics"][number]["partitions"][number], "currentLeaderEpoch">[],
+  tags: Pick<ListOffsetsRequest, "unknownTags"> = {},
+) {
+  const byLeader = Map.groupBy(partitions, ({ partitionIndex }) => topic.partitions[partitionIndex]?.leader ?? -1);
+  const results = Array.from(byLeader, async ([node, led]) => {
+    const topics = [{ name: topic.name, partitions: led.map((row) => ({ ...row, currentLeaderEpoch: -1 })) }];
+    const request = newListOffsetsRequest({ replicaId: -1, timeoutMs: EXTENSION_MS, topics, ...tags });
+    const result =
+      node === -1
+        ? ({ ok: false, reason: "LEADER_NOT_AVAILABLE" } as const)
+        : await engine.call(ApiKey.ListOffsets, request, { to: { node }, timeoutMs: EXTENSION_MS });
+    const rows = new Map(result.ok ? result.body.topics[0]?.partitions.map((row) => [row.partitionIndex, row]) : []);
+    return led.map(({ partitionIndex: partition }) => {
+      const row = rows.get(partition);
+      const error = result.ok ? errorFromCode(row?.errorCode ?? -1).name : result.reason;
+      return { partition, error, row: error === "NONE" ? row : undefined };
+    });
+  });
+  return (await Promise.all(results)).flat();
+}
+
+export interface RetentionPreview {
+  readonly partition: number;
+  readonly logStart: number;
+  readonly newLogStart: number;
+  /** Null if the leader cannot count them. */
+  readonly deletedBytes: number | null;
+}
+
+export async function previewRetention(
+  engine: Engine,
+  topic: TopicInfo,
+  changes: ConfigChanges,
+): Promise<RetentionPreview[]> {
+  const partitions = topic.partitions.map(({ partition }) => ({ partitionIndex: partition, timestamp: EARLIEST }));
+  const tags = { unknownTags: [jsonTag(RETENTION_TAG, changes)] };
+  return (await taggedListOffsets(engine, topic, partitions, tags)).flatMap(({ partition, row }) => {
+    const preview = row && (tagJson(row, RETENTION_TAG) as { log_start: number; bytes: number } | null);
+    if (!preview) return [];
+    const deletedBytes = preview.bytes < 0 ? null : preview.bytes;
+    return [{ partition, logStart: preview.log_start, newLogStart: row.offset, deletedBytes }];
+  });
+}
+
+export type KeyQuery = Parameters<typeof keyQuestionTag>[0] & { readonly partition: number };
+
+export interface KeyLocation {
+  readonly partition: number;
+  readonly error: ErrorName | CallFailure;
+  /** Null after an error, and from a broker without a key index. */
+  readonly ranges: KeyAnswer | null;
+}
+
+export async function locateKey(
+  engine: Engine,
+  topic: TopicInfo,
+  queries: readonly KeyQuery[],
+): Promise<KeyLocation[]> {
+  const partitions = queries.map(({ partition, ...query }) => ({
+    partitionIndex: partition,
+    timestamp: LATEST,
+    unknownTags: [keyQuestionTag(query)],
+  }));
+  const results = await taggedListOffsets(engine, topic, partitions);
+  return results.map(({ partition, error, row }) => ({ partition, error, ranges: row ? keyAnswerOf(row) : null }));
+}

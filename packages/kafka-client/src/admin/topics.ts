@@ -1,0 +1,131 @@
+/** Creates, extends and deletes topics. Each change returns once this process's metadata shows it. */
+import { errorFromCode, errorInfo, type Uuid, ZERO_UUID } from "@vitrine/core";
+import type { Engine, TopicInfo } from "@vitrine/engine";
+import {
+  ApiKey,
+  newCreatePartitionsRequest,
+  newCreateTopicsRequest,
+  newDeleteTopicsRequest,
+} from "@vitrine/protocol/types";
+import {
+  ADMIN_MS,
+  awaitMetadata,
+  type ChangeOptions,
+  check,
+  controllerCall,
+  isRetriableControllerError,
+} from "../admin-call.ts";
+import { Attempts } from "../attempts.ts";
+import { fail, failureOf } from "../failure.ts";
+import { informativeMessage } from "../rights.ts";
+import { findTopic } from "../topic-lookup.ts";
+
+export interface TopicSpec {
+  readonly name: string;
+  /** -1 selects the cluster's default, here and for `replicationFactor`. */
+  readonly partitions: number;
+  readonly replicationFactor: number;
+  /** Replicas by partition number. Without them the controller assigns the replicas. */
+  readonly assignments?: Readonly<Record<string, readonly number[]>>;
+  readonly configs: Readonly<Record<string, string>>;
+}
+
+function creatableTopic({ name, partitions, replicationFactor, assignments = {}, configs }: TopicSpec) {
+  return {
+    name,
+    numPartitions: partitions,
+    replicationFactor,
+    assignments: Object.entries(assignments).map(([partition, brokerIds]) => ({
+      partitionIndex: Number(partition),
+      brokerIds,
+    })),
+    configs: Object.entries(configs).map(([setting, value]) => ({ name: setting, value })),
+  };
+}
+
+export async function createTopic(engine: Engine, spec: TopicSpec, { validateOnly = false }): Promise<boolean> {
+  const { name } = spec;
+  const request = newCreateTopicsRequest({ topics: [creatableTopic(spec)], timeoutMs: ADMIN_MS, validateOnly });
+  const attempts = new Attempts();
+  const response = await controllerCall(engine, ApiKey.CreateTopics, request, ({ topics }) => topics[0], attempts);
+  const { errorCode = -1, errorMessage = null } = response.topics[0] ?? {};
+  if (errorFromCode(errorCode).name === "TOPIC_ALREADY_EXISTS") {
+    // An earlier attempt may have created it. Callers compare the topic with what they requested, if they can see it.
+    const isVisible = await awaitMetadata(engine, () => engine.topic(name) !== undefined);
+    if (isVisible || !attempts.mayBeApplied) return false;
+    fail(attempts.failure(failureOf("TOPIC_ALREADY_EXISTS", `topic ${name} already exists`, { topic: name })));
+  }
+  attempts.checkResponse(response, `cannot create topic ${name}`);
+  check(errorCode, errorMessage, `cannot create topic ${name}`, { topic: name });
+  if (!validateOnly)
+    await awaitMetadata(engine, () => engine.topic(name)?.partitions.every(({ leader }) => leader !== -1) === true);
+  return true;
+}
+
+export async function ensureTopic(engine: Engine, spec: TopicSpec): Promise<TopicInfo> {
+  await engine.loadTopics?.([spec.name]);
+  const known = engine.topic(spec.name);
+  if (known !== undefined) return known;
+  await createTopic(engine, spec, {});
+  return findTopic(engine, spec.name);
+}
+
+export async function autoCreateTopic(engine: Engine, name: string, timeoutMs: number): Promise<boolean> {
+  const topics = [creatableTopic({ name, partitions: -1, replicationFactor: -1, configs: {} })];
+  const request = newCreateTopicsRequest({ topics, timeoutMs });
+  const result = await engine.call(ApiKey.CreateTopics, request, { to: "controller", timeoutMs });
+  // Creation is idempotent, so a lost response does no harm.
+  if (!result.ok) return false;
+  const { errorCode = -1, errorMessage = null } = result.body.topics[0] ?? {};
+  const error = errorFromCode(errorCode).name;
+  if (error === "NONE" || error === "TOPIC_ALREADY_EXISTS") return true;
+  if (isRetriableControllerError(error)) return false;
+  const reason = informativeMessage(error, errorMessage) ?? errorInfo(error).message;
+  return fail(failureOf(error, `${name} does not exist and cannot be created: ${reason}`, { topic: name }));
+}
+
+export async function createPartitions(
+  engine: Engine,
+  name: string,
+  count: number,
+  { validateOnly = false, errorPrefix = `cannot increase the partition count of ${name} to ${count}` }: ChangeOptions,
+): Promise<void> {
+  const topics = [{ name, count, assignments: null }];
+  const request = newCreatePartitionsRequest({ topics, timeoutMs: ADMIN_MS, validateOnly });
+  const attempts = new Attempts();
+  const response = await controllerCall(engine, ApiKey.CreatePartitions, request, (body) => body.results[0], attempts);
+  const { errorCode = -1, errorMessage = null } = response.results[0] ?? {};
+  const visibleCount = () => engine.topic(name)?.partitions.length ?? 0;
+  // This is also the error for a retry of a request that was applied.
+  const mayBeRepeat = attempts.mayBeApplied && errorFromCode(errorCode).name === "INVALID_PARTITIONS";
+  if (mayBeRepeat && (await awaitMetadata(engine, () => visibleCount() >= count)) && visibleCount() === count) return;
+  attempts.checkResponse(response, errorPrefix);
+  check(errorCode, errorMessage, errorPrefix, { topic: name });
+  if (!validateOnly) await awaitMetadata(engine, () => visibleCount() >= count);
+}
+
+export async function deleteTopic(engine: Engine, name: string): Promise<boolean> {
+  const topics = [{ name, topicId: ZERO_UUID }];
+  const request = newDeleteTopicsRequest({ topics, topicNames: [name], timeoutMs: ADMIN_MS });
+  await engine.loadTopics?.([name]);
+  const known = engine.topic(name);
+  const attempts = new Attempts();
+  const response = await controllerCall(engine, ApiKey.DeleteTopics, request, (body) => body.responses[0], attempts);
+  const { errorCode = -1, errorMessage = null } = response.responses[0] ?? {};
+  if (errorFromCode(errorCode).name !== "UNKNOWN_TOPIC_OR_PARTITION") {
+    attempts.checkResponse(response, `cannot delete topic ${name}`);
+    check(errorCode, errorMessage, `cannot delete topic ${name}`, { topic: name });
+  } else if (!attempts.mayBeApplied) return false;
+  if (known !== undefined) await awaitMetadata(engine, () => engine.topic(name)?.topicId !== known.topicId);
+  return true;
+}
+
+export async function deleteTopicsById(engine: Engine, topicIds: readonly Uuid[]): Promise<void> {
+  if (topicIds.length === 0) return;
+  const topics = topicIds.map((topicId) => ({ name: null, topicId }));
+  const request = newDeleteTopicsRequest({ topics, timeoutMs: ADMIN_MS });
+  const { responses } = await controllerCall(engine, ApiKey.DeleteTopics, request, (body) => body.responses[0]);
+  for (const { name, errorCode, errorMessage } of responses)
+    check(errorCode, errorMessage, `topic ${name} cannot be deleted`);
+  await awaitMetadata(engine, () => topicIds.every((topicId) => engine.topicById(topicId) === undefined));
+}

@@ -1,0 +1,32 @@
+/** Resets a cluster to its initial state with standard Kafka requests, for use between tests. */
+import type { Admin, ConfigSource } from "@vitrine/kafka-client";
+
+/** The only dynamic config of a new cluster (KIP-966). */
+const MIN_ISR = "min.insync.replicas";
+/** Running producers keep their transactional ids. Without this topic, their next transaction would fail for good. */
+const TRANSACTION_STATE = "__transaction_state";
+
+/** Deletes all topics, groups, configs, quotas and credentials. Topics that are created meanwhile remain. */
+export async function resetCluster(admin: Admin): Promise<void> {
+  // Groups are deleted with __consumer_offsets.
+  const topics = [...admin.engine.topics()].filter(({ name }) => name !== TRANSACTION_STATE);
+  await Promise.all([
+    admin.deleteTopicsById(topics.map(({ topicId }) => topicId)),
+    resetConfigs(admin),
+    admin.listClientQuotas().then((quotas) => admin.deleteClientQuotas(quotas)),
+    admin.listScramCredentials().then((credentials) => admin.deleteScramCredentials(credentials)),
+  ]);
+}
+
+async function resetConfigs(admin: Admin): Promise<void> {
+  const [resources, configs] = await Promise.all([
+    admin.listConfigResources(["broker", "clientMetrics", "group"]),
+    admin.brokerConfigs([MIN_ISR]),
+  ]);
+  const valueAt = (source: ConfigSource) => configs.get(MIN_ISR)?.synonyms.find((one) => one.source === source)?.value;
+  const initialMinIsr = valueAt("STATIC_BROKER_CONFIG") ?? valueAt("DEFAULT_CONFIG") ?? "1";
+  await admin.replaceConfigs([
+    { type: "broker", name: "", configs: { [MIN_ISR]: initialMinIsr } },
+    ...resources.map((resource) => ({ ...resource, configs: {} })),
+  ]);
+}

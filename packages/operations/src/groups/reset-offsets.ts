@@ -1,0 +1,200 @@
+/**
+ * Resets and deletes a group's offsets. A reset clamps its targets to each partition's log, as `kafka-consumer-groups`
+ * does.
+ */
+import { httpProblem, type PartitionsByTopic, type ResetOffset, type ResetOffsetsBody } from "@vitrine/api";
+import type { ActionChange } from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
+import {
+  type Admin,
+  type Committed,
+  fail,
+  failureOf,
+  findTopic,
+  unknownGroup,
+  unreadable,
+} from "@vitrine/kafka-client";
+import { problemOf } from "../problems/failure-problems.ts";
+import { refuse } from "../problems/problem-error.ts";
+import { endsOf } from "./group-lag.ts";
+
+export type ResetTarget =
+  | { readonly to: "earliest" | "latest" }
+  | { readonly to: "offset"; readonly offset: number }
+  | { readonly to: "time"; readonly timestampMs: number }
+  | { readonly to: "shift"; readonly by: number };
+
+const TIMES_MS = 5_000;
+
+interface ResetOptions {
+  readonly target: ResetTarget;
+  readonly dryRun: boolean;
+  /** Throws unless the group has the offsets that the caller expects. It receives null if there is no such group. */
+  readonly precondition: ((committed: readonly Committed[] | null) => void) | null;
+}
+
+/** Returns the plan, and the group's offsets afterwards. Fails unless the group is empty. */
+export async function resetOffsets(admin: Admin, group: string, body: ResetOffsetsBody, options: ResetOptions) {
+  const { target, dryRun, precondition } = options;
+  const found = await admin.findGroup(group);
+  if (found === null && body.topics === undefined && body.partitions === undefined) fail(unknownGroup(group));
+  if (found !== null && found.members.length > 0) {
+    const members = found.members.length;
+    const count = members === 1 ? "a member" : `${members} members`;
+    const message = `group ${group} is ${found.state} with ${count}: its offsets can be reset only when it is empty`;
+    refuse({ ...problemOf(failureOf("NON_EMPTY_GROUP", message, { group })), members, state: found.state });
+  }
+  const committed = await admin.fetchOffsets(group);
+  precondition?.(found === null ? null : committed);
+  const partitions = await planReset(admin, await resetScope(admin.engine, body, committed), target, committed);
+  if (dryRun || partitions.length === 0) return { partitions, committed };
+  // Another client may have committed while the leaders were queried.
+  precondition?.(await existingOffsets(admin, group));
+  await admin.alterOffsets(
+    group,
+    partitions.map(({ topic, partition, after }) => ({
+      topic,
+      partition,
+      offset: after,
+      leaderEpoch: -1,
+      metadata: "",
+    })),
+  );
+  const changes = partitions.map((row) => offsetChange(group, row));
+  admin.engine.noteAction("alter-group-offsets", changes);
+  return { partitions, committed: await admin.fetchOffsets(group) };
+}
+
+/** Returns the partitions whose offsets were deleted. */
+export async function deleteOffsets(admin: Admin, group: string, selection: PartitionsByTopic) {
+  const deleted = await admin.deleteOffsets(group, selection);
+  const changes = Object.entries(deleted).flatMap(([topic, partitions]) =>
+    partitions.map((partition) => offsetChange(group, { topic, partition, before: "committed", after: null })),
+  );
+  admin.engine.noteAction("alter-group-offsets", changes);
+  return deleted;
+}
+
+/** A group's committed offsets; null if the group does not exist. */
+export async function existingOffsets(admin: Admin, group: string): Promise<readonly Committed[] | null> {
+  const committed = await admin.fetchOffsets(group);
+  return committed.length > 0 || (await admin.findGroup(group)) !== null ? committed : null;
+}
+
+function offsetChange(
+  group: string,
+  row: { topic: string; partition: number; before: number | string | null; after: number | null },
+): ActionChange {
+  const text = (offset: number | string | null) => (offset === null ? null : String(offset));
+  const field = `offset of ${row.topic}-${row.partition}`;
+  return { of: "group", name: group, field, before: text(row.before), after: text(row.after) };
+}
+
+export function invalidField(pointer: string, detail: string) {
+  return httpProblem({
+    status: 422,
+    slug: "invalid-body",
+    title: "Invalid body",
+    detail: `${pointer} ${detail}`,
+    errors: [{ pointer, detail }],
+  });
+}
+
+/** The partitions to reset, by topic: those in the body, or else all that have a committed offset. */
+async function resetScope(
+  engine: Engine,
+  body: ResetOffsetsBody,
+  committed: readonly Committed[],
+): Promise<Map<string, Set<number>>> {
+  const scope = new Map<string, Set<number>>();
+  if (body.topics === undefined && body.partitions === undefined) {
+    for (const { topic, partition } of committed) {
+      if (engine.topic(topic)?.partitions[partition] === undefined) continue;
+      scope.set(topic, (scope.get(topic) ?? new Set()).add(partition));
+    }
+    return scope;
+  }
+  for (const name of body.topics ?? []) {
+    const topic = await findTopic(engine, name);
+    scope.set(name, new Set(topic.partitions.map((row) => row.partition)));
+  }
+  for (const [name, partitions] of Object.entries(body.partitions ?? {})) {
+    const topic = await findTopic(engine, name);
+    const unknown = partitions.find((partition) => topic.partitions[partition] === undefined);
+    if (unknown !== undefined) {
+      const detail = `${name} has ${topic.partitions.length} partitions; partition ${unknown} does not exist`;
+      refuse(invalidField(`/partitions/${name}`, detail));
+    }
+    scope.set(name, new Set(partitions));
+  }
+  return scope;
+}
+
+/** The new offset of each partition. Fails with 503 if a leader does not respond, so that no reset is partial. */
+async function planReset(
+  admin: Admin,
+  scope: ReadonlyMap<string, ReadonlySet<number>>,
+  target: ResetTarget,
+  committed: readonly Committed[],
+): Promise<ResetOffset[]> {
+  const [ends, times] = await Promise.all([endsOf(admin, scope), offsetsByTime(admin, scope, target)]);
+  const before = new Map(committed.map((row) => [`${row.topic}/${row.partition}`, row.offset]));
+  const plan: ResetOffset[] = [];
+  for (const [topic, partitions] of [...scope].toSorted(([a], [b]) => (a < b ? -1 : 1))) {
+    for (const partition of [...partitions].toSorted((a, b) => a - b)) {
+      const { logStart, end } = ends.get(topic)?.get(partition) ?? { logStart: null, end: null };
+      if (logStart === null || end === null)
+        return fail(unreadable(admin.engine, topic, partition, "LEADER_NOT_AVAILABLE"));
+      const was = before.get(`${topic}/${partition}`) ?? null;
+      const requestedOffset = requested(target, {
+        logStart,
+        end,
+        was,
+        byTime: times.get(`${topic}/${partition}`) ?? end,
+      });
+      const after = Math.min(Math.max(requestedOffset, logStart), end);
+      plan.push({ topic, partition, before: was, after, log_start: logStart, end, clamped: after !== requestedOffset });
+    }
+  }
+  return plan;
+}
+
+function requested(
+  target: ResetTarget,
+  at: { readonly logStart: number; readonly end: number; readonly was: number | null; readonly byTime: number },
+): number {
+  switch (target.to) {
+    case "earliest":
+      return at.logStart;
+    case "latest":
+      return at.end;
+    case "offset":
+      return target.offset;
+    case "time":
+      return at.byTime;
+    case "shift":
+      return (at.was ?? at.logStart) + target.by;
+  }
+}
+
+/** The first offset at or after the time, per partition; those without one are left out (the end is meant). */
+async function offsetsByTime(
+  admin: Admin,
+  scope: ReadonlyMap<string, ReadonlySet<number>>,
+  target: ResetTarget,
+): Promise<Map<string, number>> {
+  const found = new Map<string, number>();
+  if (target.to !== "time") return found;
+  await Promise.all(
+    Array.from(scope, async ([name, partitions]) => {
+      const topic = await findTopic(admin.engine, name);
+      const query = { partitions: [...partitions], isolation: "uncommitted", timeoutMs: TIMES_MS } as const;
+      const rows = await admin.listOffsets(topic, { ...query, timestamp: target.timestampMs });
+      for (const [partition, row] of rows) {
+        if (row.error !== "NONE") fail(unreadable(admin.engine, name, partition, row.error));
+        if (row.offset >= 0) found.set(`${name}/${partition}`, row.offset);
+      }
+    }),
+  );
+  return found;
+}

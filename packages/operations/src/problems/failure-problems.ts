@@ -1,0 +1,130 @@
+/**
+ * Maps kafka-client failures to HTTP problems, with a status, JSON field names, and hints that name the endpoint to
+ * use.
+ */
+import { httpProblem, kafkaProblem, offsetOutOfRange, type Problem, type ProblemExtra } from "@vitrine/api";
+import type { ErrorName } from "@vitrine/core";
+import type { Failure, FailureReason } from "@vitrine/kafka-client";
+
+export function problemOf(failure: Failure): Problem {
+  const { error, message, retriable, sideEffects, reason, ...facts } = failure;
+  const extra = { ...fieldsOf(facts), retriable, side_effects: sideEffects };
+  if (reason !== undefined) return problemOfReason(reason, failure, extra);
+  const hint = HINTS[error]?.replaceAll("{group}", () => encodeURIComponent(failure.group ?? ""));
+  return kafkaProblem(error, message, hint === undefined ? extra : { ...extra, hint });
+}
+
+/** Only clusters that are attached to have users. */
+const MORE_RIGHTS =
+  "all requests run as the user in --command-config; a cluster administrator can grant it access with " +
+  "kafka-acls.sh --add";
+
+/** What to do about errors that mean one thing, whoever asked. */
+const HINTS: Partial<Record<ErrorName, string>> = {
+  NON_EMPTY_GROUP:
+    "stop the group's members first (GET /groups/{group} lists them), or leave with " +
+    "DELETE /groups/{group}/members/{member}",
+  GROUP_ID_NOT_FOUND: "GET /groups lists the existing groups",
+  UNKNOWN_MEMBER_ID:
+    "the group has active members, which commit their own offsets: stop them first, or commit as one of them",
+  GROUP_SUBSCRIBED_TO_TOPIC: "a member is still subscribed to the topic: stop it first",
+  UNSTABLE_OFFSET_COMMIT: "retry after the transaction ends; GET /transactions?open=1 lists it",
+  TRANSACTIONAL_ID_NOT_FOUND: "GET /transactions lists the existing transactional ids",
+  TOPIC_AUTHORIZATION_FAILED: MORE_RIGHTS,
+  GROUP_AUTHORIZATION_FAILED: MORE_RIGHTS,
+  CLUSTER_AUTHORIZATION_FAILED: MORE_RIGHTS,
+  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: MORE_RIGHTS,
+};
+
+function problemOfReason(reason: FailureReason, failure: Failure, extra: ProblemExtra): Problem {
+  const { error, message, group = "", member = "", topic = "", partition = -1 } = failure;
+  const say = (hint: string, more: ProblemExtra = {}) => kafkaProblem(error, message, { ...extra, hint, ...more });
+  switch (reason.kind) {
+    case "unknown-topic":
+      return say(
+        reason.near === null
+          ? `curl -X PUT .../topics/${topic} creates it; producing to it does too`
+          : `did you mean ${reason.near}?`,
+      );
+    case "outside-log": {
+      const { offset = -1, logStart = 0, end = 0 } = failure;
+      return offsetOutOfRange({ topic, partition, offset, logStart, end });
+    }
+    case "no-key":
+      return say('compaction retains the latest record per key: set "key" in the envelope, or use ?key=');
+    case "batch-too-large":
+      return say(
+        "send many records as application/x-ndjson, which the server splits into batches; for one large record, " +
+          "raise max.message.bytes",
+      );
+    case "disk-full":
+      return kafkaProblem(error, message, { ...extra, status: 507 });
+    case "damaged-batch": {
+      const { leader = -1, isr = [] } = failure;
+      const others = isr.filter((id) => id !== leader);
+      if (others.length === 0)
+        return say(
+          `no other replica is in sync: restore the files of broker ${leader} from a backup, or resume reading after ` +
+            "the batch",
+          { status: 500 },
+        );
+      return say(
+        `other in-sync replicas: ${others.join(", ")}; stop broker ${leader} so that one of them becomes the ` +
+          "leader, then retry",
+        { status: 503 },
+      );
+    }
+    case "unreadable-batch":
+      return say("resume reading after the batch", { status: 500 });
+    case "identity-reused":
+      return httpProblem({
+        status: 422,
+        slug: "idempotency-key-reused",
+        title: "Idempotency key reused",
+        detail:
+          `${topic}-${partition} already accepted a different body with Idempotency-Key ${reason.name}; ` +
+          "nothing was written",
+        hint: "use a new key for each distinct request",
+      });
+    case "newer-run":
+      return say(
+        "a newer instance of this producer has taken over; to take over again, raise Producer-Epoch and restart " +
+          "at Producer-Seq 0",
+        { status: 409 },
+      );
+    case "records-missing":
+      return say("send the missing records first", { status: 409 });
+    case "member-not-committed":
+      return say(
+        "GET .../records shows the member's current assignment; uncommitted records are redelivered to the " +
+          "partition's owner",
+      );
+    case "member-gone":
+      return say(
+        `join again: curl -d '{"topics":["..."],"member":${JSON.stringify(member)}}' .../groups/${encodeURIComponent(group)}/members ; consumption resumes at the committed offsets`,
+        { status: 404 },
+      );
+    case "unknown-producer":
+      return httpProblem({
+        status: 404,
+        slug: "unknown-producer",
+        title: "Unknown producer",
+        detail: message,
+        hint: "GET .../producers lists the partition's known producers",
+      });
+    case "coordinated-transaction":
+      return say(
+        `POST /transactions/${encodeURIComponent(failure.transactionalId ?? "")}/abort aborts the whole transaction`,
+      );
+  }
+}
+
+/** `leaderEpoch` is `leader_epoch` in documents. */
+function fieldsOf(facts: object): ProblemExtra {
+  return Object.fromEntries(
+    Object.entries(facts).map(([name, value]) => [
+      name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
+      value as unknown,
+    ]),
+  );
+}

@@ -1,0 +1,41 @@
+/** Rejects a request with a problem document from any call depth, over HTTP, SSE or WebSocket. */
+import type { SideEffects } from "@vitrine/core";
+import type { Problem } from "@vitrine/api";
+import { KafkaError } from "@vitrine/kafka-client";
+import { problemOf } from "./failure-problems.ts";
+
+/** Thrown at any depth; the server responds with the problem document. */
+export class ProblemError extends Error {
+  override readonly name = "ProblemError";
+  readonly problem: Problem;
+  readonly headers: Readonly<Record<string, string>>;
+
+  constructor(problem: Problem, headers: Readonly<Record<string, string>> = {}) {
+    super(problem.detail);
+    this.problem = problem;
+    this.headers = headers;
+  }
+}
+
+/** Shorthand: fails the request with a problem. */
+export function refuse(problem: Problem, headers?: Readonly<Record<string, string>>): never {
+  throw new ProblemError(problem, headers);
+}
+
+/** The problem document of an expected error; null for any other error. */
+export function foreseenProblem(error: unknown): Problem | null {
+  if (error instanceof ProblemError) return error.problem;
+  return error instanceof KafkaError ? problemOf(error.failure) : null;
+}
+
+/** Awaits a step of a request whose other steps have `sideEffects`, so that its failure does not report "none". */
+export async function withSideEffects<Result>(sideEffects: SideEffects, step: Promise<Result>): Promise<Result> {
+  try {
+    return await step;
+  } catch (error) {
+    const problem = foreseenProblem(error);
+    if (problem?.side_effects !== "none" || sideEffects === "none") throw error;
+    const others = `other steps of the request ${sideEffects === "applied" ? "were" : "may have been"} applied`;
+    return refuse({ ...problem, detail: `${problem.detail.replace(/\.$/, "")}; ${others}`, side_effects: sideEffects });
+  }
+}

@@ -1,0 +1,103 @@
+/**
+ * Plans, starts, monitors and cancels reassignments. The controller carries them out, driven by standard Kafka
+ * requests.
+ */
+import { kafkaProblem } from "@vitrine/api";
+import type { CancelledReassignments, ReassignBody, ReassignmentPlan, ReassignmentsUnderWay } from "@vitrine/api";
+import type { Admin, Reassignment } from "@vitrine/kafka-client";
+import { CopyRates } from "./copy-rates.ts";
+import { progressOf } from "./progress.ts";
+import { hasGoal, readGoal } from "./read-goal.ts";
+import { effectOf } from "./reassignment-effect.ts";
+import { replicaKey, replicaSizes } from "./replica-sizes.ts";
+import { ReplicationThrottle } from "./replication-throttle.ts";
+import { refuse, withSideEffects } from "../problems/problem-error.ts";
+
+/** The controller's limit per request. */
+const PARTITIONS_MAX = 10_000;
+
+export class Reassignments {
+  readonly #admin: Admin;
+  readonly #throttle: ReplicationThrottle;
+  readonly #rates = new CopyRates();
+
+  constructor(admin: Admin, closing: AbortSignal) {
+    this.#admin = admin;
+    this.#throttle = new ReplicationThrottle(admin, closing);
+  }
+
+  /** Changes nothing. */
+  async plan(body: ReassignBody): Promise<ReassignmentPlan> {
+    if (!hasGoal(body)) refuse(noGoal());
+    return this.#plan(body, await this.#admin.listReassignments());
+  }
+
+  /** Resolves once the controller has started it. `caller` sends the request, so that the audit log names it. */
+  async start(body: ReassignBody, caller: Admin): Promise<ReassignmentPlan> {
+    const inProgress = await this.#admin.listReassignments();
+    const { throttle } = body;
+    if (!hasGoal(body) && (throttle === undefined || inProgress.length === 0)) refuse(noGoal());
+    const plan = await this.#plan(hasGoal(body) ? body : { ...body, partitions: [] }, inProgress);
+    if (plan.partitions.length > PARTITIONS_MAX)
+      refuse(
+        kafkaProblem(
+          "POLICY_VIOLATION",
+          `${plan.partitions.length} partitions would change, but the limit per request is ${PARTITIONS_MAX}; ` +
+            "select fewer topics",
+        ),
+      );
+    const start = () => caller.alterReassignments(plan.partitions);
+    if (throttle === null) await this.#throttle.clear();
+    if (typeof throttle === "number") await this.#throttle.hold([...inProgress, ...movesOf(plan)], throttle, start);
+    else await withSideEffects(throttle === null ? "possible" : "none", start());
+    return plan;
+  }
+
+  progress(): Promise<ReassignmentsUnderWay> {
+    return progressOf(this.#admin, this.#rates, () => performance.now());
+  }
+
+  /** Restores the original replicas: of one partition, one topic, or all. */
+  async cancel(
+    { topic, partition }: { topic?: string; partition?: number },
+    caller: Admin,
+  ): Promise<CancelledReassignments> {
+    const inProgress = await this.#admin.listReassignments();
+    const chosen = inProgress.filter(
+      (move) =>
+        (topic === undefined || move.topic === topic) && (partition === undefined || move.partition === partition),
+    );
+    const kept = chosen.map((move) => ({ topic: move.topic, partition: move.partition, replicas: null }));
+    await caller.alterReassignments(kept);
+    if (chosen.length === inProgress.length)
+      await withSideEffects(kept.length > 0 ? "applied" : "none", this.#throttle.clear());
+    return { cancelled: chosen.map((move) => ({ topic: move.topic, partition: move.partition })) };
+  }
+
+  async #plan(body: ReassignBody, inProgress: readonly Reassignment[]): Promise<ReassignmentPlan> {
+    const goal = await readGoal(this.#admin.engine, body, inProgress);
+    const sizes = await replicaSizes(
+      this.#admin,
+      goal.brokers.map(({ id }) => id),
+      null,
+    );
+    const moving = new Set(inProgress.map((move) => replicaKey(move.topic, move.partition)));
+    return { version: 1, ...effectOf({ ...goal, sizes, underWay: moving }) };
+  }
+}
+
+function movesOf({ partitions }: ReassignmentPlan): Reassignment[] {
+  return partitions.map(({ topic, partition, replicas, before }) => ({
+    topic,
+    partition,
+    replicas,
+    adding: replicas.filter((id) => !before.includes(id)),
+    removing: before.filter((id) => !replicas.includes(id)),
+  }));
+}
+
+function noGoal() {
+  return kafkaProblem("INVALID_REQUEST", "the body does not specify a reassignment target", {
+    hint: 'specify "empty": [2], "replication": 3, "spread": true, or partitions with their replicas',
+  });
+}

@@ -1,0 +1,36 @@
+/** Fetches replica sizes and free disk space from the brokers (DescribeLogDirs). */
+import type { TopicPartition } from "@vitrine/group-member";
+import type { Admin } from "@vitrine/kafka-client";
+
+const TIMEOUT_MS = 3_000;
+
+export interface BrokerSizes {
+  /** null: not known. */
+  readonly freeBytes: number | null;
+  /** Bytes by `replicaKey`. */
+  readonly replicas: ReadonlyMap<string, number>;
+}
+
+export function replicaKey(topic: string, partition: number): string {
+  return `${topic}/${partition}`;
+}
+
+/** By broker; one that does not respond is missing. With null for `partitions`, all replicas are included. */
+export async function replicaSizes(
+  admin: Admin,
+  brokers: Iterable<number>,
+  partitions: readonly TopicPartition[] | null,
+): Promise<ReadonlyMap<number, BrokerSizes>> {
+  const sizes = new Map<number, BrokerSizes>();
+  const describe = async (node: number) => {
+    const all = (await admin.describeLogDirs(node, partitions, TIMEOUT_MS)) ?? [];
+    const dirs = all.filter(({ error }) => error === "NONE");
+    if (dirs.length === 0) return;
+    const rows = dirs.flatMap((dir) => dir.replicas);
+    const replicas = new Map(rows.map(({ topic, partition, sizeBytes }) => [replicaKey(topic, partition), sizeBytes]));
+    const free = dirs.reduce((sum, dir) => sum + dir.usableBytes, 0);
+    sizes.set(node, { freeBytes: free < 0 ? null : free, replicas });
+  };
+  await Promise.all([...brokers].filter((id) => admin.engine.broker(id)?.fenced === false).map(describe));
+  return sizes;
+}

@@ -1,0 +1,33 @@
+/** Asks the leaders which offset ranges may contain a key, so that a search reads only those ranges. */
+import type { ErrorName } from "@vitrine/core";
+import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
+import { Admin } from "@vitrine/kafka-client";
+import type { KeyAnswer } from "@vitrine/protocol/types";
+import type { SearchOrder, SearchWindow } from "./search-window.ts";
+
+export interface PartitionFailure {
+  readonly partition: number;
+  readonly error: ErrorName | CallFailure;
+}
+
+/** Passes the ranges to the windows. Returns the first failure. */
+export async function learnKeyRanges(
+  engine: Engine,
+  topic: TopicInfo,
+  windows: readonly SearchWindow[],
+  { hash, order }: { readonly hash: number; readonly order: SearchOrder },
+): Promise<PartitionFailure | null> {
+  const queries = windows.map(({ partition, left }) => ({ partition, hash, from: left.from, upTo: left.until, order }));
+  const locations = await new Admin(engine).locateKey(topic, queries);
+  const byPartition = new Map(locations.map((location) => [location.partition, location]));
+  for (const window of windows) {
+    const location = byPartition.get(window.partition);
+    if (location?.error === "NONE") window.learn(location.ranges ?? wholeWindow(window, order));
+  }
+  return locations.find(({ error }) => error !== "NONE") ?? null;
+}
+
+/** For a broker without a key index. */
+function wholeWindow({ left: { from, until } }: SearchWindow, order: SearchOrder): KeyAnswer {
+  return { spans: [{ from, upTo: until }], reached: order === "newest" ? from : until, indexed: 0 };
+}
