@@ -67,7 +67,7 @@ export async function describeGroups(engine: Engine, groups: readonly ListedGrou
       const rows = result.ok ? result.body.groups : [];
       return rows
         .filter((row) => row.errorCode === 0 && row.groupState !== "Dead")
-        .map((row) => classicGroup(row, node));
+        .map((row) => classicGroup(engine, row, node));
     },
   );
   const consumer = describeAtCoordinators(
@@ -93,7 +93,7 @@ export async function findGroup(engine: Engine, groupId: string): Promise<GroupD
   // A group that is not a classic one is reported as Dead, or as not found from version 6.
   if (error === "GROUP_ID_NOT_FOUND" || row.groupState === "Dead") return findConsumerGroup(engine, groupId);
   if (error !== "NONE") fail(groupFailure(error, groupId, row.errorMessage ?? undefined));
-  return classicGroup(row, coordinator);
+  return classicGroup(engine, row, coordinator);
 }
 
 async function findConsumerGroup(engine: Engine, groupId: string): Promise<GroupDescription | null> {
@@ -106,7 +106,13 @@ async function findConsumerGroup(engine: Engine, groupId: string): Promise<Group
   return row.errorCode === 0 ? consumerGroup(row, coordinator) : null;
 }
 
-function classicGroup(row: DescribeGroupsResponseDescribedGroup, coordinator: NodeId): GroupDescription {
+function classicGroup(
+  { visibility }: Engine,
+  row: DescribeGroupsResponseDescribedGroup,
+  coordinator: NodeId,
+): GroupDescription {
+  // Subscriptions and assignments are opaque to the coordinator, so it cannot remove hidden topics from them.
+  const isVisible = (topic: string) => visibility?.canSee("topic", topic) !== false;
   return {
     group: row.groupId,
     state: row.groupState,
@@ -115,13 +121,13 @@ function classicGroup(row: DescribeGroupsResponseDescribedGroup, coordinator: No
     protocol: row.protocolData === "" ? null : row.protocolData,
     coordinator,
     members: row.members.map((member) => {
-      const assigned = byTopic(readAssignment(member.memberAssignment) ?? []);
+      const assigned = byTopic(readAssignment(member.memberAssignment)?.filter(({ topic }) => isVisible(topic)) ?? []);
       return {
         memberId: member.memberId,
         instanceId: member.groupInstanceId,
         clientId: member.clientId,
         host: member.clientHost,
-        topics: readSubscription(member.memberMetadata)?.topics ?? [],
+        topics: readSubscription(member.memberMetadata)?.topics.filter(isVisible) ?? [],
         topicRegex: null,
         assigned,
         target: assigned,
