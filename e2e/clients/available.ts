@@ -157,7 +157,7 @@ export function javaProgram(source: string): { ok: true; classPath: string } | {
   return { ok: true, classPath };
 }
 
-function java(): Found {
+export function javaClient(): Found {
   const program = javaProgram("KafkaAgent.java");
   const worker = javaProgram("TransformWorker.java");
   if (!program.ok) return { name: "java", reason: program.reason };
@@ -194,7 +194,7 @@ export async function findClients(): Promise<{ clients: readonly Client[]; missi
     npmClient("platformatic", "@platformatic/kafka"),
     await kafkaJavascript(),
     librdkafka(),
-    java(),
+    javaClient(),
     kcat(),
   ];
   return {
