@@ -365,6 +365,9 @@ importers:
       '@vitrine/http-api':
         specifier: workspace:*
         version: link:../../packages/http-api
+      '@vitrine/http-server':
+        specifier: workspace:*
+        version: link:../../packages/http-server
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../../packages/kafka-client
@@ -670,6 +673,9 @@ importers:
       '@vitrine/group-member':
         specifier: workspace:*
         version: link:../group-member
+      '@vitrine/http-server':
+        specifier: workspace:*
+        version: link:../http-server
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
@@ -679,6 +685,9 @@ importers:
       date-fns:
         specifier: 'catalog:'
         version: 4.4.0
+      fastify:
+        specifier: 'catalog:'
+        version: 5.12.8
       re2js:
         specifier: 'catalog:'
         version: 2.10.0
@@ -840,6 +849,9 @@ importers:
       '@vitrine/group-member':
         specifier: workspace:*
         version: link:../group-member
+      '@vitrine/http-server':
+        specifier: workspace:*
+        version: link:../http-server
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
@@ -886,6 +898,18 @@ importers:
       ajv:
         specifier: 'catalog:'
         version: 8.20.0
+
+  packages/http-server:
+    dependencies:
+      '@vitrine/api':
+        specifier: workspace:*
+        version: link:../api
+      '@vitrine/core':
+        specifier: workspace:*
+        version: link:../core
+      fastify:
+        specifier: 'catalog:'
+        version: 5.12.8
 
   packages/kafka-client:
     dependencies:
@@ -1122,6 +1146,9 @@ importers:
       '@vitrine/engine':
         specifier: workspace:*
         version: link:../engine
+      '@vitrine/http-server':
+        specifier: workspace:*
+        version: link:../http-server
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
@@ -1134,6 +1161,9 @@ importers:
       ajv-draft-04:
         specifier: 'catalog:'
         version: 1.0.0(ajv@8.20.0)
+      fastify:
+        specifier: 'catalog:'
+        version: 5.12.8
       re2js:
         specifier: 'catalog:'
         version: 2.10.0

@@ -51,16 +51,27 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/kafka-client": ["core", "api", "engine", "group-member", "protocol", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
-  "packages/connect": ["core", "api", "engine", "group-member", "kafka-client", "protocol", "protocol/types"].map(
+  "packages/connect": [
+    "core",
+    "http-server",
+    "api",
+    "engine",
+    "group-member",
+    "kafka-client",
+    "protocol",
+    "protocol/types",
+  ].map((name) => `@vitrine/${name}`),
+  "packages/schema-registry": ["core", "http-server", "engine", "kafka-client", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
-  "packages/schema-registry": ["core", "engine", "kafka-client", "protocol/types"].map((name) => `@vitrine/${name}`),
   "packages/live": ["core", "api", "engine", "group-member", "kafka-client", "operations", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
+  "packages/http-server": ["@vitrine/core", "@vitrine/api"],
   "packages/http-api": [
     "core",
     "api",
+    "http-server",
     "engine",
     "live-client",
     "group-member",

@@ -3,13 +3,8 @@ import { randomBytes } from "node:crypto";
 import { type ContainedErrors, VERSION } from "@vitrine/core";
 import { sharedCluster } from "@vitrine/engine";
 import type { KafkaEngine, KafkaEngineOptions } from "@vitrine/engine-kafka";
-import {
-  asyncApiDocument,
-  createHttpServer,
-  type HttpInstance,
-  liveEndpoints,
-  type ServedClusters,
-} from "@vitrine/http-api";
+import { asyncApiDocument, createHttpServer, liveEndpoints, type ServedClusters } from "@vitrine/http-api";
+import type { HttpInstance } from "@vitrine/http-server";
 import { KeptMinutes, LiveCluster, PolledFeed } from "@vitrine/live";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type AttachedSpec, readProperties } from "./attached-specs.ts";

@@ -1,7 +1,8 @@
 import type { ServedCluster } from "@vitrine/api";
 import type { ClusterColour } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { type HttpInstance, servedCluster, type ServedClusters } from "@vitrine/http-api";
+import { servedCluster, type ServedClusters } from "@vitrine/http-api";
+import type { HttpInstance } from "@vitrine/http-server";
 
 interface Entry {
   readonly engine: Engine;

@@ -1,16 +1,22 @@
-/** A service for tests: says its process and what it was asked, ends on request, and does not start where its cluster is called "nowhere". */
+/**
+ * A test service that responds with its process id and the request. It crashes on request, and fails to start if its
+ * bootstrap host is "nowhere".
+ */
+import { createServiceServer } from "@vitrine/http-server";
 import { runService } from "../src/services/run-service.ts";
 
-runService(({ bootstrap }) => {
+runService(async ({ bootstrap, access }) => {
   if (bootstrap[0]?.host === "nowhere") throw new Error("there is no cluster at nowhere");
-  return Promise.resolve({
-    answer(request, reply) {
-      if (request.url === "/crash") process.exit(3);
-      process.stdout.write(`${request.url}\n`);
-      let body = "";
-      request.on("data", (chunk: Buffer) => (body += chunk.toString()));
-      request.on("end", () => reply.end(JSON.stringify({ pid: process.pid, url: request.url, body })));
-    },
-    close() {},
+  const app = createServiceServer({
+    access,
+    bodyBytesMax: 1024 * 1024,
+    contentType: "application/json",
+    serialize: (body) => JSON.stringify(body),
+    routedPath: (path) => path,
+  });
+  return app.post("/*", ({ url, body }) => {
+    if (url === "/crash") process.exit(3);
+    process.stdout.write(`${url}\n`);
+    return { pid: process.pid, url, body };
   });
 });

@@ -1,15 +1,14 @@
-/** Gives each request its principal, and the handles that are bound to it. Routes reach the cluster only through these. */
-import { type Actor, type Principal, principalText } from "@vitrine/core";
+/** Gives each request the handles that are bound to its principal. Routes reach the cluster only through these. */
+import { type Actor, principalText } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/engine";
+import { isFromOwnPage } from "@vitrine/http-server";
 import { Admin } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { isFromOwnPage } from "./guard.ts";
 import type { HttpContext, RequestContext } from "./options.ts";
 import type { PrincipalServices, Services } from "./principal-services.ts";
 
 declare module "fastify" {
   interface FastifyRequest {
-    principal: Principal;
     /** Sends requests as the principal, shows only what it may see, and names the caller in the audit log. */
     readonly engine: Engine;
     readonly admin: Admin;

@@ -1,4 +1,3 @@
-export type { FastifyInstance as HttpInstance } from "fastify";
 export { createHttpServer } from "./server.ts";
 export type { BrokerReading, BrokerTraffic, LedPartition } from "./broker-metrics.ts";
 export type { HealthCheck, HttpApiOptions } from "./options.ts";

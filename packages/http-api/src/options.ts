@@ -9,7 +9,7 @@ import type { Lab, ProcessControl } from "@vitrine/operations";
 import type { BrokerReading } from "./broker-metrics.ts";
 import type { MemberRoom } from "./groups/member-sessions.ts";
 import type { ServedClusters } from "./clusters/pass-on.ts";
-import type { Guard, GuardOptions } from "./guard.ts";
+import type { ControlGuard, GuardOptions } from "./control-guard.ts";
 import type { SchemaValues } from "./schemas/schema-values.ts";
 import type { RecordFollower } from "./trace/record-follower.ts";
 
@@ -36,7 +36,6 @@ export interface HttpLimits {
   readonly closedBodyIdleMs: number;
   /** Silence in the middle of a streamed body: beyond it the stream ends with a receipt that says so. */
   readonly streamIdleMs: number;
-  readonly connectionsMax: number;
   /** Long polls and tails at once: beyond it 503. */
   readonly tailsMax: number;
 }
@@ -49,14 +48,13 @@ export const DEFAULT_LIMITS: HttpLimits = {
   produceQueueBytes: 256 * 1024 * 1024,
   closedBodyIdleMs: 30_000,
   streamIdleMs: 3_600_000,
-  connectionsMax: 10_000,
   tailsMax: 2_000,
 };
 
 /** State shared by all routes and the live endpoints. It gives no access to the cluster. */
 export interface HttpContext {
   readonly role: "broker" | "gateway";
-  readonly guard: Guard;
+  readonly guard: ControlGuard;
   readonly limits: HttpLimits;
   readonly processControl: ProcessControl | null;
   /** Aborted when the server begins to close: tails end, sockets say goodbye. */

@@ -1,8 +1,8 @@
 /** Proxies a request to another process unchanged and relays the response. */
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import { ANONYMOUS, principalText } from "@vitrine/core";
+import { discardRest } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { discardRest } from "./body/linger.ts";
 
 const SENT_ON = ["accept", "content-type", "content-length", "transfer-encoding", "prefer"] as const;
 const GIVEN_BACK = [

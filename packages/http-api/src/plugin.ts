@@ -2,27 +2,26 @@
  * The Fastify plugin. Registers, in order: the access guard, the routes at `/` and `/v1`, the live endpoints
  * (WebSocket, views) and the console's files.
  */
-import { ANONYMOUS, ContainedErrors, VERSION } from "@vitrine/core";
+import { ContainedErrors, VERSION } from "@vitrine/core";
+import { guardRequests, lingerBeforeClose } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
 import { Registry } from "prom-client";
 import type { OpenMetricsContentType } from "prom-client";
 import { breakFailedStreams, RouteTable, sendProblem, setErrorReplies } from "./error-reply.ts";
-import { corsHeaders, preflightHeaders } from "./cors.ts";
-import { SECURITY_HEADERS, createGuard } from "./guard.ts";
+import { createControlGuard } from "./control-guard.ts";
 import { clusterGauges, instrument } from "./metrics.ts";
 import { addOpenApi } from "./openapi.ts";
 import { DEFAULT_LIMITS } from "./options.ts";
 import type { HttpApiOptions, HttpContext } from "./options.ts";
 import { brokerMetrics } from "./broker-metrics.ts";
 import { MemberRoom } from "./groups/member-sessions.ts";
-import { lingerBeforeClose } from "./body/linger.ts";
 import { rememberReply } from "./body/read-body.ts";
 import { withoutCluster } from "./clusters/cluster-path.ts";
 import { passOnToClusters } from "./clusters/pass-on.ts";
 import { addPrefix } from "./path-prefix.ts";
 import { parameterParser } from "./query.ts";
 import type { ParameterPlace } from "./query.ts";
-import { isReadRequest, readOnlyProblem } from "./read-only.ts";
+import { rejectWrite } from "./read-only.ts";
 import { clientFileRoute } from "./routes/client-file.ts";
 import { consoleRoutes } from "./routes/console.ts";
 import { documentRoutes } from "./routes/documents.ts";
@@ -35,13 +34,12 @@ import { TailGate } from "./tail-gate.ts";
 
 const EMPTY_QUERY = { type: "object", properties: {}, additionalProperties: false };
 
-/** All routes of the HTTP API. Register it on an instance made with `httpServerOptions()`, or use `createHttpServer`. */
+/** All routes of the HTTP API. `createHttpServer` registers it. */
 export async function httpApi(app: FastifyInstance, { cluster, schemas, ...options }: HttpApiOptions): Promise<void> {
-  const { authenticate = () => ANONYMOUS } = options;
   const closing = new AbortController();
   const context: HttpContext = {
     role: options.role,
-    guard: createGuard(options.guard, options.pathPrefix),
+    guard: createControlGuard(options.guard, options.pathPrefix),
     limits: { ...DEFAULT_LIMITS, ...options.limits },
     processControl: options.processControl ?? null,
     closing: closing.signal,
@@ -54,7 +52,6 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   };
   const table = new RouteTable();
   const services = new PrincipalServices(cluster, context, schemas);
-  app.decorateRequest("principal");
   bindCallers(app, cluster, context, services);
 
   // Bodies are read by their routes; headers of a schema are for the description, their readers check them.
@@ -66,7 +63,6 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   app.setSerializerCompiler(() => (data) => `${JSON.stringify(data)}\n`);
   app.setReplySerializer((data) => `${JSON.stringify(data)}\n`);
   // Bodies are streams to us; each route reads its own with its own limit.
-  app.removeAllContentTypeParsers();
   app.addContentTypeParser("*", (_request, payload, done) => done(null, payload));
   setErrorReplies(app, table, context.errors);
   breakFailedStreams(app, context.errors);
@@ -81,27 +77,23 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   // Before the guard, which may reject an upgrade: the code that closes the socket must know about the upgrade.
   await acceptWebSockets(app);
   app.addHook("onRequest", (request, reply, done) => {
-    reply.headers(SECURITY_HEADERS).headers(corsHeaders(context.guard.rules, request.headers));
     rememberReply(request.raw.socket, reply.raw);
-    const upgrade = offersWebSocket(request.raw);
-    // A refused upgrade ends its connection: nobody reads further requests from it.
-    if (upgrade) reply.header("connection", "close");
-    const problem =
-      context.guard.check({ method: request.method, headers: request.headers, upgrade }) ??
-      misplacedWebSocket(request.raw);
-    const preflight = preflightHeaders(request.method, request.headers);
-    if (problem !== null) void sendProblem(reply, problem);
-    else if (preflight !== null) void reply.code(204).headers(preflight).send();
-    else {
-      request.principal = authenticate(request);
-      done();
-    }
+    // No further requests are read from the connection of a rejected upgrade.
+    if (offersWebSocket(request.raw)) reply.header("connection", "close");
+    done();
   });
-  if (cluster.internal.isReadOnly === true)
-    app.addHook("onRequest", (request, reply, done) => {
-      if (isReadRequest(request)) done();
-      else void sendProblem(reply, readOnlyProblem(`${request.method} ${request.url.split("?")[0]!.slice(0, 200)}`));
-    });
+  guardRequests(app, {
+    access: options.guard,
+    authenticate: options.authenticate,
+    reject: sendProblem,
+    rejectWrite: cluster.internal.isReadOnly === true ? rejectWrite : undefined,
+    offersWebSocket,
+  });
+  app.addHook("onRequest", (request, reply, done) => {
+    const problem = misplacedWebSocket(request.raw);
+    if (problem === null) done();
+    else void sendProblem(reply, problem);
+  });
   app.addHook("preClose", (done) => {
     closing.abort();
     done();

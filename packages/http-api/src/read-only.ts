@@ -3,16 +3,11 @@
  * here only replaces its generic failure with a clear one, before a request body is read.
  */
 import { httpProblem, type Problem } from "@vitrine/api";
-import type { FastifyRequest } from "fastify";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import { sendProblem } from "./error-reply.ts";
 
-const READ_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
-/** Routes that use another method without changing the cluster. The schema registry checks its own requests. */
-const READ_ROUTES =
-  /^(?:\/v1)?\/(?:topics\/:topic\/(?:(?:records|values)\/read|search|decode|encode)|session|tickets|services\/:name\/\*)$/;
-
-/** Whether a read-only server accepts the request. Unknown paths pass, so that they get their 404 or 405. */
-export function isReadRequest({ method, routeOptions: { url } }: FastifyRequest): boolean {
-  return READ_METHODS.has(method) || url === undefined || READ_ROUTES.test(url);
+export function rejectWrite({ method, url }: FastifyRequest, reply: FastifyReply): void {
+  void sendProblem(reply, readOnlyProblem(`${method} ${url.split("?")[0]!.slice(0, 200)}`));
 }
 
 /** `action` is the subject of the message, such as `DELETE /topics/orders`. */

@@ -1,16 +1,11 @@
-/**
- * Creates the Fastify instance, with socket, header and path limits, and problem documents for input that cannot be
- * parsed as a request.
- */
-import type { Server } from "node:http";
+/** Creates the server of the HTTP API, with problem documents for input that cannot be parsed as a request. */
 import type { Socket } from "node:net";
-import Fastify from "fastify";
-import type { FastifyHttpOptions, FastifyInstance } from "fastify";
 import { httpProblem } from "@vitrine/api";
+import { createServer } from "@vitrine/http-server";
+import type { FastifyInstance } from "fastify";
 import { afterReply, cutBody } from "./body/read-body.ts";
 import { problemText, sendProblem } from "./error-reply.ts";
 import { toProblem } from "./problem-error.ts";
-import { DEFAULT_LIMITS } from "./options.ts";
 import type { HttpApiOptions } from "./options.ts";
 import { withoutPrefix } from "./path-prefix.ts";
 import { httpApi } from "./plugin.ts";
@@ -18,56 +13,25 @@ import { parseQueryString } from "./query-string.ts";
 import { requestId } from "./request-id.ts";
 import { isUpgrade } from "./upgrade.ts";
 
-type Compilers = NonNullable<NonNullable<FastifyHttpOptions<Server>["schemaController"]>["compilersFactory"]>;
-
-/** The plugin brings its own. Without these Fastify loads Ajv and a compiler of serializers at every start, which nobody would call. */
-const NO_COMPILERS = {
-  buildValidator: () => () => () => true,
-  buildSerializer: () => () => JSON.stringify,
-} as unknown as Compilers;
-
-/** Options that `httpApi` relies on; pass them to Fastify when the instance is made elsewhere. `pathPrefix`: the same as the plugin's. */
-export function httpServerOptions(pathPrefix = ""): FastifyHttpOptions<Server> {
-  return {
-    logger: false,
-    rewriteUrl: ({ url = "/" }) => withoutPrefix(url, pathPrefix),
-    genReqId: requestId,
-    // Bodies are read by us, with our own limits; this one guards routes of others.
-    bodyLimit: 1024 * 1024,
-    // `tail -f | curl -T -` may run for days; idle bodies are bounded by our own timer.
-    requestTimeout: 0,
-    connectionTimeout: 0,
-    // Longer than a load balancer's usual 60 s, so that it and not we close idle connections.
-    keepAliveTimeout: 75_000,
-    forceCloseConnections: "idle",
-    http: {
-      headersTimeout: 10_000,
-      maxHeaderSize: 16 * 1024,
-      shouldUpgradeCallback: (request) => isUpgrade(request, pathPrefix),
-    },
-    routerOptions: { maxParamLength: 2_048, querystringParser: parseQueryString },
-    schemaController: { compilersFactory: NO_COMPILERS },
-    frameworkErrors(error, _request, reply) {
-      void sendProblem(reply, toProblem(error));
-    },
-    clientErrorHandler(error, socket) {
-      refuseSocket(error, socket);
-    },
-  };
-}
-
 /** Creates a server with the HTTP API registered. It is not listening yet. */
 export async function createHttpServer(options: HttpApiOptions): Promise<FastifyInstance> {
-  const app = Fastify(httpServerOptions(options.pathPrefix));
-  app.server.maxConnections = options.limits?.connectionsMax ?? DEFAULT_LIMITS.connectionsMax;
+  const { pathPrefix = "" } = options;
+  const app = createServer({
+    rewriteUrl: ({ url = "/" }) => withoutPrefix(url, pathPrefix),
+    genReqId: requestId,
+    http: { shouldUpgradeCallback: (request) => isUpgrade(request, pathPrefix) },
+    routerOptions: { maxParamLength: 2_048, querystringParser: parseQueryString },
+    frameworkErrors: (error, _request, reply) => void sendProblem(reply, toProblem(error)),
+    clientErrorHandler: rejectSocket,
+  });
   closeSilentConnections(app);
   await app.register(httpApi, options);
   return app;
 }
 
 /**
- * Browsers and clients open connections ahead, and send nothing on them. Node does not count those as idle, so that a server that closes would wait for them
- * until their headers are overdue.
+ * Browsers and clients open connections in advance and send nothing on them. Node does not count those as idle, so a
+ * closing server would wait for their header timeout.
  */
 function closeSilentConnections(app: FastifyInstance): void {
   const open = new Set<Socket>();
@@ -81,19 +45,19 @@ function closeSilentConnections(app: FastifyInstance): void {
   });
 }
 
-/** A broken socket stays this long for the reply; the records it brought are confirmed within it, or nobody is there to be told. */
+/** How long a socket with a truncated body stays open for the response, which acknowledges the records received. */
 const FINAL_OUTPUT_MS = 30_000;
 
-/** After the last word the peer may still be sending; bytes of a broken message are thrown away for so long. */
+/** After the response the client may still be sending. Its bytes are discarded for this long. */
 const LINGER_MS = 2_000;
-/** Each further piece of a broken message is an error of its own; one answer is enough. */
-const refused = new WeakSet<Socket>();
+/** Every further chunk of a malformed message raises another error, but only the first gets a response. */
+const rejected = new WeakSet<Socket>();
 
 /** Bytes that are not HTTP, or headers over the limit: one problem document and the end of the connection. */
-function refuseSocket(error: NodeJS.ErrnoException, socket: Socket): void {
-  if (refused.has(socket)) return;
-  refused.add(socket);
-  // In the middle of a body: its reader finishes the reply that has begun (receipts say what was taken), then the socket ends.
+function rejectSocket(error: NodeJS.ErrnoException, socket: Socket): void {
+  if (rejected.has(socket)) return;
+  rejected.add(socket);
+  // Within a body, the body's reader completes the response (receipts list the accepted records) before the close.
   if (socket.writable && cutBody(socket, "the connection closed before the body was complete")) {
     afterReply(socket, () => {
       socket.end();

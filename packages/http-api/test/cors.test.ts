@@ -83,3 +83,13 @@ test("event streams and sockets are open to the same pages", async () => {
   expect(await upgrade(SHOP)).toBe("open");
   expect(await upgrade("http://evil.test")).toMatchObject([{}, { statusCode: 403 }]);
 });
+
+test("every route is behind the guard", async () => {
+  const { app } = await serve();
+  await app.ready();
+  expect(app.routes).toContainEqual(expect.objectContaining({ method: "PUT", url: "/v1/topics/:topic" }));
+  for (const { method, url } of app.routes) {
+    const { statusCode } = await app.inject({ method: method as "GET", url, headers: { host: "other.test" } });
+    expect([method, url, statusCode]).toEqual([method, url, 421]);
+  }
+});

@@ -1,10 +1,27 @@
 /** An in-memory registry for tests of decisions and responses. Its records are still serialized and parsed again. */
+import { AsyncLocalStorage } from "node:async_hooks";
+import type { InjectOptions } from "fastify";
 import { Refusal } from "../src/refusal.ts";
-import { answerRegistry } from "../src/rest/answer.ts";
 import type { RegistryAccess } from "../src/rest/exchange.ts";
+import { createRegistryServer } from "../src/rest/server.ts";
 import type { Decision, RegistryRecord } from "../src/state/decision.ts";
 import { formatKey, parseKey } from "../src/state/record-key.ts";
 import { Registry } from "../src/state/registry.ts";
+
+/** Creating a server is slow, so all registries share one, which uses the registry that is calling. */
+const calling = new AsyncLocalStorage<MemoryRegistry>();
+const server = createRegistryServer({
+  registry: {
+    get known() {
+      return calling.getStore()!.known;
+    },
+    read: (answer) => calling.getStore()!.read(answer),
+    change: (decide) => calling.getStore()!.change(decide),
+  },
+  clusterId: "cluster",
+  access: {},
+});
+await server.ready();
 
 export class MemoryRegistry implements RegistryAccess {
   known = new Registry();
@@ -38,15 +55,14 @@ export class MemoryRegistry implements RegistryAccess {
 
   /** Status and body of a call. */
   async call(method: string, path: string, body?: unknown): Promise<readonly [status: number, body: unknown]> {
-    const { pathname, searchParams } = new URL(path, "http://registry");
-    const reply = await answerRegistry(this, "cluster", {
-      method,
-      path: pathname,
-      query: searchParams,
+    const request = {
+      method: method as NonNullable<InjectOptions["method"]>,
+      url: path,
       body: body === undefined ? "" : JSON.stringify(body),
-      acceptsUnknownProperties: false,
-    });
-    return [reply.status, reply.body];
+    };
+    const response = await calling.run(this, async () => server.inject(request));
+    const isText = String(response.headers["content-type"]).startsWith("text/");
+    return [response.statusCode, isText ? response.body : response.json()];
   }
 
   #apply(registry: Registry, { key, value, idMax }: (typeof this.written)[number]): void {

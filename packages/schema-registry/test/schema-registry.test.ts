@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { withNewLeader } from "../../connect/test/new-leader.ts";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
 import { Refusal } from "../src/refusal.ts";
-import { answerRegistry } from "../src/rest/answer.ts";
+import { createRegistryServer } from "../src/rest/server.ts";
 import { SCHEMAS_TOPIC } from "../src/schema-log.ts";
 import { SchemaRegistry } from "../src/schema-registry.ts";
 import { register } from "../src/state/register.ts";
@@ -166,19 +166,11 @@ test("SR20 all schemas are read once, and one that is known is found without ask
   expect(await subjects(registry)).toHaveLength(schemas);
   const fetches = callsOf(ApiKey.Fetch);
   expect(fetches).toBeLessThanOrEqual(2);
-  for (let id = 1; id <= schemas; id++)
-    expect(await answerRegistry(registry, "cluster", readOf(`/schemas/ids/${id}`))).toMatchObject({ status: 200 });
+  const server = createRegistryServer({ registry, clusterId: "cluster", access: {} });
+  for (let id = 1; id <= schemas; id++) expect((await server.inject(`/schemas/ids/${id}`)).statusCode).toBe(200);
   expect(callsOf(ApiKey.Fetch)).toBe(fetches);
-  await answerRegistry(registry, "cluster", readOf("/subjects/topic7-value/versions/latest"));
+  await server.inject("/subjects/topic7-value/versions/latest");
   expect(callsOf(ApiKey.Fetch)).toBe(fetches + 1);
-});
-
-const readOf = (path: string) => ({
-  method: "GET",
-  path,
-  query: new URLSearchParams(),
-  body: "",
-  acceptsUnknownProperties: false,
 });
 
 test("SR20 a read that fails fails those who asked for it, and nobody after them", async () => {

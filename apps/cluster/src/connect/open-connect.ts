@@ -1,29 +1,25 @@
 /** Opens a Kafka Connect worker and its REST API. The worker reaches the cluster over the Kafka protocol. */
-import type { RequestListener } from "node:http";
 import { hostname } from "node:os";
 import { openConnectWorker } from "@vitrine/connect";
+import { createConnectServer, LogLevels, workerLog } from "@vitrine/connect/rest";
 import { CONNECTORS_MODULE, CONVERTERS_MODULE } from "@vitrine/connectors/module";
 import { VERSION } from "@vitrine/core";
 import { type ClientProperties, type KafkaAddress, openKafkaEngine } from "@vitrine/engine-kafka";
-import { connectRoutes } from "./connect-routes.ts";
-import { serveJson } from "./json-routes.ts";
-import { LogLevels } from "./log-levels.ts";
-import { workerLog } from "./worker-log.ts";
+import type { AccessOptions, HttpInstance } from "@vitrine/http-server";
 
 export interface ConnectStart {
   readonly bootstrap: readonly KafkaAddress[];
   readonly client: ClientProperties;
-  /** With the name of the machine it is what others know it by. */
+  /** The REST API's port. With the host name, it forms the worker id. */
   readonly port: number;
-  /** By Kafka's names. */
+  readonly access: AccessOptions;
+  /** Worker settings, under Kafka's names. */
   readonly settings: ReadonlyMap<string, string>;
   readonly onWork?: (hasWork: boolean) => void;
 }
 
-/** Rejects with a sentence where the cluster does not answer, or a setting is wrong. */
-export async function openConnect(
-  start: ConnectStart,
-): Promise<{ readonly answer: RequestListener; close(): Promise<void> }> {
+/** Rejects if the cluster is unreachable or a setting is invalid. Closing the returned server stops the worker. */
+export async function openConnect(start: ConnectStart): Promise<HttpInstance> {
   const levels = new LogLevels();
   const log = workerLog(levels, process);
   const engine = await openKafkaEngine({
@@ -40,14 +36,14 @@ export async function openConnect(
     log,
     ...(start.onWork === undefined ? {} : { onWork: start.onWork }),
   });
-  const routes = connectRoutes(worker, levels, VERSION);
-  return {
-    answer: serveJson(routes, (error) =>
-      log("error", error instanceof Error ? (error.stack ?? error.message) : String(error)),
-    ),
-    async close() {
-      await worker.close();
-      engine.close();
-    },
-  };
+  const server = createConnectServer({
+    worker,
+    levels,
+    access: start.access,
+    onError: (error) => log("error", error instanceof Error ? (error.stack ?? error.message) : String(error)),
+  });
+  return server.addHook("onClose", async () => {
+    await worker.close();
+    engine.close();
+  });
 }

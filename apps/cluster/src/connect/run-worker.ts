@@ -8,14 +8,13 @@ import { endWith } from "../end-with.ts";
 import { hostPort, reachable } from "../layout.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { parsePort, portSentence } from "../ports.ts";
-import { guarded } from "../services/guarded.ts";
 import { acceptedHosts, isLoopback, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up-options.ts";
 import { openConnect } from "./open-connect.ts";
 import { readWorkerProperties } from "./worker-properties.ts";
 
-/** Of tasks, where the settings do not say. */
+/** The default of `task.shutdown.graceful.timeout.ms`. */
 const GRACE_MS = 5_000;
-/** To write what is left to say, and to leave the other workers. */
+/** Time to write the final statuses and leave the worker group. */
 const LEAVE_MS = 5_000;
 
 export interface RawWorkerOptions extends RawHttpAccessOptions {
@@ -28,62 +27,64 @@ export interface RawWorkerOptions extends RawHttpAccessOptions {
 export async function runWorker(servers: string | undefined, raw: RawWorkerOptions): Promise<void> {
   const { host } = raw;
   const port = parsePort(raw.port, 0);
-  if (!port.ok) return refuse(port.sentence);
+  if (!port.ok) return fail(port.sentence);
   if (!isLoopback(host) && raw.insecure !== true)
-    return refuse(
+    return fail(
       `--host ${host} would accept connections from other hosts without encryption or authentication; ` +
         "pass --insecure to allow this.",
     );
   const httpAccess = parseHttpAccessOptions(raw);
-  if (!httpAccess.ok) return refuse(httpAccess.sentence);
+  if (!httpAccess.ok) return fail(httpAccess.sentence);
   const settings = readWorkerProperties(raw.config ?? null);
-  if (!settings.ok) return refuse(settings.sentence);
+  if (!settings.ok) return fail(settings.sentence);
   const named = servers ?? settings.value.get("bootstrap.servers");
   if (named === undefined)
-    return refuse(
-      "No brokers specified. Use vitrine connect host:9092, or set bootstrap.servers in the --config file.",
-    );
+    return fail("No brokers specified. Use vitrine connect host:9092, or set bootstrap.servers in the --config file.");
   const bootstrap = parseServers(named);
-  if (bootstrap === null) return refuse(`Invalid broker list ${named}; use the form host:9092,host:9093.`);
+  if (bootstrap === null) return fail(`Invalid broker list ${named}; use the form host:9092,host:9093.`);
   const client = clientPropertiesOf(settings.value);
-  if (!client.ok) return refuse(client.sentence);
+  if (!client.ok) return fail(client.sentence);
 
-  const waiting: RequestListener = (_request, reply) => void reply.writeHead(503, { "retry-after": "1" }).end();
-  let answer = waiting;
-  const server = createServer((request, reply) => answer(request, reply));
+  // The worker id contains the port, so the port is bound before the worker and its routes exist.
+  let handle: RequestListener = (_request, response) => void response.writeHead(503, { "retry-after": "1" }).end();
+  const server = createServer((request, response) => handle(request, response));
   try {
     server.listen(port.value, host);
     await once(server, "listening");
   } catch (error) {
-    return refuse(portSentence({ name: "Kafka Connect", port: port.value }, host, errorCodeOf(error)));
+    return fail(portSentence({ name: "Kafka Connect", port: port.value }, host, errorCodeOf(error)));
   }
-  const { port: served } = server.address() as AddressInfo;
+  const { port: boundPort } = server.address() as AddressInfo;
   try {
-    const connect = await openConnect({ bootstrap, client: client.value, port: served, settings: settings.value });
-    answer = guarded(
-      {
+    const connect = await openConnect({
+      bootstrap,
+      client: client.value,
+      port: boundPort,
+      settings: settings.value,
+      access: {
         allowedHosts: acceptedHosts({ host, httpAccess: httpAccess.value }),
         allowedOrigins: httpAccess.value.allowedOrigins,
       },
-      connect.answer,
-    );
+    });
+    await connect.ready();
+    handle = (request, response) => connect.routing(request, response);
     const graceMs = Number(settings.value.get("task.shutdown.graceful.timeout.ms") ?? GRACE_MS);
     endWith(async () => {
-      // Where the brokers are gone, neither offsets nor states can be written.
+      // If the brokers are down, neither offsets nor statuses can be written.
       setTimeout(() => process.exit(1), graceMs + LEAVE_MS).unref();
       server.close();
       server.closeAllConnections();
       await connect.close();
     });
-    process.stdout.write(`Kafka Connect worker listening at http://${hostPort(reachable(host), served)}\n`);
+    process.stdout.write(`Kafka Connect worker listening at http://${hostPort(reachable(host), boundPort)}\n`);
   } catch (error) {
     server.close();
-    refuse(`The worker cannot start: ${(error as Error).message}`);
+    fail(`The worker cannot start: ${(error as Error).message}`);
     process.exit(1);
   }
 }
 
-function refuse(sentence: string): void {
-  process.stderr.write(`vitrine: ${sentence}\n`);
+function fail(message: string): void {
+  process.stderr.write(`vitrine: ${message}\n`);
   process.exitCode = 1;
 }

@@ -4,7 +4,7 @@ import { openConnect } from "../connect/open-connect.ts";
 import { readWorkerProperties } from "../connect/worker-properties.ts";
 import { runService } from "./run-service.ts";
 
-runService(async ({ bootstrap, commandConfig, connectConfig, schemaRegistry, port }, tellWork) => {
+runService(async ({ bootstrap, commandConfig, connectConfig, schemaRegistry, port, access }, onWork) => {
   const client = readProperties(commandConfig);
   if (!client.ok) throw new Error(client.sentence);
   const settings = readWorkerProperties(connectConfig);
@@ -15,6 +15,7 @@ runService(async ({ bootstrap, commandConfig, connectConfig, schemaRegistry, por
     client: client.value,
     port,
     settings: new Map([...own, ...settings.value]),
-    onWork: tellWork,
+    access,
+    onWork,
   });
 });

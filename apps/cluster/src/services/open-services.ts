@@ -83,8 +83,7 @@ export async function openServices(request: ServicesRequest): Promise<OpenServic
     commandConfig,
     readOnly,
     connectConfig,
-    allowedHosts: acceptedHosts({ host, httpAccess }),
-    allowedOrigins: httpAccess.allowedOrigins,
+    access: { allowedHosts: acceptedHosts({ host, httpAccess }), allowedOrigins: httpAccess.allowedOrigins },
   };
   const ports = new Map<Service, ServicePort>();
   const addresses: Partial<Record<ServiceName, string | null>> = {};

@@ -1,89 +1,74 @@
 /** The child process of a service. It receives connections from the parent's port, and exits with the parent. */
-import { createServer, type RequestListener } from "node:http";
 import { enableCompileCache } from "node:module";
 import type { Socket } from "node:net";
+import { CONNECTIONS_MAX, type HttpInstance } from "@vitrine/http-server";
 import { KafkaError } from "@vitrine/kafka-client";
-import { guarded } from "./guarded.ts";
 import type { FromService, ServiceStart, ToService } from "./service-messages.ts";
 
 enableCompileCache();
 
-/** What a service is, once it is open. */
-export interface ServiceApi {
-  /** Answers every request that the door let in. */
-  readonly answer: RequestListener;
-  close(): Promise<void> | void;
-}
-
-const CONNECTIONS_MAX = 10_000;
-/** A connection on which nothing happens. Longer than a load balancer's usual 60 s, so that it and not we close idle ones. */
-const SILENCE_MS = 75_000;
 const STOP_WITHIN_MS = 2_000;
 
 /**
- * `open` may take its time: callers wait meanwhile. Where it rejects, they get its message, and the next one begins anew. A service that has told of work
- * is started again when it dies.
+ * Connections are queued until `open` resolves. If it rejects, their clients get its message, and the next connection
+ * starts a new process. A service that has reported background work through `onWork` is restarted when it dies.
  */
 export function runService(
-  open: (start: ServiceStart, tellWork: (hasWork: boolean) => void) => Promise<ServiceApi>,
+  open: (start: ServiceStart, onWork: (hasWork: boolean) => void) => Promise<HttpInstance>,
 ): void {
   const connections = new Set<Socket>();
-  let api: ServiceApi | null = null;
-  let answer: RequestListener = (_request, reply) => void reply.writeHead(503).end();
-  const server = createServer({ maxHeaderSize: 16 * 1024, keepAliveTimeout: SILENCE_MS }, (request, reply) =>
-    answer(request, reply),
-  );
-  server.timeout = SILENCE_MS;
+  let app: HttpInstance | null = null;
 
-  const say = (message: FromService) => void process.send?.(message, undefined, {}, () => {});
-  const end = () => {
+  const send = (message: FromService) => void process.send?.(message, undefined, {}, () => {});
+  const stop = () => {
     setTimeout(() => process.exit(0), STOP_WITHIN_MS).unref();
     for (const socket of connections) socket.destroy();
-    void Promise.resolve(api?.close()).finally(() => process.exit(0));
+    void Promise.resolve(app?.close()).finally(() => process.exit(0));
   };
-  const begin = async (start: ServiceStart) => {
+  const start = async (options: ServiceStart) => {
     try {
-      api = await open(start, (hasWork) => say({ type: "work", hasWork }));
-      answer = guarded(start, api.answer);
-      say({ type: "ready" });
+      app = await open(options, (hasWork) => send({ type: "work", hasWork }));
+      await app.ready();
+      send({ type: "ready" });
     } catch (error) {
-      // What the cluster refused is no defect: where it happened here helps nobody.
-      const words = error instanceof KafkaError ? error.message : error instanceof Error ? error.stack : String(error);
-      process.stderr.write(`${words}\n`);
-      say({ type: "failed", sentence: error instanceof Error ? error.message : String(error) });
+      // An error from the cluster is not a bug, so its stack trace is omitted.
+      const text = error instanceof KafkaError ? error.message : error instanceof Error ? error.stack : String(error);
+      process.stderr.write(`${text}\n`);
+      send({ type: "failed", sentence: error instanceof Error ? error.message : String(error) });
       setImmediate(() => process.exit(1));
     }
   };
-  const take = (socket: Socket) => {
-    if (connections.size >= CONNECTIONS_MAX) {
+  const accept = (socket: Socket) => {
+    // Node applies `maxConnections` only to connections that the server accepts itself.
+    if (app === null || connections.size >= CONNECTIONS_MAX) {
       socket.destroy();
       return;
     }
     connections.add(socket);
     socket.once("close", () => connections.delete(socket));
-    server.emit("connection", socket);
-    // It was accepted without reading, so that no byte is lost on the way here.
+    app.server.emit("connection", socket);
+    // The parent accepted it paused, so that no bytes are lost in the transfer.
     socket.resume();
   };
 
-  /** Our parent made these messages; the types are those of service-messages.ts. A socket whose caller is gone already comes as undefined. */
+  // The socket is undefined if its client has already disconnected.
   process.on("message", (message: ToService, socket: Socket | undefined) => {
     switch (message.type) {
       case "start":
-        void begin(message.start);
+        void start(message.start);
         return;
       case "connection":
-        if (socket !== undefined) take(socket);
-        say({ type: "taken", id: message.id });
+        if (socket !== undefined) accept(socket);
+        send({ type: "taken", id: message.id });
         return;
       case "stop":
-        end();
+        stop();
         return;
     }
   });
-  process.once("disconnect", end);
-  // On a full disk there is no room for its log, and work goes on.
+  process.once("disconnect", stop);
+  // On a full disk the log cannot be written, but the service keeps running.
   for (const out of [process.stdout, process.stderr]) out.on("error", () => {});
-  // The terminal's Ctrl-C goes to the whole group; the parent says when it is time.
+  // Ctrl-C in a terminal signals the whole process group, but the parent decides when the service stops.
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => {});
 }

@@ -1,5 +1,6 @@
 /** The messages between a service's port and its process. */
 import type { KafkaAddress } from "@vitrine/engine-kafka";
+import type { AccessOptions } from "@vitrine/http-server";
 
 /** Where the cluster is, and who may call. */
 export interface ServiceStart {
@@ -15,10 +16,7 @@ export interface ServiceStart {
   readonly schemaRegistry: string | null;
   /** The port that the service has; with the name of the machine it is known by that to others. */
   readonly port: number;
-  /** Names besides the loopback ones; "*" takes every name. */
-  readonly allowedHosts: readonly string[];
-  /** Other origins whose pages may call. */
-  readonly allowedOrigins: readonly string[];
+  readonly access: AccessOptions;
 }
 
 export type ToService =

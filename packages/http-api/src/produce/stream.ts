@@ -5,10 +5,10 @@
  * size is not. If the body is truncated, the complete records are produced and a final line reports the error.
  */
 import type { IncomingMessage } from "node:http";
+import { discardRest } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Problem } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
-import { discardRest } from "../body/linger.ts";
 import type { RecordCutter } from "../body/record-cutter.ts";
 import { ProblemError } from "../problem-error.ts";
 import type { RequestContext } from "../options.ts";

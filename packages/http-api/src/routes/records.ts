@@ -124,6 +124,7 @@ function cursorInBody(app: FastifyInstance, context: HttpContext, route: CursorR
   app.post<{ Params: Static<typeof TopicParams>; Querystring: ValuesReadQuery }>(
     `/topics/:topic/${route.path}/read`,
     {
+      config: { allowedWhenReadOnly: true },
       schema: {
         tags: ["records"],
         operationId: route.operationId,

@@ -17,6 +17,7 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
   app.post<{ Params: Static<typeof TopicParams> }>(
     "/topics/:topic/decode",
     {
+      config: { allowedWhenReadOnly: true },
       schema: {
         tags: ["records"],
         operationId: "decodeWithSchema",
@@ -37,6 +38,7 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
   app.post<{ Params: Static<typeof TopicParams> }>(
     "/topics/:topic/encode",
     {
+      config: { allowedWhenReadOnly: true },
       schema: {
         tags: ["records"],
         operationId: "encodeWithSchema",

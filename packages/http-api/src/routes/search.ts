@@ -132,6 +132,7 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
   app.post<{ Params: Static<typeof TopicParams>; Querystring: SearchQuery }>(
     "/topics/:topic/search",
     {
+      config: { allowedWhenReadOnly: true },
       schema: {
         tags: ["records"],
         operationId: "searchRecordsFrom",

@@ -20,6 +20,7 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
   app.post(
     "/tickets",
     {
+      config: { allowedWhenReadOnly: true },
       schema: {
         tags: ["process control"],
         operationId: "createTicket",
@@ -61,6 +62,7 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
   app.delete(
     "/session",
     {
+      config: { allowedWhenReadOnly: true },
       schema: {
         tags: ["process control"],
         operationId: "logout",

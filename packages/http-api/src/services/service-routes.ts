@@ -20,6 +20,8 @@ export function serviceRoutes(app: FastifyInstance, addresses: () => ServiceAddr
   app.route<{ Params: { name: string; "*": string } }>({
     method: ["GET", "POST", "PUT", "PATCH", "DELETE"],
     url: "/services/:name/*",
+    // The service rejects writes itself.
+    config: { allowedWhenReadOnly: true },
     schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
     handler(request, reply) {
       const { name } = request.params;

@@ -1,7 +1,9 @@
+import { ANONYMOUS } from "@vitrine/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { MemoryRegistry } from "../../test/memory-registry.ts";
 import { Refusal } from "../refusal.ts";
+import { listSchemas } from "../rest/schema-routes.ts";
 import { changeSettings } from "./choose.ts";
 import { type Decide, decideTogether } from "./decide-together.ts";
 import { register } from "./register.ts";
@@ -51,6 +53,19 @@ function added(subject: string, names: readonly string[], required: boolean): De
 
 const shown = (outcome: unknown) => (outcome instanceof Refusal ? outcome.code : outcome);
 
+/** Calls the handler of `GET /schemas?deleted=true` directly: thousands of HTTP requests would slow the test down. */
+const schemasOf = (registry: MemoryRegistry) =>
+  listSchemas({
+    principal: ANONYMOUS,
+    registry,
+    clusterId: "cluster",
+    query: new URLSearchParams("deleted=true"),
+    acceptsUnknownProperties: false,
+    context: ".",
+    part: () => "",
+    body: () => ({}),
+  });
+
 test("SR26 changes that are written together have the outcomes that they have one by one", async () => {
   let together = 0;
   await fc.assert(
@@ -62,9 +77,9 @@ test("SR26 changes that are written together have the outcomes that they have on
       const registry = new MemoryRegistry();
       const outcomes: unknown[] = [];
       while (outcomes.length < all.length) {
-        const before = await registry.call("GET", "/schemas?deleted=true");
+        const before = await schemasOf(registry);
         const decided = decideTogether(registry.known, all.slice(outcomes.length));
-        expect(await registry.call("GET", "/schemas?deleted=true")).toEqual(before);
+        expect(await schemasOf(registry)).toEqual(before);
         if (decided.records.length > 1) together++;
         for (const record of decided.records) registry.write(record);
         outcomes.push(...decided.outcomes.map(shown));

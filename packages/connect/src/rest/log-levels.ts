@@ -7,7 +7,7 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 
 interface Level {
   readonly level: LogLevel;
-  /** Milliseconds since 1970; null: since the start. */
+  /** Milliseconds since 1970; null if the level was never changed. */
   readonly last_modified: number | null;
 }
 
@@ -25,7 +25,7 @@ export class LogLevels {
     return this.#levels.get(name);
   }
 
-  /** Gives the names that have it now. */
+  /** Returns the names of the affected loggers. */
   set(name: string, level: LogLevel, nowMs: number): readonly string[] {
     const names = [...this.#levels.keys()].filter((one) => one === name || one.startsWith(`${name}.`));
     if (!names.includes(name) && this.#levels.size < LOGGERS_MAX) names.push(name);

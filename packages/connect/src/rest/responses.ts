@@ -1,20 +1,16 @@
 /** The response bodies of Kafka Connect's REST API. */
-import type {
-  Configured,
-  ConnectorInfo,
-  ConnectorStatus,
-  KnownPlugin,
-  SettingDescription,
-  UnitStatus,
-  ValidatedSetting,
-} from "@vitrine/connect";
 import { objectOf } from "@vitrine/core";
+import type { UnitStatus } from "../cluster/status-table.ts";
+import type { ValidatedSetting } from "../config/validate-config.ts";
+import type { SettingDescription } from "../thread/describe-plugin.ts";
+import type { Configured, ConnectorInfo, ConnectorStatus } from "../worker/connectors.ts";
+import type { KnownPlugin } from "../worker/plugin-catalog.ts";
 
 export function infoBody({ name, config, type, tasks }: ConnectorInfo) {
-  return { name, config: objectOf(config), tasks: tasks.map((_own, task) => ({ connector: name, task })), type };
+  return { name, config: objectOf(config), tasks: tasks.map((_config, task) => ({ connector: name, task })), type };
 }
 
-/** Kafka's own answer, and only where there is something to say one member more. */
+/** Kafka's response, plus `warnings` if there are any. */
 export function configuredBody({ info, warnings }: Configured) {
   return { ...infoBody(info), ...(warnings.length === 0 ? {} : { warnings }) };
 }
@@ -38,7 +34,7 @@ function unitBody({ state, workerId, trace: failure, version, progress }: UnitSt
   };
 }
 
-/** What tasks have done, which Kafka's API does not tell. */
+/** Task counters, which Kafka's API does not report. */
 export function progressBody({ tasks }: ConnectorStatus) {
   return tasks.map(({ progress }, task) =>
     progress === null

@@ -5,8 +5,8 @@ interface Output {
 }
 
 /**
- * Lines of a worker, for people. What goes wrong is for standard error: over an attached cluster, which has no directory for logs, that alone reaches the
- * terminal.
+ * A worker's log, as text. Warnings and errors go to standard error: with an attached cluster, which has no log
+ * directory, only that stream reaches the terminal.
  */
 export function workerLog(
   levels: LogLevels,

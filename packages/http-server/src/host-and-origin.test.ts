@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { checkHostAndOrigin, createGuard, accessRules } from "./guard.ts";
+import { accessRules, checkHostAndOrigin } from "./host-and-origin.ts";
 
 const rules = accessRules({ allowedHosts: ["vitrine.lan"], allowedOrigins: ["http://localhost:5173"] });
 
@@ -103,10 +103,6 @@ test.each([
   expect(checkHostAndOrigin(rules, { method: "GET", headers, upgrade: true })?.status ?? 200).toBe(status);
 });
 
-function guard() {
-  return createGuard({ clusterId: "C1", token: "secret", tickets: ["first"] });
-}
-
 test("a proxy that does not pass the Host header on is named", () => {
   const headers = { host: "127.0.0.1:8080", origin: "https://vitrine.lan", "sec-fetch-site": "same-origin" };
   expect(checkHostAndOrigin(rules, { method: "POST", headers, upgrade: false })?.detail).toContain(
@@ -120,58 +116,4 @@ test.each([
 ])("a page of %s is told what to do", (origin, hint) => {
   const headers = { host: "127.0.0.1:8080", origin };
   expect(checkHostAndOrigin(rules, { method: "POST", headers, upgrade: false })?.detail).toContain(hint);
-});
-
-test("process control takes the token of this start and no other", () => {
-  const access = guard();
-  expect(access.mayControl({ authorization: "Bearer secret" })).toBe(true);
-  for (const authorization of ["Bearer secre", "Bearer secrets", "Basic secret", "secret", ""])
-    expect(access.mayControl({ authorization })).toBe(false);
-  expect(access.mayControl({})).toBe(false);
-  expect(createGuard({ clusterId: "C1", token: null }).mayControl({ authorization: "Bearer null" })).toBe(false);
-});
-
-test("who may not is told how to get a ticket: a session ends with the process that made it", () => {
-  const lost = { cookie: guard().redeem("first")!.split(";")[0]! };
-  const restarted = guard();
-  expect(restarted.mayControl(lost)).toBe(false);
-  expect(restarted.controlProblem()).toMatchObject({ status: 401, hint: expect.stringContaining("/v1/tickets") });
-});
-
-test("a ticket opens one session, once; logout ends it", () => {
-  const access = guard();
-  const cookie = access.redeem("first")!;
-  expect(cookie).toMatch(/^vitrine_C1=[\w-]{43}; Path=\/; HttpOnly; SameSite=Strict$/);
-  expect(access.redeem("first")).toBeNull();
-  expect(access.redeem("unknown")).toBeNull();
-  const session = { cookie: `other=1; ${cookie.split(";")[0]!}` };
-  expect(access.mayControl(session)).toBe(true);
-  expect(access.mayControl({ cookie: cookie.split(";")[0]!.replace("vitrine_C1", "vitrine_C2") })).toBe(false);
-  expect(access.logout(session)).toContain("Max-Age=0");
-  expect(access.mayControl(session)).toBe(false);
-});
-
-test("tickets end with their time, and the oldest sessions give way at the bound", () => {
-  const access = guard();
-  expect(access.redeem(access.issueTicket(-1)!)).toBeNull();
-  const first = access.redeem(access.issueTicket(60_000)!)!.split(";")[0]!;
-  for (let i = 0; i < 1_000; i++) access.redeem(access.issueTicket(60_000)!);
-  expect(access.mayControl({ cookie: first })).toBe(false);
-});
-
-test("the session is the console's: pages that may call need the token for process control", () => {
-  const access = createGuard({
-    clusterId: "C1",
-    token: "secret",
-    tickets: ["first"],
-    allowedOrigins: ["http://localhost:5173"],
-  });
-  const cookie = access.redeem("first")!.split(";")[0]!;
-  const host = "localhost:8080";
-  expect(access.mayControl({ host, cookie, origin: "http://localhost:8080" })).toBe(true);
-  const page = { host, cookie, origin: "http://localhost:5173", "sec-fetch-site": "same-site" };
-  expect(access.mayControl(page)).toBe(false);
-  access.logout(page);
-  expect(access.mayControl({ host, cookie })).toBe(true);
-  expect(access.mayControl({ ...page, authorization: "Bearer secret" })).toBe(true);
 });

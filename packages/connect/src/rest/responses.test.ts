@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { taskBody } from "./connect-bodies.ts";
+import { taskBody } from "./responses.ts";
 
 test("CN44 a running task's trace is its connection error, and only until it recovers", () => {
   const counts = { sinceMs: 0, read: 0, written: 0, filtered: 0, skipped: 0, retries: 1, lag: null, lastError: "down" };

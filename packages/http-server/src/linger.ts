@@ -8,20 +8,20 @@ import { Readable } from "node:stream";
 import type { FastifyInstance } from "fastify";
 
 const BYTES_MAX = 256 * 1024 * 1024;
-const SILENCE_MS = 2_000;
+const IDLE_MS = 2_000;
 const TOTAL_MS = 15_000;
 
-/** Resolves when the body has ended (true), or will not be read any further (false). Rejects never. */
+/** Resolves with true when the body has ended, or with false if it will not be read any further. Never rejects. */
 export function discardRest(request: IncomingMessage): Promise<boolean> {
   if (request.readableEnded) return Promise.resolve(true);
   if (request.destroyed) return Promise.resolve(false);
   const { promise, resolve } = Promise.withResolvers<boolean>();
   let left = BYTES_MAX;
   const stop = () => resolve(false);
-  const silence = setTimeout(stop, SILENCE_MS).unref();
+  const idle = setTimeout(stop, IDLE_MS).unref();
   const total = setTimeout(stop, TOTAL_MS).unref();
   const read = () => {
-    silence.refresh();
+    idle.refresh();
     for (let chunk = nextChunk(request); chunk !== null && left >= 0; chunk = nextChunk(request)) left -= chunk.length;
     if (left < 0) stop();
   };
@@ -30,10 +30,10 @@ export function discardRest(request: IncomingMessage): Promise<boolean> {
   request.once("end", () => resolve(true));
   request.on("error", stop);
   request.once("close", stop);
-  // Who read before may have left a listener, and then nothing is announced that is at hand already.
+  // If an earlier reader left a listener, no event is emitted for data that is already buffered.
   read();
   return promise.finally(() => {
-    clearTimeout(silence);
+    clearTimeout(idle);
     clearTimeout(total);
     request.off("readable", read);
   });
@@ -43,24 +43,27 @@ function nextChunk(request: IncomingMessage): Buffer | null {
   return request.read() as Buffer | null;
 }
 
-/** Answers that end their connection while the body is still coming go out at once; the connection ends when the rest of the body was discarded. */
+/**
+ * A response that closes the connection while the body is still arriving is sent at once. The connection closes after
+ * the rest of the body was discarded.
+ */
 export function lingerBeforeClose(app: FastifyInstance): void {
   app.addHook<Buffer | string>("onSend", (request, reply, payload, done) => {
     const { raw, headers } = request;
-    const coming =
+    const isArriving =
       !raw.complete && (headers["transfer-encoding"] !== undefined || Number(headers["content-length"]) > 0);
     const closes = reply.getHeader("connection") === "close" || !reply.raw.shouldKeepAlive;
-    if (!coming || !closes || !(typeof payload === "string" || Buffer.isBuffer(payload))) {
+    if (!isArriving || !closes || !(typeof payload === "string" || Buffer.isBuffer(payload))) {
       done(null, payload);
       return;
     }
     const bytes = Buffer.from(payload);
     reply.header("content-length", bytes.length);
-    done(null, Readable.from(answerThenDiscard(bytes, raw)));
+    done(null, Readable.from(respondThenDiscard(bytes, raw)));
   });
 }
 
-async function* answerThenDiscard(answer: Buffer, request: IncomingMessage): AsyncGenerator<Buffer> {
-  yield answer;
+async function* respondThenDiscard(response: Buffer, request: IncomingMessage): AsyncGenerator<Buffer> {
+  yield response;
   await discardRest(request);
 }

@@ -4,12 +4,12 @@
  * cookies, and other clients send a token in `Authorization`.
  */
 import type { IncomingHttpHeaders } from "node:http";
-import type { AccessRules } from "./guard.ts";
+import type { AccessRules } from "./host-and-origin.ts";
 
-/** As long as browsers remember a preflight; an origin that is no longer allowed is refused by the request itself. */
-const REMEMBERED_S = 7_200;
+/** The longest that browsers cache a preflight. If an origin is no longer allowed, the request itself is rejected. */
+const PREFLIGHT_MAX_AGE_S = 7_200;
 
-/** Headers for the answer to any request, whoever makes it; none where no origin is allowed. */
+/** Headers for every response; none if no origin is allowed. */
 export function corsHeaders(rules: AccessRules, { origin }: IncomingHttpHeaders): Readonly<Record<string, string>> {
   if (rules.origins.size === 0) return {};
   if (origin === undefined || !rules.origins.has(origin.toLowerCase())) return { vary: "Origin" };
@@ -17,18 +17,18 @@ export function corsHeaders(rules: AccessRules, { origin }: IncomingHttpHeaders)
 }
 
 /**
- * Headers for the answer to a preflight, or null when the request is none. The browser may send whatever it asks for: a wrong method gets its own
- * answer, which the page can read.
+ * Headers for the response to a preflight request, or null for any other request. Every requested method is allowed,
+ * so that an unsupported one gets an error response that the page can read.
  */
 export function preflightHeaders(
   method: string,
   headers: IncomingHttpHeaders,
 ): Readonly<Record<string, string | number>> | null {
-  const wanted = headers["access-control-request-method"];
-  if (method !== "OPTIONS" || headers.origin === undefined || wanted === undefined) return null;
+  const requested = headers["access-control-request-method"];
+  if (method !== "OPTIONS" || headers.origin === undefined || requested === undefined) return null;
   return {
-    "access-control-allow-methods": wanted,
+    "access-control-allow-methods": requested,
     "access-control-allow-headers": headers["access-control-request-headers"] ?? "*",
-    "access-control-max-age": REMEMBERED_S,
+    "access-control-max-age": PREFLIGHT_MAX_AGE_S,
   };
 }

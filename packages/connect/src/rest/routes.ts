@@ -1,0 +1,209 @@
+/** The operations of Kafka Connect's REST API, with their status codes and bodies. */
+import { objectOf, ownValue, VERSION } from "@vitrine/core";
+import type { FastifyInstance, FastifyPluginCallback, FastifyReply } from "fastify";
+import type { ConnectWorker } from "../worker/connect-worker.ts";
+import { ConnectorOffsets } from "../worker/connector-offsets.ts";
+import { Connectors, type ConnectorStatus } from "../worker/connectors.ts";
+import type { LogLevels } from "./log-levels.ts";
+import { readConfig, readCreation, readFlag, readLogLevel, readOffsets, readPatch, readTaskId } from "./requests.ts";
+import {
+  configuredBody,
+  definitionBody,
+  infoBody,
+  pluginBody,
+  progressBody,
+  statusBody,
+  taskBody,
+  validationBody,
+} from "./responses.ts";
+import { RestError, unwrap } from "./rest-error.ts";
+
+export interface ConnectRoutesOptions {
+  readonly worker: ConnectWorker;
+  readonly levels: LogLevels;
+}
+
+/** A request whose path has these parameters. */
+interface Path<Parameter extends string = never> {
+  Params: Readonly<Record<Parameter, string>>;
+  Querystring: URLSearchParams;
+}
+
+export const connectRoutes: FastifyPluginCallback<ConnectRoutesOptions> = (app, { worker, levels }, done) => {
+  const connectors = new Connectors(worker);
+  app.get("/", () => ({ version: VERSION, commit: "vitrine", kafka_cluster_id: worker.engine.clusterId }));
+  app.get("/health", (_request, reply) => {
+    if (worker.isMember) return { status: "healthy", message: "this worker has received its assignment" };
+    reply.code(503);
+    return { status: "starting", message: "this worker is joining the worker group" };
+  });
+  connectorRoutes(app, connectors);
+  lifecycleRoutes(app, connectors);
+  taskRoutes(app, connectors);
+  topicRoutes(app, connectors, worker);
+  offsetRoutes(app, new ConnectorOffsets(worker));
+  pluginRoutes(app, connectors);
+  loggerRoutes(app, levels);
+  done();
+};
+
+function connectorRoutes(app: FastifyInstance, connectors: Connectors): void {
+  app.get<Path>("/connectors", ({ query }) => {
+    const expansions = query.getAll("expand");
+    if (expansions.length === 0) return connectors.names;
+    return objectOf(connectors.names.map((name) => [name, expanded(connectors, name, expansions)]));
+  });
+  app.post("/connectors", async ({ body }, reply) => {
+    const { name, config, initialState } = readCreation(body);
+    const result = unwrap(await connectors.configure(name, config, { mustBeNew: true, initialState }));
+    setCreated(reply, name);
+    return configuredBody(result);
+  });
+  app.get<Path<"name">>("/connectors/:name", ({ params }) => infoBody(unwrap(connectors.info(params.name))));
+  app.delete<Path<"name">>("/connectors/:name", async ({ params }, reply) => {
+    unwrap(await connectors.remove(params.name));
+    return reply.code(204).send();
+  });
+  app.get<Path<"name">>("/connectors/:name/config", ({ params }) =>
+    objectOf(unwrap(connectors.info(params.name)).config),
+  );
+  app.put<Path<"name">>("/connectors/:name/config", async ({ params: { name }, body }, reply) => {
+    const result = unwrap(await connectors.configure(name, readConfig(body), { mustBeNew: false, initialState: null }));
+    if (result.created) setCreated(reply, name);
+    return configuredBody(result);
+  });
+  app.patch<Path<"name">>("/connectors/:name/config", async ({ params, body }) =>
+    configuredBody(unwrap(await connectors.patch(params.name, readPatch(body)))),
+  );
+  app.get<Path<"name">>("/connectors/:name/status", ({ params }) => statusBody(unwrap(connectors.status(params.name))));
+}
+
+function lifecycleRoutes(app: FastifyInstance, connectors: Connectors): void {
+  for (const [action, state, status] of [
+    ["pause", "PAUSED", 202],
+    ["resume", "RUNNING", 202],
+    ["stop", "STOPPED", 204],
+  ] as const)
+    app.put<Path<"name">>(`/connectors/:name/${action}`, async ({ params }, reply) => {
+      unwrap(await connectors.aim(params.name, state));
+      return reply.code(status).send();
+    });
+  app.post<Path<"name">>("/connectors/:name/restart", async ({ params, query }, reply) => {
+    const [includeTasks, onlyFailed] = [readFlag(query, "includeTasks"), readFlag(query, "onlyFailed")];
+    const before = unwrap(connectors.status(params.name));
+    unwrap(await connectors.restart(params.name, { includeTasks, onlyFailed }));
+    if (!includeTasks && !onlyFailed) return reply.code(204).send();
+    return reply.code(202).send(statusBody(restarting(before, includeTasks, onlyFailed)));
+  });
+}
+
+function taskRoutes(app: FastifyInstance, connectors: Connectors): void {
+  app.get<Path<"name">>("/connectors/:name/tasks", ({ params }) => {
+    const { name, tasks } = unwrap(connectors.info(params.name));
+    return tasks.map((config, task) => ({ id: { connector: name, task }, config: objectOf(config) }));
+  });
+  app.get<Path<"name" | "task">>("/connectors/:name/tasks/:task/status", ({ params }) => {
+    const { name, tasks } = unwrap(connectors.status(params.name));
+    const id = readTaskId(params.task);
+    const task = tasks[id];
+    if (task === undefined) throw new RestError(404, `connector ${name} has no task ${id}`);
+    return taskBody(task, id);
+  });
+  app.post<Path<"name" | "task">>("/connectors/:name/tasks/:task/restart", async ({ params }, reply) => {
+    unwrap(await connectors.restartTask(params.name, readTaskId(params.task)));
+    return reply.code(204).send();
+  });
+}
+
+function topicRoutes(app: FastifyInstance, connectors: Connectors, worker: ConnectWorker): void {
+  const requireTracking = () => {
+    if (!worker.config["topic.tracking.enable"])
+      throw new RestError(403, "topic tracking is disabled: topic.tracking.enable is false");
+  };
+  app.get<Path<"name">>("/connectors/:name/topics", ({ params: { name } }) => {
+    requireTracking();
+    return objectOf([[name, { topics: unwrap(connectors.topics(name)) }]]);
+  });
+  app.put<Path<"name">>("/connectors/:name/topics/reset", async ({ params }, reply) => {
+    requireTracking();
+    if (!worker.config["topic.tracking.allow.reset"])
+      throw new RestError(403, "topic tracking reset is disabled: topic.tracking.allow.reset is false");
+    unwrap(await connectors.forgetTopics(params.name));
+    return reply.code(202).send();
+  });
+}
+
+function offsetRoutes(app: FastifyInstance, offsets: ConnectorOffsets): void {
+  app.get<Path<"name">>("/connectors/:name/offsets", async ({ params }) => ({
+    offsets: unwrap(await offsets.of(params.name)),
+  }));
+  app.patch<Path<"name">>("/connectors/:name/offsets", async ({ params: { name }, body }) => {
+    unwrap(await offsets.alter(name, readOffsets(body)));
+    return { message: `the offsets of ${name} were altered; resume the connector to continue from them` };
+  });
+  app.delete<Path<"name">>("/connectors/:name/offsets", async ({ params: { name } }) => {
+    unwrap(await offsets.reset(name));
+    return { message: `the offsets of ${name} were reset; resume the connector to start from the beginning` };
+  });
+}
+
+function pluginRoutes(app: FastifyInstance, connectors: Connectors): void {
+  app.get<Path>("/connector-plugins", async ({ query }) => {
+    const plugins = await connectors.plugins();
+    const includesAll = query.get("connectorsOnly") === "false";
+    return plugins.filter(({ type }) => includesAll || type === "source" || type === "sink").map(pluginBody);
+  });
+  app.get<Path<"plugin">>("/connector-plugins/:plugin/config", async ({ params }) =>
+    unwrap(await connectors.settingsOf(params.plugin)).map(definitionBody),
+  );
+  app.put<Path<"plugin">>("/connector-plugins/:plugin/config/validate", async ({ params, body }) => {
+    const config = readConfig(body);
+    const { plugin, settings } = unwrap(await connectors.validate(params.plugin, config));
+    const className = config.get("connector.class");
+    if (className !== undefined && className !== plugin.name && !plugin.aliases.includes(className))
+      throw new RestError(
+        400,
+        `connector.class=${className} in the request body does not match ${params.plugin} in the path`,
+      );
+    return validationBody(plugin.name, settings);
+  });
+}
+
+function loggerRoutes(app: FastifyInstance, levels: LogLevels): void {
+  app.get("/admin/loggers", () => objectOf(levels.all()));
+  app.get<Path<"logger">>("/admin/loggers/:logger", ({ params }) => {
+    const level = levels.of(params.logger);
+    if (level === undefined) throw new RestError(404, `logger ${params.logger} not found`);
+    return level;
+  });
+  app.put<Path<"logger">>("/admin/loggers/:logger", ({ params, query, body }, reply) => {
+    const names = levels.set(params.logger, readLogLevel(body), Date.now());
+    return query.get("scope") === "cluster" ? reply.code(204).send() : names;
+  });
+}
+
+function expanded(connectors: Connectors, name: string, expansions: readonly string[]) {
+  const status = () => unwrap(connectors.status(name));
+  const builders = {
+    status: () => statusBody(status()),
+    info: () => infoBody(unwrap(connectors.info(name))),
+    progress: () => progressBody(status()),
+  };
+  return objectOf(
+    expansions.flatMap((expansion) => {
+      const build = ownValue<() => unknown>(builders, expansion);
+      return build === undefined ? [] : [[expansion, build()]];
+    }),
+  );
+}
+
+/** The response to a restart shows what was requested. The outcome appears in a later status. */
+function restarting(before: ConnectorStatus, includeTasks: boolean, onlyFailed: boolean): ConnectorStatus {
+  const mark = <Unit extends ConnectorStatus["connector"]>(unit: Unit): Unit =>
+    onlyFailed && unit.state !== "FAILED" ? unit : { ...unit, state: "RESTARTING", trace: null };
+  return { ...before, connector: mark(before.connector), tasks: includeTasks ? before.tasks.map(mark) : before.tasks };
+}
+
+function setCreated(reply: FastifyReply, name: string): void {
+  reply.code(201).header("location", `/connectors/${encodeURIComponent(name)}`);
+}

@@ -1,0 +1,88 @@
+import type { FastifyInstance } from "fastify";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { startWorker, type TestWorker, until } from "../../test/harness.ts";
+import { type OneBroker, startBroker } from "../../test/one-broker.ts";
+import { LogLevels } from "./log-levels.ts";
+import { createConnectServer } from "./server.ts";
+
+let broker: OneBroker;
+let running: TestWorker;
+let app: FastifyInstance;
+const errors: unknown[] = [];
+
+beforeAll(async () => {
+  broker = await startBroker();
+  running = await startWorker(broker.engine);
+  const onError = (error: unknown) => void errors.push(error);
+  app = createConnectServer({ worker: running.worker, levels: new LogLevels(), access: {}, onError });
+  app.put("/echo", ({ body, principal }) => ({ body, principal: principal.name }));
+  app.get("/unserializable", () => ({
+    get member(): never {
+      throw new Error("the member cannot be read");
+    },
+  }));
+  await app.ready();
+  await until(() => running.worker.isMember);
+});
+afterAll(async () => {
+  await running.worker.close();
+  await broker.stop();
+});
+
+test("integers of any length keep their digits, as source offsets require", async () => {
+  const body = '{"offset":{"id":1234567890123456789}}';
+  const response = await app.inject({ method: "PUT", url: "/echo", body });
+  expect(response.body).toBe(`{"body":${body},"principal":"ANONYMOUS"}\n`);
+});
+
+test("a response that cannot be serialized fails only its own request", async () => {
+  expect((await app.inject("/unserializable")).json()).toMatchObject({ error_code: 500 });
+  expect(errors).toHaveLength(1);
+  expect((await app.inject("/nothing")).statusCode).toBe(404);
+});
+
+test.each(["/connectors", "/connectors/", "/connectors//", "/connectors?expand"])("GET %s is found", async (url) => {
+  expect((await app.inject(url)).statusCode).toBe(200);
+});
+
+const TOO_LARGE = " ".repeat(4 * 1024 * 1024 + 1);
+
+test.each([
+  ["GET", "/connectors//a%2Fb%25//status", "", 404, "a/b%"],
+  ["GET", `/connectors/${"x".repeat(3_000)}`, "", 404, "connector x"],
+  ["GET", "/connectors/100%", "", 400, "the path segment 100% is not valid percent-encoded UTF-8"],
+  ["GET", "/nothing/%ff", "", 404, "path /nothing/%ff not found"],
+  ["POST", "/nothing", "{", 404, "path /nothing not found"],
+  ["POST", "/nothing", TOO_LARGE, 404, "path /nothing not found"],
+  ["POST", "/connectors", TOO_LARGE, 413, "the body is larger than 4194304 bytes"],
+  ["POST", "/connectors", " ", 400, "expected a JSON object"],
+  ["PUT", "/connectors/a/pause", "{", 400, "the body is not valid JSON"],
+  ["POST", "/connectors/a/tasks/x/restart", "", 404, "x is not a valid task number"],
+  ["PUT", "/admin/loggers/root", '{"level":"LOUD"}', 404, '"LOUD" is not a valid log level'],
+] as const)("invalid request %# gets an error in Connect's format", async (method, url, body, status, message) => {
+  const response = await app.inject({ method, url, body });
+  expect([response.statusCode, response.headers["content-type"]]).toEqual([status, "application/json"]);
+  expect(response.json()).toEqual({ error_code: status, message: expect.stringContaining(message) });
+});
+
+test("an unsupported method gets 405 with the supported ones", async () => {
+  const { statusCode, headers, body } = await app.inject({ method: "POST", url: "/connectors/a/config/" });
+  expect([statusCode, headers.allow]).toEqual([405, "GET, PUT, PATCH"]);
+  expect(body).toBe('{"error_code":405,"message":"/connectors/a/config/ supports GET, PUT, PATCH, not POST"}\n');
+});
+
+test("HEAD has the headers of GET, and a response without a body has no type", async () => {
+  const head = await app.inject({ method: "HEAD", url: "/connectors" });
+  expect([head.statusCode, head.headers["content-length"], head.body]).toEqual([200, "3", ""]);
+  const empty = await app.inject({ method: "PUT", url: "/admin/loggers/a?scope=cluster", body: '{"level":"info"}' });
+  expect([empty.statusCode, empty.headers["content-type"]]).toEqual([204, undefined]);
+});
+
+test("every route is behind the guard", async () => {
+  const routes = app.routes.filter(({ method }) => method !== "HEAD");
+  expect(routes).toContainEqual(expect.objectContaining({ method: "PATCH", url: "/connectors/:name/offsets" }));
+  for (const { method, url } of routes) {
+    const response = await app.inject({ method: method as "GET", url, headers: { host: "other.test" } });
+    expect(response.json()).toMatchObject({ error_code: 421 });
+  }
+});

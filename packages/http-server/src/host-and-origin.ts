@@ -1,0 +1,130 @@
+/**
+ * The Host, Origin and Sec-Fetch-Site checks, for requests and WebSocket upgrades. They protect against DNS rebinding
+ * and cross-site requests. curl sends no browser headers and is accepted.
+ */
+import type { IncomingHttpHeaders } from "node:http";
+import { httpProblem, readOrigin } from "@vitrine/api";
+import type { Problem } from "@vitrine/api";
+
+export interface AccessOptions {
+  /** Host names besides the loopback ones, without a port. "*" accepts every name (only with `--insecure`). */
+  readonly allowedHosts?: readonly string[];
+  /** Other origins whose pages may call, in the form that `readOrigin` returns: `http://localhost:5173`. */
+  readonly allowedOrigins?: readonly string[];
+}
+
+const LOOPBACK = new Set(["localhost", "127.0.0.1", "[::1]", "::1"]);
+
+export interface AccessRules {
+  readonly hosts: ReadonlySet<string>;
+  readonly origins: ReadonlySet<string>;
+}
+
+export interface AccessRequest {
+  readonly method: string;
+  readonly headers: IncomingHttpHeaders;
+  /** A WebSocket upgrade. */
+  readonly upgrade: boolean;
+}
+
+/** The names and origins of `options`, in the form that `checkHostAndOrigin` compares. */
+export function accessRules(options: AccessOptions): AccessRules {
+  return {
+    hosts: new Set([...LOOPBACK, ...(options.allowedHosts ?? []).map((host) => host.toLowerCase())]),
+    origins: new Set((options.allowedOrigins ?? []).map((origin) => origin.toLowerCase())),
+  };
+}
+
+/** Returns the reason to reject a request, or null. */
+export function checkHostAndOrigin(rules: AccessRules, request: AccessRequest): Problem | null {
+  const { headers } = request;
+  const host = headers.host?.toLowerCase() ?? "";
+  if (!rules.hosts.has("*") && !rules.hosts.has(hostName(host)))
+    return rejection(
+      421,
+      "wrong-host",
+      "Unknown host",
+      `the host ${quote(host)} is not allowed; use localhost, or start the server with --allowed-host NAME (for ` +
+        "a standalone broker, set vitrine.http.allowed.hosts)",
+    );
+  const site = headers["sec-fetch-site"];
+  const origin = headers.origin?.toLowerCase();
+  const foreign = site === "cross-site" || site === "same-site";
+  if (origin !== undefined) {
+    if (rules.origins.has(origin)) return null;
+    // Behind a proxy that terminates TLS, only the browser knows that http://name and https://name differ.
+    if (sameOrigin(origin, host) && !foreign) return null;
+    return rejection(
+      403,
+      "foreign-origin",
+      "Origin not allowed",
+      `pages from ${quote(origin)} may not call this server; ${originHint(rules, origin, host)}`,
+    );
+  }
+  if (request.upgrade && site !== undefined)
+    return rejection(
+      403,
+      "foreign-origin",
+      "Origin not allowed",
+      "a browser must send Origin with a WebSocket upgrade",
+    );
+  if (foreign) {
+    const navigates =
+      (request.method === "GET" || request.method === "HEAD") && headers["sec-fetch-mode"] === "navigate";
+    const streams = headers.accept?.includes("text/event-stream") === true;
+    if (!navigates || streams || request.upgrade)
+      return rejection(
+        403,
+        "foreign-origin",
+        "Origin not allowed",
+        "pages from other sites may link to this server but not call it",
+      );
+  }
+  return null;
+}
+
+/** How the operator can fix a rejected origin. */
+function originHint(rules: AccessRules, origin: string, host: string): string {
+  const page = hostName(origin.replace(/^https?:\/\//, ""));
+  if (rules.hosts.has(page) && !LOOPBACK.has(page) && page !== hostName(host))
+    return `the request has the host ${quote(host)}: a reverse proxy must forward the browser's Host header unchanged`;
+  const name = readOrigin(origin);
+  if (name === null)
+    return "a page opened from a file or in a sandbox has no origin that can be allowed: serve it over HTTP";
+  return `start the server with --allow-origin ${name} (for a standalone broker, set vitrine.http.allowed.origins)`;
+}
+
+function rejection(status: number, slug: string, title: string, detail: string): Problem {
+  return httpProblem({ status, slug, title, detail });
+}
+
+/** Keeps control characters of hostile headers out of responses and logs. */
+function quote(text: string): string {
+  return JSON.stringify(text.slice(0, 200));
+}
+
+function hostName(host: string): string {
+  if (host.startsWith("[")) return host.slice(0, host.indexOf("]") + 1);
+  const colon = host.indexOf(":");
+  return colon === -1 ? host : host.slice(0, colon);
+}
+
+/**
+ * Accepts either scheme, because a proxy may terminate TLS. Browsers omit the default port from Origin, but proxies may
+ * include it in Host.
+ */
+function sameOrigin(origin: string, host: string): boolean {
+  if (host === "") return false;
+  return origin === `http://${host.replace(/:80$/, "")}` || origin === `https://${host.replace(/:443$/, "")}`;
+}
+
+/** Whether a request comes from one of this server's pages, or has no Origin. */
+export function isSameOriginOrNoPage({ origin, host = "", "sec-fetch-site": site }: IncomingHttpHeaders): boolean {
+  if (origin === undefined || site === "same-origin") return true;
+  return site !== "cross-site" && site !== "same-site" && sameOrigin(origin.toLowerCase(), host.toLowerCase());
+}
+
+/** Whether one of this server's pages made the request. Origin decides if the browser sends no Sec-Fetch-Site. */
+export function isFromOwnPage(headers: IncomingHttpHeaders): boolean {
+  return (headers.origin !== undefined || headers["sec-fetch-site"] !== undefined) && isSameOriginOrNoPage(headers);
+}

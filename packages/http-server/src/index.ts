@@ -1,0 +1,13 @@
+/** What all HTTP servers share: limits, the guard and authentication. */
+export type { FastifyInstance as HttpInstance } from "fastify";
+export { guardRequests } from "./guard.ts";
+export { type AccessOptions, isFromOwnPage, isSameOriginOrNoPage } from "./host-and-origin.ts";
+export { discardRest, lingerBeforeClose } from "./linger.ts";
+export { CONNECTIONS_MAX, createServer } from "./server.ts";
+export {
+  allowedMethods,
+  createServiceServer,
+  isBodyTooLarge,
+  requestPath,
+  type ServiceAccess,
+} from "./service-server.ts";

@@ -1,0 +1,61 @@
+import { expect, test } from "vitest";
+import { MemoryRegistry } from "../../test/memory-registry.ts";
+import { createRegistryServer } from "./server.ts";
+
+const SCHEMA = JSON.stringify({ schema: '"int"' });
+const serve = (isReadOnly = false) =>
+  createRegistryServer({ registry: new MemoryRegistry(), clusterId: "cluster", access: {}, isReadOnly });
+const app = serve();
+
+test.each([
+  ["/subjects/100%/versions", "100%"],
+  ["/subjects/%C3%BC%/versions", "%C3%BC%"],
+  ["/subjects/a%252Fb/versions/", "a%2Fb"],
+  ["/%73ubjects/a+b;c/versions", "a+b;c"],
+  [`/subjects/${"x".repeat(3_000)}/versions`, "x".repeat(3_000)],
+  ["/contexts/test/subjects/a/versions", ":.test:a"],
+  ["/contexts/:.test:/subjects/b/versions", ":.test:b"],
+])("path %# names its subject", async (url, subject) => {
+  expect((await app.inject({ method: "POST", url, body: SCHEMA })).statusCode).toBe(200);
+  expect((await app.inject("/subjects")).json()).toContain(subject);
+});
+
+test.each([
+  ["POST", "/subjects//versions", SCHEMA, 422, 42208, "must not be empty"],
+  ["POST", "/subjects/a/versions", "", 400, 400, "the body is not JSON"],
+  ["POST", "/subjects/a/versions", "[]", 400, 400, "must be a JSON object"],
+  ["POST", "/subjects/a/versions", " ".repeat(8 * 1024 * 1024 + 1), 413, 42209, "larger than 8388608 bytes"],
+  ["GET", "/nothing/%ff", "", 404, 404, "path /nothing/%ff not found"],
+  ["PUT", "/contexts/.a/subjects/a/", "", 405, 405, "/contexts/.a/subjects/a/ supports only POST, DELETE"],
+] as const)("invalid request %# gets an error in Confluent's format", async (method, url, body, status, code, text) => {
+  const response = await app.inject({ method, url, body });
+  expect(response.headers["content-type"]).toBe("application/vnd.schemaregistry.v1+json");
+  expect(response.statusCode).toBe(status);
+  expect(response.json()).toEqual({ error_code: code, message: expect.stringContaining(text) });
+});
+
+test("a schema's text is sent as plain text", async () => {
+  await app.inject({ method: "POST", url: "/subjects/plain/versions", body: SCHEMA });
+  const { headers, body } = await app.inject("/subjects/plain/versions/1/schema");
+  expect([headers["content-type"], body]).toEqual(["text/plain; charset=utf-8", '"int"']);
+});
+
+test("every route is behind the guard, and a read-only registry serves only those that do not write", async () => {
+  const readOnly = await serve(true);
+  const served = new Set<string>();
+  for (const { method, url } of readOnly.routes.filter((route) => route.method !== "HEAD")) {
+    // One trailing slash is ignored, and the root of a context needs its own.
+    const request = { method: method as "GET", url: `${url}/` };
+    expect((await readOnly.inject({ ...request, headers: { host: "other.test" } })).statusCode).toBe(421);
+    const { body } = await readOnly.inject(request);
+    if (!body.includes('"error_code":40301'))
+      served.add(method === "GET" ? method : `${method} ${url.replace("/contexts/:inContext", "")}`);
+  }
+  expect([...served]).toEqual([
+    "GET",
+    "POST /",
+    "POST /subjects/:subject",
+    "POST /compatibility/subjects/:subject/versions",
+    "POST /compatibility/subjects/:subject/versions/:version",
+  ]);
+});

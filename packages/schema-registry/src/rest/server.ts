@@ -1,0 +1,69 @@
+/** The registry's HTTP server, with errors in Confluent's format. */
+import {
+  allowedMethods,
+  createServiceServer,
+  isBodyTooLarge,
+  requestPath,
+  type ServiceAccess,
+} from "@vitrine/http-server";
+import { KafkaError } from "@vitrine/kafka-client";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { Refusal, refusals } from "../refusal.ts";
+import { registryRoutes, type RegistryRoutesOptions, sendRefusal } from "./routes.ts";
+
+const BODY_BYTES_MAX = 8 * 1024 * 1024;
+
+export interface RegistryServerOptions extends RegistryRoutesOptions, ServiceAccess {
+  /** Requests that would write to `_schemas` are rejected with 403. */
+  readonly isReadOnly?: boolean;
+}
+
+/** The server is not listening yet. */
+export function createRegistryServer(options: RegistryServerOptions): FastifyInstance {
+  const { access, authenticate, isReadOnly = false, registry, clusterId } = options;
+  const app = createServiceServer({
+    access,
+    authenticate,
+    rejectWrite: isReadOnly ? rejectWrite : undefined,
+    bodyBytesMax: BODY_BYTES_MAX,
+    // Older clients reject a response whose type is plain application/json.
+    contentType: "application/vnd.schemaregistry.v1+json",
+    serialize: (body) => JSON.stringify(body),
+    routedPath: (path) => path.replace(/(?<=.)\/$/, "").replaceAll(/[^/]+/g, escapeIfMalformed),
+  });
+  app.setNotFoundHandler(sendNoRoute);
+  app.setErrorHandler((error, request, reply) => {
+    if (isBodyTooLarge(error))
+      return sendRefusal(reply, refusals.tooLarge(`the body is larger than ${BODY_BYTES_MAX} bytes`), 413);
+    if (request.is404) return sendNoRoute(request, reply);
+    if (error instanceof KafkaError) return sendRefusal(reply, refusals.storeFailed(error.message));
+    // Any other error is a bug, unless the client disconnected while sending the body.
+    if (error !== request.raw.errored)
+      process.stderr.write(`${error instanceof Error ? error.stack : String(error)}\n`);
+    sendRefusal(reply, refusals.storeFailed("internal error in the schema registry; see its log"));
+  });
+  void app.register(registryRoutes, { registry, clusterId });
+  return app;
+}
+
+/** A path segment that is not valid percent-encoded UTF-8, such as `100%`, is taken literally. */
+function escapeIfMalformed(segment: string): string {
+  try {
+    // The result must be used, or the bundler removes the call.
+    return encodeURIComponent(decodeURIComponent(segment));
+  } catch {
+    return segment.replaceAll("%", "%25");
+  }
+}
+
+function rejectWrite(request: FastifyRequest, reply: FastifyReply): void {
+  const action = `${request.method} ${requestPath(request)}`;
+  sendRefusal(reply, new Refusal(40301, `${action} is not allowed: the cluster is attached with --read-only`));
+}
+
+function sendNoRoute(request: FastifyRequest, reply: FastifyReply): void {
+  const path = requestPath(request);
+  const allowed = allowedMethods(request).join(", ");
+  if (allowed === "") sendRefusal(reply, new Refusal(404, `path ${path} not found`));
+  else sendRefusal(reply, new Refusal(405, `${path} supports only ${allowed}`));
+}
