@@ -14,7 +14,8 @@ import { createHttpServer, liveEndpoints } from "../src/index.ts";
 import { serve, TOKEN } from "./harness.ts";
 import { Line } from "./live-server.ts";
 
-type User = "alice" | "bob";
+const USERS = ["alice", "bob"] as const;
+type User = (typeof USERS)[number];
 
 const VIEWS = [
   ..."clusters cluster metrics events topics topic:* quorum groups clients transactions node".split(" "),
@@ -101,7 +102,17 @@ async function ok(user: User, method: string, path: string, body?: unknown): Pro
   return text;
 }
 
-const read = async (user: User, path: string) => (await send(user, "GET", path)).text();
+async function read(user: User, path: string): Promise<string> {
+  const response = await send(user, "GET", path);
+  expect(response.status, path).not.toBe(500);
+  return response.text();
+}
+
+async function readUntil(stream: Response, end: RegExp): Promise<string> {
+  let text = "";
+  for await (const chunk of stream.body!.pipeThrough(new TextDecoderStream())) if (end.test((text += chunk))) break;
+  return text;
+}
 
 for (const topic of ["orders", "secret-topic"]) await ok("alice", "POST", `/topics/${topic}/values`, "first");
 await ok("alice", "POST", "/topics/secret-topic/values", "second");
@@ -163,7 +174,7 @@ test("a principal cannot use another principal's group member", async () => {
 
 test("a WebSocket member's name does not give another principal that membership", async () => {
   const lines: Line[] = [];
-  for (const user of ["alice", "bob"]) {
+  for (const user of USERS) {
     const line = await Line.ready(port, { authorization: `User ${user}` });
     lines.push(line);
     line.send({ t: "sub", id: 1, group: "sockets", member: "m1", topics: ["orders"] });
@@ -236,9 +247,7 @@ test("a hidden topic or group looks like one that does not exist", async () => {
 });
 
 test("WebSocket and SSE streams show no hidden name in snapshots, deltas or events", async () => {
-  const [alice, bob] = await Promise.all(
-    ["alice", "bob"].map((user) => Line.ready(port, { authorization: `User ${user}` })),
-  );
+  const [alice, bob] = await Promise.all(USERS.map((user) => Line.ready(port, { authorization: `User ${user}` })));
   for (const line of [alice!, bob!]) line.send(VIEWS.map((view) => ({ t: "sub", id: view, view, from: "earliest" })));
   await Promise.all([alice!, bob!].map((line) => line.next("snap", ({ id }) => id === VIEWS.at(-1))));
   const stream = await send("bob", "GET", "/live?view=events&view=topic:*&from=earliest&accept=text/event-stream");
@@ -247,9 +256,7 @@ test("WebSocket and SSE streams show no hidden name in snapshots, deltas or even
   await ok("alice", "PUT", "/topics/last");
   const isLast = (frame: object) => JSON.stringify(frame).includes('"last"');
   await Promise.all([alice!, bob!].map((line) => line.next("delta", isLast)));
-  let sse = "";
-  for await (const text of stream.body!.pipeThrough(new TextDecoderStream()))
-    if (/event: delta\n.*"last"/.test((sse += text))) break;
+  const sse = await readUntil(stream, /event: delta\n.*"last"/);
   for (const line of [alice!, bob!]) line.close();
   expect(JSON.stringify(alice!.all)).toContain("secret-new");
   expect(JSON.stringify(bob!.all) + sse).not.toContain("secret");
@@ -259,13 +266,13 @@ test("a trace omits the commits of hidden groups", async () => {
   const { high_watermark: ends } = JSON.parse(await ok("alice", "GET", "/topics/orders/records")) as {
     high_watermark: Record<string, number>;
   };
-  const trace = await send("bob", "GET", "/topics/orders/partitions/0/trace?behind=0");
+  const traces = await Promise.all(
+    USERS.map((user) => send(user, "GET", "/topics/orders/partitions/0/trace?behind=0")),
+  );
   for (const group of ["secret-group", "audit"])
     await ok("alice", "PUT", `/groups/${group}/offsets`, { orders: { 0: ends["0"] } });
-  let lines = "";
-  for await (const text of trace.body!.pipeThrough(new TextDecoderStream()))
-    if ((lines += text).includes("audit")) break;
-  expect(lines).not.toContain("secret");
+  const texts = await Promise.all(traces.map((trace) => readUntil(trace, /audit/)));
+  expect(texts.map((text) => text.includes("secret"))).toEqual([true, false]);
 });
 
 test("a forwarded request carries the caller's credentials, but never the start-up token", async () => {

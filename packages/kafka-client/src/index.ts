@@ -38,7 +38,6 @@ export { type NewRecord, sizeOf, splitBySize } from "./produce/new-record.ts";
 export type { ProducerRecord } from "./produce/partitioning.ts";
 export { Producer, type ProducerOptions } from "./produce/producer.ts";
 export { recordCheck } from "./produce/record-check.ts";
-export { partitionState } from "./produce/write-failures.ts";
 export { type CallerIdentity, producerIdOf } from "./produce/write-identity.ts";
 export { QUOTA_WAIT_MS_MAX } from "./quota-wait.ts";
 export { earlierPositions } from "./read/earlier-topic.ts";

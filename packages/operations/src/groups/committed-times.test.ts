@@ -1,24 +1,22 @@
 import { expect, test } from "vitest";
-import { CommittedTimes } from "@vitrine/operations";
 import { buildBatch, buildControlBatch } from "@vitrine/protocol";
-import { serve } from "./harness.ts";
-import { MemoryEngine } from "./memory-engine.ts";
+import { MemoryEngine } from "../../../http-api/test/memory-engine.ts";
+import { CommittedTimes } from "./committed-times.ts";
+
+const record = (timestampMs = 1_000) => buildBatch([{ key: null, value: Buffer.from("x"), timestampMs }]);
+const marker = () => buildControlBatch([{ type: "COMMIT", coordinatorEpoch: 0 }], 1_000);
 
 test("groups that stand at different offsets of one partition each get the time of their own record", async () => {
-  const { engine, ask } = await serve();
-  await ask("PUT", "/topics/orders", { partitions: 2 });
+  const engine = new MemoryEngine();
+  engine.create("orders", 2);
   for (const timestamp of [1_000, 2_000, 3_000])
-    for (const partition of [0, 1])
-      await ask("POST", `/topics/orders/partitions/${partition}/records`, { value: "x", timestamp });
+    for (const partition of [0, 1]) engine.store("orders", record(timestamp), partition);
   const at = (partition: number, offset: number) => ({ topic: "orders", partition, offset });
   const asked = [at(0, 0), at(0, 2), at(1, 1), at(0, 1)];
   const times = new CommittedTimes(engine);
   await times.read(asked);
   expect(asked.map((question) => times.known(question))).toEqual([1_000, 3_000, 2_000, 2_000]);
 });
-
-const record = () => buildBatch([{ key: null, value: Buffer.from("x"), timestampMs: 1_000 }]);
-const marker = () => buildControlBatch([{ type: "COMMIT", coordinatorEpoch: 0 }], 1_000);
 
 test("for every log of six records and markers, as it grows, lag is 0 exactly when no record follows the offset", async () => {
   for (let pattern = 0; pattern < 64; pattern++) {

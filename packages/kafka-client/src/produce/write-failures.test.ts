@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
-import { partitionState } from "@vitrine/kafka-client";
-import { ViewEngine } from "../../live/test/view-engine.ts";
+import { ViewEngine } from "../../../live/test/view-engine.ts";
+import { partitionState } from "./write-failures.ts";
 
-/** Broker 3 gave no sign for a minute. */
+/** Broker 3 has not responded for a minute. */
 class QuietEngine extends ViewEngine {
   override ages(): ReadonlyMap<number, number> {
     return new Map([...super.ages(), [3, 60_000]]);
   }
 }
 
-test("who is silent is said where all are heard each second: in the gateway, not in a broker", () => {
+test("only the gateway reports an unresponsive broker, because only it hears from all brokers every second", () => {
   for (const [engine, silent] of [
     [new QuietEngine(), true],
     [new QuietEngine(1), false],
