@@ -2,7 +2,7 @@ import { X } from "lucide-react";
 import { Dialog as Radix } from "radix-ui";
 import type { ReactNode } from "react";
 import { InCluster } from "../shell/cluster-name.tsx";
-import { Button } from "./button.tsx";
+import { Button, type ButtonProps } from "./button.tsx";
 import { classNames } from "./class-names.ts";
 import { ModalContent } from "./modal-content.tsx";
 
@@ -80,6 +80,16 @@ export function Drawer({ open, onClose, title, description, children, testId }: 
         </ModalContent>
       </Radix.Portal>
     </Radix.Root>
+  );
+}
+
+/** The usual footer of a dialog. The confirm button receives the remaining props. */
+export function CancelOrConfirm({ onCancel, ...confirm }: ButtonProps & { onCancel: () => void }) {
+  return (
+    <>
+      <Button onClick={onCancel}>Cancel</Button>
+      <Button tone="primary" {...confirm} />
+    </>
   );
 }
 

@@ -1,5 +1,11 @@
-import type { ReactNode } from "react";
+import type { ComponentProps, ReactNode } from "react";
 import { useId } from "react";
+
+interface FieldText {
+  label: ReactNode;
+  help?: ReactNode;
+  error?: string | null | undefined;
+}
 
 /** A labelled control with one line of help or one sentence of error. The child gets id and aria attributes. */
 export function Field({
@@ -8,10 +14,7 @@ export function Field({
   error,
   children,
   className,
-}: {
-  label: ReactNode;
-  help?: ReactNode;
-  error?: string | null | undefined;
+}: FieldText & {
   className?: string;
   children: (aria: { id: string; "aria-describedby": string | undefined; "aria-invalid": boolean }) => ReactNode;
 }) {
@@ -35,5 +38,23 @@ export function Field({
         </p>
       )}
     </div>
+  );
+}
+
+/** A `Field` with an input, which receives the remaining props. */
+export function InputField({ label, help, error, ...input }: FieldText & ComponentProps<"input">) {
+  return (
+    <Field label={label} help={help} error={error}>
+      {(aria) => <input {...aria} className="field" {...input} />}
+    </Field>
+  );
+}
+
+/** A `Field` with a select, which receives the remaining props and the options. */
+export function SelectField({ label, help, error, ...select }: FieldText & ComponentProps<"select">) {
+  return (
+    <Field label={label} help={help} error={error}>
+      {(aria) => <select {...aria} className="field" {...select} />}
+    </Field>
   );
 }

@@ -1,4 +1,4 @@
-import { Field } from "./field.tsx";
+import { InputField, SelectField } from "./field.tsx";
 
 /** Form fields that select a topic and some of its partitions. */
 export function TopicScopeFields({
@@ -23,39 +23,31 @@ export function TopicScopeFields({
 }) {
   return (
     <>
-      <Field label="Topic">
-        {(aria) => (
-          <select
-            {...aria}
-            className="field"
-            value={topic}
-            onChange={(event) => onTopic(event.target.value)}
-            data-testid={`${testId}-topic`}
-          >
-            <option value="">{all}</option>
-            {/* One from an address stays, also where it is not known yet. */}
-            {[...new Set(topic === "" ? topics : [topic, ...topics])].map((name) => (
-              <option key={name} value={name}>
-                {name}
-              </option>
-            ))}
-          </select>
-        )}
-      </Field>
+      <SelectField
+        label="Topic"
+        value={topic}
+        onChange={(event) => onTopic(event.target.value)}
+        data-testid={`${testId}-topic`}
+      >
+        <option value="">{all}</option>
+        {/* One from an address stays, also where it is not known yet. */}
+        {[...new Set(topic === "" ? topics : [topic, ...topics])].map((name) => (
+          <option key={name} value={name}>
+            {name}
+          </option>
+        ))}
+      </SelectField>
       {topic !== "" && (
-        <Field label="Partitions" error={error} help="Leave empty for all partitions">
-          {(aria) => (
-            <input
-              {...aria}
-              className="field"
-              value={partitions}
-              onChange={(event) => onPartitions(event.target.value)}
-              placeholder="0, 2, 10-19"
-              autoComplete="off"
-              data-testid={`${testId}-partitions`}
-            />
-          )}
-        </Field>
+        <InputField
+          label="Partitions"
+          error={error}
+          help="Leave empty for all partitions"
+          value={partitions}
+          onChange={(event) => onPartitions(event.target.value)}
+          placeholder="0, 2, 10-19"
+          autoComplete="off"
+          data-testid={`${testId}-partitions`}
+        />
       )}
     </>
   );

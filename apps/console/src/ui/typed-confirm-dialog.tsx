@@ -1,8 +1,7 @@
 import type { FormEvent, ReactNode } from "react";
 import { useState } from "react";
-import { Button } from "./button.tsx";
-import { Dialog } from "./dialog.tsx";
-import { Field } from "./field.tsx";
+import { CancelOrConfirm, Dialog } from "./dialog.tsx";
+import { InputField } from "./field.tsx";
 import { ShellLines } from "./shell-lines.tsx";
 
 interface TypedConfirmDialogProps {
@@ -48,30 +47,29 @@ export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
       description={description}
       testId={`${testId}-dialog`}
       footer={
-        <>
-          <Button onClick={onClose}>Cancel</Button>
-          <Button tone="danger" type="submit" form={formId} disabledReason={reason} data-testid={`${testId}-confirm`}>
-            {confirm}
-          </Button>
-        </>
+        <CancelOrConfirm
+          onCancel={onClose}
+          tone="danger"
+          type="submit"
+          form={formId}
+          disabledReason={reason}
+          data-testid={`${testId}-confirm`}
+        >
+          {confirm}
+        </CancelOrConfirm>
       }
     >
       <form id={formId} onSubmit={submit} className="flex flex-col gap-4">
         {children}
-        <Field label={`Type ${name} to confirm`}>
-          {(aria) => (
-            <input
-              {...aria}
-              autoFocus={props.autoFocus ?? true}
-              autoComplete="off"
-              spellCheck={false}
-              className="field"
-              value={typed}
-              onChange={(event) => setTyped(event.target.value)}
-              data-testid={`${testId}-typed`}
-            />
-          )}
-        </Field>
+        <InputField
+          label={`Type ${name} to confirm`}
+          autoFocus={props.autoFocus ?? true}
+          autoComplete="off"
+          spellCheck={false}
+          value={typed}
+          onChange={(event) => setTyped(event.target.value)}
+          data-testid={`${testId}-typed`}
+        />
         <ShellLines curl={command} kafka={props.kafka} />
       </form>
     </Dialog>

@@ -1,8 +1,7 @@
 import { ArrowRight } from "lucide-react";
 import { useAct } from "../../rest/use-act.ts";
-import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { Dialog } from "../../ui/dialog.tsx";
+import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
 import { askConnect, connectLine, pathOf } from "./connect-http.ts";
 import { type Act, type ConnectorRow, stateAfter } from "./connector-row.ts";
 import { ConnectorState } from "./connector-state.tsx";
@@ -53,17 +52,14 @@ export function ActDialog({ act, row, onClose }: { act: Act; row: ConnectorRow; 
       description={what}
       testId="connector-act"
       footer={
-        <>
-          <Button onClick={onClose}>Cancel</Button>
-          <Button
-            tone="primary"
-            disabledReason={carryOut.isPending ? "The request is in progress." : null}
-            onClick={() => carryOut.mutate()}
-            data-testid="connector-act-confirm"
-          >
-            {verb}
-          </Button>
-        </>
+        <CancelOrConfirm
+          onCancel={onClose}
+          disabledReason={carryOut.isPending ? "The request is in progress." : null}
+          onClick={() => carryOut.mutate()}
+          data-testid="connector-act-confirm"
+        >
+          {verb}
+        </CancelOrConfirm>
       }
     >
       <ul className="flex flex-col gap-1.5 text-sm" data-testid="connector-act-states">

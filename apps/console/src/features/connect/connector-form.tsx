@@ -4,8 +4,8 @@ import { useDeferredValue, useMemo, useState } from "react";
 import { useAct } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { Dialog } from "../../ui/dialog.tsx";
-import { Field } from "../../ui/field.tsx";
+import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
+import { Field, InputField, SelectField } from "../../ui/field.tsx";
 import { askConnect, connectLine, type ConnectorPlugin, pathOf, type ValidatedSetting } from "./connect-http.ts";
 import { isSecret } from "./connector-row.ts";
 import { connectorsKey } from "./use-connectors.ts";
@@ -88,18 +88,15 @@ export function ConnectorForm({
       title={before === null ? "Create connector" : `Edit ${before.name}`}
       testId="connector-form"
       footer={
-        <>
-          <Button onClick={onClose}>Cancel</Button>
-          <Button
-            tone="primary"
-            type="submit"
-            form="connector-form"
-            disabledReason={reason}
-            data-testid="connector-save"
-          >
-            {before === null ? "Create" : "Save"}
-          </Button>
-        </>
+        <CancelOrConfirm
+          onCancel={onClose}
+          type="submit"
+          form="connector-form"
+          disabledReason={reason}
+          data-testid="connector-save"
+        >
+          {before === null ? "Create" : "Save"}
+        </CancelOrConfirm>
       }
     >
       <form
@@ -111,48 +108,38 @@ export function ConnectorForm({
         }}
       >
         <div className="grid gap-4 sm:grid-cols-2">
-          <Field label="Name">
-            {(aria) => (
-              <input
-                {...aria}
-                className="field"
-                autoFocus={before === null}
-                autoComplete="off"
-                spellCheck={false}
-                readOnly={before !== null}
-                value={name}
-                onChange={(event) => setName(event.target.value)}
-                data-testid="connector-name"
-              />
+          <InputField
+            label="Name"
+            autoFocus={before === null}
+            autoComplete="off"
+            spellCheck={false}
+            readOnly={before !== null}
+            value={name}
+            onChange={(event) => setName(event.target.value)}
+            data-testid="connector-name"
+          />
+          <SelectField
+            label="Connector class"
+            value={className}
+            onChange={(event) => set("connector.class", event.target.value)}
+            data-testid="connector-class"
+          >
+            <option value="">Select</option>
+            {className !== "" && plugins.data?.some((plugin) => plugin.class === className) !== true && (
+              <option value={className}>{className}</option>
             )}
-          </Field>
-          <Field label="Connector class">
-            {(aria) => (
-              <select
-                {...aria}
-                className="field"
-                value={className}
-                onChange={(event) => set("connector.class", event.target.value)}
-                data-testid="connector-class"
-              >
-                <option value="">Select</option>
-                {className !== "" && plugins.data?.some((plugin) => plugin.class === className) !== true && (
-                  <option value={className}>{className}</option>
-                )}
-                {["source", "sink"].map((type) => (
-                  <optgroup key={type} label={type === "source" ? "Source connectors" : "Sink connectors"}>
-                    {plugins.data
-                      ?.filter((plugin) => plugin.type === type)
-                      .map((plugin) => (
-                        <option key={plugin.class} value={plugin.class}>
-                          {plugin.class}
-                        </option>
-                      ))}
-                  </optgroup>
-                ))}
-              </select>
-            )}
-          </Field>
+            {["source", "sink"].map((type) => (
+              <optgroup key={type} label={type === "source" ? "Source connectors" : "Sink connectors"}>
+                {plugins.data
+                  ?.filter((plugin) => plugin.type === type)
+                  .map((plugin) => (
+                    <option key={plugin.class} value={plugin.class}>
+                      {plugin.class}
+                    </option>
+                  ))}
+              </optgroup>
+            ))}
+          </SelectField>
         </div>
         <div className="grid gap-4 sm:grid-cols-2">
           {shown.map((setting) => (

@@ -14,7 +14,7 @@ import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
-import { Field } from "../../ui/field.tsx";
+import { InputField, SelectField } from "../../ui/field.tsx";
 import { Status } from "../../ui/status.tsx";
 import { TopicScopeFields } from "../../ui/topic-scope-fields.tsx";
 import { oneOf } from "../../url/search.ts";
@@ -136,44 +136,32 @@ export function ResetOffsetsDialog({
           </p>
         )}
         <form id="reset-offsets-form" onSubmit={look} className="grid gap-4 sm:grid-cols-2" noValidate>
-          <Field label="Reset to">
-            {(aria) => (
-              <select
-                {...aria}
-                className="field"
-                value={form.target}
-                onChange={(event) => set({ target: oneOf(event.target.value, resetTargets), value: "" })}
-                data-testid="reset-offsets-to"
-              >
-                {resetTargets.map((target) => (
-                  <option key={target} value={target}>
-                    {targetLabels[target].option}
-                  </option>
-                ))}
-              </select>
-            )}
-          </Field>
+          <SelectField
+            label="Reset to"
+            value={form.target}
+            onChange={(event) => set({ target: oneOf(event.target.value, resetTargets), value: "" })}
+            data-testid="reset-offsets-to"
+          >
+            {resetTargets.map((target) => (
+              <option key={target} value={target}>
+                {targetLabels[target].option}
+              </option>
+            ))}
+          </SelectField>
           {value.label === "" ? (
             <span className="hidden sm:block" />
           ) : (
-            <Field
+            <InputField
               label={value.label}
               error={form.value === "" ? null : errors.value}
               help={understoodReset(form) ?? `For example, ${value.example}`}
-            >
-              {(aria) => (
-                <input
-                  {...aria}
-                  className="field"
-                  value={form.value}
-                  onChange={(event) => set({ value: event.target.value, at: { zone, nowMs: Date.now() } })}
-                  placeholder={value.example}
-                  autoComplete="off"
-                  spellCheck={false}
-                  data-testid="reset-offsets-value"
-                />
-              )}
-            </Field>
+              value={form.value}
+              onChange={(event) => set({ value: event.target.value, at: { zone, nowMs: Date.now() } })}
+              placeholder={value.example}
+              autoComplete="off"
+              spellCheck={false}
+              data-testid="reset-offsets-value"
+            />
           )}
           <TopicScopeFields
             topics={topics}

@@ -2,8 +2,8 @@ import { type ReactNode, useEffect, useLayoutEffect, useRef, useState } from "re
 import { formatBytes } from "../../format/numbers.ts";
 import { http } from "../../rest/http.ts";
 import { Button } from "../../ui/button.tsx";
-import { Dialog } from "../../ui/dialog.tsx";
-import { Field } from "../../ui/field.tsx";
+import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
+import { InputField } from "../../ui/field.tsx";
 import { FILE_BYTES_MAX } from "./file-text.ts";
 import { ImportFields } from "./import-fields.tsx";
 import { importFile, type ImportOptions, type ImportReport } from "./import-file.ts";
@@ -30,20 +30,17 @@ export default function ImportDialog({
   let footer: ReactNode;
   if (report === null)
     footer = (
-      <>
-        <Button onClick={onClose}>Cancel</Button>
-        <Button
-          act
-          key="start"
-          tone="primary"
-          type="submit"
-          form={FORM_ID}
-          disabledReason={selected === null ? "Select a file." : formBlocked}
-          data-testid="import-start"
-        >
-          Import
-        </Button>
-      </>
+      <CancelOrConfirm
+        onCancel={onClose}
+        act
+        key="start"
+        type="submit"
+        form={FORM_ID}
+        disabledReason={selected === null ? "Select a file." : formBlocked}
+        data-testid="import-start"
+      >
+        Import
+      </CancelOrConfirm>
     );
   else if (isRunning)
     footer = (
@@ -78,23 +75,17 @@ export default function ImportDialog({
     >
       {report !== null && <ImportStatus report={report} topic={topic} />}
       <div className={report === null ? "flex flex-col gap-4" : "hidden"}>
-        <Field
+        <InputField
           label="File"
           help={`NDJSON, a JSON array, CSV or plain lines. At most ${formatBytes(FILE_BYTES_MAX)}, and 1 MiB per record.`}
-        >
-          {(aria) => (
-            <input
-              {...aria}
-              type="file"
-              onChange={({ target }) => {
-                const file = target.files?.[0];
-                setSelected(file === undefined ? null : { file, id: nextFileId++ });
-              }}
-              className="min-w-0 text-sm text-ink-2 file:mr-3 file:h-8 file:rounded-md file:border file:border-line-strong file:bg-surface file:px-3 file:font-medium file:text-ink hover:file:bg-hover"
-              data-testid="import-file"
-            />
-          )}
-        </Field>
+          type="file"
+          onChange={({ target }) => {
+            const file = target.files?.[0];
+            setSelected(file === undefined ? null : { file, id: nextFileId++ });
+          }}
+          className="min-w-0 text-sm text-ink-2 file:mr-3 file:h-8 file:rounded-md file:border file:border-line-strong file:bg-surface file:px-3 file:font-medium file:text-ink hover:file:bg-hover"
+          data-testid="import-file"
+        />
         {selected !== null && (
           <FileForm
             key={selected.id}

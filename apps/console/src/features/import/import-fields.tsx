@@ -1,6 +1,6 @@
 import { explain } from "../../rest/problem-error.ts";
 import type { SchemaVersion } from "../../rest/schemas.ts";
-import { Field } from "../../ui/field.tsx";
+import { InputField, SelectField } from "../../ui/field.tsx";
 import { FilterSwitch } from "../../ui/filter-bar.tsx";
 import { oneOf } from "../../url/search.ts";
 import { typeLabels } from "../schemas/schema-labels.ts";
@@ -66,34 +66,24 @@ export function ImportFields({ form }: { form: ImportForm }) {
               options={delimiters}
               onChange={(delimiter) => choose({ delimiter })}
             />
-            <Field label="Header line">
-              {(aria) => (
-                <input
-                  {...aria}
-                  type="number"
-                  min={1}
-                  max={HEADER_LINE_MAX}
-                  defaultValue={choices.headerLine}
-                  onChange={({ target }) => target.validity.valid && choose({ headerLine: target.valueAsNumber || 1 })}
-                  className="field"
-                />
-              )}
-            </Field>
+            <InputField
+              label="Header line"
+              type="number"
+              min={1}
+              max={HEADER_LINE_MAX}
+              defaultValue={choices.headerLine}
+              onChange={({ target }) => target.validity.valid && choose({ headerLine: target.valueAsNumber || 1 })}
+            />
           </>
         )}
         {"schema" in query && valueSchema?.schemaType === "PROTOBUF" && (
-          <Field label="Protobuf message">
-            {(aria) => (
-              <input
-                {...aria}
-                placeholder="first message in the file"
-                spellCheck={false}
-                value={choices.message}
-                onChange={(event) => choose({ message: event.target.value.trim() })}
-                className="field"
-              />
-            )}
-          </Field>
+          <InputField
+            label="Protobuf message"
+            placeholder="first message in the file"
+            spellCheck={false}
+            value={choices.message}
+            onChange={(event) => choose({ message: event.target.value.trim() })}
+          />
         )}
       </div>
       <div className="flex flex-col gap-1 empty:hidden [&_input]:shrink-0">
@@ -161,16 +151,12 @@ function Select({
   onChange: (value: string) => void;
 }) {
   return (
-    <Field label={label}>
-      {(aria) => (
-        <select {...aria} value={value} onChange={(event) => onChange(event.target.value)} className="field">
-          {options.map(([option, text]) => (
-            <option key={option} value={option}>
-              {text}
-            </option>
-          ))}
-        </select>
-      )}
-    </Field>
+    <SelectField label={label} value={value} onChange={(event) => onChange(event.target.value)}>
+      {options.map(([option, text]) => (
+        <option key={option} value={option}>
+          {text}
+        </option>
+      ))}
+    </SelectField>
   );
 }

@@ -5,9 +5,8 @@ import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { useAct } from "../../rest/use-act.ts";
-import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { Dialog } from "../../ui/dialog.tsx";
+import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
 import { LeaderChanges } from "./leader-changes.tsx";
 import { electionCommand } from "./goal.ts";
 
@@ -49,12 +48,15 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
       description="Moves leadership back to each partition's first replica. Clients see a brief pause; no data is copied."
       testId="elect-dialog"
       footer={
-        <>
-          <Button onClick={onClose}>Cancel</Button>
-          <Button act tone="primary" disabledReason={reason} onClick={() => elect.mutate()} data-testid="elect-confirm">
-            Elect {elected.length === 0 ? "leaders" : plural(elected.length, "leader")}
-          </Button>
-        </>
+        <CancelOrConfirm
+          onCancel={onClose}
+          act
+          disabledReason={reason}
+          onClick={() => elect.mutate()}
+          data-testid="elect-confirm"
+        >
+          Elect {elected.length === 0 ? "leaders" : plural(elected.length, "leader")}
+        </CancelOrConfirm>
       }
     >
       <div className="flex flex-col gap-4">

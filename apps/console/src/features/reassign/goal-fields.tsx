@@ -1,7 +1,7 @@
 import { useMemo } from "react";
 import { useLiveView, useRowKeys } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
-import { Field } from "../../ui/field.tsx";
+import { InputField, SelectField } from "../../ui/field.tsx";
 import { TopicScopeFields } from "../../ui/topic-scope-fields.tsx";
 import { understoodThrottle, type Goal, type GoalErrors, type GoalForm } from "./goal.ts";
 
@@ -27,62 +27,49 @@ export function GoalFields({
   const brokers = useBrokerIds();
   return (
     <div className="grid gap-4 sm:grid-cols-2 xl:grid-cols-4">
-      <Field label="Goal">
-        {(aria) => (
-          <select
-            {...aria}
-            className="field"
-            value={form.goal}
-            onChange={(event) => onChange({ goal: event.target.value, fewer: undefined })}
-            data-testid="reassign-goal"
-          >
-            {goalLabels.map(([goal, words]) => (
-              <option key={goal} value={goal}>
-                {words}
-              </option>
-            ))}
-          </select>
-        )}
-      </Field>
+      <SelectField
+        label="Goal"
+        value={form.goal}
+        onChange={(event) => onChange({ goal: event.target.value, fewer: undefined })}
+        data-testid="reassign-goal"
+      >
+        {goalLabels.map(([goal, words]) => (
+          <option key={goal} value={goal}>
+            {words}
+          </option>
+        ))}
+      </SelectField>
       {form.goal === "empty" && (
-        <Field label="Broker" error={form.broker === "" ? null : errors.broker}>
-          {(aria) => (
-            <select
-              {...aria}
-              className="field"
-              value={form.broker}
-              onChange={(event) => onChange({ broker: event.target.value, fewer: undefined })}
-              data-testid="reassign-broker"
-            >
-              <option value="">Select</option>
-              {brokers.map((id) => (
-                <option key={id} value={id}>
-                  Broker {id}
-                </option>
-              ))}
-            </select>
-          )}
-        </Field>
+        <SelectField
+          label="Broker"
+          error={form.broker === "" ? null : errors.broker}
+          value={form.broker}
+          onChange={(event) => onChange({ broker: event.target.value, fewer: undefined })}
+          data-testid="reassign-broker"
+        >
+          <option value="">Select</option>
+          {brokers.map((id) => (
+            <option key={id} value={id}>
+              Broker {id}
+            </option>
+          ))}
+        </SelectField>
       )}
       {form.goal === "replication" && (
-        <Field label="Replication factor" error={errors.factor}>
-          {(aria) => (
-            <select
-              {...aria}
-              className="field"
-              value={form.factor}
-              onChange={(event) => onChange({ factor: event.target.value })}
-              data-testid="reassign-factor"
-            >
-              {/* One from an address stays, also where there are fewer brokers. */}
-              {[...new Set([...brokers.map((_, at) => String(at + 1)), form.factor])].map((factor) => (
-                <option key={factor} value={factor}>
-                  {factor}
-                </option>
-              ))}
-            </select>
-          )}
-        </Field>
+        <SelectField
+          label="Replication factor"
+          error={errors.factor}
+          value={form.factor}
+          onChange={(event) => onChange({ factor: event.target.value })}
+          data-testid="reassign-factor"
+        >
+          {/* One from an address stays, also where there are fewer brokers. */}
+          {[...new Set([...brokers.map((_, at) => String(at + 1)), form.factor])].map((factor) => (
+            <option key={factor} value={factor}>
+              {factor}
+            </option>
+          ))}
+        </SelectField>
       )}
       <TopicScopeFields
         topics={topics}
@@ -94,19 +81,16 @@ export function GoalFields({
         onPartitions={(partitions) => onChange({ partitions })}
         testId="reassign"
       />
-      <Field label="Throttle" error={errors.throttle} help={understoodThrottle(form.throttle)}>
-        {(aria) => (
-          <input
-            {...aria}
-            className="field"
-            value={form.throttle}
-            onChange={(event) => onChange({ throttle: event.target.value })}
-            placeholder="10 MB"
-            autoComplete="off"
-            data-testid="reassign-throttle"
-          />
-        )}
-      </Field>
+      <InputField
+        label="Throttle"
+        error={errors.throttle}
+        help={understoodThrottle(form.throttle)}
+        value={form.throttle}
+        onChange={(event) => onChange({ throttle: event.target.value })}
+        placeholder="10 MB"
+        autoComplete="off"
+        data-testid="reassign-throttle"
+      />
     </div>
   );
 }

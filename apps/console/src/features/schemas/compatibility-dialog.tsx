@@ -4,10 +4,9 @@ import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { compatibilityRequest, readOwnConfig, sendInOrder } from "../../rest/subject-admin.ts";
 import { useAct } from "../../rest/use-act.ts";
-import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { Dialog } from "../../ui/dialog.tsx";
-import { Field } from "../../ui/field.tsx";
+import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
+import { SelectField } from "../../ui/field.tsx";
 
 const inherited = "inherited";
 
@@ -59,17 +58,14 @@ export function CompatibilityDialog({ subject, onClose }: { subject: string | nu
       }
       testId="compatibility-dialog"
       footer={
-        <>
-          <Button onClick={onClose}>Cancel</Button>
-          <Button
-            tone="primary"
-            disabledReason={level === current ? "Select a different level." : save.isPending ? "Saving." : null}
-            onClick={() => save.mutate()}
-            data-testid="compatibility-save"
-          >
-            Save
-          </Button>
-        </>
+        <CancelOrConfirm
+          onCancel={onClose}
+          disabledReason={level === current ? "Select a different level." : save.isPending ? "Saving." : null}
+          onClick={() => save.mutate()}
+          data-testid="compatibility-save"
+        >
+          Save
+        </CancelOrConfirm>
       }
     >
       {level === null ? (
@@ -78,22 +74,18 @@ export function CompatibilityDialog({ subject, onClose }: { subject: string | nu
         </p>
       ) : (
         <>
-          <Field label="Level" help={levels.get(level) ?? inheritHelp}>
-            {(aria) => (
-              <select
-                {...aria}
-                className="field"
-                value={level}
-                onChange={(event) => setPicked(event.target.value)}
-                data-testid="compatibility-level"
-              >
-                {subject !== null && <option value={inherited}>Registry default</option>}
-                {Array.from(levels.keys(), (name) => (
-                  <option key={name}>{name}</option>
-                ))}
-              </select>
-            )}
-          </Field>
+          <SelectField
+            label="Level"
+            help={levels.get(level) ?? inheritHelp}
+            value={level}
+            onChange={(event) => setPicked(event.target.value)}
+            data-testid="compatibility-level"
+          >
+            {subject !== null && <option value={inherited}>Registry default</option>}
+            {Array.from(levels.keys(), (name) => (
+              <option key={name}>{name}</option>
+            ))}
+          </SelectField>
           {level !== current && <CommandLine command={curl(request)} />}
         </>
       )}

@@ -11,10 +11,9 @@ import {
 } from "../../rest/schemas.ts";
 import { useAct } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
-import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { Dialog } from "../../ui/dialog.tsx";
-import { Field } from "../../ui/field.tsx";
+import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
+import { Field, InputField, SelectField } from "../../ui/field.tsx";
 import { ReferenceFields } from "./reference-fields.tsx";
 import { typeLabels } from "./schema-labels.ts";
 
@@ -65,58 +64,47 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
       width="wide"
       testId="schema-create-dialog"
       footer={
-        <>
-          <Button onClick={onClose}>Cancel</Button>
-          <Button
-            tone="primary"
-            type="submit"
-            form={formId}
-            disabledReason={blocked}
-            data-testid="schema-create-confirm"
-          >
-            Create
-          </Button>
-        </>
+        <CancelOrConfirm
+          onCancel={onClose}
+          type="submit"
+          form={formId}
+          disabledReason={blocked}
+          data-testid="schema-create-confirm"
+        >
+          Create
+        </CancelOrConfirm>
       }
     >
       <form id={formId} onSubmit={submit} className="flex flex-col gap-4">
         <div className="grid gap-4 sm:grid-cols-[1fr_12rem]">
-          <Field label="Subject" help="Serializers look for TOPIC-value and TOPIC-key by default." error={subjectError}>
-            {(aria) => (
-              <input
-                {...aria}
-                autoFocus
-                autoComplete="off"
-                spellCheck={false}
-                placeholder="orders-value"
-                className="field"
-                value={typedSubject}
-                onChange={(event) => setTypedSubject(event.target.value)}
-                data-testid="schema-create-subject"
-              />
-            )}
-          </Field>
-          <Field label="Format">
-            {(aria) => (
-              <select
-                {...aria}
-                className="field"
-                value={schemaType}
-                onChange={(event) => {
-                  setSchemaType(event.target.value as SchemaType);
-                  setReferences([]);
-                  create.reset();
-                }}
-                data-testid="schema-create-type"
-              >
-                {Object.entries(typeLabels).map(([type, label]) => (
-                  <option key={type} value={type}>
-                    {label}
-                  </option>
-                ))}
-              </select>
-            )}
-          </Field>
+          <InputField
+            label="Subject"
+            help="Serializers look for TOPIC-value and TOPIC-key by default."
+            error={subjectError}
+            autoFocus
+            autoComplete="off"
+            spellCheck={false}
+            placeholder="orders-value"
+            value={typedSubject}
+            onChange={(event) => setTypedSubject(event.target.value)}
+            data-testid="schema-create-subject"
+          />
+          <SelectField
+            label="Format"
+            value={schemaType}
+            onChange={(event) => {
+              setSchemaType(event.target.value as SchemaType);
+              setReferences([]);
+              create.reset();
+            }}
+            data-testid="schema-create-type"
+          >
+            {Object.entries(typeLabels).map(([type, label]) => (
+              <option key={type} value={type}>
+                {label}
+              </option>
+            ))}
+          </SelectField>
         </div>
         <Field label="Schema" error={create.isError ? explain(create.error).text : null}>
           {(aria) => (

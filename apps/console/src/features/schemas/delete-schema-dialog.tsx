@@ -4,7 +4,7 @@ import { curl } from "../../rest/curl.ts";
 import { deletionRequests, sendInOrder } from "../../rest/subject-admin.ts";
 import { useAct } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
-import { Field } from "../../ui/field.tsx";
+import { SelectField } from "../../ui/field.tsx";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
 const allVersions = "all";
@@ -49,24 +49,19 @@ export function DeleteSchemaDialog({ subject, versions, onClose }: DeleteSchemaD
       autoFocus={false}
       onClose={onClose}
     >
-      <Field label="Versions">
-        {(aria) => (
-          <select
-            {...aria}
-            className="field"
-            value={version ?? allVersions}
-            onChange={({ target: { value } }) => setVersion(value === allVersions ? null : Number(value))}
-            data-testid="schema-delete-version"
-          >
-            <option value={allVersions}>All versions</option>
-            {versions.map((one) => (
-              <option key={one} value={one}>
-                Version {one}
-              </option>
-            ))}
-          </select>
-        )}
-      </Field>
+      <SelectField
+        label="Versions"
+        value={version ?? allVersions}
+        onChange={({ target: { value } }) => setVersion(value === allVersions ? null : Number(value))}
+        data-testid="schema-delete-version"
+      >
+        <option value={allVersions}>All versions</option>
+        {versions.map((one) => (
+          <option key={one} value={one}>
+            Version {one}
+          </option>
+        ))}
+      </SelectField>
       <label className="flex min-h-6 items-center gap-2 text-sm">
         <input
           type="checkbox"

@@ -1,7 +1,7 @@
 import { Plus, X } from "lucide-react";
 import type { SchemaReference, SchemaVersion } from "../../rest/schemas.ts";
 import { Button } from "../../ui/button.tsx";
-import { Field } from "../../ui/field.tsx";
+import { InputField, SelectField } from "../../ui/field.tsx";
 
 interface ReferenceFieldsProps {
   references: readonly SchemaReference[];
@@ -22,47 +22,32 @@ export function ReferenceFields({ references, subjects, nameLabel, onChange }: R
     <div className="flex flex-col items-start gap-2">
       {references.map(({ name, subject, version }, at) => (
         <div key={at} className="grid w-full grid-cols-[1fr_1fr_5rem_auto] items-end gap-2">
-          <Field label={nameLabel}>
-            {(aria) => (
-              <input
-                {...aria}
-                className="field"
-                spellCheck={false}
-                value={name}
-                onChange={(event) => edit(at, { name: event.target.value })}
-                data-testid={`schema-reference-${at}-name`}
-              />
-            )}
-          </Field>
-          <Field label="Referenced subject">
-            {(aria) => (
-              <select
-                {...aria}
-                className="field"
-                value={subject}
-                onChange={({ target: { value } }) => edit(at, { subject: value, version: latestVersion(value) })}
-                data-testid={`schema-reference-${at}-subject`}
-              >
-                {subjects.map((one) => (
-                  <option key={one.subject} value={one.subject}>
-                    {one.subject}
-                  </option>
-                ))}
-              </select>
-            )}
-          </Field>
-          <Field label="Version">
-            {(aria) => (
-              <input
-                {...aria}
-                type="number"
-                min={1}
-                className="field"
-                value={version === 0 ? "" : version}
-                onChange={(event) => edit(at, { version: Number(event.target.value) })}
-              />
-            )}
-          </Field>
+          <InputField
+            label={nameLabel}
+            spellCheck={false}
+            value={name}
+            onChange={(event) => edit(at, { name: event.target.value })}
+            data-testid={`schema-reference-${at}-name`}
+          />
+          <SelectField
+            label="Referenced subject"
+            value={subject}
+            onChange={({ target: { value } }) => edit(at, { subject: value, version: latestVersion(value) })}
+            data-testid={`schema-reference-${at}-subject`}
+          >
+            {subjects.map((one) => (
+              <option key={one.subject} value={one.subject}>
+                {one.subject}
+              </option>
+            ))}
+          </SelectField>
+          <InputField
+            label="Version"
+            type="number"
+            min={1}
+            value={version === 0 ? "" : version}
+            onChange={(event) => edit(at, { version: Number(event.target.value) })}
+          />
           <Button
             tone="ghost"
             aria-label={`Remove reference ${at + 1}`}

@@ -10,7 +10,7 @@ import { http } from "../../rest/http.ts";
 import { kafkaConfigs } from "../../rest/kafka-tools.ts";
 import { useAct } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
-import { Field } from "../../ui/field.tsx";
+import { InputField } from "../../ui/field.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { ShellLines } from "../../ui/shell-lines.tsx";
 import { Choice } from "./choice.tsx";
@@ -49,20 +49,17 @@ function LabelForm({ name, colour }: { name: string | null; colour: string | nul
   const settings = { "vitrine.cluster.name": wanted.name, "vitrine.cluster.colour": wanted.colour };
   return (
     <form onSubmit={submit} className="flex flex-col gap-4">
-      <Field label="Name" help="Shown on every page, in the browser tab and in confirmation dialogs.">
-        {(aria) => (
-          <input
-            {...aria}
-            className="field max-w-72"
-            maxLength={60}
-            autoComplete="off"
-            value={text}
-            onChange={(event) => setText(event.target.value)}
-            placeholder="production"
-            data-testid="cluster-label-name"
-          />
-        )}
-      </Field>
+      <InputField
+        label="Name"
+        help="Shown on every page, in the browser tab and in confirmation dialogs."
+        className="field max-w-72"
+        maxLength={60}
+        autoComplete="off"
+        value={text}
+        onChange={(event) => setText(event.target.value)}
+        placeholder="production"
+        data-testid="cluster-label-name"
+      />
       <Choice<string>
         label="Colour"
         name="cluster-colour"

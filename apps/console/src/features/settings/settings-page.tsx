@@ -7,7 +7,7 @@ import type { Density, Theme } from "../../prefs/preferences.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { shortcutList } from "../../shell/shortcuts.ts";
-import { Field } from "../../ui/field.tsx";
+import { InputField } from "../../ui/field.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { root } from "../../url/root.ts";
 import { Choice } from "./choice.tsx";
@@ -128,24 +128,18 @@ function ZoneField() {
   const [text, setText] = useState<string>(zone);
   const known = text === zone || isTimeZone(text);
   return (
-    <Field
+    <InputField
       label="Time zone"
       help="local, UTC, or a name such as Europe/Berlin"
       error={known ? null : "Unknown time zone. Enter local, UTC, or a name such as Europe/Berlin."}
-    >
-      {(aria) => (
-        <input
-          {...aria}
-          list="zones"
-          className="field max-w-72"
-          value={text}
-          onChange={(event) => {
-            setText(event.target.value);
-            if (isTimeZone(event.target.value)) setPreferences({ zone: event.target.value });
-          }}
-          data-testid="setting-zone"
-        />
-      )}
-    </Field>
+      list="zones"
+      className="field max-w-72"
+      value={text}
+      onChange={(event) => {
+        setText(event.target.value);
+        if (isTimeZone(event.target.value)) setPreferences({ zone: event.target.value });
+      }}
+      data-testid="setting-zone"
+    />
   );
 }

@@ -8,8 +8,7 @@ import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { kafkaConfigs } from "../../../rest/kafka-tools.ts";
 import { useAct } from "../../../rest/use-act.ts";
-import { Button } from "../../../ui/button.tsx";
-import { Dialog } from "../../../ui/dialog.tsx";
+import { CancelOrConfirm, Dialog } from "../../../ui/dialog.tsx";
 import { SettingInput } from "../../../ui/setting-input.tsx";
 import { ShellLines } from "../../../ui/shell-lines.tsx";
 import { RetentionLossNote, useRetentionLoss } from "./retention-loss.tsx";
@@ -67,18 +66,16 @@ export function EditConfigDialog({
       description={entry.doc ?? (reset ? "Resets the setting to its default." : `Type: ${entry.type}`)}
       testId="config-dialog"
       footer={
-        <>
-          <Button onClick={onClose}>Cancel</Button>
-          <Button
-            tone={lost > 0 ? "danger" : "primary"}
-            type="submit"
-            form="config-form"
-            disabledReason={reason}
-            data-testid="config-save"
-          >
-            {lost > 0 ? `${does} and delete ${plural(lost, "record")}` : does}
-          </Button>
-        </>
+        <CancelOrConfirm
+          onCancel={onClose}
+          tone={lost > 0 ? "danger" : "primary"}
+          type="submit"
+          form="config-form"
+          disabledReason={reason}
+          data-testid="config-save"
+        >
+          {lost > 0 ? `${does} and delete ${plural(lost, "record")}` : does}
+        </CancelOrConfirm>
       }
     >
       <form id="config-form" onSubmit={submit} className="flex flex-col gap-4">

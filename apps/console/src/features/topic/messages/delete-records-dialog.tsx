@@ -7,7 +7,7 @@ import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { kafkaDeleteRecords } from "../../../rest/kafka-tools.ts";
 import { useAct } from "../../../rest/use-act.ts";
-import { Field } from "../../../ui/field.tsx";
+import { InputField, SelectField } from "../../../ui/field.tsx";
 import { TypedConfirmDialog } from "../../../ui/typed-confirm-dialog.tsx";
 import { wholeNumber } from "../../../url/search.ts";
 
@@ -76,7 +76,7 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
       onClose={onClose}
     >
       <div className="grid gap-4 sm:grid-cols-2">
-        <Field
+        <SelectField
           label="Partition"
           help={
             isAll
@@ -85,38 +85,27 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
                 ? `Start offset ${formatInteger(start)}, end offset ${formatInteger(end)}`
                 : undefined
           }
+          value={partition}
+          onChange={(event) => setPartition(event.target.value)}
+          data-testid="delete-records-partition"
         >
-          {(aria) => (
-            <select
-              {...aria}
-              className="field"
-              value={partition}
-              onChange={(event) => setPartition(event.target.value)}
-              data-testid="delete-records-partition"
-            >
-              {partitions.length > 1 && <option value={ALL}>All partitions (empty the topic)</option>}
-              {partitions.map((p) => (
-                <option key={p} value={p}>
-                  {p}
-                </option>
-              ))}
-            </select>
-          )}
-        </Field>
+          {partitions.length > 1 && <option value={ALL}>All partitions (empty the topic)</option>}
+          {partitions.map((p) => (
+            <option key={p} value={p}>
+              {p}
+            </option>
+          ))}
+        </SelectField>
         {!isAll && (
-          <Field label="Delete records before offset" error={error}>
-            {(aria) => (
-              <input
-                {...aria}
-                inputMode="numeric"
-                className="field"
-                value={text}
-                onChange={(event) => setText(event.target.value)}
-                placeholder={end === Number.MAX_SAFE_INTEGER ? "" : String(end)}
-                data-testid="delete-records-before"
-              />
-            )}
-          </Field>
+          <InputField
+            label="Delete records before offset"
+            error={error}
+            inputMode="numeric"
+            value={text}
+            onChange={(event) => setText(event.target.value)}
+            placeholder={end === Number.MAX_SAFE_INTEGER ? "" : String(end)}
+            data-testid="delete-records-before"
+          />
         )}
       </div>
     </TypedConfirmDialog>

@@ -5,9 +5,8 @@ import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { kafkaAddPartitions } from "../../../rest/kafka-tools.ts";
-import { Button } from "../../../ui/button.tsx";
-import { Dialog } from "../../../ui/dialog.tsx";
-import { Field } from "../../../ui/field.tsx";
+import { CancelOrConfirm, Dialog } from "../../../ui/dialog.tsx";
+import { InputField } from "../../../ui/field.tsx";
 import { ShellLines } from "../../../ui/shell-lines.tsx";
 import { wholeNumber } from "../../../url/search.ts";
 import { useAct } from "../../../rest/use-act.ts";
@@ -51,34 +50,28 @@ export function AddPartitionsDialog({
       description="New records may go to a different partition than existing records with the same key."
       testId="add-partitions-dialog"
       footer={
-        <>
-          <Button onClick={onClose}>Cancel</Button>
-          <Button
-            tone="primary"
-            type="submit"
-            form="add-partitions-form"
-            disabledReason={error}
-            data-testid="add-partitions-submit"
-          >
-            Add {count !== null && count > present ? plural(count - present, "partition") : ""}
-          </Button>
-        </>
+        <CancelOrConfirm
+          onCancel={onClose}
+          type="submit"
+          form="add-partitions-form"
+          disabledReason={error}
+          data-testid="add-partitions-submit"
+        >
+          Add {count !== null && count > present ? plural(count - present, "partition") : ""}
+        </CancelOrConfirm>
       }
     >
       <form id="add-partitions-form" onSubmit={submit} className="flex flex-col gap-4">
-        <Field label="New partition count" error={error}>
-          {(aria) => (
-            <input
-              {...aria}
-              autoFocus
-              inputMode="numeric"
-              className="field w-32"
-              value={text}
-              onChange={(event) => setText(event.target.value)}
-              data-testid="add-partitions-count"
-            />
-          )}
-        </Field>
+        <InputField
+          label="New partition count"
+          error={error}
+          autoFocus
+          inputMode="numeric"
+          className="field w-32"
+          value={text}
+          onChange={(event) => setText(event.target.value)}
+          data-testid="add-partitions-count"
+        />
         <ShellLines
           curl={curl({ method: "PATCH", path: `/topics/${topic}`, json: { partitions: count ?? present + 1 } })}
           kafka={kafkaAddPartitions(servers, [topic], count ?? present + 1)}

@@ -4,7 +4,7 @@ import type { ComponentProps } from "react";
 import { explain } from "../../../rest/problem-error.ts";
 import { readSubjects } from "../../../rest/schemas.ts";
 import { classNames } from "../../../ui/class-names.ts";
-import { Field } from "../../../ui/field.tsx";
+import { InputField, SelectField } from "../../../ui/field.tsx";
 import { type Part, type PartFormat, type SchemaChoice, shownText, withFormat, withTyped } from "./draft-part.ts";
 
 interface PartProps {
@@ -89,45 +89,34 @@ export function SchemaSelect({
   );
   return (
     <div className="grid gap-x-4 gap-y-1.5 sm:grid-cols-2">
-      <Field
+      <SelectField
         label={label}
         error={subjects.isError ? explain(subjects.error).text : null}
         help={subjects.data?.length === 0 ? "No schema is registered yet." : undefined}
+        value={schema === null ? "" : nameOf(schema)}
+        onChange={(event) => {
+          const chosen = choices.get(event.target.value);
+          // Another version of a subject has the same messages.
+          const message = chosen?.subject === schema?.subject ? schema?.message : chosen?.message;
+          if (chosen) onChange({ ...part, schema: { ...chosen, message: message ?? "" } });
+        }}
+        data-testid={testId}
       >
-        {(aria) => (
-          <select
-            {...aria}
-            className="field"
-            value={schema === null ? "" : nameOf(schema)}
-            onChange={(event) => {
-              const chosen = choices.get(event.target.value);
-              // Another version of a subject has the same messages.
-              const message = chosen?.subject === schema?.subject ? schema?.message : chosen?.message;
-              if (chosen) onChange({ ...part, schema: { ...chosen, message: message ?? "" } });
-            }}
-            data-testid={testId}
-          >
-            {schema === null && <option value="">Select a schema</option>}
-            {Array.from(choices, ([name, { type, id }]) => (
-              <option key={name} value={name}>{`${name} (${type}, ID ${id})`}</option>
-            ))}
-          </select>
-        )}
-      </Field>
+        {schema === null && <option value="">Select a schema</option>}
+        {Array.from(choices, ([name, { type, id }]) => (
+          <option key={name} value={name}>{`${name} (${type}, ID ${id})`}</option>
+        ))}
+      </SelectField>
       {schema?.type === "PROTOBUF" && (
-        <Field label="Message">
-          {(aria) => (
-            <input
-              {...aria}
-              className="field mono"
-              placeholder="first message in the file"
-              spellCheck={false}
-              value={schema.message}
-              onChange={(event) => onChange({ ...part, schema: { ...schema, message: event.target.value } })}
-              data-testid={`${testId}-message`}
-            />
-          )}
-        </Field>
+        <InputField
+          label="Message"
+          className="field mono"
+          placeholder="first message in the file"
+          spellCheck={false}
+          value={schema.message}
+          onChange={(event) => onChange({ ...part, schema: { ...schema, message: event.target.value } })}
+          data-testid={`${testId}-message`}
+        />
       )}
     </div>
   );

@@ -8,7 +8,7 @@ import { http } from "../../../rest/http.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
-import { Field } from "../../../ui/field.tsx";
+import { Field, SelectField } from "../../../ui/field.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { isUntouched, newPart, type Part, type PartFormat, withFormat } from "./draft-part.ts";
 import { blankDraft, checkDraft, envelopeText } from "./envelope.ts";
@@ -136,39 +136,29 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
                 </div>
               )}
             </Field>
-            <Field label="Partition">
-              {(aria) => (
-                <select
-                  {...aria}
-                  className="field"
-                  value={draft.partition}
-                  onChange={(event) => setDraft({ ...draft, partition: event.target.value })}
-                  data-testid="produce-partition"
-                >
-                  <option value="">By key</option>
-                  {[...new Set([...offered, draft.partition || "0"])].map((p) => (
-                    <option key={p} value={p}>
-                      {p}
-                    </option>
-                  ))}
-                </select>
-              )}
-            </Field>
-            <Field label="Acks">
-              {(aria) => (
-                <select
-                  {...aria}
-                  className="field"
-                  value={acks}
-                  onChange={(event) => setAcks(event.target.value)}
-                  data-testid="produce-acks"
-                >
-                  <option value="all">acks=all</option>
-                  <option value="1">acks=1</option>
-                  <option value="0">acks=0</option>
-                </select>
-              )}
-            </Field>
+            <SelectField
+              label="Partition"
+              value={draft.partition}
+              onChange={(event) => setDraft({ ...draft, partition: event.target.value })}
+              data-testid="produce-partition"
+            >
+              <option value="">By key</option>
+              {[...new Set([...offered, draft.partition || "0"])].map((p) => (
+                <option key={p} value={p}>
+                  {p}
+                </option>
+              ))}
+            </SelectField>
+            <SelectField
+              label="Acks"
+              value={acks}
+              onChange={(event) => setAcks(event.target.value)}
+              data-testid="produce-acks"
+            >
+              <option value="all">acks=all</option>
+              <option value="1">acks=1</option>
+              <option value="0">acks=0</option>
+            </SelectField>
           </div>
           {draft.key.format === "schema" && (
             <SchemaSelect

@@ -1,6 +1,6 @@
 import type { TopicFields } from "@vitrine/api";
 import { leadingSettings, settingFault, settingValue } from "../../../format/setting-labels.ts";
-import { Field } from "../../../ui/field.tsx";
+import { Field, InputField } from "../../../ui/field.tsx";
 import { SettingInput } from "../../../ui/setting-input.tsx";
 import { wholeNumber } from "../../../url/search.ts";
 import type { TopicAct, TopicActKind } from "./topic-act.ts";
@@ -47,19 +47,16 @@ export function draftFault(draft: ActDraft): string | null {
 export function ActForm({ draft, onChange }: { draft: ActDraft; onChange: (draft: ActDraft) => void }) {
   if (draft.kind === "partitions")
     return (
-      <Field label="New partition count of each topic" error={draftFault(draft)}>
-        {(aria) => (
-          <input
-            {...aria}
-            autoFocus
-            inputMode="numeric"
-            className="field w-32"
-            value={draft.partitions}
-            onChange={(event) => onChange({ ...draft, partitions: event.target.value })}
-            data-testid="many-topics-partitions"
-          />
-        )}
-      </Field>
+      <InputField
+        label="New partition count of each topic"
+        error={draftFault(draft)}
+        autoFocus
+        inputMode="numeric"
+        className="field w-32"
+        value={draft.partitions}
+        onChange={(event) => onChange({ ...draft, partitions: event.target.value })}
+        data-testid="many-topics-partitions"
+      />
     );
   if (draft.kind !== "config") return null;
   return (

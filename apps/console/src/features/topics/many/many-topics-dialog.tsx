@@ -7,8 +7,8 @@ import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { useRows } from "../../../live/selectors.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { Button } from "../../../ui/button.tsx";
-import { Dialog } from "../../../ui/dialog.tsx";
-import { Field } from "../../../ui/field.tsx";
+import { CancelOrConfirm, Dialog } from "../../../ui/dialog.tsx";
+import { InputField } from "../../../ui/field.tsx";
 import { ShellLines } from "../../../ui/shell-lines.tsx";
 import { ActForm, blankDraft, draftFault, draftOf } from "./act-form.tsx";
 import { runAll } from "./run-all.ts";
@@ -95,18 +95,16 @@ export function ManyTopicsDialog({
       testId="many-topics-dialog"
       footer={
         phase === "asking" ? (
-          <>
-            <Button onClick={close}>Cancel</Button>
-            <Button
-              tone={losesData ? "danger" : "primary"}
-              type="submit"
-              form="many-topics-form"
-              disabledReason={reason}
-              data-testid="many-topics-confirm"
-            >
-              {button}
-            </Button>
-          </>
+          <CancelOrConfirm
+            onCancel={close}
+            tone={losesData ? "danger" : "primary"}
+            type="submit"
+            form="many-topics-form"
+            disabledReason={reason}
+            data-testid="many-topics-confirm"
+          >
+            {button}
+          </CancelOrConfirm>
         ) : (
           <>
             <p className="mr-auto text-sm" role="status" data-testid="many-topics-progress" data-phase={phase}>
@@ -137,20 +135,15 @@ export function ManyTopicsDialog({
           </p>
         )}
         {phase === "asking" && losesData && (
-          <Field label={`Type ${phrase} to confirm`}>
-            {(aria) => (
-              <input
-                {...aria}
-                autoFocus={kind !== "config"}
-                autoComplete="off"
-                spellCheck={false}
-                className="field"
-                value={typed}
-                onChange={(event) => setTyped(event.target.value)}
-                data-testid="many-topics-typed"
-              />
-            )}
-          </Field>
+          <InputField
+            label={`Type ${phrase} to confirm`}
+            autoFocus={kind !== "config"}
+            autoComplete="off"
+            spellCheck={false}
+            value={typed}
+            onChange={(event) => setTyped(event.target.value)}
+            data-testid="many-topics-typed"
+          />
         )}
         {act && able.length > 0 && (
           <ShellLines curl={curlForAll(act, able)} kafka={kafkaForAll(act, able, servers)} testId="many-topics-curl" />
