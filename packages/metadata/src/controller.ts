@@ -8,8 +8,8 @@
  * It is created once this node is the leader and has replayed the log up to the start of its epoch (KAFKA-15345). The
  * first command is `becameActive`.
  */
-import type { Offset, Random } from "@vitrine/core";
-import { Offset as toOffset, invariant } from "@vitrine/core";
+import type { Random } from "@vitrine/core";
+import { invariant } from "@vitrine/core";
 import { logAction } from "./actions/log-action.ts";
 import { becameActive } from "./control/activation.ts";
 import { alterPartition } from "./control/alter-partition.ts";
@@ -90,12 +90,6 @@ export class Controller {
   /** The broker in the controller's own process never times out: it is running whenever the controller is. */
   hear(brokerId: number, nowMs: number): void {
     this.#control.sessions.hear(brokerId, nowMs);
-  }
-
-  /** The last metadata offset that a broker reported as applied; -1 before its first heartbeat to this controller. */
-  brokerMetadataOffset(brokerId: number): Offset | -1 {
-    const offset = this.#control.sessions.metadataOffset(brokerId);
-    return offset < 0 ? -1 : toOffset(offset);
   }
 
   readonly #handlers: Handlers = {

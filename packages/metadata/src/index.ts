@@ -18,7 +18,6 @@ export * from "./image/image.ts";
 export type { LeaderRecoveryState, PartitionImage } from "./image/partition-map.ts";
 export * from "./image/loader.ts";
 export * from "./partitions/placement.ts";
-export * from "./partitions/preview.ts";
 export * from "./image/records.ts";
 export * from "./scram-credentials.ts";
 export * from "./image/snapshot.ts";

@@ -104,11 +104,6 @@ export function patchBatch(bytes: Uint8Array, baseOffset: number, leaderEpoch: n
   view.setInt32(BATCH_AT.leaderEpoch, leaderEpoch);
 }
 
-/** The CRC-32C in the batch header, which covers the bytes from `attributes` to the end. */
-export function batchCrc(bytes: Uint8Array, at = 0): number {
-  return new DataView(bytes.buffer, bytes.byteOffset + at).getUint32(BATCH_AT.crc);
-}
-
 /** One batch of a records field, as a view. */
 export interface BatchSlice {
   readonly bytes: Uint8Array;

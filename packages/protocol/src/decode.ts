@@ -1,5 +1,5 @@
 import type { ApiCodec } from "./codec.ts";
-import { apiName, apiRow, type ApiKeyNumber, type RequestOf, type ResponseOf } from "./api-keys.ts";
+import { apiName, apiRow, type ApiKeyNumber, type ResponseOf } from "./api-keys.ts";
 import { API_CODECS } from "./gen/codecs.ts";
 import { readRequestHeader, readResponseHeader, type RequestFrameHeader } from "./header.ts";
 import { ProtocolError } from "./protocol-error.ts";
@@ -73,18 +73,6 @@ export function decodeRequest(frame: Uint8Array): DecodedRequest {
   } catch (error) {
     throw named(error, `${apiName(apiKey)} request v${apiVersion}`);
   }
-}
-
-/** Only the body, for callers that have read the header. */
-export function decodeRequestBody<K extends ApiKeyNumber>(
-  apiKey: K,
-  apiVersion: number,
-  bytes: Uint8Array,
-): RequestOf<K> {
-  const reader = new Reader(bytes);
-  const body = codecOf(apiKey, apiVersion).readRequest(reader, apiVersion) as RequestOf<K>;
-  reader.finish();
-  return body;
 }
 
 export interface DecodedResponse<Body = unknown> {

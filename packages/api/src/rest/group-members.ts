@@ -24,7 +24,6 @@ export const GroupIdSchema = Type.String({ minLength: 1, maxLength: 249 });
 export const CommitModeSchema = Type.Union([Type.Literal("manual"), Type.Literal("delivered")], {
   description: "manual: commit only on request. delivered: each poll commits the records of the previous poll",
 });
-export type CommitMode = Static<typeof CommitModeSchema>;
 
 export const StartSchema = Type.Union([Type.Literal("earliest"), Type.Literal("latest")], {
   description: "where to start in a partition without a committed offset; default earliest",

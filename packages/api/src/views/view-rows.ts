@@ -196,11 +196,6 @@ export function isrOf(row: Row): number[] {
   return fromMask(partitionColumns.get(row, "isr"), partitionColumns.get(row, "replicas"));
 }
 
-/** The eligible leader replicas of a partition row (KIP-966), as node ids. */
-export function elrOf(row: Row): number[] {
-  return fromMask(partitionColumns.get(row, "elr"), partitionColumns.get(row, "replicas"));
-}
-
 function fromMask(mask: number, replicas: readonly number[]): number[] {
   return replicas.filter((_, index) => inMask(mask, index));
 }

@@ -23,8 +23,6 @@ export type ViewSpec =
   /** What this process knows by itself; the gateway merges these of all brokers. Not for people. */
   | { readonly kind: "node" };
 
-export type ViewKind = ViewSpec["kind"];
-
 const CLIENT_METRICS = "client-metrics:";
 
 /** Reads the name of a view (`cluster`, `topic:orders`, `partition:orders/0`, `group:billing`); null when there is no such view. */

@@ -38,8 +38,6 @@ export interface BrokerSettings {
   readonly fetchMaxBytes: number;
   /** `telemetry.max.bytes` */
   readonly telemetryMaxBytes: number;
-  /** `message.max.bytes` */
-  readonly messageMaxBytes: number;
   /** `num.partitions` */
   readonly numPartitions: number;
   /** `default.replication.factor` */
@@ -117,7 +115,6 @@ export function readSettings(config: BrokerConfig): BrokerSettings {
     replicaFetchResponseMaxBytes: Math.max(1, number("replica.fetch.response.max.bytes", 10_485_760)),
     fetchMaxBytes: number("fetch.max.bytes", 57_671_680),
     telemetryMaxBytes: number("telemetry.max.bytes", 1_048_576),
-    messageMaxBytes: number("message.max.bytes", 1_048_588),
     numPartitions: number("num.partitions", 1),
     defaultReplicationFactor: number("default.replication.factor", 1),
     minInsyncReplicas: number("min.insync.replicas", 1),

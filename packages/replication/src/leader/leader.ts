@@ -11,7 +11,6 @@ import { highWatermark } from "./high-watermark.ts";
 import { type IsrVerdict, IsrState } from "./isr.ts";
 import { earliest } from "../deadline.ts";
 import { checkFetch, readableEnd } from "../fetch/check-fetch.ts";
-import { latestEpoch } from "../log-epochs.ts";
 import type { PartitionContext } from "../partition-context.ts";
 import { ReplicaProgress } from "./replica-progress.ts";
 import type {
@@ -373,10 +372,5 @@ export class Leader {
       added: isr.filter((id) => !before.includes(id)),
       removed: before.filter((id) => !isr.includes(id)),
     });
-  }
-
-  /** Newest epoch in the log, for leader-epoch queries of clients. */
-  get latestEpochInLog(): number {
-    return latestEpoch(this.#context.log);
   }
 }

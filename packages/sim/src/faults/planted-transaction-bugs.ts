@@ -75,8 +75,6 @@ export const PLANTED_TRANSACTION_BUGS = [
   },
 ] as const satisfies readonly { bug: string; is: string; profile: string; seeds: number }[];
 
-export type PlantedTransactionBug = (typeof PLANTED_TRANSACTION_BUGS)[number]["bug"];
-
 type Bugs = ReadonlySet<string>;
 
 /** What of a partition's log is otherwise. */
