@@ -3,7 +3,7 @@ import { newBrokerHeartbeatRequest, newBrokerRegistrationRequest } from "@vitrin
 import { expect, test } from "vitest";
 import { supportedFeatures } from "./features.ts";
 import { brokerRegistrationChangeRecord, partitionChangeRecord } from "./image/records.ts";
-import { CLUSTER_ID, TestCluster } from "./test-cluster.ts";
+import { CLUSTER_ID, TestCluster } from "../test/test-cluster.ts";
 
 const T = "t";
 

@@ -1,7 +1,7 @@
 import { errorFromCode } from "@vitrine/core";
 import { newUpdateFeaturesRequest, newUpdateFeaturesRequestFeatureUpdateKey } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
-import { TestCluster } from "./test-cluster.ts";
+import { TestCluster } from "../test/test-cluster.ts";
 
 const ELR = "eligible.leader.replicas.version";
 const UPGRADE = 1;

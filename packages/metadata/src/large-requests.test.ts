@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { Draft } from "./control/draft.ts";
 import { topicRecord } from "./image/records.ts";
 import { repeated } from "./repeated.ts";
-import { TestCluster } from "./test-cluster.ts";
+import { TestCluster } from "../test/test-cluster.ts";
 
 test("what stands more than once is told once", () => {
   expect([...repeated(["a", "b", "a", "c", "a", "b"])]).toEqual(["a", "b"]);

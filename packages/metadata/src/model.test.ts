@@ -16,7 +16,7 @@ import type { ControllerEvent } from "./controller-types.ts";
 import { type MetadataImage, elrEnabled, isActive } from "./image/image.ts";
 import type { PartitionImage } from "./image/partition-map.ts";
 import { imageFromSnapshot, snapshotRecords } from "./image/snapshot.ts";
-import { CLUSTER_ID, TestCluster } from "./test-cluster.ts";
+import { CLUSTER_ID, TestCluster } from "../test/test-cluster.ts";
 
 const BROKERS: readonly NodeId[] = [1, 2, 3, 4];
 const TOPICS = ["a", "b", "c"];

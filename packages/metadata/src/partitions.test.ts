@@ -3,7 +3,7 @@ import { errorCode, errorFromCode } from "@vitrine/core";
 import { newElectLeadersRequest } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { partitionChangeRecord } from "./image/records.ts";
-import { TestCluster } from "./test-cluster.ts";
+import { TestCluster } from "../test/test-cluster.ts";
 
 const T = "t";
 

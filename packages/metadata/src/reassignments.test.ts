@@ -6,7 +6,7 @@ import {
   newListPartitionReassignmentsRequest,
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
-import { TestCluster } from "./test-cluster.ts";
+import { TestCluster } from "../test/test-cluster.ts";
 
 function reassign(
   cluster: TestCluster,

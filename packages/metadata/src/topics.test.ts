@@ -7,7 +7,7 @@ import {
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { configRecord, partitionRecord, removeTopicRecord, topicRecord } from "./image/records.ts";
-import { TestCluster } from "./test-cluster.ts";
+import { TestCluster } from "../test/test-cluster.ts";
 
 const T = "t";
 

@@ -13,7 +13,7 @@ import type { Command } from "../controller-types.ts";
 import { sameCluster } from "../image/diff.ts";
 import { ACTIONS_MAX } from "../image/image.ts";
 import { imageFromSnapshot, snapshotRecords } from "../image/snapshot.ts";
-import { CLUSTER_ID, TestCluster } from "../test-cluster.ts";
+import { CLUSTER_ID, TestCluster } from "../../test/test-cluster.ts";
 
 const TOPIC = 2;
 const BROKER = 4;

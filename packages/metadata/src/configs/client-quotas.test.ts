@@ -10,7 +10,7 @@ import { describeClientQuotas } from "./client-quotas.ts";
 import { describeUserScramCredentials } from "../scram-credentials.ts";
 import { imageFromSnapshot, snapshotRecords } from "../image/snapshot.ts";
 import { sameCluster } from "../image/diff.ts";
-import { CLUSTER_ID, TestCluster } from "../test-cluster.ts";
+import { CLUSTER_ID, TestCluster } from "../../test/test-cluster.ts";
 
 type Entity = readonly (readonly [type: string, name: string | null])[];
 type Op = readonly [key: string, value: number | null];

@@ -10,7 +10,7 @@ import { BROKER_CONFIGS, brokerConfigDef } from "./broker-configs.ts";
 import { describeConfigs } from "./describe-configs.ts";
 import { effectiveTopicConfig } from "./effective-configs.ts";
 import { configRecord } from "../image/records.ts";
-import { TestCluster } from "../test-cluster.ts";
+import { TestCluster } from "../../test/test-cluster.ts";
 import { TOPIC_CONFIGS } from "./topic-configs.ts";
 
 const TOPIC = 2;

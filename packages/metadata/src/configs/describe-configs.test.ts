@@ -7,7 +7,7 @@ import { describeConfigs } from "./describe-configs.ts";
 import { sameCluster } from "../image/diff.ts";
 import { GROUP_CONFIGS } from "./group-configs.ts";
 import { imageFromSnapshot, snapshotRecords } from "../image/snapshot.ts";
-import { CLUSTER_ID, TestCluster } from "../test-cluster.ts";
+import { CLUSTER_ID, TestCluster } from "../../test/test-cluster.ts";
 import { TOPIC_CONFIGS } from "./topic-configs.ts";
 
 const TOPIC = 2;

@@ -15,7 +15,7 @@ import { MetadataLoader } from "./loader.ts";
 import type { MetadataRecord } from "./records.ts";
 import { configRecord, featureLevelRecord, partitionChangeRecord, topicRecord } from "./records.ts";
 import { imageFromSnapshot, snapshotRecords } from "./snapshot.ts";
-import { CLUSTER_ID, TestCluster } from "../test-cluster.ts";
+import { CLUSTER_ID, TestCluster } from "../../test/test-cluster.ts";
 
 const T = "t";
 

@@ -10,7 +10,7 @@ import {
   newCreateTopicsRequestCreatableTopic,
   newIncrementalAlterConfigsRequest,
 } from "@vitrine/protocol/types";
-import { applyRecords } from "./image/apply.ts";
+import { applyRecords } from "../src/image/apply.ts";
 import type {
   Command,
   CommandType,
@@ -18,14 +18,14 @@ import type {
   ControllerSettings,
   Decision,
   ReplyOf,
-} from "./controller-types.ts";
-import { defaultControllerSettings } from "./controller-settings.ts";
-import { Controller } from "./controller.ts";
-import { sameCluster } from "./image/diff.ts";
-import { supportedFeatures } from "./features.ts";
-import { type MetadataImage, emptyImage } from "./image/image.ts";
-import type { PartitionImage } from "./image/partition-map.ts";
-import type { MetadataRecord } from "./image/records.ts";
+} from "../src/controller-types.ts";
+import { defaultControllerSettings } from "../src/controller-settings.ts";
+import { Controller } from "../src/controller.ts";
+import { sameCluster } from "../src/image/diff.ts";
+import { supportedFeatures } from "../src/features.ts";
+import { type MetadataImage, emptyImage } from "../src/image/image.ts";
+import type { PartitionImage } from "../src/image/partition-map.ts";
+import type { MetadataRecord } from "../src/image/records.ts";
 
 export const CLUSTER_ID = "Vd5cXyTtQ7W8DqTzA0Ib3g";
 

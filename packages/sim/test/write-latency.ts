@@ -4,10 +4,10 @@
  * is time that writes spend waiting for each other.
  */
 import { ANONYMOUS, invariant, type NodeId } from "@vitrine/core";
-import { Chance } from "./seeded-random.ts";
-import { createTopic, createTopicError, produce, produceOutcome } from "./clients/client-requests.ts";
-import { Cluster } from "./cluster/cluster.ts";
-import { VirtualTime } from "./cluster/scheduler.ts";
+import { Chance } from "../src/seeded-random.ts";
+import { createTopic, createTopicError, produce, produceOutcome } from "../src/clients/client-requests.ts";
+import { Cluster } from "../src/cluster/cluster.ts";
+import { VirtualTime } from "../src/cluster/scheduler.ts";
 
 export interface LatencySpec {
   /** One record each, over six partitions. */
