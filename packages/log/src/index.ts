@@ -23,3 +23,4 @@ export * from "./producers/producer-state.ts";
 export * from "./store/queued-store.ts";
 export * from "./producers/transaction-marker.ts";
 export * from "./compaction/virtual-segments.ts";
+export * from "./memory/stored-log.ts";

@@ -2,41 +2,19 @@
  * A passive in-memory disk. Its driver decides when a hand-over commits, when reads complete, when the disk fails, and
  * what survives a crash. The simulator uses it, and so does the gateway, in `auto` mode.
  */
-import { invariant, Offset, type Uuid } from "@vitrine/core";
-import { abortedAfter, abortedAmong } from "../producers/aborted-transactions.ts";
+import type { Uuid } from "@vitrine/core";
+import { abortedAmong } from "../producers/aborted-transactions.ts";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";
 import type { RecordFormat } from "../compaction/compaction.ts";
-import type { EpochEntry } from "../store/epoch-cache.ts";
 import { youngFrom } from "../store/index-timestamp.ts";
 import { anywhere, type KeySearch } from "../store/key-search.ts";
 import type { DiskReport, LoadedDisk, LogDisk } from "../store/log-disk.ts";
-import { type HandOver, type LoadedLog, type LogOp, type SizeReport, takesAway } from "../store/log-op.ts";
-import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
-import { MemoryCleaner, replaced, surveyOf } from "./memory-cleaner.ts";
-import type {
-  LogDescriptor,
-  LogKey,
-  QuorumStateRecord,
-  ReadSpec,
-  SnapshotFile,
-  StoreHealth,
-  Ticket,
-} from "../partition-log.ts";
-import type { ProducerEntry } from "../producers/producer-state.ts";
+import { type HandOver, type SizeReport, takesAway } from "../store/log-op.ts";
+import type { OffsetRange } from "../types.ts";
+import { MemoryCleaner, surveyOf } from "./memory-cleaner.ts";
+import type { LogKey, QuorumStateRecord, ReadSpec, SnapshotFile, StoreHealth, Ticket } from "../partition-log.ts";
 import type { SurveySpec } from "../compaction/virtual-segments.ts";
-
-interface StoredLog {
-  readonly descriptor: LogDescriptor;
-  readonly logStartOffset: Offset;
-  readonly logEndOffset: Offset;
-  readonly highWatermark: Offset;
-  readonly cleanedTo: Offset;
-  readonly cleanings: number;
-  readonly batches: readonly Batch[];
-  readonly epochs: readonly EpochEntry[];
-  readonly producers: ReadonlyMap<number, ProducerEntry>;
-  readonly aborted: readonly AbortedTransaction[];
-}
+import { applyLogOp, emptyStoredLog, loadedLog, selectBatches, type StoredLog, storedLogSize } from "./stored-log.ts";
 
 /** A snapshot of an in-memory disk, passed from one incarnation of a node to the next. */
 export interface DurableState {
@@ -78,7 +56,7 @@ export class MemoryDisk implements LogDisk {
     this.#cleaner = new MemoryCleaner(options.format ?? null);
     this.loaded = {
       directoryId: state.directoryId,
-      logs: [...state.logs.values()].map(loadedFrom),
+      logs: [...state.logs.values()].map(loadedLog),
       quorumState: state.quorumState,
       snapshot: state.snapshot,
       cleanShutdown: true,
@@ -110,7 +88,7 @@ export class MemoryDisk implements LogDisk {
           error: "OFFSET_OUT_OF_RANGE",
           reason: `offset ${spec.from} of ${key} was deleted`,
         };
-      const batches = select(log.batches, spec);
+      const batches = selectBatches(log.batches, spec);
       return { type: "read", id, batches, aborted: abortedAmong(log.aborted, spec.from, batches) };
     });
   }
@@ -234,142 +212,40 @@ export class MemoryDisk implements LogDisk {
   }
 }
 
-function loadedFrom(log: StoredLog): LoadedLog {
-  return {
-    descriptor: log.descriptor,
-    logStartOffset: log.logStartOffset,
-    logEndOffset: log.logEndOffset,
-    highWatermark: log.highWatermark,
-    sizeBytes: sizeOf(log),
-    maxTimestampMs: newestOf(log),
-    cleanedTo: log.cleanedTo,
-    cleanings: log.cleanings,
-    epochs: log.epochs,
-    producers: [...log.producers.values()],
-  };
-}
-
-function newestOf(log: StoredLog): number {
-  return log.batches.reduce((newest, batch) => Math.max(newest, batch.facts.maxTimestampMs), -1);
-}
-
-function sizeOf(log: StoredLog): number {
-  return log.batches.reduce((sum, batch) => sum + batch.bytes.byteLength, 0);
-}
-
-function select(batches: readonly Batch[], spec: ReadSpec): Batch[] {
-  const found: Batch[] = [];
-  let bytes = 0;
-  for (const batch of batches) {
-    if (batch.facts.lastOffset < spec.from) continue;
-    if (batch.facts.lastOffset >= spec.upTo) break;
-    bytes += batch.bytes.byteLength;
-    if (found.length > 0 && bytes > spec.maxBytes) break;
-    found.push(batch);
-  }
-  return found;
-}
-
 function sizesOf(state: DurableState, handOver: HandOver): SizeReport[] {
   const keys = new Set<LogKey>();
   for (const op of handOver.ops) if (takesAway(op)) keys.add(op.key);
   return [...keys].flatMap((key) => {
     const log = state.logs.get(key);
-    return log ? [{ key, ticket: handOver.ticket, sizeBytes: sizeOf(log), maxTimestampMs: newestOf(log) }] : [];
+    return log ? [{ key, ticket: handOver.ticket, ...storedLogSize(log) }] : [];
   });
 }
 
-/** Batches are appended to a copy once per hand-over and log, so that an earlier state stays what it was. */
+/** Each log is copied before its first change, so that earlier states are not modified. */
 function applyHandOver(state: DurableState, handOver: HandOver): DurableState {
   const logs = new Map(state.logs);
   let { quorumState, snapshot } = state;
-  const growing = new Map<LogKey, Batch[]>();
+  const copies = new Set<StoredLog>();
   for (const op of handOver.ops) {
     if (op.type === "quorum-state") quorumState = op.state;
     else if (op.type === "snapshot") snapshot = op.snapshot;
     else if (op.type === "create") {
       const known = logs.get(op.descriptor.key);
-      logs.set(op.descriptor.key, known ? { ...known, descriptor: op.descriptor } : emptyLog(op.descriptor));
-    } else if (op.type === "remove") {
-      logs.delete(op.key);
-      growing.delete(op.key);
-    } else {
-      const log = logs.get(op.key);
+      logs.set(op.descriptor.key, known ? { ...known, descriptor: op.descriptor } : emptyStoredLog(op.descriptor));
+    } else if (op.type === "remove") logs.delete(op.key);
+    else {
+      let log = logs.get(op.key);
       // A log removed in the same turn may still have operations behind it.
-      if (log) logs.set(op.key, applyOp(log, op, growing));
+      if (!log) continue;
+      if (!copies.has(log)) {
+        log = { ...log, batches: [...log.batches], producers: new Map(log.producers) };
+        copies.add(log);
+        logs.set(op.key, log);
+      }
+      applyLogOp(log, op);
+      if (op.type === "truncate" && log.highWatermark > op.offset) log.highWatermark = op.offset;
+      if (op.type === "log-start" && log.highWatermark < op.offset) log.highWatermark = op.offset;
     }
   }
   return { ...state, logs, quorumState, snapshot };
-}
-
-type LogChange = Exclude<Extract<LogOp, { readonly key: LogKey }>, { readonly type: "remove" }>;
-
-function applyOp(before: StoredLog, op: LogChange, growing: Map<LogKey, Batch[]>): StoredLog {
-  const aborted = abortedAfter(before.aborted, op);
-  const log = aborted === before.aborted ? before : { ...before, aborted };
-  switch (op.type) {
-    case "append": {
-      invariant(op.batch.facts.baseOffset >= log.logEndOffset, `the disk received a batch of ${op.key} out of order`);
-      let batches = growing.get(op.key);
-      if (!batches || batches !== log.batches) growing.set(op.key, (batches = [...log.batches]));
-      batches.push(op.batch);
-      return { ...log, batches, logEndOffset: Offset(op.batch.facts.lastOffset + 1) };
-    }
-    case "aborted":
-      return log;
-    case "truncate":
-      return {
-        ...log,
-        batches: log.batches.filter((batch) => batch.facts.lastOffset < op.offset),
-        logEndOffset: op.offset,
-        logStartOffset: op.logStartOffset,
-        highWatermark: log.highWatermark < op.offset ? log.highWatermark : op.offset,
-        cleanedTo: log.cleanedTo < op.offset ? log.cleanedTo : op.offset,
-      };
-    case "restart":
-      return {
-        ...log,
-        batches: [],
-        logStartOffset: op.offset,
-        logEndOffset: op.offset,
-        highWatermark: op.offset,
-        cleanedTo: log.cleanedTo < op.offset ? log.cleanedTo : op.offset,
-      };
-    case "replace":
-      return { ...log, batches: replaced(log.batches, op) };
-    case "cleaned-to":
-      return { ...log, cleanedTo: op.offset, cleanings: op.cleanings };
-    case "log-start":
-      return {
-        ...log,
-        logStartOffset: op.offset,
-        highWatermark: log.highWatermark > op.offset ? log.highWatermark : op.offset,
-        batches: log.batches.filter((batch) => batch.facts.lastOffset >= op.offset),
-      };
-    case "high-watermark":
-      return { ...log, highWatermark: op.offset };
-    case "epochs":
-      return { ...log, epochs: op.entries };
-    case "producers": {
-      const producers = new Map(log.producers);
-      for (const entry of op.changed) producers.set(entry.producerId, entry);
-      for (const id of op.removed) producers.delete(id);
-      return { ...log, producers };
-    }
-  }
-}
-
-function emptyLog(descriptor: LogDescriptor): StoredLog {
-  return {
-    descriptor,
-    logStartOffset: Offset(0),
-    logEndOffset: Offset(0),
-    highWatermark: Offset(0),
-    cleanedTo: Offset(0),
-    cleanings: 0,
-    batches: [],
-    epochs: [],
-    producers: new Map(),
-    aborted: [],
-  };
 }

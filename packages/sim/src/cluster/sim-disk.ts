@@ -6,12 +6,14 @@ import { invariant, type Uuid } from "@vitrine/core";
 import {
   abortedAmong,
   anywhere,
+  applyLogOp,
   type CleanRequest,
   type DiskReport,
+  emptyStoredLog,
   type HandOver,
   type KeySearch,
   type LoadedDisk,
-  type LoadedLog,
+  loadedLog,
   type LogDescriptor,
   type LogDisk,
   type LogKey,
@@ -19,8 +21,11 @@ import {
   type OffsetRange,
   type QuorumStateRecord,
   type ReadSpec,
+  selectBatches,
   type SizeReport,
   type SnapshotFile,
+  type StoredLog,
+  storedLogSize,
   type StoreHealth,
   surveyOf,
   type SurveySpec,
@@ -29,7 +34,6 @@ import {
 } from "@vitrine/log";
 import { recordFormat } from "@vitrine/protocol";
 import type { Chance } from "../seeded-random.ts";
-import { change, countOf, type DiskLog, newDiskLog, select } from "./disk-log.ts";
 import type { VirtualTime } from "./scheduler.ts";
 
 /** Strength of the disk's faults; all 0 is a good disk. */
@@ -45,7 +49,7 @@ export interface DiskFaults {
 
 export class SimDisk {
   directoryId: Uuid;
-  readonly logs = new Map<LogKey, DiskLog>();
+  readonly logs = new Map<LogKey, StoredLog>();
   readonly #time: VirtualTime;
   readonly #chance: Chance;
   #quorumState: QuorumStateRecord | null = null;
@@ -126,17 +130,7 @@ export class SimDisk {
   }
 
   #loaded(): LoadedDisk {
-    const logs = [...this.logs.values()].map((log): LoadedLog => ({
-      descriptor: log.descriptor,
-      logStartOffset: log.logStartOffset,
-      logEndOffset: log.logEndOffset,
-      highWatermark: log.highWatermark,
-      ...countOf(log),
-      cleanedTo: log.cleanedTo,
-      cleanings: log.cleanings,
-      epochs: log.epochs,
-      producers: [...log.producers.values()],
-    }));
+    const logs = [...this.logs.values()].map(loadedLog);
     const { directoryId } = this;
     return { directoryId, logs, quorumState: this.#quorumState, snapshot: this.#snapshot, cleanShutdown: true };
   }
@@ -152,8 +146,8 @@ export class SimDisk {
       else {
         const log = this.logs.get(op.key);
         if (!log) continue;
-        change(log, op);
-        if (takesAway(op)) sizes.push({ key: op.key, ticket: handOver.ticket, ...countOf(log) });
+        applyLogOp(log, op);
+        if (takesAway(op)) sizes.push({ key: op.key, ticket: handOver.ticket, ...storedLogSize(log) });
       }
     }
     return sizes;
@@ -165,7 +159,7 @@ export class SimDisk {
       existing.descriptor = descriptor;
       return;
     }
-    this.logs.set(descriptor.key, newDiskLog(descriptor));
+    this.logs.set(descriptor.key, emptyStoredLog(descriptor));
   }
 }
 
@@ -176,7 +170,7 @@ interface SessionPorts {
   readonly nearlyFull: () => boolean;
   readonly hangsUntilMs: () => number;
   readonly apply: (handOver: HandOver) => SizeReport[];
-  readonly log: (key: LogKey) => DiskLog | undefined;
+  readonly log: (key: LogKey) => StoredLog | undefined;
 }
 
 /** One life of a process on the disk. */
@@ -216,7 +210,7 @@ class Session implements LogDisk {
       const log = this.#ports.log(key);
       if (!log || spec.from < log.logStartOffset)
         return this.#report({ type: "read-failed", id, error: "OFFSET_OUT_OF_RANGE", reason: "not on disk" });
-      const batches = select(log.batches, spec);
+      const batches = selectBatches(log.batches, spec);
       this.#report({ type: "read", id, batches, aborted: abortedAmong(log.aborted, spec.from, batches) });
     });
   }

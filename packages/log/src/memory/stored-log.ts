@@ -1,19 +1,14 @@
-/** The on-disk state of one log, and how each operation changes it. */
+/** One log of an in-memory or simulated disk, and how each operation changes it. */
 import { invariant, Offset } from "@vitrine/core";
-import {
-  abortedAfter,
-  type AbortedTransaction,
-  type Batch,
-  type EpochEntry,
-  type LogDescriptor,
-  type LogKey,
-  type LogOp,
-  type ProducerEntry,
-  type ReadSpec,
-  replaced,
-} from "@vitrine/log";
+import type { LogDescriptor, LogKey, ReadSpec } from "../partition-log.ts";
+import { abortedAfter } from "../producers/aborted-transactions.ts";
+import type { ProducerEntry } from "../producers/producer-state.ts";
+import type { EpochEntry } from "../store/epoch-cache.ts";
+import type { LoadedLog, LogOp } from "../store/log-op.ts";
+import type { AbortedTransaction, Batch } from "../types.ts";
+import { replaced } from "./memory-cleaner.ts";
 
-export interface DiskLog {
+export interface StoredLog {
   descriptor: LogDescriptor;
   logStartOffset: Offset;
   logEndOffset: Offset;
@@ -26,7 +21,7 @@ export interface DiskLog {
   aborted: readonly AbortedTransaction[];
 }
 
-export function newDiskLog(descriptor: LogDescriptor): DiskLog {
+export function emptyStoredLog(descriptor: LogDescriptor): StoredLog {
   return {
     descriptor,
     logStartOffset: Offset(0),
@@ -41,16 +36,30 @@ export function newDiskLog(descriptor: LogDescriptor): DiskLog {
   };
 }
 
-export function countOf(log: DiskLog): { sizeBytes: number; maxTimestampMs: number } {
+export function storedLogSize(log: StoredLog): { sizeBytes: number; maxTimestampMs: number } {
   return {
     sizeBytes: log.batches.reduce((sum, batch) => sum + batch.bytes.length, 0),
     maxTimestampMs: log.batches.reduce((max, batch) => Math.max(max, batch.facts.maxTimestampMs), -1),
   };
 }
 
-type ChangeOp = Extract<LogOp, { key: LogKey }>;
+export function loadedLog(log: StoredLog): LoadedLog {
+  const { descriptor, logStartOffset, logEndOffset, highWatermark, cleanedTo, cleanings, epochs } = log;
+  const producers = [...log.producers.values()];
+  return {
+    descriptor,
+    logStartOffset,
+    logEndOffset,
+    highWatermark,
+    cleanedTo,
+    cleanings,
+    epochs,
+    producers,
+    ...storedLogSize(log),
+  };
+}
 
-export function change(log: DiskLog, op: ChangeOp): void {
+export function applyLogOp(log: StoredLog, op: Extract<LogOp, { key: LogKey }>): void {
   log.aborted = abortedAfter(log.aborted, op);
   switch (op.type) {
     case "append":
@@ -101,8 +110,8 @@ export function change(log: DiskLog, op: ChangeOp): void {
   }
 }
 
-/** What a read gives: at least one batch, however large. */
-export function select(batches: readonly Batch[], spec: ReadSpec): Batch[] {
+/** The result of a read: at least one batch, however large. */
+export function selectBatches(batches: readonly Batch[], spec: ReadSpec): Batch[] {
   const selected: Batch[] = [];
   let bytes = 0;
   for (const batch of batches) {
