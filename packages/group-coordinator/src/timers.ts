@@ -2,6 +2,8 @@
  * A heap of deadlines, one per key. Postponing a deadline (as a heartbeat does) costs nothing until the earlier
  * deadline is reached, so the heap holds about one entry per key.
  */
+import { heapPop, heapPush } from "@vitrine/core";
+
 interface Live<Event> {
   deadlineMs: number;
   /** Where the key stands in the heap; never later than its deadline. */
@@ -10,7 +12,7 @@ interface Live<Event> {
 }
 
 interface Entry {
-  readonly atMs: number;
+  readonly deadlineMs: number;
   readonly seq: number;
   readonly key: string;
 }
@@ -48,7 +50,7 @@ export class Timers<Event> {
 
   /** The event of a deadline that has passed, the earliest first; null when there is none. */
   takeDue(nowMs: number): Event | null {
-    for (let first = this.#settle(); first && first.atMs <= nowMs; first = this.#settle()) {
+    for (let first = this.#settle(); first && first.deadlineMs <= nowMs; first = this.#settle()) {
       const { event } = this.#live.get(first.key)!;
       this.#live.delete(first.key);
       return event;
@@ -57,7 +59,7 @@ export class Timers<Event> {
   }
 
   nextDeadlineMs(): number | null {
-    return this.#settle()?.atMs ?? null;
+    return this.#settle()?.deadlineMs ?? null;
   }
 
   /** Brings the earliest true deadline to the top. */
@@ -66,54 +68,24 @@ export class Timers<Event> {
       const first = this.#heap[0];
       if (!first) return null;
       const live = this.#live.get(first.key);
-      if (live && live.queuedMs === first.atMs && live.deadlineMs === first.atMs) return first;
-      this.#pop();
-      if (!live || live.queuedMs !== first.atMs) continue;
+      if (live && live.queuedMs === first.deadlineMs && live.deadlineMs === first.deadlineMs) return first;
+      heapPop(this.#heap);
+      if (!live || live.queuedMs !== first.deadlineMs) continue;
       live.queuedMs = live.deadlineMs;
       this.#push(first.key, live.deadlineMs);
     }
   }
 
-  #push(key: string, atMs: number): void {
+  #push(key: string, deadlineMs: number): void {
     if (this.#heap.length > 2 * this.#live.size + HEAP_SLACK) this.#rebuild();
-    else this.#siftUp({ atMs, seq: this.#seq++, key });
+    else heapPush(this.#heap, { deadlineMs, seq: this.#seq++, key });
   }
 
   #rebuild(): void {
     this.#heap = [];
     for (const [key, live] of this.#live) {
       live.queuedMs = live.deadlineMs;
-      this.#siftUp({ atMs: live.deadlineMs, seq: this.#seq++, key });
+      heapPush(this.#heap, { deadlineMs: live.deadlineMs, seq: this.#seq++, key });
     }
   }
-
-  #siftUp(entry: Entry): void {
-    let at = this.#heap.push(entry) - 1;
-    while (at > 0) {
-      const up = (at - 1) >> 1;
-      if (isBefore(this.#heap[up]!, entry)) break;
-      this.#heap[at] = this.#heap[up]!;
-      at = up;
-    }
-    this.#heap[at] = entry;
-  }
-
-  #pop(): void {
-    const last = this.#heap.pop();
-    if (!last || this.#heap.length === 0) return;
-    let at = 0;
-    for (;;) {
-      let child = 2 * at + 1;
-      if (child >= this.#heap.length) break;
-      if (child + 1 < this.#heap.length && isBefore(this.#heap[child + 1]!, this.#heap[child]!)) child += 1;
-      if (isBefore(last, this.#heap[child]!)) break;
-      this.#heap[at] = this.#heap[child]!;
-      at = child;
-    }
-    this.#heap[at] = last;
-  }
-}
-
-function isBefore(a: Entry, b: Entry): boolean {
-  return a.atMs < b.atMs || (a.atMs === b.atMs && a.seq < b.seq);
 }

@@ -1,7 +1,8 @@
 /** Virtual time: a heap of future events, ordered by time and then by scheduling order. It never waits in real time. */
+import { heapPop, heapPush } from "@vitrine/core";
 
 export interface Timer {
-  readonly atMs: number;
+  readonly deadlineMs: number;
   readonly seq: number;
   /** null: cancelled. */
   run: (() => void) | null;
@@ -25,8 +26,8 @@ export class VirtualTime {
 
   /** Runs after a delay, never inside this call. */
   after(delayMs: number, run: () => void): Timer {
-    const timer: Timer = { atMs: this.#nowMs + Math.max(0, delayMs), seq: ++this.#seq, run };
-    push(this.#heap, timer);
+    const timer: Timer = { deadlineMs: this.#nowMs + Math.max(0, delayMs), seq: ++this.#seq, run };
+    heapPush(this.#heap, timer);
     return timer;
   }
 
@@ -36,11 +37,11 @@ export class VirtualTime {
 
   /** Lets everything happen up to a time, or until `stop` says so after something happened. */
   runUntil(endMs: number, stop: () => boolean = () => false): void {
-    for (let next = this.#heap[0]; next && next.atMs <= endMs; next = this.#heap[0]) {
-      pop(this.#heap);
+    for (let next = this.#heap[0]; next && next.deadlineMs <= endMs; next = this.#heap[0]) {
+      heapPop(this.#heap);
       const { run } = next;
       if (!run) continue;
-      this.#nowMs = next.atMs;
+      this.#nowMs = next.deadlineMs;
       this.#events += 1;
       next.run = null;
       run();
@@ -48,35 +49,4 @@ export class VirtualTime {
     }
     this.#nowMs = Math.max(this.#nowMs, endMs);
   }
-}
-
-function isBefore(a: Timer, b: Timer): boolean {
-  return a.atMs < b.atMs || (a.atMs === b.atMs && a.seq < b.seq);
-}
-
-function push(heap: Timer[], timer: Timer): void {
-  let at = heap.length;
-  heap.push(timer);
-  while (at > 0) {
-    const parent = (at - 1) >> 1;
-    if (!isBefore(timer, heap[parent]!)) break;
-    heap[at] = heap[parent]!;
-    at = parent;
-  }
-  heap[at] = timer;
-}
-
-function pop(heap: Timer[]): void {
-  const last = heap.pop();
-  if (!last || heap.length === 0) return;
-  let at = 0;
-  for (;;) {
-    let child = 2 * at + 1;
-    if (child >= heap.length) break;
-    if (child + 1 < heap.length && isBefore(heap[child + 1]!, heap[child]!)) child += 1;
-    if (!isBefore(heap[child]!, last)) break;
-    heap[at] = heap[child]!;
-    at = child;
-  }
-  heap[at] = last;
 }
