@@ -1,4 +1,5 @@
 /** The coordinator's state for one member of a classic group. */
+import { sameItems } from "@vitrine/core";
 import type { Token } from "./coordinator-types.ts";
 
 export interface MemberProtocol {
@@ -45,11 +46,7 @@ export function saysTheSame(member: ClassicMember, protocols: readonly MemberPro
     member.protocols.length === protocols.length &&
     member.protocols.every(({ name, metadata }, at) => {
       const other = protocols[at]!;
-      return name === other.name && sameBytes(metadata, other.metadata);
+      return name === other.name && sameItems(metadata, other.metadata);
     })
   );
-}
-
-function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, at) => byte === b[at]);
 }

@@ -3,7 +3,7 @@
  * It equals Kafka's (`Utils.computeTopicHash`, `computeGroupHash`), so that either implementation's coordinator can
  * take over without a rebalance.
  */
-import { uuidToBytes, type Uuid } from "@vitrine/core";
+import { compareText, uuidToBytes, type Uuid } from "@vitrine/core";
 import { xxh3 } from "@node-rs/xxhash";
 
 /** Kafka's version of the layout. */
@@ -38,7 +38,7 @@ export function topicHash(topic: {
   int32(racks.length);
   for (const [partition, ofPartition] of racks.entries()) {
     int32(partition);
-    for (const rack of ofPartition.toSorted(byCodeUnits)) {
+    for (const rack of ofPartition.toSorted(compareText)) {
       int32(rack.length);
       text(rack);
     }
@@ -50,14 +50,9 @@ export function topicHash(topic: {
 export function groupMetadataHash(topicHashes: ReadonlyMap<string, bigint>): bigint {
   if (topicHashes.size === 0) return 0n;
   const view = new DataView(new ArrayBuffer(8 * topicHashes.size));
-  const sorted = [...topicHashes].toSorted(([a], [b]) => byCodeUnits(a, b));
+  const sorted = [...topicHashes].toSorted(([a], [b]) => compareText(a, b));
   for (const [index, [, hash]] of sorted.entries()) view.setBigInt64(8 * index, hash, true);
   return signed(xxh3.xxh64(new Uint8Array(view.buffer)));
-}
-
-/** The order of Java's strings. */
-function byCodeUnits(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 function signed(hash: bigint): bigint {

@@ -25,5 +25,3 @@ export function table(rows: readonly (readonly Cell[])[]): string {
   const line = (row: readonly string[]) => row.map((cell, at) => cell.padEnd(widths[at]!)).join("  ");
   return texts.map((row) => line(row).trimEnd()).join("\n");
 }
-
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;

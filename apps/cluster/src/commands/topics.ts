@@ -1,10 +1,10 @@
 /** `vitrine topics list|describe|create|delete`. */
 import type { ConfigEntry, TopicDetail, TopicSummary } from "@vitrine/api";
-import { objectOf } from "@vitrine/core";
+import { counted, objectOf } from "@vitrine/core";
 import { type ClusterApi, topicPath } from "./cluster-api.ts";
 import { CommandError } from "./command-error.ts";
 import { type CommonOptions, print, warn } from "./run-command.ts";
-import { counted, escapeText, table } from "./terminal-text.ts";
+import { escapeText, table } from "./terminal-text.ts";
 
 export async function listTopics(api: ClusterApi, options: CommonOptions & { internal?: boolean }): Promise<void> {
   const topics = await api.list<TopicSummary>("/topics", { internal: options.internal });

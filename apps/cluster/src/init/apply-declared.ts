@@ -1,7 +1,7 @@
 /** Creates the declared schemas, topics, seed records and connectors through the HTTP API (SPEC.md). */
-import { objectOf, ownValue } from "@vitrine/core";
+import { counted, objectOf, ownValue } from "@vitrine/core";
 import { ClusterApi, hasStatus, pathSegment, retrying, topicPath } from "../commands/cluster-api.ts";
-import { counted, escapeText } from "../commands/terminal-text.ts";
+import { escapeText } from "../commands/terminal-text.ts";
 import type { DeclaredConnector, DeclaredSchema, DeclaredState, DeclaredTopic } from "./declared-state.ts";
 import { LocatedError, located } from "./located-error.ts";
 import { seedTopic } from "./seed-topic.ts";

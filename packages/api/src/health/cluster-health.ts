@@ -1,3 +1,4 @@
+import { upperFirst } from "@vitrine/core";
 import type { Row } from "../views/columns.ts";
 import { inMask, isBelowMinIsr, isOffline, isUnderReplicated } from "../views/view-rows.ts";
 import { nodeColumns, type NodeState, partitionColumns } from "../views/views.ts";
@@ -184,7 +185,7 @@ function nodeCause(node: Row, nowMs: number): VerdictCause {
   const link = nodeColumns.get(node, "roles").includes("broker")
     ? `/brokers/${nodeColumns.get(node, "id")}`
     : "/quorum";
-  return { kind: "node", level: "warning", text: capital(nodeText(node, nowMs)), link };
+  return { kind: "node", level: "warning", text: upperFirst(nodeText(node, nowMs)), link };
 }
 
 function catchingUp(node: number, count: number): VerdictCause {
@@ -235,8 +236,4 @@ function partitionsAre(count: number, what: string): string {
 function list(items: readonly string[]): string {
   const shown = items.length > 4 ? [...items.slice(0, 3), `${items.length - 3} more`] : items;
   return shown.length === 1 ? shown[0]! : `${shown.slice(0, -1).join(", ")} and ${shown[shown.length - 1]}`;
-}
-
-function capital(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -2,7 +2,7 @@
  * Predicts the effect of a process action. It is a pure function of the topics, processes and voters, used by
  * `?dry_run=1`, the console's confirmation dialog and the tests.
  */
-import type { NodeId, PartitionIndex } from "@vitrine/core";
+import { counted, type NodeId, type PartitionIndex } from "@vitrine/core";
 import type { ProcessAction } from "../rest/process-control.ts";
 
 export interface PreflightPartition {
@@ -247,15 +247,15 @@ function sentencesOf(input: PreflightInput, found: Findings): string[] {
   const moving = moves.filter((move) => move.to !== -1);
   if (moving.length > 0)
     rest.push(
-      `${count(moving.length, "partition")} ${moving.length === 1 ? "gets" : "get"} a new leader: ${listed(moving, (move) => `${move.topic}-${move.partition} to broker ${move.to} at epoch ${move.epoch}`)}.`,
+      `${counted(moving.length, "partition")} ${moving.length === 1 ? "gets" : "get"} a new leader: ${listed(moving, (move) => `${move.topic}-${move.partition} to broker ${move.to} at epoch ${move.epoch}`)}.`,
     );
   if (leaderless.length > 0)
-    rest.push(`${count(leaderless.length, "partition")} would have no leader: ${listed(leaderless, nameOf)}.`);
+    rest.push(`${counted(leaderless.length, "partition")} would have no leader: ${listed(leaderless, nameOf)}.`);
   if (below.length > 0)
     rest.push(
       quorum.lost
-        ? `Writes with acks=all would time out on ${count(below.length, "partition")}: ${listed(below, nameOf)}.`
-        : `${count(below.length, "partition")} would reject writes with acks=all: ${listed(below, (loss) => `${nameOf(loss)} (ISR [${loss.isr.join(",")}], min.insync.replicas ${loss.min_insync_replicas})`)}.`,
+        ? `Writes with acks=all would time out on ${counted(below.length, "partition")}: ${listed(below, nameOf)}.`
+        : `${counted(below.length, "partition")} would reject writes with acks=all: ${listed(below, (loss) => `${nameOf(loss)} (ISR [${loss.isr.join(",")}], min.insync.replicas ${loss.min_insync_replicas})`)}.`,
     );
   if ((input.verb === "freeze" || input.verb === "isolate") && moves.length > 0 && !quorum.lost)
     rest.push("The failure is detected only by missed heartbeats, so leaders move after the session timeout.");
@@ -266,17 +266,13 @@ function headline(act: string, returns: boolean, found: Findings): string {
   if (returns) return `${act} brings it back: it catches up and rejoins the ISRs.`;
   if (found.quorum.lost) return `${act} loses the controller quorum.`;
   if (found.leaderless.length > 0)
-    return `${act} leaves ${count(found.leaderless.length, "partition")} without a leader.`;
+    return `${act} leaves ${counted(found.leaderless.length, "partition")} without a leader.`;
   if (found.below_min_isr.length > 0)
-    return `${act} stops writes with acks=all to ${count(found.below_min_isr.length, "partition")}.`;
+    return `${act} stops writes with acks=all to ${counted(found.below_min_isr.length, "partition")}.`;
   if (found.moves.length > 0)
-    return `${act} moves ${count(found.moves.length, "leader")}; all partitions stay writable.`;
+    return `${act} moves ${counted(found.moves.length, "leader")}; all partitions stay writable.`;
   if (found.quorum.controller_moves) return `${act} moves the active controller; all partitions stay writable.`;
   return `${act} moves no leaders; no partitions are affected.`;
-}
-
-function count(n: number, noun: string): string {
-  return `${n} ${noun}${n === 1 ? "" : "s"}`;
 }
 
 function nameOf(loss: PartitionLoss): string {

@@ -7,7 +7,7 @@
 import { groupColumns } from "./group-rows.ts";
 import { reorderRow, type Row, sameRow } from "./columns.ts";
 import type { LiveEvent } from "./events.ts";
-import { partitionKey } from "@vitrine/core";
+import { partitionKey, sameItems } from "@vitrine/core";
 import { maskOf, rowKey, viewCols } from "./view-rows.ts";
 import { nodeColumns, parseView, partitionColumns, type ViewSpec } from "./views.ts";
 import type { DeltaFrame, EventFrame, GapFrame, SnapFrame } from "../ws/ws.ts";
@@ -113,7 +113,7 @@ export function foldFrame(state: ClusterView, frame: ViewFrame): FoldResult {
 
 function foldSnap(state: ClusterView, frame: SnapFrame, changed: string[]): void {
   state.version++;
-  state.serverCols = sameNames(frame.cols, state.cols) || state.view.kind === "node" ? null : frame.cols;
+  state.serverCols = sameItems(frame.cols, state.cols) || state.view.kind === "node" ? null : frame.cols;
   const kept = new Set<string>();
   for (const sent of frame.rows) kept.add(putRow(state, sent, changed));
   for (const key of state.rows.keys()) if (!kept.has(key)) dropRow(state, key, changed);
@@ -221,10 +221,6 @@ function dropRow(state: ClusterView, key: string, changed: string[]): void {
 function putInfo(state: ClusterView, info: unknown): void {
   state.info = info;
   state.infoVersion = state.version;
-}
-
-function sameNames(a: readonly string[], b: readonly string[]): boolean {
-  return a.length === b.length && a.every((name, index) => name === b[index]);
 }
 
 /** Which events a view gets; `events` gets all. */

@@ -1,4 +1,4 @@
-import { unreachable } from "@vitrine/core";
+import { unreachable, upperFirst } from "@vitrine/core";
 import type { GroupState } from "./group-rows.ts";
 import type { NodeState } from "./views.ts";
 
@@ -162,7 +162,7 @@ function describeIsr(e: IsrEvent): string {
   if (e.removed.length > 0) parts.push(`${brokers(e.removed)} left`);
   if (e.added.length > 0) parts.push(`${brokers(e.added)} joined`);
   const what = parts.length > 0 ? parts.join(", ") : "a change in";
-  return `${capital(what)} the in-sync replicas of ${partition}: ${e.isr.length} of ${e.replicas.length} in sync`;
+  return `${upperFirst(what)} the in-sync replicas of ${partition}: ${e.isr.length} of ${e.replicas.length} in sync`;
 }
 
 function describeBroker(e: BrokerEvent): string {
@@ -285,8 +285,4 @@ function describeGroupState(e: GroupEvent, members: string, reason: string): str
 
 function brokers(ids: readonly number[]): string {
   return ids.length === 1 ? `broker ${ids[0]}` : `brokers ${ids.join(", ")}`;
-}
-
-function capital(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -6,7 +6,7 @@
  * - A cursor names the first topic and partition of a page. A request for all topics skips a topic that was deleted
  *   between pages.
  */
-import { checkTopicName, errorCode, isInternalTopic, ZERO_UUID, type ErrorName } from "@vitrine/core";
+import { checkTopicName, compareText, errorCode, isInternalTopic, ZERO_UUID, type ErrorName } from "@vitrine/core";
 import type { MetadataImage, PartitionImage, TopicImage } from "@vitrine/metadata";
 import {
   newDescribeTopicPartitionsResponse,
@@ -29,7 +29,7 @@ export const describeTopicPartitions: Handler = (parts, request, _from, reply) =
   const { cursor } = body;
   const wantsAll = body.topics.length === 0;
   const asked = wantsAll ? [...image.topicsByName.keys()] : body.topics.map(({ name }) => name);
-  const names = [...new Set(asked)].filter((name) => name >= (cursor?.topicName ?? "")).toSorted(byName);
+  const names = [...new Set(asked)].filter((name) => name >= (cursor?.topicName ?? "")).toSorted(compareText);
   const isCursorAsked = cursor === null || wantsAll || names.includes(cursor.topicName);
   if (!isCursorAsked || (cursor !== null && cursor.partitionIndex < 0)) {
     // Kafka's answer has no field for an error of the whole: each topic carries it.
@@ -96,9 +96,4 @@ function unknownTopic(name: string): TopicAnswer {
   const error: ErrorName = checkTopicName(name) === null ? "UNKNOWN_TOPIC_OR_PARTITION" : "INVALID_TOPIC_EXCEPTION";
   const isInternal = isInternalTopic(name);
   return newTopic({ name, topicId: ZERO_UUID, errorCode: errorCode(error), isInternal });
-}
-
-/** By code unit, as Java compares strings: not by locale. */
-function byName(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -40,7 +40,3 @@ export function take(from: Building, topicId: Uuid, partition: PartitionIndex): 
   partitions?.delete(partition);
   if (partitions?.size === 0) from.delete(topicId);
 }
-
-export function compareText(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
-}

@@ -3,9 +3,9 @@
  * id and then member id. Topics with the same partition count and subscribers are therefore co-partitioned, as joins
  * require. Like Kafka's, it ignores racks.
  */
-import type { PartitionIndex, Uuid } from "@vitrine/core";
+import { compareText, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type { TopicPartitions } from "../consumer-group/partitions.ts";
-import { compareText, type AssignedMember, type AssignorInput } from "./assignor.ts";
+import type { AssignedMember, AssignorInput } from "./assignor.ts";
 
 export function assignRanges({ members, partitionCounts }: AssignorInput): ReadonlyMap<string, TopicPartitions> {
   const sorted = members.toSorted(byInstanceThenMember);

@@ -3,9 +3,9 @@
  * Members keep their partitions of topics they still subscribe to, and unassigned partitions go to the least loaded
  * members. Partitions then move from the most to the least loaded members, topic by topic.
  */
-import { invariant, type PartitionIndex, type Uuid } from "@vitrine/core";
+import { compareText, invariant, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type { TopicPartitions } from "../consumer-group/partitions.ts";
-import { compareText, give, take, type AssignorInput, type Building } from "./assignor.ts";
+import { give, take, type AssignorInput, type Building } from "./assignor.ts";
 
 /** Rounds of balancing. Where readers overlap in chains it may go on for long, and each round about halves what is left. */
 const ROUNDS_MAX = 16;

@@ -3,7 +3,7 @@
  * are handled as if a group leader had computed the target assignment. The member epoch serves as their generation. To
  * make progress they rejoin when a heartbeat response tells them to.
  */
-import { errorCode, type ErrorName } from "@vitrine/core";
+import { errorCode, type ErrorName, sameItems } from "@vitrine/core";
 import {
   newHeartbeatResponse,
   newJoinGroupResponse,
@@ -18,7 +18,6 @@ import {
   newConsumerMember,
   regexOf,
   saidTheSame,
-  sameNames,
   UNRELEASED_PARTITIONS,
   UNREVOKED_PARTITIONS,
   type ConsumerMember,
@@ -85,7 +84,7 @@ export function joinConsumerGroup(draft: Draft, group: ConsumerGroup, command: C
     draft.note({ type: "memberJoined", groupId, memberId, groupInstanceId, clientId, clientHost, reason });
   }
   const readsOther =
-    !sameNames(before.said.subscribedTopicNames, said.subscribedTopicNames) || regexOf(before) !== null;
+    !sameItems(before.said.subscribedTopicNames, said.subscribedTopicNames) || regexOf(before) !== null;
   refreshRegexes(draft, group);
   refreshEpoch(draft, group, readsOther);
   const isDowngrade = replacesConsumer && mayDowngrade(draft, [...group.members.values()]);

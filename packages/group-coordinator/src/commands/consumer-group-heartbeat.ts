@@ -2,7 +2,7 @@
  * Handles ConsumerGroupHeartbeat (KIP-848). Members use this one request to join, keep their session alive, change
  * subscriptions, acknowledge revocations, receive assignments and leave.
  */
-import { errorCode, type ErrorName } from "@vitrine/core";
+import { errorCode, type ErrorName, sameItems } from "@vitrine/core";
 import {
   newConsumerGroupHeartbeatResponse,
   type ConsumerGroupHeartbeatRequest,
@@ -11,14 +11,7 @@ import {
 } from "@vitrine/protocol/types";
 import { checkHeartbeat } from "../consumer-group/check-heartbeat.ts";
 import { ConsumerGroup } from "../consumer-group/consumer-group.ts";
-import {
-  AWAY,
-  isReconciled,
-  regexOf,
-  saidTheSame,
-  sameNames,
-  type ConsumerMember,
-} from "../consumer-group/consumer-member.ts";
+import { AWAY, isReconciled, regexOf, saidTheSame, type ConsumerMember } from "../consumer-group/consumer-member.ts";
 import { enterGroup } from "../consumer-group/enter-group.ts";
 import { nextHeartbeatMs } from "../consumer-group/heartbeat-interval.ts";
 import { limitMember } from "../consumer-group/limits.ts";
@@ -84,7 +77,7 @@ function beat(draft: Draft, { token, request, client }: Command<"consumerGroupHe
   const present = draft.shard.durable.consumers.get(request.groupId)!;
   if (isNew) noteJoin(draft, request, memberId, client);
   const readsOther =
-    !sameNames(before.said.subscribedTopicNames, said.subscribedTopicNames) ||
+    !sameItems(before.said.subscribedTopicNames, said.subscribedTopicNames) ||
     regexOf(before) !== (said.subscribedTopicRegex || null);
   const hasOtherRegexes = refreshRegexes(draft, present);
   refreshEpoch(

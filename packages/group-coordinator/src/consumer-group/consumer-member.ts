@@ -1,4 +1,5 @@
 /** A member of a consumer group: its metadata, assignment and reconciliation state. Immutable. */
+import { sameItems } from "@vitrine/core";
 import type {
   ConsumerGroupCurrentMemberAssignmentValue,
   ConsumerGroupMemberMetadataValue,
@@ -73,14 +74,9 @@ export function saidTheSame(a: ConsumerGroupMemberMetadataValue, b: ConsumerGrou
     a.subscribedTopicRegex === b.subscribedTopicRegex &&
     a.serverAssignor === b.serverAssignor &&
     a.rebalanceTimeoutMs === b.rebalanceTimeoutMs &&
-    sameNames(a.subscribedTopicNames, b.subscribedTopicNames) &&
+    sameItems(a.subscribedTopicNames, b.subscribedTopicNames) &&
     sameClassicSide(a.classicMemberMetadata, b.classicMemberMetadata)
   );
-}
-
-/** Both sorted. */
-export function sameNames(a: readonly string[], b: readonly string[]): boolean {
-  return a === b || (a.length === b.length && a.every((name, at) => name === b[at]));
 }
 
 function sameClassicSide(a: ClassicMemberMetadata | null, b: ClassicMemberMetadata | null): boolean {

@@ -7,7 +7,7 @@
  * empty, the first live replica in the ELR; the last known leader, once there is no other replica to wait for; any live
  * replica, only if unclean election is enabled (data may be lost); otherwise no leader.
  */
-import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
+import { type NodeId, type PartitionIndex, sameItems, type Uuid } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";
 import type { LeaderRecoveryState, PartitionImage } from "../image/partition-map.ts";
 import { type RecordOf, NO_LEADER, partitionChangeRecord } from "../image/records.ts";
@@ -80,9 +80,9 @@ export function changePartition(change: PartitionChange): PartitionOutcome | nul
   const lastKnownElr = lastKnown(change, target, elected.leader);
   const fields = {
     ...(newEpoch ? { leader: elected.leader } : {}),
-    ...(equal(target.isr, old.isr) ? {} : { isr: [...target.isr] }),
-    ...(equal(target.elr, old.elr) ? {} : { eligibleLeaderReplicas: [...target.elr] }),
-    ...(equal(lastKnownElr, old.lastKnownElr) ? {} : { lastKnownElr: [...lastKnownElr] }),
+    ...(sameItems(target.isr, old.isr) ? {} : { isr: [...target.isr] }),
+    ...(sameItems(target.elr, old.elr) ? {} : { eligibleLeaderReplicas: [...target.elr] }),
+    ...(sameItems(lastKnownElr, old.lastKnownElr) ? {} : { lastKnownElr: [...lastKnownElr] }),
     ...(recovery === old.leaderRecoveryState ? {} : { leaderRecoveryState: recovery === "RECOVERING" ? 1 : 0 }),
     ...replicaFields(old, target),
   };
@@ -154,17 +154,13 @@ function lastKnown(change: PartitionChange, target: Target, leader: NodeId): rea
 function replicaFields(old: PartitionImage, target: Target) {
   const directory = new Map(old.replicas.map((id, at) => [id, old.directories[at] ?? ZERO_UUID]));
   return {
-    ...(equal(target.replicas, old.replicas)
+    ...(sameItems(target.replicas, old.replicas)
       ? {}
       : {
           replicas: [...target.replicas],
           directories: target.replicas.map((id) => directory.get(id) ?? ZERO_UUID),
         }),
-    ...(equal(target.adding, old.addingReplicas) ? {} : { addingReplicas: [...target.adding] }),
-    ...(equal(target.removing, old.removingReplicas) ? {} : { removingReplicas: [...target.removing] }),
+    ...(sameItems(target.adding, old.addingReplicas) ? {} : { addingReplicas: [...target.adding] }),
+    ...(sameItems(target.removing, old.removingReplicas) ? {} : { removingReplicas: [...target.removing] }),
   };
-}
-
-function equal(a: readonly NodeId[], b: readonly NodeId[]): boolean {
-  return a.length === b.length && a.every((id, at) => id === b[at]);
 }

@@ -1,10 +1,11 @@
 /** `vitrine produce`: writes standard input or a file to a topic, and stops at the first batch with a failure. */
 import { createReadStream } from "node:fs";
 import { addAbortSignal, PassThrough } from "node:stream";
+import { counted } from "@vitrine/core";
 import type { ClusterApi } from "../cluster-api.ts";
 import { CommandError, EXIT } from "../command-error.ts";
 import { type CommonOptions, interruption, isAbort, print, warn } from "../run-command.ts";
-import { counted, escapeText } from "../terminal-text.ts";
+import { escapeText } from "../terminal-text.ts";
 import { BatchSender } from "./batch-sender.ts";
 import { checkFirstLine, type InputOptions, toEnvelope } from "./input-record.ts";
 import { LineSplitter } from "./line-splitter.ts";

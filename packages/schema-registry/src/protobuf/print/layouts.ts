@@ -7,11 +7,11 @@ import {
   type FileDescriptorProto,
   FileDescriptorProtoSchema,
 } from "@bufbuild/protobuf/wkt";
+import { compareText } from "@vitrine/core";
 import { allMessages, allScopes, isMapEntry, oneofOf } from "../descriptors.ts";
 
 const byNumber = (a: { number: number }, b: { number: number }) => a.number - b.number;
 const byStart = (a: { start: number }, b: { start: number }) => a.start - b.start;
-const compare = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0);
 
 /** SR54. Messages keep their order, because records refer to them by position. */
 export function sorted(original: FileDescriptorProto): FileDescriptorProto {
@@ -22,8 +22,8 @@ export function sorted(original: FileDescriptorProto): FileDescriptorProto {
   file.publicDependency = file.publicDependency.map(moved);
   file.weakDependency = file.weakDependency.map(moved);
   for (const [, scope] of allScopes(file)) {
-    if (!hasGroups(scope)) scope.extension.sort((a, b) => compare(a.extendee, b.extendee) || byNumber(a, b));
-    scope.enumType.sort((a, b) => compare(a.name, b.name));
+    if (!hasGroups(scope)) scope.extension.sort((a, b) => compareText(a.extendee, b.extendee) || byNumber(a, b));
+    scope.enumType.sort((a, b) => compareText(a.name, b.name));
     for (const type of scope.enumType) {
       // The first value is the default, and the first of several aliases is the name in JSON.
       type.value = [type.value[0]!, ...type.value.slice(1).toSorted(byNumber)];

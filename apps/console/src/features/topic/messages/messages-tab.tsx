@@ -1,4 +1,5 @@
 import { FilteredRecord, parseRecordFilter } from "@vitrine/api";
+import { upperFirst } from "@vitrine/core";
 import { ArrowDownToLine, CircleX, Inbox, Pause, Play, Search } from "lucide-react";
 import { useDeferredValue, useEffect, useMemo, useRef, useState, useSyncExternalStore } from "react";
 import { formatInteger, plural } from "../../../format/numbers.ts";
@@ -285,10 +286,6 @@ function filtered({ partition, offset, key, keyJson, value, headers, schema }: T
     value: () => value,
     headers: () => headers,
   });
-}
-
-function upperFirst(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 function TailStatus({ state, held }: { state: TailState; held: "held" | "paused" | null }) {
