@@ -13,13 +13,9 @@ import {
   type SubId,
 } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
-import { CreditAccount } from "./credit-account.ts";
 import type { GroupHandlers, GroupRequest } from "./live-types.ts";
-import { handlerFailed } from "./problem-error.ts";
 import type { SubscriptionLine } from "./subscription-line.ts";
-import type { RecordBatch } from "./tail-record.ts";
-import { TopicIds } from "./topic-ids.ts";
-import { WorkQueue } from "./work-queue.ts";
+import { Subscription } from "./subscription.ts";
 
 /** What was processed is acknowledged so often at most; before partitions go, at once. */
 const ACK_MS = 1_000;
@@ -29,94 +25,48 @@ const ACK_MS = 1_000;
  * the background, and always before partitions are released. After a reconnect, consumption resumes at the position
  * that the group provides.
  */
-export class GroupSubscription {
-  id: SubId = 0;
+export class GroupSubscription extends Subscription {
   readonly #request: GroupRequest;
   readonly #handlers: GroupHandlers;
   readonly #line: SubscriptionLine;
-  readonly #credit: CreditAccount;
-  readonly #queue: WorkQueue;
-  readonly #topicIds = new TopicIds();
   /** Processed and not yet acknowledged, by topic. */
   #processed = new Map<string, Cursor>();
   #ackTimer: ReturnType<typeof setTimeout> | null = null;
-  #paused = false;
 
   constructor(request: GroupRequest, handlers: GroupHandlers, line: SubscriptionLine) {
+    super(request, handlers, line, "the member leaves the group, and the batch is redelivered to another member");
     this.#request = request;
     this.#handlers = handlers;
     this.#line = line;
-    this.#credit = new CreditAccount(request);
-    this.#queue = new WorkQueue((error) => {
-      this.#line.send({ t: "unsub", id: this.id });
-      this.#line.ended();
-      this.fail(handlerFailed(error, "the member leaves the group, and the batch is redelivered to another member"));
-    });
   }
 
   subFrame(id: SubId): ClientFrame {
-    this.id = id;
-    this.#queue.restart();
-    this.#credit.restart();
     this.#processed.clear();
-    const {
-      group,
-      topics,
-      member,
-      assignor,
-      commit,
-      from,
-      graceMs,
-      isolation,
-      maxWaitMs,
-      preview,
-      valueFormat,
-      filter,
-    } = this.#request;
+    const { group, member, assignor, commit, from, graceMs } = this.#request;
     return {
-      t: "sub",
-      id,
-      topics: [...topics],
+      ...this.restart(id),
       group,
-      credit: { ...this.#credit.window },
       ...(member === undefined ? {} : { member }),
       ...(assignor === undefined ? {} : { assignor }),
       ...(commit === undefined ? {} : { commit }),
       ...(from === undefined ? {} : { from }),
       ...(graceMs === undefined ? {} : { grace_ms: graceMs }),
-      ...(isolation === undefined ? {} : { isolation }),
-      ...(maxWaitMs === undefined ? {} : { max_wait_ms: maxWaitMs }),
-      ...(preview === undefined ? {} : { preview }),
-      ...(valueFormat === undefined ? {} : { value_format: valueFormat }),
-      ...(filter === undefined ? {} : { filter }),
     };
   }
 
   onSubbed(): void {
-    if (this.#paused) this.#line.send({ t: "pause", id: this.id });
-  }
-
-  onRecords(batch: RecordBatch, chars: number): void {
-    const topic = batch.topic ?? this.#request.topics[0]!;
-    const { partition, records, highWatermark, lag } = batch;
-    const next = this.#topicIds.read(topic, batch.next);
-    this.#queue.add(async (stands) => {
-      await this.#handlers.records({ topic, partition, records, highWatermark, lag, bytes: chars });
-      if (!stands()) return;
-      this.#moveTo(topic, next);
-      this.#giveBack(records.length, chars);
-    });
+    this.restorePause();
   }
 
   onGap(frame: GapFrame): void {
     const topic = frame.topic ?? this.#request.topics[0]!;
     const { p = 0, from = 0, to = 0, reason } = frame;
-    this.#topicIds.follow(topic, frame.topic_id);
-    this.#queue.add(() => this.#handlers.gap?.({ topic, partition: p, from, to, reason }));
+    this.topicIds.follow(topic, frame.topic_id);
+    this.queue.add(() => this.#handlers.gap?.({ topic, partition: p, from, to, reason }));
   }
 
   onCaughtUp(frame: CaughtUpFrame): void {
-    this.#queue.add(() => this.#handlers.caughtUp?.(frame.topic ?? this.#request.topics[0]!));
+    this.queue.add(() => this.#handlers.caughtUp?.(frame.topic ?? this.#request.topics[0]!));
   }
 
   onGroupFrame(frame: AssignedFrame | RevokingFrame | RevokedFrame | AckedFrame): void {
@@ -124,16 +74,16 @@ export class GroupSubscription {
       case "assigned": {
         const { generation, member_id: memberId } = frame;
         const partitions = objectOf(Object.entries(frame.partitions));
-        this.#topicIds.learn(frame.topic_ids);
-        this.#queue.add(() => this.#handlers.assigned?.({ partitions, generation, memberId }));
+        this.topicIds.learn(frame.topic_ids);
+        this.queue.add(() => this.#handlers.assigned?.({ partitions, generation, memberId }));
         return;
       }
       case "revoking":
         // Behind what was sent before it: the answer says that all of that is done.
-        this.#queue.add(() => this.#ack(true));
+        this.queue.add(() => this.#ack(true));
         return;
       case "revoked":
-        this.#queue.add(() => {
+        this.queue.add(() => {
           this.#forget(frame.partitions);
           this.#handlers.revoked?.(objectOf(Object.entries(frame.partitions)), frame.reason);
         });
@@ -150,31 +100,14 @@ export class GroupSubscription {
     this.#ackLater();
   }
 
-  fail(problem: Problem): void {
+  override fail(problem: Problem): void {
     this.#stopTimer();
-    if (!this.#queue.isClosed) this.#handlers.failed?.(problem);
-    this.#queue.close();
+    super.fail(problem);
   }
 
-  credit(records: number, bytes: number): void {
-    this.#line.send({ t: "credit", id: this.id, records, bytes });
-  }
-
-  pause(): void {
-    this.#paused = true;
-    this.#line.send({ t: "pause", id: this.id });
-  }
-
-  resume(): void {
-    this.#paused = false;
-    this.#line.send({ t: "resume", id: this.id });
-  }
-
-  close(): void {
+  override close(): void {
     this.#ack(false);
-    this.#stopTimer();
-    this.#queue.close();
-    this.#line.send({ t: "unsub", id: this.id });
+    super.close();
   }
 
   /** Acknowledges what was processed; `always`: also when that is nothing new, because an answer is awaited. */
@@ -193,11 +126,11 @@ export class GroupSubscription {
   #ackLater(): void {
     this.#ackTimer ??= setTimeout(() => {
       this.#ackTimer = null;
-      if (!this.#queue.isClosed) this.#ack(false);
+      if (!this.queue.isClosed) this.#ack(false);
     }, ACK_MS);
   }
 
-  #moveTo(topic: string, next: Cursor | null): void {
+  advance(topic: string, next: Cursor | null): void {
     if (next === null) return;
     this.#processed.set(topic, mergeCursor(this.#processed.get(topic) ?? new Map(), next));
     this.#ackLater();
@@ -209,11 +142,6 @@ export class GroupSubscription {
       if (rest.size === 0) this.#processed.delete(topic);
       else this.#processed.set(topic, rest);
     }
-  }
-
-  #giveBack(records: number, bytes: number): void {
-    const due = this.#credit.processed(records, bytes);
-    if (due !== null) this.#line.send({ t: "credit", id: this.id, ...due });
   }
 
   #stopTimer(): void {

@@ -1,0 +1,104 @@
+import type { Cursor, Problem, SubId } from "@vitrine/api";
+import { CreditAccount } from "./credit-account.ts";
+import type { GroupHandlers, GroupRequest, RecordsHandlers, RecordsRequest } from "./live-types.ts";
+import { handlerFailed } from "./problem-error.ts";
+import type { SubscriptionLine } from "./subscription-line.ts";
+import type { RecordBatch } from "./tail-record.ts";
+import { TopicIds } from "./topic-ids.ts";
+import { WorkQueue } from "./work-queue.ts";
+
+type Handlers = Pick<RecordsHandlers | GroupHandlers, "records" | "failed">;
+
+/** What record and group subscriptions share: sequential processing, credit and pausing. */
+export abstract class Subscription {
+  id: SubId = 0;
+  readonly topicIds = new TopicIds();
+  readonly queue: WorkQueue;
+  readonly #request: RecordsRequest | GroupRequest;
+  readonly #handlers: Handlers;
+  readonly #line: SubscriptionLine;
+  readonly #credit: CreditAccount;
+  #paused = false;
+
+  /** `afterFailure` tells the user what happens to a batch whose handler throws. */
+  constructor(
+    request: RecordsRequest | GroupRequest,
+    handlers: Handlers,
+    line: SubscriptionLine,
+    afterFailure: string,
+  ) {
+    this.#request = request;
+    this.#handlers = handlers;
+    this.#line = line;
+    this.#credit = new CreditAccount(request);
+    this.queue = new WorkQueue((error) => {
+      line.send({ t: "unsub", id: this.id });
+      line.ended();
+      this.fail(handlerFailed(error, afterFailure));
+    });
+  }
+
+  /** Everything before `next` has been processed. */
+  abstract advance(topic: string, next: Cursor | null): void;
+
+  /** Starts over on a new connection, and returns the common fields of the `sub` frame. */
+  restart(id: SubId) {
+    this.id = id;
+    this.queue.restart();
+    this.#credit.restart();
+    const { topics, isolation, maxWaitMs, preview, valueFormat, filter } = this.#request;
+    return {
+      t: "sub" as const,
+      id,
+      topics: [...topics],
+      credit: { ...this.#credit.window },
+      ...(isolation === undefined ? {} : { isolation }),
+      ...(maxWaitMs === undefined ? {} : { max_wait_ms: maxWaitMs }),
+      ...(preview === undefined ? {} : { preview }),
+      ...(valueFormat === undefined ? {} : { value_format: valueFormat }),
+      ...(filter === undefined ? {} : { filter }),
+    };
+  }
+
+  /** A new connection does not know of an earlier pause. */
+  restorePause(): void {
+    if (this.#paused) this.pause();
+  }
+
+  onRecords(batch: RecordBatch, chars: number): void {
+    const topic = batch.topic ?? this.#request.topics[0]!;
+    const { partition, records, highWatermark, lag } = batch;
+    const next = this.topicIds.read(topic, batch.next);
+    this.queue.add(async (isCurrent) => {
+      await this.#handlers.records({ topic, partition, records, highWatermark, lag, bytes: chars });
+      if (!isCurrent()) return;
+      this.advance(topic, next);
+      const due = this.#credit.processed(records.length, chars);
+      if (due !== null) this.credit(due.records, due.bytes);
+    });
+  }
+
+  fail(problem: Problem): void {
+    if (!this.queue.isClosed) this.#handlers.failed?.(problem);
+    this.queue.close();
+  }
+
+  credit(records: number, bytes: number): void {
+    this.#line.send({ t: "credit", id: this.id, records, bytes });
+  }
+
+  pause(): void {
+    this.#paused = true;
+    this.#line.send({ t: "pause", id: this.id });
+  }
+
+  resume(): void {
+    this.#paused = false;
+    this.#line.send({ t: "resume", id: this.id });
+  }
+
+  close(): void {
+    this.queue.close();
+    this.#line.send({ t: "unsub", id: this.id });
+  }
+}
