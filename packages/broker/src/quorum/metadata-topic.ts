@@ -8,3 +8,8 @@ export const METADATA_TOPIC_ID = "AAAAAAAAAAAAAAAAAAAAAQ" as Uuid;
 export function isMetadataFetch({ topics: [topic] }: FetchRequest): boolean {
   return topic !== undefined && (topic.topicId === METADATA_TOPIC_ID || topic.topic === METADATA_TOPIC);
 }
+
+/** The `topics` field of a quorum message: the metadata log's only partition. */
+export function metadataTopicWith<Partition>(partition: Partition): { topicName: string; partitions: Partition[] }[] {
+  return [{ topicName: METADATA_TOPIC, partitions: [partition] }];
+}

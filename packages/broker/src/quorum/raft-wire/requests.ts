@@ -20,7 +20,7 @@ import {
   type VoteRequest,
 } from "@vitrine/protocol/types";
 import type { RaftRequest } from "@vitrine/raft";
-import { METADATA_TOPIC, METADATA_TOPIC_ID } from "../metadata-topic.ts";
+import { METADATA_TOPIC, METADATA_TOPIC_ID, metadataTopicWith } from "../metadata-topic.ts";
 
 /** Kafka's "does not care" for the high watermark a follower knows. */
 const ANY_HIGH_WATERMARK = 9223372036854775807n;
@@ -39,23 +39,16 @@ export function raftRequestToWire(request: RaftRequest): WireRequest {
         body: newVoteRequest({
           clusterId: request.clusterId,
           voterId: request.voterId,
-          topics: [
-            {
-              topicName: METADATA_TOPIC,
-              partitions: [
-                {
-                  partitionIndex: 0,
-                  replicaEpoch: request.candidateEpoch,
-                  replicaId: request.candidateId,
-                  replicaDirectoryId: request.candidateDirectoryId,
-                  voterDirectoryId: request.voterDirectoryId,
-                  lastOffsetEpoch: request.lastEpoch,
-                  lastOffset: request.lastOffset,
-                  preVote: request.preVote,
-                },
-              ],
-            },
-          ],
+          topics: metadataTopicWith({
+            partitionIndex: 0,
+            replicaEpoch: request.candidateEpoch,
+            replicaId: request.candidateId,
+            replicaDirectoryId: request.candidateDirectoryId,
+            voterDirectoryId: request.voterDirectoryId,
+            lastOffsetEpoch: request.lastEpoch,
+            lastOffset: request.lastOffset,
+            preVote: request.preVote,
+          }),
         }),
       };
     case "beginQuorumEpoch":
@@ -64,19 +57,12 @@ export function raftRequestToWire(request: RaftRequest): WireRequest {
         body: newBeginQuorumEpochRequest({
           clusterId: request.clusterId,
           voterId: request.voterId,
-          topics: [
-            {
-              topicName: METADATA_TOPIC,
-              partitions: [
-                {
-                  partitionIndex: 0,
-                  voterDirectoryId: request.voterDirectoryId,
-                  leaderId: request.leaderId,
-                  leaderEpoch: request.leaderEpoch,
-                },
-              ],
-            },
-          ],
+          topics: metadataTopicWith({
+            partitionIndex: 0,
+            voterDirectoryId: request.voterDirectoryId,
+            leaderId: request.leaderId,
+            leaderEpoch: request.leaderEpoch,
+          }),
         }),
       };
     case "endQuorumEpoch":
@@ -84,23 +70,16 @@ export function raftRequestToWire(request: RaftRequest): WireRequest {
         apiKey: ApiKey.EndQuorumEpoch,
         body: newEndQuorumEpochRequest({
           clusterId: request.clusterId,
-          topics: [
-            {
-              topicName: METADATA_TOPIC,
-              partitions: [
-                {
-                  partitionIndex: 0,
-                  leaderId: request.leaderId,
-                  leaderEpoch: request.leaderEpoch,
-                  preferredSuccessors: [...request.preferredSuccessors],
-                  preferredCandidates: request.preferredSuccessors.map((candidateId) => ({
-                    candidateId,
-                    candidateDirectoryId: ZERO_UUID,
-                  })),
-                },
-              ],
-            },
-          ],
+          topics: metadataTopicWith({
+            partitionIndex: 0,
+            leaderId: request.leaderId,
+            leaderEpoch: request.leaderEpoch,
+            preferredSuccessors: [...request.preferredSuccessors],
+            preferredCandidates: request.preferredSuccessors.map((candidateId) => ({
+              candidateId,
+              candidateDirectoryId: ZERO_UUID,
+            })),
+          }),
         }),
       };
     case "fetch":

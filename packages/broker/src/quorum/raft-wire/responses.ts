@@ -20,44 +20,30 @@ import {
 } from "@vitrine/protocol/types";
 import type { RaftResponse } from "@vitrine/raft";
 import { joinBatches } from "../../log/joined-batches.ts";
-import { METADATA_TOPIC, METADATA_TOPIC_ID } from "../metadata-topic.ts";
+import { METADATA_TOPIC, METADATA_TOPIC_ID, metadataTopicWith } from "../metadata-topic.ts";
 
 /** What raft answers, as the body of Kafka's response to the request that it answers. */
 export function raftResponseToWire(response: RaftResponse): unknown {
   switch (response.type) {
     case "vote":
       return newVoteResponse({
-        topics: [
-          {
-            topicName: METADATA_TOPIC,
-            partitions: [
-              {
-                partitionIndex: 0,
-                errorCode: errorCode(response.error),
-                leaderId: response.leaderId,
-                leaderEpoch: response.leaderEpoch,
-                voteGranted: response.voteGranted,
-              },
-            ],
-          },
-        ],
+        topics: metadataTopicWith({
+          partitionIndex: 0,
+          errorCode: errorCode(response.error),
+          leaderId: response.leaderId,
+          leaderEpoch: response.leaderEpoch,
+          voteGranted: response.voteGranted,
+        }),
       });
     case "beginQuorumEpoch":
     case "endQuorumEpoch": {
       const fields = {
-        topics: [
-          {
-            topicName: METADATA_TOPIC,
-            partitions: [
-              {
-                partitionIndex: 0,
-                errorCode: errorCode(response.error),
-                leaderId: response.leaderId,
-                leaderEpoch: response.leaderEpoch,
-              },
-            ],
-          },
-        ],
+        topics: metadataTopicWith({
+          partitionIndex: 0,
+          errorCode: errorCode(response.error),
+          leaderId: response.leaderId,
+          leaderEpoch: response.leaderEpoch,
+        }),
       };
       return response.type === "beginQuorumEpoch"
         ? newBeginQuorumEpochResponse(fields)
