@@ -5,7 +5,7 @@ import { classNames } from "./class-names.ts";
 
 export type Tone = "good" | "warn" | "bad" | "note" | "quiet" | "accent";
 
-const toneText: Record<Tone, string> = {
+export const toneText: Record<Tone, string> = {
   good: "text-good",
   warn: "text-warn",
   bad: "text-bad",

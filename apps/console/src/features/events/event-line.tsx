@@ -5,8 +5,8 @@ import type { LucideIcon } from "lucide-react";
 import { formatTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { classNames } from "../../ui/class-names.ts";
+import { toneText } from "../../ui/status.tsx";
 import { toneOf, typeLabels } from "./event-facts.ts";
-import type { EventTone } from "./event-facts.ts";
 
 const icons: Record<LiveEvent["type"], LucideIcon> = {
   leader: Crown,
@@ -17,15 +17,6 @@ const icons: Record<LiveEvent["type"], LucideIcon> = {
   admin: Boxes,
   process: Cpu,
   group: Users,
-};
-
-const toneText: Record<EventTone, string> = {
-  good: "text-good",
-  warn: "text-warn",
-  bad: "text-bad",
-  note: "text-note",
-  quiet: "text-ink-3",
-  accent: "text-accent",
 };
 
 /** An event's icon: the shape shows its type, the colour its severity. */

@@ -12,7 +12,7 @@ import { Status } from "../../ui/status.tsx";
 import { GroupStateBadge, levelTones } from "./group-state.tsx";
 import { shortVerdict } from "./short-verdict.ts";
 
-function NameCell({ group }: { group: GroupFields }) {
+export function NameCell({ group }: { group: GroupFields }) {
   const id = useClusterId();
   return (
     <Link

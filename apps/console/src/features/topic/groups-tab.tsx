@@ -9,6 +9,7 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
+import { NameCell } from "../groups/group-columns.tsx";
 import { GroupStateBadge, levelTones } from "../groups/group-state.tsx";
 import { NoGroups } from "../groups/no-groups.tsx";
 import { topicLagOf } from "./topic-lag.ts";
@@ -87,22 +88,6 @@ function groupHook(topic: string) {
     const lag = useMemo(() => (ready ? topicLagOf(partitions, topic) : null), [ready, partitions]);
     return row === undefined ? undefined : { group: groupColumns.fields(row), lag };
   };
-}
-
-function NameCell({ group }: { group: GroupFields }) {
-  const id = useClusterId();
-  return (
-    <Link
-      to="/c/$id/groups/$group"
-      params={{ id, group: group.id }}
-      className="link font-medium"
-      title={group.id}
-      tabIndex={-1}
-      onClick={(event) => event.stopPropagation()}
-    >
-      {group.id}
-    </Link>
-  );
 }
 
 const columns: readonly Column<TopicGroup>[] = [
