@@ -1,9 +1,11 @@
 /** Confluent's REST API as a Fastify plugin. */
 import { ownValue, VERSION } from "@vitrine/core";
+import { requestPath } from "@vitrine/http-server";
 import type { FastifyPluginCallback, FastifyReply, FastifyRequest } from "fastify";
 import { budgeted } from "../budget/budgeted-registry.ts";
 import { Refusal } from "../refusal.ts";
 import { type Call, PlainText, type RegistryAccess, type Route } from "./exchange.ts";
+import { parsePath } from "./path.ts";
 import * as schemas from "./schema-routes.ts";
 import * as settings from "./settings-routes.ts";
 import * as subjects from "./subject-routes.ts";
@@ -61,21 +63,20 @@ const ROUTES: readonly (readonly [path: string, handlers: MethodHandlers])[] = [
 ];
 
 export const registryRoutes: FastifyPluginCallback<RegistryRoutesOptions> = (app, options, done) => {
-  for (const [path, handlers] of ROUTES)
+  for (const [url, handlers] of ROUTES)
     for (const [method, route] of Object.entries(handlers))
-      // `/contexts/.staging/subjects` is `/subjects` in the context `.staging`.
-      for (const url of [path, `/contexts/:inContext${path}`])
-        app.route<RegistryRequest>({
-          method,
-          url,
-          config: { allowedWhenReadOnly: READ_ONLY_POSTS.has(route) },
-          async handler(request, reply) {
-            const result = await route(callOf(request, options));
-            if (result instanceof Refusal) sendRefusal(reply, result);
-            else void reply.send(result instanceof PlainText ? result.text : result);
-            return reply;
-          },
-        });
+      app.route<RegistryRequest>({
+        // One route for both methods is cheaper to register than the HEAD route that Fastify would add.
+        method: method === "GET" ? ["GET", "HEAD"] : method,
+        url,
+        config: { allowedWhenReadOnly: READ_ONLY_POSTS.has(route) },
+        async handler(request, reply) {
+          const result = await route(callOf(request, options));
+          if (result instanceof Refusal) sendRefusal(reply, result);
+          else void reply.send(result instanceof PlainText ? result.text : result);
+          return reply;
+        },
+      });
   done();
 };
 
@@ -90,14 +91,13 @@ function statusOf(errorCode: number): number {
 function callOf(request: FastifyRequest<RegistryRequest>, { registry, clusterId }: RegistryRoutesOptions): Call {
   const { principal, params, query, headers, body = "" } = request;
   const part = (name: string) => ownValue(params, name) ?? "";
-  const context = part("inContext").replaceAll(":", "");
   return {
     principal,
     registry: budgeted(registry, `subject ${part("subject")}`),
     clusterId,
     query,
     acceptsUnknownProperties: headers["confluent-accept-unknown-properties"] === "true",
-    context: context.startsWith(".") ? context : `.${context}`,
+    context: parsePath(requestPath(request)).context,
     part,
     body: () => membersOf(body),
   };

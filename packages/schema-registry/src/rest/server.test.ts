@@ -44,12 +44,10 @@ test("every route is behind the guard, and a read-only registry serves only thos
   const readOnly = await serve(true);
   const served = new Set<string>();
   for (const { method, url } of readOnly.routes.filter((route) => route.method !== "HEAD")) {
-    // One trailing slash is ignored, and the root of a context needs its own.
-    const request = { method: method as "GET", url: `${url}/` };
+    const request = { method: method as "GET", url };
     expect((await readOnly.inject({ ...request, headers: { host: "other.test" } })).statusCode).toBe(421);
     const { body } = await readOnly.inject(request);
-    if (!body.includes('"error_code":40301'))
-      served.add(method === "GET" ? method : `${method} ${url.replace("/contexts/:inContext", "")}`);
+    if (!body.includes('"error_code":40301')) served.add(method === "GET" ? method : `${method} ${url}`);
   }
   expect([...served]).toEqual([
     "GET",

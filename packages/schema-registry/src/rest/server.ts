@@ -9,6 +9,7 @@ import {
 import { KafkaError } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { Refusal, refusals } from "../refusal.ts";
+import { parsePath } from "./path.ts";
 import { registryRoutes, type RegistryRoutesOptions, sendRefusal } from "./routes.ts";
 
 const BODY_BYTES_MAX = 8 * 1024 * 1024;
@@ -29,7 +30,7 @@ export function createRegistryServer(options: RegistryServerOptions): FastifyIns
     // Older clients reject a response whose type is plain application/json.
     contentType: "application/vnd.schemaregistry.v1+json",
     serialize: (body) => JSON.stringify(body),
-    routedPath: (path) => path.replace(/(?<=.)\/$/, "").replaceAll(/[^/]+/g, escapeIfMalformed),
+    routedPath: (path) => parsePath(path).route,
   });
   app.setNotFoundHandler(sendNoRoute);
   app.setErrorHandler((error, request, reply) => {
@@ -44,16 +45,6 @@ export function createRegistryServer(options: RegistryServerOptions): FastifyIns
   });
   void app.register(registryRoutes, { registry, clusterId });
   return app;
-}
-
-/** A path segment that is not valid percent-encoded UTF-8, such as `100%`, is taken literally. */
-function escapeIfMalformed(segment: string): string {
-  try {
-    // The result must be used, or the bundler removes the call.
-    return encodeURIComponent(decodeURIComponent(segment));
-  } catch {
-    return segment.replaceAll("%", "%25");
-  }
 }
 
 function rejectWrite(request: FastifyRequest, reply: FastifyReply): void {
