@@ -34,7 +34,7 @@ const ENTRIES = {
  * `ws`.
  */
 const EXTERNAL = [
-  /^node:/,
+  /^node:(?!http2$)/, // See NEVER_CALLED.
   "better-sqlite3",
   "snappy",
   "lz4-napi",
@@ -66,16 +66,18 @@ const adjacentFiles: Plugin = {
 };
 
 /**
- * Fastify and its plugins import these for features that Vitrine does not use: request injection, YAML output and the
- * default schema compilers. They would be a third of the code that a broker loads.
+ * Fastify and its plugins import these for features that Vitrine does not use: request injection, YAML output, the
+ * default schema compilers, HTTP/2 and request logging. They would be a third of the code that a broker loads.
  */
-const NEVER_CALLED = /^(?:light-my-request|yaml|@fastify\/ajv-compiler|@fastify\/fast-json-stringify-compiler)$/;
+const NEVER_CALLED =
+  /^(?:light-my-request|yaml|node:http2|\.\/logger-pino\.js|@fastify\/(?:ajv|fast-json-stringify)-compiler)$/;
 
 const stubUnusedModules: Plugin = {
   name: "stub unused modules",
   resolveId: {
-    filter: { id: NEVER_CALLED }, // Vitrine's own code does use `yaml`, for init files.
-    handler: (id, importer) => (importer?.includes("node_modules") ? `\0never-called:${id}` : null),
+    filter: { id: NEVER_CALLED },
+    // Vitrine's own code does use `yaml`, for init files, and the AWS SDK uses `node:http2`.
+    handler: (id, importer = "") => (/node_modules[\\/]@?fastify/.test(importer) ? `\0never-called:${id}` : null),
   },
   load: {
     filter: { id: /^\0never-called:/ },
