@@ -15,6 +15,7 @@ import { groups } from "./groups.ts";
 import { growingGroup } from "./growing-group.ts";
 import { kafka, kafkaCompressed, kafkaTransactions } from "./kafka.ts";
 import { thisMachine } from "./machine.ts";
+import { nodeClients } from "./node-clients.ts";
 import { keepResults } from "./page.ts";
 import { partitions } from "./partitions.ts";
 import { produceHttp } from "./produce-http.ts";
@@ -29,6 +30,7 @@ const BENCHES: readonly Bench[] = [
   kafka,
   kafkaCompressed,
   kafkaTransactions,
+  nodeClients,
   append,
   failover,
   growingGroup,
