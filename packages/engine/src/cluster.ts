@@ -1,7 +1,7 @@
 /** The unscoped handle on a cluster. Only wiring code holds it; everything else gets an engine bound to one caller. */
 import type { Action, ActionChange, ActionType, Actor, NodeId, Principal, Uuid } from "@vitrine/core";
-import type { CallOptions, CallResult, Engine, TopicInfo } from "./engine.ts";
-import type { ClusterHistory, PastCluster } from "./history.ts";
+import type { CallOptions, CallResult, ClusterHistory, Engine, PastCluster } from "./engine.ts";
+import type { TopicInfo } from "./metadata.ts";
 import type { Visibility, VisibilityPolicy } from "./visibility.ts";
 
 export interface Caller {

@@ -2,53 +2,11 @@
  * A handle on a cluster, bound to one caller: cached metadata, and one call that sends a Kafka request to a node. It is
  * implemented by `engine-embedded` for a Vitrine node, and by `engine-kafka` for an attached Apache Kafka cluster.
  */
-import type { Action, ActionChange, ActionType, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
+import type { Action, ActionChange, ActionType, NodeId, Offset, Uuid } from "@vitrine/core";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
-import type { ClusterHistory } from "./history.ts";
+import type { ClusterMoment, ClusterStep, QuorumLoss } from "./history.ts";
+import type { BrokerInfo, TopicInfo } from "./metadata.ts";
 import type { Visibility } from "./visibility.ts";
-
-export interface PartitionInfo {
-  readonly partition: PartitionIndex;
-  /** -1: no leader. */
-  readonly leader: NodeId;
-  readonly leaderEpoch: number;
-  readonly partitionEpoch: number;
-  readonly replicas: readonly NodeId[];
-  readonly isr: readonly NodeId[];
-  /** Eligible leader replicas (KIP-966). */
-  readonly elr: readonly NodeId[];
-}
-
-export interface TopicInfo {
-  readonly topicId: Uuid;
-  /** The brokers reported no id. Another process may use another substitute, so it must not be stored. */
-  readonly hasSubstituteId?: true;
-  readonly name: string;
-  readonly internal: boolean;
-  /** Ordered by partition number. */
-  readonly partitions: readonly PartitionInfo[];
-  /** The topic's overrides only; defaults come from DescribeConfigs. */
-  readonly config: ReadonlyMap<string, string>;
-  /** `min.insync.replicas` in effect: the topic's own, else the cluster's. */
-  readonly minInsyncReplicas: number;
-}
-
-export interface BrokerInfo {
-  readonly id: NodeId;
-  readonly epoch: number;
-  readonly host: string;
-  readonly kafkaPort: number;
-  readonly peerPort: number;
-  /** 0 if the broker has no HTTP listener. */
-  readonly httpPort: number;
-  /** The host of `httpPort`, if it differs from `host`, which is advertised to Kafka clients and may be unreachable. */
-  readonly httpHost?: string;
-  /** A client listener for Vitrine's own clients, if they must not use `host` and `kafkaPort`. */
-  readonly internal?: { readonly host: string; readonly port: number };
-  readonly rack: string | null;
-  readonly fenced: boolean;
-  readonly inControlledShutdown: boolean;
-}
 
 /** Where a request goes. "controller": the active controller. "self": this process, where it is a broker. */
 export type Target = { readonly node: NodeId } | "controller" | "self";
@@ -168,4 +126,24 @@ export interface Engine {
   ages(): ReadonlyMap<NodeId, number>;
   /** Records activity from a broker on a connection that the engine does not own. */
   heardFrom?(node: NodeId): void;
+}
+
+/** The metadata at one point in time. It sends no requests, and serves DescribeConfigs locally. */
+export interface PastCluster extends ClusterMoment {
+  readonly engine: Engine;
+  /** null: unknown. Unless it is true, `timestampMs` is the requested time and the metadata the last committed. */
+  readonly hasQuorum: boolean | null;
+}
+
+export interface ClusterHistory {
+  /** The earliest known point; null if there is none yet. */
+  first(): ClusterMoment | null;
+  last(): ClusterMoment | null;
+  /** The cluster at that point, or at the last record before it; null before the earliest known point. */
+  atOffset(offset: number): PastCluster | null;
+  atTime(timestampMs: number): PastCluster | null;
+  /** Oldest first. */
+  quorumLosses(): readonly QuorumLoss[];
+  /** The last `limit` steps that end below `before`, oldest first, including steps without a reported change. */
+  steps(before: number, limit: number): readonly ClusterStep[];
 }

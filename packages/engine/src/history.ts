@@ -1,19 +1,12 @@
 /** Cluster history: earlier states of the metadata log. Record offsets, groups and rates are not included. */
 import type { NodeId, Offset } from "@vitrine/core";
-import type { BrokerInfo, Engine, TopicInfo } from "./engine.ts";
+import type { BrokerInfo, TopicInfo } from "./metadata.ts";
 
 /** A point in the cluster's history: the metadata log is applied up to `offset`, exclusive. */
 export interface ClusterMoment {
   readonly offset: Offset;
   /** Wall clock of the controller that wrote the last record. */
   readonly timestampMs: number;
-}
-
-/** The metadata at one point in time. It sends no requests, and serves DescribeConfigs locally. */
-export interface PastCluster extends ClusterMoment {
-  readonly engine: Engine;
-  /** null: unknown. Unless it is true, `timestampMs` is the requested time and the metadata the last committed. */
-  readonly hasQuorum: boolean | null;
 }
 
 /** A period in which this process could reach no controller quorum. */
@@ -48,17 +41,4 @@ export interface ClusterStep extends ClusterMoment {
   readonly brokers: readonly Changed<BrokerInfo>[];
   readonly topics: readonly Changed<TopicInfo>[];
   readonly settings: readonly ChangedSetting[];
-}
-
-export interface ClusterHistory {
-  /** The earliest known point; null if there is none yet. */
-  first(): ClusterMoment | null;
-  last(): ClusterMoment | null;
-  /** The cluster at that point, or at the last record before it; null before the earliest known point. */
-  atOffset(offset: number): PastCluster | null;
-  atTime(timestampMs: number): PastCluster | null;
-  /** Oldest first. */
-  quorumLosses(): readonly QuorumLoss[];
-  /** The last `limit` steps that end below `before`, oldest first, including steps without a reported change. */
-  steps(before: number, limit: number): readonly ClusterStep[];
 }

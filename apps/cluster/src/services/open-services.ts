@@ -6,7 +6,8 @@ import { readWorkerProperties } from "../connect/worker-properties.ts";
 import { hostPort, reachable } from "../layout.ts";
 import { portSentence } from "../ports.ts";
 import { acceptedHosts, type HttpAccessOptions } from "../up-options.ts";
-import { type ServicePlan, ServicePort } from "./service-port.ts";
+import { ServicePort } from "./service-port.ts";
+import type { ServicePlan } from "./service-process.ts";
 
 type ServiceName = "schema_registry" | "connect";
 

@@ -4,21 +4,7 @@
  */
 import { createServer, type Socket } from "node:net";
 import { errorCodeOf } from "../outcome.ts";
-import type { ServiceStart } from "./service-messages.ts";
-import type { ServiceProcess } from "./service-process.ts";
-
-export interface ServicePlan {
-  /** For people: "Schema Registry". */
-  readonly title: string;
-  /** The module that calls `runService`. */
-  readonly entry: URL;
-  readonly start: Omit<ServiceStart, "port">;
-  /** Standard output and error; null: those of this process. */
-  readonly outputFile: string | null;
-  readonly env: NodeJS.ProcessEnv;
-  /** For one that holds much for moments; by default as every process of a cluster. */
-  readonly halfOfYoungMib?: number;
-}
+import type { ServicePlan, ServiceProcess } from "./service-process.ts";
 
 /** A process that dies at once would else be started without end: each time in vain takes twice as long until the next. */
 const AGAIN_MS = 1_000;

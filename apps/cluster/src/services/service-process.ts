@@ -4,8 +4,7 @@ import { closeSync, mkdirSync, openSync } from "node:fs";
 import type { Socket } from "node:net";
 import { dirname } from "node:path";
 import { heapFlags } from "../heap-flags.ts";
-import type { FromService, ToService } from "./service-messages.ts";
-import type { ServicePlan } from "./service-port.ts";
+import type { FromService, ServiceStart, ToService } from "./service-messages.ts";
 
 /** Connections that wait for a process that is loading; more are refused. */
 const WAITING_MAX = 1_000;
@@ -159,4 +158,17 @@ function openOutput(file: string | null): number | null {
     // On a full disk it says what it has to say where its parent does.
     return null;
   }
+}
+
+export interface ServicePlan {
+  /** For people: "Schema Registry". */
+  readonly title: string;
+  /** The module that calls `runService`. */
+  readonly entry: URL;
+  readonly start: Omit<ServiceStart, "port">;
+  /** Standard output and error; null: those of this process. */
+  readonly outputFile: string | null;
+  readonly env: NodeJS.ProcessEnv;
+  /** For one that holds much for moments; by default as every process of a cluster. */
+  readonly halfOfYoungMib?: number;
 }

@@ -11,8 +11,8 @@ import {
 } from "@vitrine/kafka-client";
 import { pause } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
+import type { MirrorCheckpointConfig } from "./checkpoint-settings.ts";
 import { namesOf, openCluster } from "./clusters.ts";
-import type { MirrorCheckpointConfig } from "./mirror-checkpoint.ts";
 import { readOffsetSync, writeCheckpoint } from "./mirror-records.ts";
 import { OffsetSyncs } from "./offset-syncs.ts";
 import { checkpointsTopic, chooser, offsetSyncsTopic, remoteTopic, topicChooser } from "./topic-names.ts";

@@ -19,9 +19,9 @@ import { firstOf, pause } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
 import { consumerOf, namesOf, openCluster } from "./clusters.ts";
 import { type OffsetSync, writeOffsetSync } from "./mirror-records.ts";
-import type { MirrorSourceConfig } from "./mirror-source.ts";
 import { readShare } from "./plan-mirror.ts";
 import { type FetchPosition, SourcePartition } from "./source-partition.ts";
+import type { MirrorSourceConfig } from "./source-settings.ts";
 import { type MirrorNames, offsetSyncsTopic, remoteTopic } from "./topic-names.ts";
 
 const FETCH_BYTES = 1 << 20;

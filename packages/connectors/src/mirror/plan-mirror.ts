@@ -4,8 +4,8 @@ import type { Engine } from "@vitrine/engine";
 import { matcher } from "../name-patterns.ts";
 import { RetriableError } from "../retriable-error.ts";
 import { namesOf, openCluster } from "./clusters.ts";
-import type { MirrorSourceConfig } from "./mirror-source.ts";
 import { ensureRemoteTopic } from "./remote-topic.ts";
+import type { MirrorSourceConfig } from "./source-settings.ts";
 import { remoteTopic, topicChooser } from "./topic-names.ts";
 
 /** `orders:0,orders:1`; topics have neither colon nor comma in their names. */

@@ -1,17 +1,17 @@
 /**
  * Produces one streamed body to a topic, tracking what has been read and what is in flight, and applying backpressure.
  */
+import type { TopicInfo } from "@vitrine/engine";
 import type { FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { BodyCut, bodyChunks } from "../body/read-body.ts";
-import { recordCheck, sizeOf } from "@vitrine/kafka-client";
+import { type NewRecord, type Producer, recordCheck, sizeOf } from "@vitrine/kafka-client";
+import type { RecordCutter } from "../body/record-cutter.ts";
 import type { RequestContext } from "../options.ts";
-import type { NewRecord, Producer } from "@vitrine/kafka-client";
 import { Fate, ReceiptBook } from "./receipts.ts";
 import type { ReceiptSink } from "./receipts.ts";
-import type { StreamWrite } from "./stream.ts";
-import { partitionFor } from "./write-options.ts";
+import { partitionFor, type WriteOptions } from "./write-options.ts";
 import { foreseenProblem } from "../problem-error.ts";
 import { problemOf } from "../failure-problems.ts";
 
@@ -178,4 +178,17 @@ export class StreamRun<Piece> {
     const detail = `${what}; ${none ? "no records preceded it" : "the preceding records were produced as their receipts show"}`;
     return httpProblem({ status, slug, title, detail, sideEffects: none ? "none" : "applied" });
   }
+}
+
+export interface StreamWrite<Piece> {
+  readonly topic: TopicInfo;
+  readonly options: WriteOptions;
+  readonly source: StreamSource<Piece>;
+}
+
+/** How one body becomes records. */
+export interface StreamSource<Piece> {
+  readonly cutter: RecordCutter<Piece>;
+  /** A record of the body, which came at `nowMs`; null: nothing (a blank line of NDJSON). Throws ProblemError for a faulty one. */
+  readonly parse: (piece: Piece, nowMs: number) => { record: NewRecord; partition: number | null } | null;
 }

@@ -8,29 +8,13 @@ import type { IncomingMessage } from "node:http";
 import { discardRest } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Problem } from "@vitrine/api";
-import type { TopicInfo } from "@vitrine/engine";
-import type { RecordCutter } from "../body/record-cutter.ts";
 import { ProblemError } from "../problem-error.ts";
 import type { RequestContext } from "../options.ts";
 import { StreamReply } from "../stream-reply.ts";
-import type { NewRecord, Producer } from "@vitrine/kafka-client";
+import type { Producer } from "@vitrine/kafka-client";
 import { ReceiptLines } from "./receipt-lines.ts";
-import { StreamRun } from "./stream-run.ts";
+import { StreamRun, type StreamWrite } from "./stream-run.ts";
 import { Totals } from "./totals.ts";
-import type { WriteOptions } from "./write-options.ts";
-
-/** How one body becomes records. */
-export interface StreamSource<Piece> {
-  readonly cutter: RecordCutter<Piece>;
-  /** A record of the body, which came at `nowMs`; null: nothing (a blank line of NDJSON). Throws ProblemError for a faulty one. */
-  readonly parse: (piece: Piece, nowMs: number) => { record: NewRecord; partition: number | null } | null;
-}
-
-export interface StreamWrite<Piece> {
-  readonly topic: TopicInfo;
-  readonly options: WriteOptions;
-  readonly source: StreamSource<Piece>;
-}
 
 export async function produceStream<Piece>(
   context: RequestContext,

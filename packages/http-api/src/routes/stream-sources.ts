@@ -10,7 +10,7 @@ import { LineCutter } from "../body/line-cutter.ts";
 import type { MediaType } from "../body/media-type.ts";
 import { textLine } from "../body/not-utf8.ts";
 import { refuse } from "../problem-error.ts";
-import type { StreamSource } from "../produce/stream.ts";
+import type { StreamSource } from "../produce/stream-run.ts";
 import type { ValuesQuery, WriteOptions } from "../produce/write-options.ts";
 import { parameterProblem } from "../query.ts";
 

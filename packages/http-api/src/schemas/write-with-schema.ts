@@ -6,7 +6,7 @@ import type { NewRecord } from "@vitrine/kafka-client";
 import type { Envelope } from "../body/envelope.ts";
 import type { RequestContext } from "../options.ts";
 import { ProblemError, refuse } from "../problem-error.ts";
-import type { StreamSource } from "../produce/stream.ts";
+import type { StreamSource } from "../produce/stream-run.ts";
 import type { ValuesQuery } from "../produce/write-options.ts";
 import { parameterProblem } from "../query.ts";
 import type { Encoded, RecordPart, SchemaValues, ValueWriter, WriterOptions } from "./schema-values.ts";

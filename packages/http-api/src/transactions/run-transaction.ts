@@ -22,7 +22,7 @@ import type { TopicMaker } from "../produce/auto-create.ts";
 import { partitionFor } from "../produce/write-options.ts";
 import type { ProducerPool } from "./producer-pool.ts";
 import type { OffsetOfGroup, TransactionBody } from "./transaction-body.ts";
-import { untilReadable } from "./until-readable.ts";
+import { untilReadable, type WrittenRange } from "./until-readable.ts";
 import { foreseenProblem, ProblemError, refuse } from "../problem-error.ts";
 import { problemOf } from "../failure-problems.ts";
 
@@ -34,14 +34,6 @@ export interface TransactionServices {
   readonly producer: Producer;
   readonly topics: TopicMaker;
   readonly producers: ProducerPool;
-}
-
-/** The offsets of written records. */
-export interface WrittenRange {
-  readonly topic: string;
-  readonly partition: number;
-  readonly first_offset: number;
-  readonly last_offset: number;
 }
 
 /** The records of one partition, in the order of the body. */

@@ -4,7 +4,6 @@
  */
 import type { Engine } from "@vitrine/engine";
 import { LATEST, listOffsets, untilSettled, within } from "@vitrine/kafka-client";
-import type { WrittenRange } from "./run-transaction.ts";
 
 /** A transaction of somebody else that is open in the same partition may hold readers back for much longer. */
 const READABLE_MS = 2_000;
@@ -39,4 +38,12 @@ async function unreadable(
     const end = ends.get(partition);
     return end?.error !== "NONE" || end.offset <= last;
   });
+}
+
+/** The offsets of written records. */
+export interface WrittenRange {
+  readonly topic: string;
+  readonly partition: number;
+  readonly first_offset: number;
+  readonly last_offset: number;
 }

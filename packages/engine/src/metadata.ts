@@ -1,0 +1,45 @@
+/** Brokers, topics and partitions as an engine describes them. */
+import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
+
+export interface PartitionInfo {
+  readonly partition: PartitionIndex;
+  /** -1: no leader. */
+  readonly leader: NodeId;
+  readonly leaderEpoch: number;
+  readonly partitionEpoch: number;
+  readonly replicas: readonly NodeId[];
+  readonly isr: readonly NodeId[];
+  /** Eligible leader replicas (KIP-966). */
+  readonly elr: readonly NodeId[];
+}
+
+export interface TopicInfo {
+  readonly topicId: Uuid;
+  /** The brokers reported no id. Another process may use another substitute, so it must not be stored. */
+  readonly hasSubstituteId?: true;
+  readonly name: string;
+  readonly internal: boolean;
+  /** Ordered by partition number. */
+  readonly partitions: readonly PartitionInfo[];
+  /** The topic's overrides only; defaults come from DescribeConfigs. */
+  readonly config: ReadonlyMap<string, string>;
+  /** `min.insync.replicas` in effect: the topic's own, else the cluster's. */
+  readonly minInsyncReplicas: number;
+}
+
+export interface BrokerInfo {
+  readonly id: NodeId;
+  readonly epoch: number;
+  readonly host: string;
+  readonly kafkaPort: number;
+  readonly peerPort: number;
+  /** 0 if the broker has no HTTP listener. */
+  readonly httpPort: number;
+  /** The host of `httpPort`, if it differs from `host`, which is advertised to Kafka clients and may be unreachable. */
+  readonly httpHost?: string;
+  /** A client listener for Vitrine's own clients, if they must not use `host` and `kafkaPort`. */
+  readonly internal?: { readonly host: string; readonly port: number };
+  readonly rack: string | null;
+  readonly fenced: boolean;
+  readonly inControlledShutdown: boolean;
+}
