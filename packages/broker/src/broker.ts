@@ -35,7 +35,7 @@ import type { TopicCompaction } from "./log/compaction-stats.ts";
 import { type CleanerReport, LogCleaner } from "./log/log-cleaner.ts";
 import type { MetadataHistory } from "./quorum/metadata-history.ts";
 import { MetadataLog } from "./quorum/metadata-log.ts";
-import { News } from "./runtime/event-listeners.ts";
+import { EventListeners } from "./runtime/event-listeners.ts";
 import { Observer } from "./observability/observer.ts";
 import { PartitionEffects } from "./replicas/partition-effects.ts";
 import { partitionLogKey, Partitions } from "./replicas/partitions.ts";
@@ -94,8 +94,8 @@ export class Broker {
   readonly #startup: StartupGate;
   /** In the order in which they receive ticks and metadata changes. */
   readonly #partList: readonly BrokerPart[];
-  readonly #changes: News<MetadataDelta>;
-  readonly #leaders: News<void>;
+  readonly #changes: EventListeners<MetadataDelta>;
+  readonly #leaders: EventListeners<void>;
   readonly #deadBrokers: DeadBrokers;
   #started = false;
   #onStopped: (() => void) | null = null;
@@ -110,8 +110,8 @@ export class Broker {
       nowMs: () => options.clock.nowMs(),
       logger: (level, message, fields) => options.logger?.(level, message, fields),
     });
-    this.#changes = new News("metadata", this.errors);
-    this.#leaders = new News("quorum", this.errors);
+    this.#changes = new EventListeners("metadata", this.errors);
+    this.#leaders = new EventListeners("quorum", this.errors);
     this.#loop = new TurnLoop(options, {
       run: () => this.#run(),
       nextDeadlineMs: () => this.#nextDeadlineMs(),
@@ -181,7 +181,7 @@ export class Broker {
     this.connections.update(image().clientQuotas);
     this.#startup = new StartupGate(parts, () => {
       this.#active?.onCaughtUp();
-      this.#leaders.tell();
+      this.#leaders.emit();
     });
     this.#partList = [
       this.#quorum,
@@ -437,7 +437,7 @@ export class Broker {
     if (leaderId >= 0) this.#runtime.logger("debug", `node ${leaderId} leads the metadata quorum in epoch ${epoch}`);
     this.#lifecycle?.onLeaderChanged();
     this.#isr.onLeaderChanged();
-    this.#leaders.tell();
+    this.#leaders.emit();
   }
 
   #onHighWatermark(offset: Offset): void {
@@ -458,7 +458,7 @@ export class Broker {
       for (const index of topic.partitions.keys()) this.traffic.forget(partitionLogKey(topic.id, index));
     this.#loop.purgatory.touch(TOPICS_KEY);
     this.#partitions.removeStrays(delta.after);
-    this.#changes.tell(delta);
+    this.#changes.emit(delta);
   }
 
   #die(reason: string): void {

@@ -18,13 +18,13 @@ import type {
 } from "@vitrine/log";
 import { readDirectoryIdentity } from "./recovery/directory-identity.ts";
 import { type DiskStats, CommitTimes } from "./writing/commit-times.ts";
-import { FileTurns } from "./files/file-access.ts";
+import { FileAccess } from "./files/file-access.ts";
 import { FreeSpace } from "./disk/free-space.ts";
 import { KeyIndexer } from "./key-index/key-indexer.ts";
 import type { FromStorage, OpenedDirectory, StorageThreadData, ToStorage } from "./transfer/messages.ts";
 import { type Logger, settleOptions, type SettledOptions, type SqliteDiskOptions } from "./options.ts";
 import { postedFrom } from "./transfer/posted-hand-over.ts";
-import { ProcessorRest } from "./key-index/idle-cpu.ts";
+import { IdleCpu } from "./key-index/idle-cpu.ts";
 import { ReadPool } from "./reading/read-pool.ts";
 import { Slabs } from "./transfer/slabs.ts";
 import { fromSharedMs } from "./transfer/thread-clock.ts";
@@ -41,7 +41,7 @@ export async function openSqliteDisk(options: SqliteDiskOptions): Promise<Sqlite
   const logger = options.logger ?? (() => {});
   mkdirSync(settled.dir, { recursive: true, mode: 0o700 });
   const { directoryId } = readDirectoryIdentity(settled.dir);
-  const turns = new FileTurns().memory;
+  const turns = new FileAccess().memory;
   const reads = new ReadPool(settled.readers, turns);
   const cleaner = new ReadPool(1, turns, "cleaner");
   const data: StorageThreadData = { options: settled, turns };
@@ -72,7 +72,7 @@ export async function openSqliteDisk(options: SqliteDiskOptions): Promise<Sqlite
 }
 
 function idleShareOfMachine(): () => number {
-  const processors = new ProcessorRest();
+  const processors = new IdleCpu();
   return () => processors.idleShare();
 }
 

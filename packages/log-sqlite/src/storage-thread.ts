@@ -7,7 +7,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { BackupPause } from "./backup/backup-pause.ts";
 import { whyNotOpened } from "./disk/disk-errors.ts";
 import { CLEAN_SHUTDOWN_FILE } from "./files/file-names.ts";
-import { FileTurns } from "./files/file-access.ts";
+import { FileAccess } from "./files/file-access.ts";
 import type { FromStorage, PostedHandOver, StorageThreadData, ToStorage } from "./transfer/messages.ts";
 import { hasOldTimes } from "./recovery/timestamp-repair.ts";
 import { describeDirectory, DirectoryRefused, openDirectory, type OpenStorage } from "./recovery/open-directory.ts";
@@ -28,7 +28,7 @@ let idleTimer: NodeJS.Timeout | null = null;
 
 async function start(): Promise<OpenStorage | null> {
   try {
-    const open = openDirectory(options, post, new FileTurns(turns));
+    const open = openDirectory(options, post, new FileAccess(turns));
     // The record format is loaded only for the sake of a directory that needs it.
     if (hasOldTimes(open.storage.shards))
       open.storage.repairTimestamps((await import("@vitrine/protocol")).newestTimestamp);

@@ -24,7 +24,7 @@ type LogFigures = Looked & Pick<TopicCompaction, "wonBytes" | "lastRunMs">;
 
 const NONE: LogFigures = { cleanBytes: 0, dirtyBytes: 0, dueRatio: 0, wonBytes: 0, lastRunMs: null };
 
-export class CompactionFigures {
+export class CompactionStats {
   readonly #logs = new Map<LogKey, LogFigures>();
 
   /** What a look at a log has found. */

@@ -23,7 +23,7 @@ import {
 } from "@vitrine/log";
 import type { MetadataDelta, TopicConfig } from "@vitrine/metadata";
 import type { Partition } from "@vitrine/replication";
-import { CompactionFigures, type TopicCompaction } from "./compaction-stats.ts";
+import { CompactionStats, type TopicCompaction } from "./compaction-stats.ts";
 import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
 import type { CleanAnswer, Runtime } from "../runtime/runtime.ts";
 
@@ -87,7 +87,7 @@ export class LogCleaner {
   readonly #dirty = new Map<LogKey, Dirty>();
   /** Logs with a batch that is damaged or cannot be unpacked: they are not tried again in this life of the process. */
   readonly #uncleanable = new Set<LogKey>();
-  readonly #figures = new CompactionFigures();
+  readonly #figures = new CompactionStats();
   #nextMs: number;
   #lookedMs: number;
   /** Questions about dirty parts without an answer. */

@@ -1,10 +1,10 @@
 import type { ContainedErrors } from "@vitrine/core";
 
 /** A set of event listeners. If one throws, the error is recorded and the others are still notified (B57). */
-export class News<Told> {
+export class EventListeners<Event> {
   readonly #what: string;
   readonly #errors: ContainedErrors;
-  readonly #listeners = new Set<(told: Told) => void>();
+  readonly #listeners = new Set<(event: Event) => void>();
 
   /** `what` they listen to, in words. */
   constructor(what: string, errors: ContainedErrors) {
@@ -13,12 +13,12 @@ export class News<Told> {
   }
 
   /** Returns the way to stop. */
-  listen(listener: (told: Told) => void): () => void {
+  listen(listener: (event: Event) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  tell(told: Told): void {
-    for (const listener of this.#listeners) this.#errors.run("news", `a ${this.#what} listener`, () => listener(told));
+  emit(event: Event): void {
+    for (const listener of this.#listeners) this.#errors.run("news", `a ${this.#what} listener`, () => listener(event));
   }
 }

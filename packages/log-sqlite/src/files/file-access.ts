@@ -10,7 +10,7 @@ const READERS = 1;
 /** A commit waits for those who read, and a reader for a commit, at most so long; then SQLite's locks decide. */
 const WAIT_MS = 100;
 
-export class FileTurns {
+export class FileAccess {
   /** What another thread needs to take part. */
   readonly memory: SharedArrayBuffer;
   readonly #shared: Int32Array;

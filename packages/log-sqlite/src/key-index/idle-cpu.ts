@@ -4,7 +4,7 @@ import { type CpuInfo, cpus } from "node:os";
 /** The system counts in steps of 10 ms, so a share of less time than this says nothing. */
 const WINDOW_MS = 100;
 
-export class ProcessorRest {
+export class IdleCpu {
   readonly #times: () => readonly Pick<CpuInfo, "times">[];
   #idleMs = 0;
   #allMs = 0;

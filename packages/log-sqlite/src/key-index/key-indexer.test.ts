@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { KeyIndexer } from "./key-indexer.ts";
-import { ProcessorRest } from "./idle-cpu.ts";
+import { IdleCpu } from "./idle-cpu.ts";
 
 beforeEach(() => vi.useFakeTimers());
 afterEach(() => vi.useRealTimers());
@@ -35,7 +35,7 @@ test("L81 an index takes half of one processor where there is one to spare, else
 test("the idle share is that of the last tenth of a second or more", () => {
   const busy = (user: number, idle: number) => ({ times: { user, nice: 0, sys: 0, idle, irq: 0 } });
   const looks = [[busy(500, 5000)], [busy(510, 5010)], [busy(540, 5060)], [busy(560, 5070)], [busy(610, 5110)]];
-  const rest = new ProcessorRest(() => looks.shift()!);
+  const rest = new IdleCpu(() => looks.shift()!);
   const shares = Array.from({ length: 4 }, () => rest.idleShare());
   expect(shares).toEqual([0, 0.6, 0.6, 50 / 120]);
 });

@@ -3,7 +3,7 @@
  * down.
  */
 import { type MessagePort, workerData } from "node:worker_threads";
-import { FileTurns } from "../files/file-access.ts";
+import { FileAccess } from "../files/file-access.ts";
 import type { Fault, FromReader, IndexMessage, IndexStep, ReadPlace, ToReader } from "../transfer/messages.ts";
 import type { ReadFiles } from "./read-files.ts";
 
@@ -17,7 +17,7 @@ export function answerQuestions(
   faultOf: (key: string, error: unknown) => Fault | null,
   indexKeys: (message: IndexMessage) => IndexStep | null = () => null,
 ): void {
-  const turns = new FileTurns(workerData as SharedArrayBuffer);
+  const turns = new FileAccess(workerData as SharedArrayBuffer);
   port.on("message", (message: ToReader) => {
     switch (message.type) {
       case "forget":

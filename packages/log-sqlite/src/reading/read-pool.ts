@@ -72,7 +72,7 @@ export class ReadPool {
   #lastDeathMs = 0;
 
   readonly #wanted: number;
-  /** The memory of `FileTurns`. */
+  /** The memory of `FileAccess`. */
   readonly #turns: SharedArrayBuffer;
   readonly #kind: "reader" | "cleaner";
   readonly #entry: URL;

@@ -11,7 +11,7 @@ import { releaseBallast } from "../disk/ballast.ts";
 import { tryLockDirectory } from "../directory-lock.ts";
 import { DurableMarker } from "./durable-marker.ts";
 import { CLEAN_SHUTDOWN_FILE, MARKER_FILE } from "../files/file-names.ts";
-import { FileTurns } from "../files/file-access.ts";
+import { FileAccess } from "../files/file-access.ts";
 import { loadSideTables, loadStates } from "./load-logs.ts";
 import { layoutOf, sizeOf } from "../writing/log-state.ts";
 import type { FromStorage, OpenedDirectory } from "../transfer/messages.ts";
@@ -36,7 +36,7 @@ export interface OpenStorage {
 export function openDirectory(
   options: SettledOptions,
   post: (message: FromStorage) => void,
-  turns = new FileTurns(),
+  turns = new FileAccess(),
 ): OpenStorage {
   const say = (level: LogLevel, message: string, fields: Record<string, unknown> = {}) =>
     post({ type: "log", level, message, fields: { dir: options.dir, ...fields } });

@@ -148,7 +148,7 @@ export type FromStorage =
 
 export interface StorageThreadData {
   readonly options: SettledOptions;
-  /** The memory of `FileTurns`. */
+  /** The memory of `FileAccess`. */
   readonly turns: SharedArrayBuffer;
 }
 

@@ -7,7 +7,7 @@ import { type LogDescriptor, type LogKey, type SizeReport, takesAway, type Ticke
 import { releaseBallast } from "../disk/ballast.ts";
 import { Checkpointer } from "../files/checkpointer.ts";
 import { isBusy, isFull, sqliteCode } from "../disk/disk-errors.ts";
-import type { FileTurns } from "../files/file-access.ts";
+import type { FileAccess } from "../files/file-access.ts";
 import {
   copyForwardStep,
   deadActiveFiles,
@@ -41,7 +41,7 @@ const REPAIR_STEP_MS = 10;
 interface StorageStart {
   readonly logs: Map<string, LogState>;
   readonly nextPartitionId: number;
-  readonly turns: FileTurns;
+  readonly turns: FileAccess;
 }
 
 export class Storage {
@@ -49,7 +49,7 @@ export class Storage {
   readonly writer: OpWriter;
   readonly #post: (message: FromStorage) => void;
   readonly #checkpointer: Checkpointer;
-  readonly #turns: FileTurns;
+  readonly #turns: FileAccess;
   readonly #leftovers: Leftovers;
   /** A major collection takes 3 ms here. */
   readonly #garbage = new PassingGarbage(64 * 1024 * 1024);

@@ -11,20 +11,23 @@ import {
   REPLACED,
   REQUEST_TIMEOUT_MS,
   TOPIC,
-  Transactor,
+  TransactionalProducer,
   type Transaction,
-  type TransactorPorts,
+  type TransactionalProducerPorts,
 } from "./transactional-producer.ts";
 
-export class Transactors {
-  readonly #ports: TransactorPorts;
-  readonly #all: readonly Transactor[];
+export class TransactionWorkload {
+  readonly #ports: TransactionalProducerPorts;
+  readonly #all: readonly TransactionalProducer[];
   /** What readers were shown while all went on, by partition and offset. */
   readonly #seen = new Map<string, string>();
 
-  constructor(ports: TransactorPorts, count: number) {
+  constructor(ports: TransactionalProducerPorts, count: number) {
     this.#ports = ports;
-    this.#all = Array.from({ length: count }, (_, at) => new Transactor(ports, `x${at}`, at % 2 === 0 ? "new" : "old"));
+    this.#all = Array.from(
+      { length: count },
+      (_, at) => new TransactionalProducer(ports, `x${at}`, at % 2 === 0 ? "new" : "old"),
+    );
   }
 
   /** Transactions that were acknowledged. */

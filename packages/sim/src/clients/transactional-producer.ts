@@ -30,7 +30,7 @@ import {
   type Identity,
 } from "./transaction-requests.ts";
 
-export interface TransactorPorts {
+export interface TransactionalProducerPorts {
   readonly cluster: Cluster;
   readonly time: VirtualTime;
   readonly chance: Chance;
@@ -74,11 +74,11 @@ const PASSING: ReadonlySet<string> = new Set<ErrorName | "timeout" | "disconnect
   "KAFKA_STORAGE_ERROR",
 ]);
 
-export class Transactor {
+export class TransactionalProducer {
   readonly id: string;
   readonly transactions: Transaction[] = [];
   isBusy = false;
-  readonly #ports: TransactorPorts;
+  readonly #ports: TransactionalProducerPorts;
   readonly #flow: Flow;
   readonly #groupId: string;
   #identity: Identity | null = null;
@@ -86,7 +86,7 @@ export class Transactor {
   /** By partition, in this epoch. */
   #sequences = new Map<number, number>();
 
-  constructor(ports: TransactorPorts, id: string, flow: Flow) {
+  constructor(ports: TransactionalProducerPorts, id: string, flow: Flow) {
     this.#ports = ports;
     this.id = id;
     this.#flow = flow;

@@ -11,7 +11,7 @@ import { Committer } from "../groups/committers.ts";
 import type { HistoryOp } from "../history.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
 import { Sharers } from "../groups/group-workload.ts";
-import { Transactors } from "./transaction-workload.ts";
+import { TransactionWorkload } from "./transaction-workload.ts";
 import { Reader } from "./reader.ts";
 import { Writer } from "./writer.ts";
 
@@ -42,7 +42,7 @@ export class Workload {
   readonly #checkers: Checkers;
   readonly #onBroken: (error: unknown) => void;
   readonly #committers: readonly Committer[];
-  readonly #transactors: Transactors;
+  readonly #transactors: TransactionWorkload;
   readonly #sharers: Sharers;
   #topicsMade = 0;
   #writing = true;
@@ -85,7 +85,7 @@ export class Workload {
       replicationFactor: options.replicationFactor,
       leaderOf: (topic: string, partition: number) => this.#believedLeader({ topic, partition }),
     };
-    this.#transactors = new Transactors(transacting, options.transactors);
+    this.#transactors = new TransactionWorkload(transacting, options.transactors);
     this.#sharers = new Sharers({ ...transacting, chance: ports.chance.stream("sharers") }, options.sharers);
     this.#committers = Array.from({ length: options.committers }, (_, at) => new Committer(committing, `g${at}`));
   }

@@ -6,7 +6,7 @@ import { Panel } from "../../../ui/panel.tsx";
 import { Tag } from "../../../ui/status.tsx";
 
 /** The most common settings, each with an explanation of its value. */
-export function LeadingSettings({
+export function CommonSettings({
   entries,
   topic,
   onChange,

@@ -19,7 +19,7 @@ import { Panel } from "../../../ui/panel.tsx";
 import { Tag } from "../../../ui/status.tsx";
 import { useViewState } from "../../../url/use-search.ts";
 import { EditConfigDialog } from "./edit-config-dialog.tsx";
-import { LeadingSettings } from "./common-settings.tsx";
+import { CommonSettings } from "./common-settings.tsx";
 
 /** Every topic setting with its value, source and description. */
 export function ConfigTab({ topic }: { topic: string }) {
@@ -69,7 +69,7 @@ export function ConfigTab({ topic }: { topic: string }) {
   return (
     <div className="flex flex-col gap-3">
       {entries.size > 0 && text === "" && !own && (
-        <LeadingSettings entries={entries} topic={facts} onChange={(entry) => setEditing({ entry, reset: false })} />
+        <CommonSettings entries={entries} topic={facts} onChange={(entry) => setEditing({ entry, reset: false })} />
       )}
       <FilterBar>
         <FilterSearch

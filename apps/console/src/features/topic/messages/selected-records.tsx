@@ -14,7 +14,7 @@ import { SendRecordsDialog } from "../produce/send-records-dialog.tsx";
 const readMs = 30_000;
 
 /** Actions on the selected records. They are read again in full, because the list holds only previews. */
-export function PickedRecords({
+export function SelectedRecords({
   topic,
   records,
   onNone,

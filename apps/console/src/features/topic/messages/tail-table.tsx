@@ -9,7 +9,7 @@ import { Tag } from "../../../ui/status.tsx";
 import { useAttention } from "../../../ui/table/use-attention.ts";
 import { useViewState } from "../../../url/use-search.ts";
 import { fieldCell, parseFieldColumns } from "./field-columns.ts";
-import { PickedRecords } from "./selected-records.tsx";
+import { SelectedRecords } from "./selected-records.tsx";
 
 /**
  * The record table, newest at the bottom. It scrolls with new records while `follow` is set, and reports when the user
@@ -100,7 +100,7 @@ export function TailTable({
         />
       </div>
       {pickedRecords.length > 0 && (
-        <PickedRecords topic={topic} records={pickedRecords} onNone={() => setPicked(new Set())} />
+        <SelectedRecords topic={topic} records={pickedRecords} onNone={() => setPicked(new Set())} />
       )}
     </>
   );

@@ -13,7 +13,7 @@ import { TargetTopic } from "../produce/target-topic.tsx";
 import { usePartitionCount } from "../use-partition-count.ts";
 
 /** Buttons that go to the previous or next record, or open this one in the produce form. */
-export function RecordActs({ topic, record }: { topic: string; record: TailRecord }) {
+export function RecordActions({ topic, record }: { topic: string; record: TailRecord }) {
   const [, change] = useViewState();
   const navigate = useNavigate();
   const id = useClusterId();

@@ -16,7 +16,7 @@ import { Drawer } from "../../../ui/dialog.tsx";
 import { DownloadLink } from "../../../ui/download-link.tsx";
 import { JsonView } from "../../../ui/json-view.tsx";
 import { Tag } from "../../../ui/status.tsx";
-import { RecordActs } from "./record-actions.tsx";
+import { RecordActions } from "./record-actions.tsx";
 import { RecordKey } from "./record-key.tsx";
 import { SchemaValue, mayHaveSchema } from "./schema-value.tsx";
 
@@ -116,7 +116,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
     );
   return (
     <div className="flex flex-col gap-4">
-      <RecordActs topic={topic} record={record} />
+      <RecordActions topic={topic} record={record} />
       <dl className="grid grid-cols-[6rem_1fr] gap-x-3 gap-y-1.5 text-sm">
         <dt className="text-ink-3">Partition</dt>
         <dd data-testid="record-partition">{record.partition}</dd>
