@@ -41,7 +41,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/engine-embedded": ["core", "broker", "engine", "metadata", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
-  "packages/operations": ["core", "api", "engine", "group-member", "kafka-client", "protocol", "protocol/types"].map(
+  "packages/operations": ["core", "api", "engine", "group-member", "kafka-client", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
   "packages/move": ["core", "engine", "engine-kafka", "kafka-client"].map((name) => `@vitrine/${name}`),
@@ -58,6 +58,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "engine",
     "group-member",
     "kafka-client",
+    "kafka-client/backoff",
     "protocol",
     "protocol/types",
   ].map((name) => `@vitrine/${name}`),

@@ -10,8 +10,8 @@ import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/type
 import { Attempts } from "./attempts.ts";
 import { fail, type Failure, type FailureDetails, failureOf, unserved } from "./failure.ts";
 import { untilMetadata } from "./metadata-wait.ts";
-import { Backoff } from "./retry.ts";
 import { informativeMessage } from "./rights.ts";
+import { Backoff } from "./backoff.ts";
 
 /** How long an admin request may take, retries included. */
 export const ADMIN_MS = 10_000;
@@ -97,8 +97,12 @@ export function check(code: number, message: string | null, about: string, detai
 }
 
 /** Waits until this process sees what the controller confirmed, so that the caller reads its own write. */
-export function awaitMetadata(engine: Engine, isVisible: () => boolean): Promise<boolean> {
-  return untilMetadata(engine, isVisible, performance.now() + METADATA_MS);
+export function awaitMetadata(
+  engine: Engine,
+  isVisible: () => boolean,
+  topics: readonly string[] | null,
+): Promise<boolean> {
+  return untilMetadata(engine, isVisible, performance.now() + METADATA_MS, topics);
 }
 
 /** The preferred target of a request that any broker can serve: this process, the controller, or an unfenced broker. */

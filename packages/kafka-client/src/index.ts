@@ -56,7 +56,8 @@ export {
   type TailVector,
   openRecordTail,
 } from "./record-tail.ts";
-export { Backoff, type RetryOptions, isRetriable, pollUntil, retry, sleep } from "./retry.ts";
+export { Backoff, type RetryOptions, sleep } from "./backoff.ts";
+export { isRetriable, pollUntil, retry } from "./retry.ts";
 export { hiddenTopic } from "./rights.ts";
 export { isAnyRecreated, storableTopicId } from "./topic-ids.ts";
 export { FRESHNESS_MS, checkName, findTopic, refreshTopic, unknownTopic } from "./topic-lookup.ts";

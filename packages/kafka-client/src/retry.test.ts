@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { failureOf, KafkaError } from "./failure.ts";
-import { Backoff, pollUntil, retry } from "./retry.ts";
+import { pollUntil, retry } from "./retry.ts";
+import { Backoff } from "./backoff.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

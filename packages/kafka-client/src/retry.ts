@@ -1,63 +1,8 @@
-/** Retries with exponential backoff, bounded by a deadline and an abort signal. */
-import type { Engine } from "@vitrine/engine";
+/** The two retry loops: one for operations that throw, and one for those that return null until they succeed. */
+import { Backoff, type RetryOptions } from "./backoff.ts";
 import { KafkaError } from "./failure.ts";
 
-/** Most transient conditions, such as pending transaction markers or a loading coordinator, last milliseconds. */
-const BACKOFF_MS = 2;
-const BACKOFF_MAX_MS = 100;
-
-export interface RetryOptions {
-  /** No attempt starts later than this after the first. May be `Infinity`. */
-  readonly timeoutMs: number;
-  /** The first delay, which doubles after every attempt. */
-  readonly backoffMs?: number;
-  /** The longest delay. By default 100 ms, or `backoffMs` if that is longer. */
-  readonly backoffMaxMs?: number;
-  /** Ends the current delay, and allows no further one. */
-  readonly signal?: AbortSignal | undefined;
-  /** A change of this engine's metadata ends the current delay, so that a new leader is tried at once. */
-  readonly wakeOn?: Pick<Engine, "onMetadata">;
-}
-
-/** The delays of one retry loop. Use it directly where errors are values: `while (failed && (await backoff.wait()))`. */
-export class Backoff {
-  readonly #options: RetryOptions;
-  #deadline = 0;
-  #delayMs = 0;
-
-  constructor(options: RetryOptions) {
-    this.#options = options;
-    this.reset();
-  }
-
-  /** The time until the deadline, for the timeout of an attempt. */
-  get remainingMs(): number {
-    return Math.max(0, this.#deadline - performance.now());
-  }
-
-  /** Whether the deadline has passed or the signal has fired. */
-  get isExpired(): boolean {
-    return this.remainingMs === 0 || this.#options.signal?.aborted === true;
-  }
-
-  /** Restarts the timeout and the delays, after progress. */
-  reset(): void {
-    this.#deadline = performance.now() + this.#options.timeoutMs;
-    this.#delayMs = this.#options.backoffMs ?? BACKOFF_MS;
-  }
-
-  /** Waits before the next attempt, for at least `minMs`. Returns false at once if the caller should give up. */
-  async wait(minMs = 0): Promise<boolean> {
-    if (this.isExpired) return false;
-    const { backoffMs = 0, backoffMaxMs = Math.max(backoffMs, BACKOFF_MAX_MS), signal, wakeOn } = this.#options;
-    const delayMs = Math.min(this.#delayMs, backoffMaxMs);
-    this.#delayMs = 2 * delayMs;
-    await sleep(Math.min(Math.max(delayMs, minMs), this.remainingMs), signal, wakeOn);
-    return true;
-  }
-}
-
-/** Whether the request may succeed if it is sent again. That is safe only if it is idempotent or had no side effects. */
+/** Whether the request may succeed later. A retry is safe only if it is idempotent or had no side effects. */
 export function isRetriable(error: unknown): boolean {
   return error instanceof KafkaError && error.failure.retriable;
 }
@@ -87,20 +32,4 @@ export async function pollUntil<Result>(
     const result = await attempt();
     if (result !== null || !(await backoff.wait())) return result;
   }
-}
-
-/** Resolves after the delay, when the signal fires, or when the metadata of `wakeOn` changes. Never rejects. */
-export function sleep(delayMs: number, signal?: AbortSignal, wakeOn?: RetryOptions["wakeOn"]): Promise<void> {
-  if (signal?.aborted === true) return Promise.resolve();
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const finish = () => {
-    clearTimeout(timer);
-    unsubscribe?.();
-    signal?.removeEventListener("abort", finish);
-    resolve();
-  };
-  const timer = setTimeout(finish, Math.max(0, delayMs));
-  const unsubscribe = wakeOn?.onMetadata(finish);
-  signal?.addEventListener("abort", finish);
-  return promise;
 }

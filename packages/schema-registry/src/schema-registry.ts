@@ -1,7 +1,7 @@
 /** A cluster's schema registry. Any number of instances may run on one cluster, and all give the same responses. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Engine } from "@vitrine/engine";
-import { KafkaError, untilSettled, within } from "@vitrine/kafka-client";
+import { KafkaError, pollUntil, within } from "@vitrine/kafka-client";
 import { Refusal, refusals } from "./refusal.ts";
 import type { RegistryAccess } from "./rest/exchange.ts";
 import { SchemaLog } from "./schema-log.ts";
@@ -25,7 +25,7 @@ const DECIDE_MS = 20;
 /** A change that has something to write. */
 interface Waiting {
   readonly decide: Decide<unknown>;
-  readonly isInTime: () => boolean;
+  readonly deadline: number;
   readonly resolve: (outcome: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -61,8 +61,8 @@ export class SchemaRegistry implements RegistryAccess {
     if (this.#waiting.length >= WAITING_MAX)
       return refusals.timedOut(`${WAITING_MAX} changes are already queued; retry later`);
     const { promise, resolve, reject } = Promise.withResolvers<Reply | Refusal>();
-    const isInTime = within(TURN_WITHIN_MS);
-    this.#waiting.push({ decide, isInTime, resolve: resolve as Waiting["resolve"], reject });
+    const deadline = performance.now() + TURN_WITHIN_MS;
+    this.#waiting.push({ decide, deadline, resolve: resolve as Waiting["resolve"], reject });
     if (!this.#isWriting) void this.#writeWaiting();
     return promise;
   }
@@ -70,7 +70,7 @@ export class SchemaRegistry implements RegistryAccess {
   async #writeWaiting(): Promise<void> {
     this.#isWriting = true;
     while (this.#waiting.length > 0) {
-      if (!this.#waiting[0]!.isInTime()) {
+      if (performance.now() >= this.#waiting[0]!.deadline) {
         const why =
           `the change waited ${TURN_WITHIN_MS / 1_000} s behind other changes ` + "and was not written; retry later";
         this.#answer(1, () => refusals.timedOut(why));
@@ -106,8 +106,8 @@ export class SchemaRegistry implements RegistryAccess {
       }
       const { revision, registry } = this.#log;
       const changes = this.#waiting.slice(0, together).map(({ decide }) => decide);
-      const isInTime = within(DECIDE_MS);
-      const { records, outcomes } = decideTogether(registry, changes, () => !isInTime());
+      const deadline = performance.now() + DECIDE_MS;
+      const { records, outcomes } = decideTogether(registry, changes, () => performance.now() >= deadline);
       tried = outcomes.length;
       if (records.length === 0) return this.#answer(tried, (at) => outcomes[at]);
       const hindrance = await this.#writer.write(records, (written) => this.#isStillRight(revision, written));
@@ -153,6 +153,6 @@ export class SchemaRegistry implements RegistryAccess {
       await this.#log.sync();
       return this.#log.fate;
     };
-    return untilSettled(this.#engine, ask, within(SETTLED_MS));
+    return pollUntil(ask, { timeoutMs: SETTLED_MS, wakeOn: this.#engine });
   }
 }

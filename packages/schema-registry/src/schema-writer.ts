@@ -14,9 +14,8 @@ import {
   failureOf,
   KafkaError,
   type NewRecord,
+  pollUntil,
   Producer,
-  untilSettled,
-  within,
 } from "@vitrine/kafka-client";
 import { type Refusal, refusals } from "./refusal.ts";
 import { ID_MAX_HEADER, SCHEMAS_TOPIC } from "./schema-log.ts";
@@ -66,7 +65,7 @@ export class SchemaWriter {
   async untilOthersEnd(): Promise<void> {
     if (this.#isUnsettled) return;
     const ask = async () => ((await this.#isSomebodyWriting()) ? null : true);
-    await untilSettled(this.#engine, ask, within(OTHERS_WITHIN_MS));
+    await pollUntil(ask, { timeoutMs: OTHERS_WITHIN_MS, wakeOn: this.#engine });
   }
 
   /** Ends the last transaction if its end was not confirmed. This fences the other registries. */

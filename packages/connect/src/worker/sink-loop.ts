@@ -2,11 +2,10 @@
  * The loop of a sink task: passes consumed records to the task's thread, and commits the offsets that the task allows
  * (CN32).
  */
-import type { DeliveredRecord } from "@vitrine/kafka-client";
+import { type DeliveredRecord, sleep } from "@vitrine/kafka-client";
 import { sinkGroup } from "../config/task-config.ts";
 import { type JavaPattern, javaPattern } from "../java/pattern.ts";
 import type { TopicPartition } from "../plugin/record.ts";
-import { pause } from "../thread/retry.ts";
 import { encodeForTransfer, type RawRecord, transferOf } from "../thread/record-transfer.ts";
 import type { TopicIds } from "../thread/thread-calls.ts";
 import { OpenPartitions } from "./open-partitions.ts";
@@ -101,7 +100,7 @@ class SinkLoop {
 
   /** False: nothing was read, or something else is to be done first. */
   async #fill(): Promise<boolean> {
-    if (this.#ahead === null) await pause(this.#readMs + GATHER_MS - performance.now(), this.#room.stopping);
+    if (this.#ahead === null) await sleep(this.#readMs + GATHER_MS - performance.now(), this.#room.stopping);
     const read = await (this.#ahead ?? this.#read(READ_MS));
     this.#ahead = null;
     const { fault } = this.#consumer;

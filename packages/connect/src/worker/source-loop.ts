@@ -2,10 +2,9 @@
  * The poll loop of a source task. Records polled during a write form the next batch, and offsets are stored after their
  * records (CN31).
  */
-import { KafkaError, untilMetadata } from "@vitrine/kafka-client";
+import { KafkaError, sleep, untilMetadata } from "@vitrine/kafka-client";
 import type { Position } from "../plugin/record.ts";
 import { offsetKey } from "../data/offset-key.ts";
-import { pause } from "../thread/retry.ts";
 import { decodeTransferred } from "../thread/record-transfer.ts";
 import type { Places, SourceBatch } from "../thread/thread-calls.ts";
 import { SourceWriter } from "./source-writer.ts";
@@ -150,7 +149,7 @@ class SourceLoop {
     this.#isWriting = true;
     try {
       while (this.#waiting.length > 0 && this.#failure === null) {
-        await pause(this.#writtenMs + GATHER_MS - performance.now(), this.#room.stopping);
+        await sleep(this.#writtenMs + GATHER_MS - performance.now(), this.#room.stopping);
         this.#writtenMs = performance.now();
         const batches = this.#waiting;
         this.#waiting = [];

@@ -10,11 +10,11 @@ import {
   listOffsets,
   type NewRecord,
   openRecordTail,
+  pollUntil,
   type Producer,
   type ProducerRecord,
   type RecordTail,
   type TopicSpec,
-  untilSettled,
   within,
 } from "@vitrine/kafka-client";
 
@@ -143,12 +143,7 @@ export class StateTopic {
   async #begin(): Promise<RecordTail> {
     const { engine, closing, topic } = this.#options;
     await ensureTopic(engine, topic);
-    const isInTime = within(ECHO_MS);
-    await untilSettled(
-      engine,
-      () => this.#hasSettledLeaders(),
-      () => isInTime() && !closing.aborted,
-    );
+    await pollUntil(() => this.#hasSettledLeaders(), { timeoutMs: ECHO_MS, signal: closing, wakeOn: engine });
     return openRecordTail(
       { engine, closing },
       { topic: topic.name, start: { from: "earliest" }, isolation: "committed" },

@@ -2,9 +2,9 @@
 import type { TargetState } from "../cluster/connector-table.ts";
 import type { Progress, UnitStatus } from "../cluster/status-table.ts";
 import { objectOf } from "@vitrine/core";
+import { sleep } from "@vitrine/kafka-client";
 import { isRetriable } from "../thread/call-port.ts";
 import { openPluginThread, type PluginThread } from "../thread/plugin-thread.ts";
-import { pause } from "../thread/retry.ts";
 import type { Counts } from "../thread/thread-calls.ts";
 import { runSink } from "./sink-loop.ts";
 import { runSource } from "./source-loop.ts";
@@ -124,7 +124,7 @@ export function startTask(
           const { message } = error as Error;
           counters.lastError = message;
           host.log("warn", `${label} is restarting: ${message}`);
-          await pause(error instanceof StartOver ? error.afterMs : RESTART_MS, stopping.signal);
+          await sleep(error instanceof StartOver ? error.afterMs : RESTART_MS, stopping.signal);
           if (stopping.signal.aborted) return;
           continue;
         }

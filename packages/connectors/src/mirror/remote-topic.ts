@@ -26,5 +26,5 @@ export async function ensureRemoteTopic(
       configs: Object.fromEntries(copied),
     });
   } else if (known.partitions.length < partitions) await new Admin(engine).createPartitions(name, partitions);
-  await new Admin(engine).awaitMetadata(isReady);
+  await new Admin(engine).awaitMetadata(isReady, [name]);
 }

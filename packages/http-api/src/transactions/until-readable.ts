@@ -3,7 +3,8 @@
  * response immediately.
  */
 import type { Engine } from "@vitrine/engine";
-import { LATEST, listOffsets, untilSettled, within } from "@vitrine/kafka-client";
+import { LATEST, listOffsets, pollUntil } from "@vitrine/kafka-client";
+import type { WrittenRange } from "./run-transaction.ts";
 
 /** A transaction of somebody else that is open in the same partition may hold readers back for much longer. */
 const READABLE_MS = 2_000;
@@ -17,7 +18,7 @@ export async function untilReadable(engine: Engine, ranges: readonly WrittenRang
     open = (await Promise.all(topics.map(([topic, of]) => unreadable(engine, topic, of)))).flat();
     return open.length === 0 ? true : null;
   };
-  await untilSettled(engine, ask, within(READABLE_MS));
+  await pollUntil(ask, { timeoutMs: READABLE_MS, wakeOn: engine });
 }
 
 async function unreadable(

@@ -30,9 +30,9 @@ export class Admin {
     this.engine = engine;
   }
 
-  /** Waits up to five seconds until the metadata shows a confirmed change. Returns whether it does. */
-  awaitMetadata(isVisible: () => boolean) {
-    return awaitMetadata(this.engine, isVisible);
+  /** Waits up to five seconds until the metadata, or that of the named topics, shows a change. Returns whether it does. */
+  awaitMetadata(isVisible: () => boolean, names: readonly string[] | null = null) {
+    return awaitMetadata(this.engine, isVisible, names);
   }
 
   /** Returns once every partition has a leader, or false if the topic already exists. */

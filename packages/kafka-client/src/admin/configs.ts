@@ -159,10 +159,11 @@ export async function alterTopicConfigs(
   const result = firstResult(await controllerCall(engine, ApiKey.IncrementalAlterConfigs, request, firstResult));
   check(result?.errorCode ?? -1, result?.errorMessage ?? null, errorPrefix, { topic });
   if (validateOnly) return;
-  await awaitMetadata(engine, () => {
+  const isVisible = () => {
     const config = engine.topic(topic)?.config;
     return config === undefined || changes.every(([name, value]) => isApplied(config.get(name), value));
-  });
+  };
+  await awaitMetadata(engine, isVisible, [topic]);
 }
 
 /** The controller may store another spelling of the requested value. */

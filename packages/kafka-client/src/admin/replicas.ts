@@ -62,9 +62,8 @@ export async function electPreferredLeaders(
       `unavailable${unavailable.length === 1 ? "" : `; ${unavailable.length} partitions are affected`}`;
     fail(attempts.failure(failureOf("PREFERRED_LEADER_NOT_AVAILABLE", message, first)));
   }
-  await awaitMetadata(engine, () =>
-    elected.every((one) => engine.topic(one.topic)?.partitions[one.partition]?.leader !== one.from),
-  );
+  const hasMoved = (one: Election) => engine.topic(one.topic)?.partitions[one.partition]?.leader !== one.from;
+  await awaitMetadata(engine, () => elected.every(hasMoved), Object.keys(byTopic(elected)));
   return { elected, unavailable };
 }
 
@@ -156,10 +155,11 @@ export async function alterReassignments(engine: Engine, targets: readonly Reass
       partition,
       ...(rejected.length < results.length && { sideEffects: "applied" }),
     });
-  await awaitMetadata(engine, () => {
+  const isVisible = () => {
     const visible = engine.topic(last.topic)?.partitions[last.partition]?.replicas ?? [];
     return last.replicas === null || last.replicas.every((id, index) => visible[index] === id);
-  });
+  };
+  await awaitMetadata(engine, isVisible, [last.topic]);
 }
 
 export type QuorumDescription = DescribeQuorumResponse["topics"][number]["partitions"][number];

@@ -51,14 +51,16 @@ export async function createTopic(engine: Engine, spec: TopicSpec, { validateOnl
   const { errorCode = -1, errorMessage = null } = response.topics[0] ?? {};
   if (errorFromCode(errorCode).name === "TOPIC_ALREADY_EXISTS") {
     // An earlier attempt may have created it. Callers compare the topic with what they requested, if they can see it.
-    const isVisible = await awaitMetadata(engine, () => engine.topic(name) !== undefined);
+    const isVisible = await awaitMetadata(engine, () => engine.topic(name) !== undefined, [name]);
     if (isVisible || !attempts.mayBeApplied) return false;
     fail(attempts.failure(failureOf("TOPIC_ALREADY_EXISTS", `topic ${name} already exists`, { topic: name })));
   }
   attempts.checkResponse(response, `cannot create topic ${name}`);
   check(errorCode, errorMessage, `cannot create topic ${name}`, { topic: name });
   if (!validateOnly)
-    await awaitMetadata(engine, () => engine.topic(name)?.partitions.every(({ leader }) => leader !== -1) === true);
+    await awaitMetadata(engine, () => engine.topic(name)?.partitions.every(({ leader }) => leader !== -1) === true, [
+      name,
+    ]);
   return true;
 }
 
@@ -98,10 +100,11 @@ export async function createPartitions(
   const visibleCount = () => engine.topic(name)?.partitions.length ?? 0;
   // This is also the error for a retry of a request that was applied.
   const mayBeRepeat = attempts.mayBeApplied && errorFromCode(errorCode).name === "INVALID_PARTITIONS";
-  if (mayBeRepeat && (await awaitMetadata(engine, () => visibleCount() >= count)) && visibleCount() === count) return;
+  if (mayBeRepeat && (await awaitMetadata(engine, () => visibleCount() >= count, [name])) && visibleCount() === count)
+    return;
   attempts.checkResponse(response, errorPrefix);
   check(errorCode, errorMessage, errorPrefix, { topic: name });
-  if (!validateOnly) await awaitMetadata(engine, () => visibleCount() >= count);
+  if (!validateOnly) await awaitMetadata(engine, () => visibleCount() >= count, [name]);
 }
 
 export async function deleteTopic(engine: Engine, name: string): Promise<boolean> {
@@ -116,7 +119,7 @@ export async function deleteTopic(engine: Engine, name: string): Promise<boolean
     attempts.checkResponse(response, `cannot delete topic ${name}`);
     check(errorCode, errorMessage, `cannot delete topic ${name}`, { topic: name });
   } else if (!attempts.mayBeApplied) return false;
-  if (known !== undefined) await awaitMetadata(engine, () => engine.topic(name)?.topicId !== known.topicId);
+  if (known !== undefined) await awaitMetadata(engine, () => engine.topic(name)?.topicId !== known.topicId, [name]);
   return true;
 }
 
@@ -127,5 +130,5 @@ export async function deleteTopicsById(engine: Engine, topicIds: readonly Uuid[]
   const { responses } = await controllerCall(engine, ApiKey.DeleteTopics, request, (body) => body.responses[0]);
   for (const { name, errorCode, errorMessage } of responses)
     check(errorCode, errorMessage, `topic ${name} cannot be deleted`);
-  await awaitMetadata(engine, () => topicIds.every((topicId) => engine.topicById(topicId) === undefined));
+  await awaitMetadata(engine, () => topicIds.every((topicId) => engine.topicById(topicId) === undefined), null);
 }

@@ -6,7 +6,7 @@ import { fail, type Failure, failureOf } from "../failure.ts";
 import type { OffsetToCommit } from "../groups/commit-offsets.ts";
 import { groupFailure } from "../groups/coordinator-call.ts";
 import { byTopic, type Committed, committedOffsets } from "../groups/group-reads.ts";
-import { isRetriable, sleep } from "../retry.ts";
+import { isRetriable } from "../retry.ts";
 import { Fetcher } from "./fetcher.ts";
 import { Membership } from "./membership.ts";
 import type { ConsumerGroupMetadata, ConsumerOptions, PollOptions, RebalanceListener } from "./options.ts";
@@ -16,6 +16,7 @@ import type { PartitionState } from "./state/partition-state.ts";
 import type { ConsumerBatch, PartitionStatus, SeekTarget, TakeLimits, TopicPosition } from "./state/types.ts";
 import { WakeUp } from "./wake-up.ts";
 import { alterOffsets } from "../admin/group-offsets.ts";
+import { sleep } from "../backoff.ts";
 
 const DEFAULTS = {
   offsetReset: "earliest",

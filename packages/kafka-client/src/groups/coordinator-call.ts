@@ -11,7 +11,7 @@ import {
 import { ADMIN_MS } from "../admin-call.ts";
 import { Attempts } from "../attempts.ts";
 import { fail, type Failure, type FailureDetails, type FailureFacts, failureOf, unserved } from "../failure.ts";
-import { Backoff } from "../retry.ts";
+import { Backoff } from "../backoff.ts";
 
 const ASK_MS = 5_000;
 const BACKOFF_MS = 5;

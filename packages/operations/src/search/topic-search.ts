@@ -4,13 +4,7 @@
 import { FilteredRecord, type RecordFilter, type RecordPlaces } from "@vitrine/api";
 import type { ErrorName, Position } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
-import {
-  nextMetadata,
-  fetchFromLeader,
-  type PartitionChunk,
-  type LogRecord,
-  isFaultOfBatch,
-} from "@vitrine/kafka-client";
+import { Backoff, fetchFromLeader, isFaultOfBatch, type LogRecord, type PartitionChunk } from "@vitrine/kafka-client";
 import { DecodedMatches } from "./decoded-matches.ts";
 import { learnKeyRanges } from "./key-ranges.ts";
 import { NewestKeys } from "./newest-keys.ts";
@@ -30,7 +24,7 @@ const WINDOW_FILL = 0.8;
 const PARTITION_HELD_BYTES_MAX = 2 * 1024 * 1024;
 /** How long a leader that does not answer is waited for. */
 const RETRY_TIMEOUT_MS = 10_000;
-const PAUSE_MS = 100;
+const BACKOFF_MS = 100;
 
 export interface SearchPlan {
   readonly topic: TopicInfo;
@@ -165,8 +159,8 @@ export class TopicSearch {
 
   /** The next window of every partition that has room. Ends early when the signal says so; what was begun is then looked at again. */
   async step(signal: AbortSignal): Promise<SearchStep> {
-    const retryDeadlineMs = performance.now() + RETRY_TIMEOUT_MS;
-    const unknown = await this.#findPlaces(signal, retryDeadlineMs);
+    const backoff = new Backoff({ timeoutMs: RETRY_TIMEOUT_MS, backoffMs: BACKOFF_MS, wakeOn: this.#engine });
+    const unknown = await this.#findPlaces(signal, backoff);
     if (unknown !== null) return { kind: "failed", ...unknown };
     this.#shareBytes = this.#share();
     const refillBelowBytes = this.#shareBytes * (1 - WINDOW_FILL);
@@ -190,8 +184,7 @@ export class TopicSearch {
       if (this.isDeleted) return { kind: "failed", partition: open[0]!.window.partition, error: "UNKNOWN_TOPIC_ID" };
       const failure = await this.#round(open, signal);
       if (failure === null) continue;
-      if (performance.now() >= retryDeadlineMs) return { kind: "failed", ...failure };
-      await nextMetadata(this.#engine, PAUSE_MS);
+      if (!(await backoff.wait())) return { kind: "failed", ...failure };
     }
     if (signal.aborted) return { kind: "found", records: [] };
     for (const ofPartition of Map.groupBy(looks, ({ window }) => window).values()) this.#hold(ofPartition);
@@ -214,7 +207,7 @@ export class TopicSearch {
   }
 
   /** Of a key it is asked first where it lies. One question looks only so far, and there may be nothing: then the next step asks on. */
-  async #findPlaces(signal: AbortSignal, retryDeadlineMs: number): Promise<SearchFailure | null> {
+  async #findPlaces(signal: AbortSignal, backoff: Backoff): Promise<SearchFailure | null> {
     const { keyHash: hash, order, places } = this.#plan;
     if (hash === null || places !== null) return null;
     for (;;) {
@@ -223,8 +216,7 @@ export class TopicSearch {
       if (this.isDeleted) return { partition: windows[0]!.partition, error: "UNKNOWN_TOPIC_ID" };
       const failure = await learnKeyRanges(this.#engine, this.#topic, windows, { hash, order });
       if (failure === null) return null;
-      if (performance.now() >= retryDeadlineMs) return failure;
-      await nextMetadata(this.#engine, PAUSE_MS);
+      if (!(await backoff.wait())) return failure;
     }
   }
 
