@@ -2,13 +2,13 @@
 import { partitionKey } from "@vitrine/core";
 import { type Admin, LATEST } from "@vitrine/kafka-client";
 import { ApiKey, newConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { Target } from "./target.ts";
 
 const TIMEOUT_MS = 10_000;
 
 /** Brokers learn of a change one by one, so reads after a change are polled. */
-export const eventually = <Value>(read: () => Value) => expect.poll(read, { timeout: 30_000 });
+export const eventually = (assertion: () => Promise<void>) => vi.waitFor(assertion, { timeout: 30_000 });
 export const failure = (error: string, more = {}) => ({ failure: { error, sideEffects: "none", ...more } });
 
 const offsetOf = (topic: string, partition: number, offset: number, metadata = "") => ({
@@ -67,7 +67,7 @@ export function testAdminOfGroups(target: () => Target, admin: () => Admin): voi
       { clientId: "kafkajs", instanceId: null, topics: [topic], assigned: partitions, target: partitions },
     ];
     const expected = { group, state: "Stable", type: "classic", protocol: "RoundRobinAssigner", members };
-    await eventually(() => admin().describeGroup(group)).toMatchObject(expected);
+    await eventually(async () => expect(await admin().describeGroup(group)).toMatchObject(expected));
     expect(await admin().describeGroups(await listed(group))).toEqual([await admin().describeGroup(group)]);
     await expect(admin().deleteGroup(group)).rejects.toMatchObject(failure("NON_EMPTY_GROUP"));
     await expect(admin().alterOffsets(group, [offsetOf(topic, 0, 1)])).rejects.toMatchObject(
@@ -97,7 +97,7 @@ export function testAdminOfGroups(target: () => Target, admin: () => Admin): voi
 
     const members = [{ memberId, topics: [topic], topicRegex: null, target: { [topic]: [0] } }];
     const expected = { group, type: "consumer", protocolType: "consumer", protocol: "uniform", coordinator, members };
-    await eventually(() => admin().describeGroup(group)).toMatchObject(expected);
+    await eventually(async () => expect(await admin().describeGroup(group)).toMatchObject(expected));
     expect(await admin().describeGroups(await listed(group))).toMatchObject([expected]);
   });
 }
@@ -133,7 +133,7 @@ export function testAdminOfTransactions(target: () => Target, admin: () => Admin
 
     expect(await open.lastStableOffset()).toBe(0);
     await admin().fenceProducer(transactionalId, described.timeoutMs);
-    await eventually(open.lastStableOffset).toBe(3);
+    await eventually(async () => expect(await open.lastStableOffset()).toBe(3));
     await expect(open.transaction.commit()).rejects.toThrow(/epoch|fenced/i);
     await expect(admin().fenceProducer(transactionalId, 2 ** 31 - 1)).rejects.toMatchObject(
       failure("INVALID_TRANSACTION_TIMEOUT"),
@@ -148,6 +148,6 @@ export function testAdminOfTransactions(target: () => Target, admin: () => Admin
       [partitionKey(open.name, 0), [{ lastSequence: 1, currentTxnStartOffset: 0 }]],
     ]);
     await admin().abortTransaction(at, producers.get(partitionKey(open.name, 0))![0]!);
-    await eventually(open.lastStableOffset).toBe(3);
+    await eventually(async () => expect(await open.lastStableOffset()).toBe(3));
   });
 }

@@ -56,7 +56,7 @@ export function testAdmin(target: () => Target): void {
     expect(admin.engine.topic(name)?.partitions.map(({ leader }) => leader)).toEqual([3, 1]);
     expect(await admin.createTopic(specOf(name, 7))).toBe(false);
     expect((await admin.ensureTopic(specOf(name, 7))).partitions).toHaveLength(2);
-    await eventually(() => overridesOf(name)).toEqual({ "retention.ms": "60000" });
+    await eventually(async () => expect(await overridesOf(name)).toEqual({ "retention.ms": "60000" }));
     expect(await replicasOf(name)).toEqual(Object.values(assignments));
   });
 
@@ -75,7 +75,7 @@ export function testAdmin(target: () => Target): void {
     const name = target().uniqueName("auto");
     expect(await admin.autoCreateTopic(name, TIMEOUT_MS)).toBe(true);
     expect(await admin.autoCreateTopic(name, TIMEOUT_MS)).toBe(true);
-    await eventually(() => kafkajs.listTopics()).toContain(name);
+    await eventually(async () => expect(await kafkajs.listTopics()).toContain(name));
     await expect(admin.autoCreateTopic("a b", TIMEOUT_MS)).rejects.toMatchObject(failure("INVALID_TOPIC_EXCEPTION"));
   });
 
@@ -88,7 +88,7 @@ export function testAdmin(target: () => Target): void {
     await expect(admin.createPartitions("missing", 3)).rejects.toMatchObject(
       failure("UNKNOWN_TOPIC_OR_PARTITION", { retriable: false }),
     );
-    await eventually(() => replicasOf(name)).toHaveLength(3);
+    await eventually(async () => expect(await replicasOf(name)).toHaveLength(3));
   });
 
   test.concurrent("deletes topics by name and by id", async () => {
@@ -100,7 +100,9 @@ export function testAdmin(target: () => Target): void {
     await admin.deleteTopicsById([other.topicId]);
     expect(admin.engine.topic(other.name)).toBeUndefined();
     await expect(admin.deleteTopicsById([other.topicId])).rejects.toMatchObject(failure("UNKNOWN_TOPIC_ID"));
-    await eventually(async () => (await kafkajs.listTopics()).filter((one) => one.startsWith("deleted"))).toEqual([]);
+    await eventually(async () =>
+      expect((await kafkajs.listTopics()).filter((one) => one.startsWith("deleted"))).toEqual([]),
+    );
   });
 
   test.concurrent("describes, changes and replaces a topic's configs", async () => {
@@ -117,9 +119,11 @@ export function testAdmin(target: () => Target): void {
     await admin.alterTopicConfigs(name, Object.entries({ "retention.ms": null, "retention.bytes": "1024" }));
     expect([...admin.engine.topic(name)!.config]).toEqual([["retention.bytes", "1024"]]);
     await admin.alterConfigs([{ ...resource, changes: [["retention.ms", "70000"]], errorPrefix: "cannot alter" }]);
-    await eventually(() => overridesOf(name)).toEqual({ "retention.bytes": "1024", "retention.ms": "70000" });
+    await eventually(async () =>
+      expect(await overridesOf(name)).toEqual({ "retention.bytes": "1024", "retention.ms": "70000" }),
+    );
     await admin.replaceConfigs([{ ...resource, configs: { "cleanup.policy": "compact" } }]);
-    await eventually(() => overridesOf(name)).toEqual({ "cleanup.policy": "compact" });
+    await eventually(async () => expect(await overridesOf(name)).toEqual({ "cleanup.policy": "compact" }));
 
     await expect(admin.alterTopicConfigs(name, [["no.such", "1"]])).rejects.toMatchObject(failure("INVALID_CONFIG"));
     const missing = { type: "topic", name: "missing", changes: [["retention.ms", "1"]], errorPrefix: "" } as const;
@@ -135,7 +139,7 @@ export function testAdmin(target: () => Target): void {
     const sourceAt = async (node: string) =>
       (await admin.describeConfigs({ type: "broker", name: node }, { names: [name] }))[0]?.source;
     expect(await admin.alterBrokerConfigs(3, [[name, "77777777"]], "cannot alter")).toBe(true);
-    await eventually(() => sourceAt("3")).toBe("DYNAMIC_BROKER_CONFIG");
+    await eventually(async () => expect(await sourceAt("3")).toBe("DYNAMIC_BROKER_CONFIG"));
     expect(await sourceAt("1")).toBe("DEFAULT_CONFIG");
     expect(await admin.listConfigResources(["broker"])).toContainEqual({ type: "broker", name: "3" });
     await expect(admin.alterBrokerConfigs(3, [[name, "soon"]], "cannot alter")).rejects.toBeInstanceOf(KafkaError);
@@ -149,7 +153,7 @@ export function testAdmin(target: () => Target): void {
       const listed = await admin.listOffsets(topic, { ...query, partitions: [0, 1, 7], timestamp });
       return [0, 1, 7].map((at) => (listed.get(at)?.error === "NONE" ? listed.get(at)?.offset : listed.get(at)?.error));
     };
-    await eventually(() => offsetsAt(LATEST)).toEqual([5, 0, "LEADER_NOT_AVAILABLE"]);
+    await eventually(async () => expect(await offsetsAt(LATEST)).toEqual([5, 0, "LEADER_NOT_AVAILABLE"]));
     expect(await offsetsAt(startMs + 3)).toEqual([3, -1, "LEADER_NOT_AVAILABLE"]);
 
     const at = { topic: name, partition: 0 };
@@ -200,8 +204,8 @@ export function testAdmin(target: () => Target): void {
       failure("INVALID_REPLICA_ASSIGNMENT", at),
     );
     await admin.alterReassignments([{ ...at, replicas: [3, 1] }]);
-    await eventually(() => admin.listReassignments()).toEqual([]);
-    await eventually(() => replicasOf(name)).toEqual([[3, 1]]);
+    await eventually(async () => expect(await admin.listReassignments()).toEqual([]));
+    await eventually(async () => expect(await replicasOf(name)).toEqual([[3, 1]]));
     await admin.alterReassignments([{ ...at, replicas: null }]);
     const current = () => admin.engine.topic(name)!;
     expect(await admin.awaitMetadata(() => current().partitions[0]?.replicas.join() === "3,1")).toBe(true);
@@ -236,10 +240,10 @@ export function testAdmin(target: () => Target): void {
     const quota = { entity, values: [{ key: "producer_byte_rate", value: 1024 }] };
     const credential = { name, mechanism: 1 };
     const listAll = () => Promise.all([admin.listClientQuotas(), admin.listScramCredentials()]);
-    await eventually(listAll).toMatchObject([[quota], [credential]]);
+    await eventually(async () => expect(await listAll()).toMatchObject([[quota], [credential]]));
     await admin.deleteClientQuotas([quota]);
     await admin.deleteScramCredentials([credential]);
-    await eventually(listAll).toEqual([[], []]);
+    await eventually(async () => expect(await listAll()).toEqual([[], []]));
     await expect(admin.deleteScramCredentials([credential])).rejects.toMatchObject(failure("RESOURCE_NOT_FOUND"));
   });
 
@@ -251,7 +255,7 @@ export const ADMIN_FAILOVER: FailoverCases = {
   async "Admin follows the new leader and coordinator, and cannot elect or add the dead broker"(target, killed) {
     const admin = new Admin(await target.openEngine());
     const name = target.uniqueName("failover");
-    const assignments = { 0: [killed, 1, 3], 1: [1, 3] };
+    const assignments = { 0: [killed, 1], 1: [1, 3] };
     await admin.createTopic({ name, partitions: -1, replicationFactor: -1, assignments, configs: {} });
     const group = await target.idCoordinatedBy(killed, "group");
     const at = { topic: name, partition: 0 };
