@@ -4,7 +4,6 @@
  */
 import type { Engine } from "@vitrine/engine";
 import { LATEST, listOffsets, pollUntil } from "@vitrine/kafka-client";
-import type { WrittenRange } from "./run-transaction.ts";
 
 /** A transaction of somebody else that is open in the same partition may hold readers back for much longer. */
 const READABLE_MS = 2_000;
