@@ -141,6 +141,7 @@ const MACHINES = [
   "packages/group-member",
   "packages/broker",
   "packages/connect/src/cluster",
+  "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
 ];
 

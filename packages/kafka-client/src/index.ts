@@ -26,11 +26,6 @@ export {
   failureOf,
 } from "./failure.ts";
 export { coordinatorCall, groupFailure, isPassing, transactionCall } from "./groups/coordinator-call.ts";
-export { type CommitResult, MemberDriver } from "./groups/member-driver.ts";
-export { type MemberIdentity, notCommitted } from "./groups/member-identity.ts";
-export { MemberBeginning, type MemberPosition, offsetsToCommit } from "./groups/member-positions.ts";
-export { type DeliveredRecord, type MemberReadResult, readForMember } from "./groups/member-read.ts";
-export { MemberSession, type PollResult, memberGone } from "./groups/member-session.ts";
 export { nextMetadata, untilMetadata } from "./metadata-wait.ts";
 export { BufferBudget } from "./produce/buffer-budget.ts";
 export { type Acks, isRecordFailure, type ProduceOutcome } from "./produce/delivery.ts";
@@ -40,27 +35,16 @@ export { Producer, type ProducerOptions } from "./produce/producer.ts";
 export { recordCheck } from "./produce/record-check.ts";
 export { type CallerIdentity, producerIdOf } from "./produce/write-identity.ts";
 export { QUOTA_WAIT_MS_MAX } from "./quota-wait.ts";
-export { earlierPositions } from "./read/earlier-topic.ts";
-export { type FetchTopic, type PartitionChunk, fetchFromLeader, fetchTopicsFromLeader } from "./read/fetch-leader.ts";
+export { type PartitionChunk, fetchFromLeader } from "./read/fetch-leader.ts";
 export { EARLIEST, LATEST, listOffsets } from "./read/list-offsets.ts";
 export type { LogRecord, RecordHeader } from "./read/log-record.ts";
-export { isForGood, startPositions, unreadable } from "./read/start-position.ts";
-export { noPartition } from "./read/tail-loop.ts";
-export {
-  type GapReason,
-  type RecordTail,
-  type TailEvent,
-  type TailOptions,
-  type TailPosition,
-  type TailStart,
-  type TailVector,
-  openRecordTail,
-} from "./record-tail.ts";
+export { type TailStart, earlierPositions, isForGood, startPositions, unreadable } from "./read/start-position.ts";
+export { type RecordTail, type TailEvent, type TailOptions, openRecordTail } from "./consumer/record-tail.ts";
 export { Backoff, type RetryOptions, sleep } from "./backoff.ts";
 export { isRetriable, pollUntil, retry } from "./retry.ts";
 export { hiddenTopic } from "./rights.ts";
-export { isAnyRecreated, storableTopicId } from "./topic-ids.ts";
-export { FRESHNESS_MS, checkName, findTopic, refreshTopic, unknownTopic } from "./topic-lookup.ts";
+export { storableTopicId } from "./topic-ids.ts";
+export { FRESHNESS_MS, checkName, findTopic, noPartition, refreshTopic, unknownTopic } from "./topic-lookup.ts";
 export { untilSettled, within } from "./until-settled.ts";
 export { unserved } from "./failure.ts";
 export { isFaultOfBatch } from "./read/start-position.ts";

@@ -1,7 +1,7 @@
 /** Looks up a topic by name in this process's metadata. Unknown and invalid names produce a `Failure`. */
 import { checkTopicName, closest } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { fail, failureOf } from "./failure.ts";
+import { fail, type Failure, failureOf } from "./failure.ts";
 import { untilMetadata } from "./metadata-wait.ts";
 import { hiddenTopic } from "./rights.ts";
 
@@ -56,5 +56,15 @@ export function unknownTopic(engine: Engine, name: string): never {
   const reason = { kind: "unknown-topic", near: near ?? null } as const;
   fail(
     failureOf("UNKNOWN_TOPIC_OR_PARTITION", `topic ${name} does not exist`, { topic: name, retriable: false, reason }),
+  );
+}
+
+/** For a partition that the topic does not have. */
+export function noPartition(topic: TopicInfo, partition: number): Failure {
+  const count = topic.partitions.length;
+  return failureOf(
+    "UNKNOWN_TOPIC_OR_PARTITION",
+    `${topic.name} has no partition ${partition}: it has ${count}, numbered 0 to ${count - 1}`,
+    { topic: topic.name, partition, partitions: count, retriable: false },
   );
 }

@@ -3,10 +3,8 @@
  * only partition ownership.
  */
 import { randomUUID } from "node:crypto";
-import { errorFromCode } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { coordinatorCall, MemberDriver } from "@vitrine/kafka-client";
-import { ApiKey, newConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
+import { Consumer, type ConsumerOptions, sleep } from "@vitrine/kafka-client";
 import type { Ownership } from "./ownership.ts";
 
 export interface MemberPlace {
@@ -22,106 +20,38 @@ export interface Member {
   leave(): Promise<void>;
 }
 
-/** Shorter than Kafka's for both protocols, so that nobody has to wait for it. */
+/** Shorter than Kafka's defaults, so that the scenario does not wait for them. */
 const HEARTBEAT_MS = 500;
 const SESSION_MS = 6_000;
-const WAIT_TIMEOUT_MS = 120_000;
-const LEAVES = -1;
+/** The members never poll, so this must outlast the scenario. */
+const MAX_POLL_INTERVAL_MS = 300_000;
 
-/** `group.protocol=classic` with the assignor range: before each rebalance it puts everything down. */
-export function joinClassic({ engine, group, topic, ownership, finishMs }: MemberPlace): Member {
+/** `group.protocol=classic` with the range assignor: the member revokes all partitions before each rebalance. */
+export function joinClassic(place: MemberPlace): Member {
+  return join(place, { assignors: ["range"], sessionTimeoutMs: SESSION_MS, heartbeatIntervalMs: HEARTBEAT_MS });
+}
+
+/** `group.protocol=consumer` (KIP-848): the member revokes only the partitions that move. */
+export function joinConsumer(place: MemberPlace): Member {
+  return join(place, { groupProtocol: "consumer" });
+}
+
+function join({ engine, group, topic, ownership, finishMs }: MemberPlace, options: ConsumerOptions): Member {
   const name = randomUUID();
   const numbers = (partitions: readonly { readonly partition: number }[]) =>
     partitions.map(({ partition }) => partition);
-  const settings = {
-    groupId: group,
-    instanceId: null,
-    topics: [topic],
-    assignors: ["range"] as const,
-    sessionTimeoutMs: SESSION_MS,
-    heartbeatIntervalMs: HEARTBEAT_MS,
-    maxPollIntervalMs: WAIT_TIMEOUT_MS,
-  };
-  const driver = new MemberDriver(engine, settings, {
-    assigned: (partitions, _added, generation) =>
-      ownership.assign(name, numbers(partitions), { generation, nowMs: performance.now() }),
-    revoke(partitions) {
+  const consumer = new Consumer(engine, { ...options, groupId: group, maxPollIntervalMs: MAX_POLL_INTERVAL_MS });
+  consumer.subscribe([topic], {
+    onAssigned(_added, partitions) {
+      const { generation } = consumer.groupMetadata();
+      ownership.assign(name, numbers(partitions), { generation, nowMs: performance.now() });
+    },
+    onRevoked(partitions) {
       ownership.release(name, numbers(partitions), performance.now());
-      setTimeout(() => driver.revoked(), partitions.length > 0 ? finishMs : 0);
+      return sleep(finishMs);
     },
-    lost: (partitions) => ownership.release(name, numbers(partitions), performance.now()),
-    ended: () => ownership.releaseAll(name, performance.now()),
+    onLost: (partitions) => ownership.release(name, numbers(partitions), performance.now()),
+    onEnded: () => ownership.releaseAll(name, performance.now()),
   });
-  driver.start();
-  return {
-    async leave() {
-      ownership.releaseAll(name, performance.now());
-      await driver.leave("the member is restarting");
-    },
-  };
-}
-
-/** `group.protocol=consumer` (KIP-848): the coordinator says what to give up and what to take. */
-export function joinConsumer({ engine, group, topic, ownership, finishMs }: MemberPlace): Member {
-  const memberId = randomUUID();
-  const stopping = new AbortController();
-  let epoch = 0;
-  let owned: readonly number[] = [];
-
-  const beat = async (memberEpoch: number): Promise<boolean> => {
-    const topicId = engine.topic(topic)?.topicId;
-    const isNew = memberEpoch === 0;
-    const body = newConsumerGroupHeartbeatRequest({
-      groupId: group,
-      memberId,
-      memberEpoch,
-      ...(isNew ? { rebalanceTimeoutMs: WAIT_TIMEOUT_MS, subscribedTopicNames: [topic] } : {}),
-      topicPartitions: topicId === undefined || owned.length === 0 ? [] : [{ topicId, partitions: [...owned] }],
-    });
-    const errorOf = ({ errorCode }: { readonly errorCode: number }) => errorCode;
-    const answer = await coordinatorCall(engine, group, { apiKey: ApiKey.ConsumerGroupHeartbeat, body, errorOf });
-    const { errorCode, memberEpoch: next, assignment } = answer.body;
-    if (memberEpoch === LEAVES) return false;
-    if (errorCode !== 0) {
-      // Another life begins at 0, with nothing in its hands.
-      ownership.releaseAll(memberId, performance.now());
-      [epoch, owned] = [0, []];
-      if (errorFromCode(errorCode).name === "GROUP_MAX_SIZE_REACHED") throw new Error(`group ${group} is full`);
-      return false;
-    }
-    epoch = next;
-    if (assignment === null) return false;
-    const wanted = assignment.topicPartitions.flatMap(({ partitions }) => partitions);
-    const gone = owned.filter((partition) => !wanted.includes(partition));
-    if (gone.length > 0) {
-      ownership.release(memberId, gone, performance.now());
-      await pause(finishMs);
-    }
-    const changed = wanted.length !== owned.length || wanted.some((partition) => !owned.includes(partition));
-    owned = wanted;
-    ownership.assign(memberId, owned, { generation: epoch, nowMs: performance.now() });
-    return changed;
-  };
-
-  const run = async () => {
-    while (!stopping.signal.aborted) {
-      const changed = await beat(epoch).catch(() => false);
-      // What it gave up others wait for.
-      if (!changed) await pause(HEARTBEAT_MS);
-    }
-  };
-  const running = run();
-  return {
-    async leave() {
-      stopping.abort();
-      await running;
-      ownership.releaseAll(memberId, performance.now());
-      owned = [];
-      await beat(LEAVES).catch(() => false);
-    },
-  };
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+  return { leave: () => consumer.close("the member is restarting") };
 }

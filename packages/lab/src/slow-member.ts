@@ -1,7 +1,7 @@
 /** A consumer that polls, processes and commits, and rejoins its group when evicted. */
 import type { LabClient } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
-import { MemberSession } from "@vitrine/kafka-client";
+import { Consumer, type ConsumerBatch, sleep } from "@vitrine/kafka-client";
 import type { GroupWork } from "./group-work.ts";
 
 export interface MemberPlan {
@@ -17,7 +17,6 @@ export interface MemberPlan {
 }
 
 const POLL_MS = 500;
-const POLL_BYTES = 1 << 20;
 const SESSION_MS = 6_000;
 /** After a join that failed. */
 const AGAIN_MS = 100;
@@ -28,7 +27,11 @@ export class SlowMember {
   readonly #work: GroupWork;
   readonly #stopping = new AbortController();
   readonly #counts = { read: 0, read_again: 0, thrown_out: 0 };
-  #session: MemberSession | null = null;
+  /** Null while it is not a member. */
+  #consumer: Consumer | null = null;
+  /** Processing and committing the last poll's records, which a revocation waits for. Never rejects. */
+  #processing: Promise<void> = Promise.resolve();
+  #isEvicted = false;
   #running: Promise<void> = Promise.resolve();
 
   constructor(engine: Engine, plan: MemberPlan, work: GroupWork) {
@@ -44,7 +47,7 @@ export class SlowMember {
 
   /** Whether the group gave it partitions. */
   get hasPartitions(): boolean {
-    return Object.values(this.#session?.assigned ?? {}).some((partitions) => partitions.length > 0);
+    return (this.#consumer?.assignment().length ?? 0) > 0;
   }
 
   start(): void {
@@ -55,49 +58,47 @@ export class SlowMember {
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#running;
-    await this.#session?.leave("the scenario is over").catch(() => {});
-    this.#session = null;
+    await this.#consumer?.close("the scenario is over");
+    this.#consumer = null;
   }
 
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
     while (!signal.aborted) {
-      this.#session ??= this.#join();
+      const consumer = (this.#consumer ??= this.#join());
       try {
-        await this.#turn(this.#session, signal);
+        const batches = await consumer.poll({ maxRecords: this.#plan.maxPollRecords, timeoutMs: POLL_MS, signal });
+        const processing = this.#process(consumer, batches);
+        this.#processing = processing.catch(() => undefined);
+        await processing;
       } catch {
-        // It is told so by the next poll or commit after the group has given it up.
-        if (this.#session.ended) {
+        // As with Kafka's consumer, an eviction shows at the next poll or commit.
+        if (this.#isEvicted) {
           this.#counts.thrown_out += 1;
-          this.#session = null;
+          this.#consumer = null;
         }
-        await pause(AGAIN_MS);
+        await sleep(AGAIN_MS);
       }
     }
   }
 
-  async #turn(session: MemberSession, signal: AbortSignal): Promise<void> {
-    const { maxPollRecords, workMsPerRecord } = this.#plan;
-    const poll = { limit: maxPollRecords, bytes: POLL_BYTES, waitMs: POLL_MS, isolation: "committed", signal } as const;
-    const { records } = await session.poll(poll);
-    if (records.length === 0) return;
-    for (const { partition, record } of records) {
-      if (signal.aborted) return;
-      this.#counts.read += 1;
-      if (this.#work.note(partition, record.offset)) this.#counts.read_again += 1;
-      await pause(workMsPerRecord);
-    }
-    await session.commit(null);
+  async #process(consumer: Consumer, batches: readonly ConsumerBatch[]): Promise<void> {
+    for (const { partition, records } of batches)
+      for (const { offset } of records) {
+        if (this.#stopping.signal.aborted) return;
+        this.#counts.read += 1;
+        if (this.#work.note(partition, offset)) this.#counts.read_again += 1;
+        await sleep(this.#plan.workMsPerRecord);
+      }
+    if (batches.length > 0) await consumer.commit();
   }
 
-  #join(): MemberSession {
-    const { name, group, topic, maxPollIntervalMs } = this.#plan;
-    const names = { group, member: name, isStatic: false, servedBy: "the lab" };
-    const body = { topics: [topic], session_timeout_ms: SESSION_MS, max_poll_interval_ms: maxPollIntervalMs };
-    return new MemberSession(this.#engine, names, body, () => {});
+  #join(): Consumer {
+    const { group: groupId, topic, maxPollIntervalMs } = this.#plan;
+    const options = { groupId, sessionTimeoutMs: SESSION_MS, maxPollIntervalMs, prefetchBytes: 0 };
+    const consumer = new Consumer(this.#engine, options);
+    this.#isEvicted = false;
+    consumer.subscribe([topic], { onRevoked: () => this.#processing, onEnded: () => (this.#isEvicted = true) });
+    return consumer;
   }
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -5,9 +5,9 @@ import type { KafkaEngine } from "@vitrine/engine-kafka";
 import {
   Admin,
   Backoff,
+  Consumer,
   EARLIEST,
   fail,
-  fetchFromLeader,
   hiddenTopic,
   isRetriable,
   KafkaError,
@@ -30,6 +30,7 @@ import {
   type Topic,
 } from "./cluster.ts";
 
+const POLL_MS = 500;
 const FETCH_BYTES = 4 << 20;
 const WRITE_MS = 60_000;
 const LIST_MS = 10_000;
@@ -129,30 +130,26 @@ export class KafkaCluster implements Cluster {
 
   async *read(of: Partition, from: number, to: number): AsyncGenerator<Chunk> {
     const backoff = new Backoff(this.#retries);
-    for (let offset = from; offset < to;) {
-      const topic = this.#infoOf(of);
-      const leader = topic.partitions[of.partition]?.leader ?? -1;
-      const positions = new Map([[of.partition, { offset, epoch: -1 }]]);
-      const plan = { topic, positions, leader, waitMs: 500, bytes: FETCH_BYTES, isolation: "committed" } as const;
-      const outcome =
-        leader < 0
-          ? ({ ok: false, reason: "LEADER_NOT_AVAILABLE" } as const)
-          : await fetchFromLeader(this.#engine, plan);
-      const chunk = outcome.ok ? outcome.chunks[0] : undefined;
-      const error = outcome.ok ? (chunk?.error ?? "UNKNOWN_SERVER_ERROR") : outcome.reason;
-      if (error === "OFFSET_OUT_OF_RANGE") {
-        const { start } = await this.bounds(of);
-        if (start <= offset) throw new Error(`${nameOf(of)} was truncated: offset ${offset} no longer exists`);
-        offset = start;
-      } else if (chunk === undefined || error !== "NONE" || chunk.next.offset <= offset) {
-        const reason = error === "NONE" ? "the leader returns no records" : error;
-        if (!(await backoff.wait())) throw new Error(`cannot read ${nameOf(of)} at offset ${offset}: ${reason}`);
-      } else {
-        offset = chunk.next.offset;
-        const records = chunk.records.filter((record) => record.offset < to);
-        if (records.length > 0) yield { records, compression: chunk.compression };
-        backoff.reset();
+    // Without prefetching, the consumer holds nothing between polls and needs no closing.
+    const consumer = new Consumer(this.#engine, { fetchMaxBytes: FETCH_BYTES, prefetchBytes: 0 });
+    consumer.assign([of]);
+    consumer.seek(of, from);
+    for (let offset = from; offset < to; offset = consumer.position(of)!.offset) {
+      const batches = await consumer.poll({ timeoutMs: POLL_MS }).catch((error: unknown) => {
+        if (error instanceof KafkaError) return [];
+        throw error;
+      });
+      // Throws if the topic was deleted or recreated.
+      this.#infoOf(of);
+      for (const { reset, records: fetched, compression } of batches) {
+        if (reset !== null && reset.reason !== "retention")
+          throw new Error(`${nameOf(of)} was truncated: offset ${offset} no longer exists`);
+        const records = fetched.filter((record) => record.offset < to);
+        if (records.length > 0) yield { records, compression };
       }
+      const reason = consumer.assignment()[0]!.lastError ?? "the leader returns no records";
+      if (consumer.position(of)!.offset > offset) backoff.reset();
+      else if (!(await backoff.wait())) throw new Error(`cannot read ${nameOf(of)} at offset ${offset}: ${reason}`);
     }
   }
 

@@ -2,7 +2,7 @@
  * Reads the `_schemas` topic on demand, with one Fetch for any new records. A response therefore reflects everything
  * that any registry committed before the request, and an idle registry costs nothing.
  */
-import { type ErrorName, errorFromCode, type Uuid } from "@vitrine/core";
+import { type ErrorName, errorFromCode, type Position, type Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import {
   brokerCall,
@@ -13,7 +13,6 @@ import {
   listOffsets,
   type LogRecord,
   nextMetadata,
-  type TailPosition,
   untilMetadata,
 } from "@vitrine/kafka-client";
 import { ApiKey, newMetadataRequest, newMetadataRequestMetadataRequestTopic } from "@vitrine/protocol/types";
@@ -44,7 +43,7 @@ export class SchemaLog {
   #registry = new Registry();
   /** Of the topic that was read; another one of the name begins anew. */
   #topicId: Uuid | null = null;
-  #position: TailPosition = { offset: 0, epoch: -1 };
+  #position: Position = { offset: 0, epoch: -1 };
   /** Where the last look found the end of what was committed. */
   #end = 0;
   /** The leader epoch whose high watermark is known to cover all earlier commits; null: none yet. */

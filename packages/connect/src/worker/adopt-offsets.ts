@@ -1,11 +1,11 @@
 /** Earlier releases ignored `consumer.override.group.id` and committed in `connect-NAME`. Those offsets move once. */
 import type { Engine } from "@vitrine/engine";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
-import { Admin, byTopic, committedOffsets, fail, failureOf, type MemberDriver } from "@vitrine/kafka-client";
+import { Admin, byTopic, committedOffsets, type Consumer, fail, failureOf, KafkaError } from "@vitrine/kafka-client";
 
 export async function adoptOffsets(
   { engine, connector, groupId }: { readonly engine: Engine; readonly connector: string; readonly groupId: string },
-  member: MemberDriver,
+  consumer: Consumer,
   partitions: readonly TopicPartition[],
 ): Promise<void> {
   const earlierGroup = `connect-${connector}`;
@@ -14,8 +14,10 @@ export async function adoptOffsets(
   const earlier = (await committedOffsets(engine, earlierGroup, byTopic(partitions))).filter((at) => !at.metadata);
   if (earlier.length === 0) return;
   const own = new Set((await committedOffsets(engine, groupId, byTopic(partitions))).map(partitionId));
-  const result = await member.commit(earlier.filter((at) => !own.has(partitionId(at))));
-  if (!result.ok)
-    fail(failureOf(result.error, `offsets could not be moved from ${earlierGroup} to ${groupId}`, { retriable: true }));
+  await consumer.commit(earlier.filter((at) => !own.has(partitionId(at)))).catch((error: unknown) => {
+    if (!(error instanceof KafkaError)) throw error;
+    const message = `offsets could not be moved from ${earlierGroup} to ${groupId}`;
+    fail(failureOf(error.failure.error, message, { retriable: true }));
+  });
   await new Admin(engine).deleteOffsets(earlierGroup, byTopic(earlier));
 }

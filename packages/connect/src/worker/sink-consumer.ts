@@ -2,20 +2,12 @@
  * The consumer of a sink task. It is a static group member, so a worker that takes the task over replaces the member
  * immediately, and the previous one can no longer commit.
  */
-import { ZERO_UUID, type Position } from "@vitrine/core";
+import { ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
-import {
-  type DeliveredRecord,
-  MemberBeginning,
-  MemberDriver,
-  type MemberPosition,
-  offsetsToCommit,
-  readForMember,
-  storableTopicId,
-  within,
-} from "@vitrine/kafka-client";
+import { Consumer, KafkaError, storableTopicId, type TopicPosition } from "@vitrine/kafka-client";
 import type { TopicOffset } from "../plugin/record.ts";
+import type { RawRecord } from "../thread/record-transfer.ts";
 import type { TopicIds } from "../thread/thread-calls.ts";
 import { adoptOffsets } from "./adopt-offsets.ts";
 import type { TaskHost } from "./task-host.ts";
@@ -31,43 +23,40 @@ export interface SinkConsumerOptions {
   readonly isolation: "committed" | "uncommitted";
   /** The worker's offset store. */
   readonly store: Pick<TaskHost, "offsets" | "keepOffsets">;
-  /** Something is to be done: partitions came, are to go, or are lost. */
+  /** Partitions were assigned, are being revoked, or are lost. */
   readonly wake: () => void;
 }
 
+export type ReadRecord = RawRecord & TopicPartition;
+
 export interface ReadRecords {
-  readonly records: readonly DeliveredRecord[];
+  readonly records: readonly ReadRecord[];
   readonly topicIds: TopicIds;
   readonly lag: number;
 }
 
 const SESSION_MS = 10_000;
 const HEARTBEAT_MS = 3_000;
-const MAX_POLL_INTERVAL_MS = 300_000;
 const ALIVE_MS = 1_000;
-/** From each leader at once. */
+/** The size of one leader's response. */
 const FETCH_BYTES = 2 * 1024 * 1024;
-const PLACE_MS = 1_000;
 /** Commit metadata: the topic that an offset belongs to. A commit can race with the recreation of its topic. */
 const TOPIC_ID = "topic.id=";
 
 export class SinkConsumer {
   readonly #options: SinkConsumerOptions;
-  readonly #driver: MemberDriver;
-  readonly #beginning: MemberBeginning;
+  readonly #consumer: Consumer;
   readonly #alive: NodeJS.Timeout;
-  /** Where each partition is read on. */
-  #positions = new Map<string, MemberPosition>();
-  /** After what was put. */
-  readonly #put = new Map<string, MemberPosition>();
-  /** Next offset of each partition as it was committed last: a task that holds records back allows the same again and again. */
+  /** The positions after the records that the task has received. */
+  readonly #put = new Map<string, TopicPosition>();
+  /** The last committed offsets. A task that holds records back allows the same offset repeatedly. */
   readonly #committed = new Map<string, number>();
-  #unplaced: readonly TopicPartition[] = [];
-  /** They are this task's until `gaveUp` is said. */
-  #going: readonly TopicPartition[] = [];
+  /** Paused until their starting offsets are known and stored. */
+  #starting: readonly TopicPartition[] = [];
+  #revocation: { readonly partitions: readonly TopicPartition[]; readonly finish: () => void } | null = null;
   #lost: TopicPartition[] = [];
   #opened: TopicPartition[] = [];
-  /** Given up or lost since the last read. */
+  /** Revoked or lost since the last read. */
   readonly #gone = new Set<string>();
   #interrupt = new AbortController();
   #ended: string | null = null;
@@ -76,134 +65,115 @@ export class SinkConsumer {
   constructor(options: SinkConsumerOptions) {
     this.#options = options;
     const { engine, connector, task, topics, groupId, from, isolation } = options;
-    const settings = {
+    this.#consumer = new Consumer(engine, {
       groupId,
       instanceId: `connector-consumer-${connector}-${task}`,
-      topics,
       assignors: ["cooperative-sticky"],
       sessionTimeoutMs: SESSION_MS,
       heartbeatIntervalMs: HEARTBEAT_MS,
-      maxPollIntervalMs: MAX_POLL_INTERVAL_MS,
-    } as const;
-    this.#driver = new MemberDriver(engine, settings, {
-      assigned: (partitions, added) => this.#assigned(partitions, added),
-      revoke: (partitions) => this.#wake(() => (this.#going = partitions)),
-      lost: (partitions) => this.#wake(() => this.#lose(partitions)),
-      ended: (_error, reason) => this.#wake(() => (this.#ended = reason)),
-    });
-    this.#beginning = new MemberBeginning(engine, {
-      groupId,
-      from,
+      offsetReset: from,
       isolation,
-      isReplaced: async (at, topicId, commit) => {
+      fetchMaxBytes: FETCH_BYTES,
+      // The sink loop paces the reads and reads ahead itself.
+      prefetchBytes: 0,
+      dedicatedConnection: true,
+      wasRecreated: async (at, topicId, commit) => {
         const before = commit === undefined ? await this.#startedIn(at) : topicIdOf(commit.metadata);
         return before !== null && before !== topicId && storableTopicId(engine.topic(at.topic)) !== null;
       },
-      commit: (offsets) => this.#driver.commit(offsets),
     });
-    this.#beginning.subscribe(topics);
-    this.#driver.start();
-    this.#alive = setInterval(() => this.#driver.poll(), ALIVE_MS);
+    this.#consumer.subscribe(topics, {
+      onAssigned: (added) => this.#onAssigned(added),
+      onRevoked: (partitions) => new Promise((finish) => this.#wake(() => (this.#revocation = { partitions, finish }))),
+      onLost: (partitions) => this.#wake(() => this.#lose(partitions)),
+      onEnded: (_error, reason) => this.#wake(() => (this.#ended = reason)),
+    });
+    this.#alive = setInterval(() => this.#consumer.keepAlive(), ALIVE_MS);
   }
 
-  /** Why it is no member any more; null: it is one. */
+  /** Why the membership ended; null while it lasts. */
   get ended(): string | null {
     return this.#ended;
   }
 
-  /** Why one of the partitions gave nothing at the last read, and will not; null: there is none. */
+  /** Why a partition could not be read at the last attempt, or null. */
   get fault(): string | null {
     return this.#fault;
   }
 
-  /** Partitions to commit for and to close; then `gaveUp`. */
+  /** Partitions that are being revoked: commit and close them, then call `gaveUp`. */
   get going(): readonly TopicPartition[] {
-    return this.#going;
+    return this.#revocation?.partitions ?? [];
   }
 
-  /** Partitions that came since the last time. */
+  /** The partitions that were assigned since the last call. */
   takeOpened(): readonly TopicPartition[] {
-    const opened = this.#opened;
-    this.#opened = [];
-    return opened;
+    return this.#opened.splice(0);
   }
 
-  /** Partitions that are somebody else's already, since the last time. */
+  /** The partitions that were lost since the last call. */
   takeLost(): readonly TopicPartition[] {
-    const lost = this.#lost;
-    this.#lost = [];
-    return lost;
+    return this.#lost.splice(0);
   }
 
   subscribe(topics: readonly string[]): void {
-    this.#beginning.subscribe(topics);
-    this.#driver.subscribe(topics);
+    this.#consumer.subscribe(topics);
   }
 
-  /** What is there, or the first that comes; null: nothing did, or something else is to be done first. */
+  /** Waits for records. Returns null if nothing can be read, or a rebalance must be handled first. */
   async read(waitMs: number): Promise<ReadRecords | null> {
+    const consumer = this.#consumer;
     this.#gone.clear();
-    this.#fault = await this.#place().then(
+    this.#fault = await this.#start().then(
       () => null,
       (error: unknown) => {
         if (!isTransient(error)) throw error;
         return (error as Error).message;
       },
     );
-    const { engine, from, isolation } = this.#options;
-    const interrupt = this.#interrupt;
-    const before = [...this.#positions.values()];
-    if (before.length === 0) return null;
-    const { records, positions, lag, fault } = await readForMember(engine, before, {
-      // All that has come: what is left out would come again, with everything before it in its batch.
-      limit: Infinity,
-      bytes: Infinity,
-      fetchBytes: FETCH_BYTES,
-      besideWrites: true,
-      waitMs,
-      from,
-      isolation,
-      signal: interrupt.signal,
+    if (consumer.assignment().every(({ isPaused }) => isPaused)) return null;
+    const { signal } = this.#interrupt;
+    const batches = await consumer.poll({ timeoutMs: waitMs, signal }).catch((error: unknown) => {
+      if (error instanceof KafkaError) return [];
+      throw error;
     });
-    // A rebalance has begun: they are read again by whoever has them afterwards.
-    if (interrupt.signal.aborted) return null;
+    const failure = consumer.assignment().find((status) => status.failure !== null)?.failure;
+    this.#fault = failure?.message ?? this.#fault;
+    if (batches.length === 0 && (failure || signal.aborted)) return null;
+    const records: ReadRecord[] = [];
     const topicIds = new Map<string, string>();
-    for (const position of positions) {
-      const id = partitionId(position);
-      const topicId = position.next.topic ?? ZERO_UUID;
-      if (topicId !== ZERO_UUID) topicIds.set(position.topic, topicId);
-      // Who gave something waits behind the others: an answer has only so much room.
-      if (this.#positions.get(id)?.next.offset !== position.next.offset) this.#positions.delete(id);
-      this.#positions.set(id, position);
+    for (const { topic, partition, next, records: fetched } of batches) {
+      if (next.topic !== undefined && next.topic !== ZERO_UUID) topicIds.set(topic, next.topic);
+      for (const { offset, timestampMs, key, value, headers } of fetched)
+        records.push({ topic, partition, offset, timestampMs, key, value, headers });
     }
-    this.#fault = fault?.message ?? this.#fault;
-    return fault !== null && records.length === 0 ? null : { records, topicIds, lag };
+    return { records, topicIds, lag: consumer.lag() };
   }
 
-  /** What was read last, as far as it is this task's still: the rest is given by whoever has it now. */
-  withoutGone(records: readonly DeliveredRecord[]): readonly DeliveredRecord[] {
+  /** Removes the records of partitions that were revoked or lost since the last read. */
+  withoutGone(records: readonly ReadRecord[]): readonly ReadRecord[] {
     return this.#gone.size === 0 ? records : records.filter((at) => !this.#gone.has(partitionId(at)));
   }
 
-  /** Ends the wait of a read: the task stops. */
+  /** Ends the wait of a read, because the task is stopping. */
   interrupt(): void {
     this.#wake(() => undefined);
   }
 
-  /** The task has got each partition up to these records: their offsets may be committed. */
-  put(records: readonly DeliveredRecord[], topicIds: TopicIds): void {
-    for (const { topic, partition, record } of records) {
-      const id = partitionId({ topic, partition });
-      const at = this.#positions.get(id)?.next;
-      if (at === undefined) continue;
+  /** The task has received each partition up to these records, so their offsets may be committed. */
+  put(records: readonly ReadRecord[], topicIds: TopicIds): void {
+    for (const record of records) {
+      const position = this.#consumer.position(record);
+      if (position === null) continue;
+      const { topic, partition, offset } = record;
       // A read ahead may already be in the next topic of this name.
       const topicId = topicIds.get(topic) ?? ZERO_UUID;
-      const next = { offset: record.offset + 1, epoch: at.topic === topicId ? at.epoch : -1, topic: topicId };
-      this.#put.set(id, { topic, partition, next });
+      const next = { offset: offset + 1, epoch: position.topic === topicId ? position.epoch : -1, topic: topicId };
+      this.#put.set(partitionId(record), { topic, partition, next });
     }
   }
 
-  /** Their topic was deleted: there is nothing left to commit. */
+  /** Nothing more is committed for these partitions, for example because their topic was deleted. */
   forgetProgress(partitions: readonly TopicPartition[]): void {
     for (const id of partitions.map(partitionId)) {
       this.#put.delete(id);
@@ -211,7 +181,7 @@ export class SinkConsumer {
     }
   }
 
-  /** Next offsets of what was put and not committed yet; of these partitions, or of all. */
+  /** The offsets that were put and are not committed yet, for these partitions or for all. */
   uncommitted(of: readonly TopicPartition[] | null): readonly TopicOffset[] {
     const ids = of && new Set(of.map(partitionId));
     return [...this.#put].flatMap(([id, { topic, partition, next }]) =>
@@ -219,20 +189,20 @@ export class SinkConsumer {
     );
   }
 
-  /** Those that the task allows. null: done; else the error: the next assignment begins at what was committed before. */
+  /** Commits the offsets that the task allows. Returns the error name, or null. */
   async commit(offsets: readonly TopicOffset[]): Promise<string | null> {
-    const positions = offsets.flatMap(({ topic, partition, offset }): MemberPosition[] => {
+    const positions = offsets.flatMap(({ topic, partition, offset }): TopicPosition[] => {
       const at = this.#put.get(partitionId({ topic, partition }));
-      if (at === undefined || this.#committed.get(partitionId({ topic, partition })) === offset) return [];
-      return [{ topic, partition, next: { ...at.next, offset } satisfies Position }];
+      if (at === undefined || this.#committed.get(partitionId(at)) === offset) return [];
+      const metadata = TOPIC_ID + (storableTopicId(this.#options.engine.topic(topic)) ?? ZERO_UUID);
+      return [{ topic, partition, next: { ...at.next, offset }, metadata }];
     });
-    const { engine } = this.#options;
-    const commits = offsetsToCommit(engine, positions).map((at) => ({
-      ...at,
-      metadata: TOPIC_ID + (storableTopicId(engine.topic(at.topic)) ?? ZERO_UUID),
-    }));
-    const result = await this.#driver.commit(commits);
-    if (!result.ok) return result.error;
+    try {
+      if (positions.length > 0) await this.#consumer.commit(positions);
+    } catch (error) {
+      if (error instanceof KafkaError) return error.failure.error;
+      throw error;
+    }
     for (const position of positions) {
       const id = partitionId(position);
       this.#committed.set(id, position.next.offset);
@@ -241,43 +211,43 @@ export class SinkConsumer {
     return null;
   }
 
-  /** What was to go is finished with. */
+  /** Completes the revocation. */
   gaveUp(): void {
-    for (const partition of this.#going) this.#forget(partition);
-    this.#going = [];
+    this.#forget(this.going);
+    this.#revocation?.finish();
+    this.#revocation = null;
     this.#interrupt = new AbortController();
-    this.#driver.revoked();
   }
 
   async close(): Promise<void> {
     clearInterval(this.#alive);
-    this.#interrupt.abort();
-    await this.#driver.leave("the task is stopping");
+    await this.#consumer.close("the task is stopping");
   }
 
-  async #place(): Promise<void> {
-    const wanted = this.#unplaced;
-    if (wanted.length === 0) return;
-    await adoptOffsets(this.#options, this.#driver, wanted);
-    const placed = await this.#beginning.positionsOf(wanted, within(PLACE_MS));
-    if (placed === null) return;
-    await this.#rememberTopics(placed);
-    if (wanted !== this.#unplaced) return;
-    this.#unplaced = [];
-    for (const position of placed) this.#positions.set(partitionId(position), position);
+  async #start(): Promise<void> {
+    const partitions = this.#starting;
+    if (partitions.length === 0) return;
+    // After a rebalance in between, the next read starts over with the new list.
+    const isCurrent = () => partitions === this.#starting && this.#ended === null;
+    await adoptOffsets(this.#options, this.#consumer, partitions);
+    if (!isCurrent() || !(await this.#consumer.loadPositions()) || !isCurrent()) return;
+    await this.#rememberTopics(partitions);
+    if (!isCurrent()) return;
+    this.#starting = [];
+    this.#consumer.resume(partitions);
   }
 
   /**
    * Brokers delete the offsets of a deleted topic. With `latest`, the sink would then skip what the next topic of that
    * name already holds, so the topic that each partition was read from is stored apart from the group (CN46).
    */
-  async #rememberTopics(placed: readonly MemberPosition[]): Promise<void> {
+  async #rememberTopics(partitions: readonly TopicPartition[]): Promise<void> {
     const { engine, from, store, connector } = this.#options;
-    const known = placed.filter(({ topic }) => storableTopicId(engine.topic(topic)) !== null);
+    const known = partitions.filter(({ topic }) => storableTopicId(engine.topic(topic)) !== null);
     if (from !== "latest" || known.length === 0) return;
     await store.keepOffsets(
       connector,
-      known.map((at) => [storeKey(at), { topic_id: at.next.topic ?? null }] as const),
+      known.map((at) => [storeKey(at), { topic_id: this.#consumer.position(at)?.topic ?? null }] as const),
     );
   }
 
@@ -287,29 +257,29 @@ export class SinkConsumer {
     return typeof topicId === "string" ? topicId : null;
   }
 
-  #assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): void {
+  #onAssigned(added: readonly TopicPartition[]): void {
     this.#wake(() => {
-      for (const partition of added) this.#forget(partition);
-      const known = new Set([...this.#positions.keys(), ...this.#unplaced.map(partitionId)]);
-      this.#unplaced = [...this.#unplaced, ...partitions.filter((at) => !known.has(partitionId(at)))];
+      // The group did not wait for the last revocation to finish.
+      this.#lose(this.going);
+      this.#forget(added);
+      this.#consumer.pause(added);
+      this.#starting = [...this.#starting, ...added];
       this.#opened.push(...added);
     });
     this.#interrupt = new AbortController();
   }
 
   #lose(partitions: readonly TopicPartition[]): void {
-    for (const partition of partitions) this.#forget(partition);
+    this.#forget(partitions);
     this.#lost.push(...partitions);
-    this.#going = [];
+    this.#revocation = null;
   }
 
-  #forget(partition: TopicPartition): void {
-    const id = partitionId(partition);
-    this.#gone.add(id);
-    this.#positions.delete(id);
-    this.#put.delete(id);
-    this.#committed.delete(id);
-    this.#unplaced = this.#unplaced.filter((at) => partitionId(at) !== id);
+  #forget(partitions: readonly TopicPartition[]): void {
+    const ids = new Set(partitions.map(partitionId));
+    for (const id of ids) this.#gone.add(id);
+    this.forgetProgress(partitions);
+    this.#starting = this.#starting.filter((at) => !ids.has(partitionId(at)));
   }
 
   #wake(change: () => void): void {

@@ -2,14 +2,14 @@
  * The loop of a sink task: passes consumed records to the task's thread, and commits the offsets that the task allows
  * (CN32).
  */
-import { type DeliveredRecord, sleep } from "@vitrine/kafka-client";
+import { sleep } from "@vitrine/kafka-client";
 import { sinkGroup } from "../config/task-config.ts";
 import { type JavaPattern, javaPattern } from "../java/pattern.ts";
 import type { TopicPartition } from "../plugin/record.ts";
-import { encodeForTransfer, type RawRecord, transferOf } from "../thread/record-transfer.ts";
+import { encodeForTransfer, transferOf } from "../thread/record-transfer.ts";
 import type { TopicIds } from "../thread/thread-calls.ts";
 import { OpenPartitions } from "./open-partitions.ts";
-import { type ReadRecords, SinkConsumer } from "./sink-consumer.ts";
+import { type ReadRecord, type ReadRecords, SinkConsumer } from "./sink-consumer.ts";
 import { StartOver } from "./start-over.ts";
 import type { TaskRoom } from "./task-host.ts";
 
@@ -38,7 +38,7 @@ class SinkLoop {
   #topics: readonly string[];
   #committedMs = performance.now();
   /** Read, and not given to the task yet. */
-  #waiting: readonly DeliveredRecord[] = [];
+  #waiting: readonly ReadRecord[] = [];
   /** Of the topics that those records were read from. */
   #topicIds: TopicIds = new Map();
   /** Records that are not even read. */
@@ -135,7 +135,7 @@ class SinkLoop {
       this.#ahead = this.#read(0);
       this.#ahead.catch(() => undefined);
     }
-    const encoded = encodeForTransfer(given.map(rawOf));
+    const encoded = encodeForTransfer(given);
     for (const topic of encoded.topics) host.sawTopic(spec.connector, topic, spec.task);
     counters.read += given.length;
     const skipped = counters.skipped + counters.filtered;
@@ -222,9 +222,4 @@ class SinkLoop {
   #wake(): void {
     this.#woken.resolve();
   }
-}
-
-function rawOf({ topic, partition, record }: DeliveredRecord): RawRecord {
-  const { offset, timestampMs, key, value, headers } = record;
-  return { topic, partition, offset, timestampMs, key, value, headers };
 }

@@ -1,6 +1,6 @@
 /** This worker's slots: the partitions of the offsets topic that the worker group assigns to it (CN11, CN12). */
 import type { Engine } from "@vitrine/engine";
-import { LATEST, listOffsets, MemberDriver } from "@vitrine/kafka-client";
+import { Consumer, LATEST, listOffsets } from "@vitrine/kafka-client";
 import type { Slots } from "../cluster/units.ts";
 
 export interface WorkerSlotsOptions {
@@ -15,7 +15,6 @@ export interface WorkerSlotsOptions {
   readonly tell: (sentence: string) => void;
 }
 
-const MAX_POLL_INTERVAL_MS = 300_000;
 const ALIVE_MS = 1_000;
 const AGAIN_MS = 1_000;
 /** How often the group is told how far the topic is read. */
@@ -25,7 +24,8 @@ const ENDS_MS = 5_000;
 export class WorkerSlots implements Slots {
   readonly #options: WorkerSlotsOptions;
   readonly #alive: NodeJS.Timeout;
-  #driver: MemberDriver;
+  /** Used only for its membership: it never polls, so it fetches nothing. */
+  #consumer: Consumer;
   #slots: ReadonlySet<number> = new Set();
   #isMember = false;
   #closed = false;
@@ -37,9 +37,9 @@ export class WorkerSlots implements Slots {
 
   constructor(options: WorkerSlotsOptions) {
     this.#options = options;
-    this.#driver = this.#join();
+    this.#consumer = this.#join();
     this.#alive = setInterval(() => {
-      this.#driver.poll();
+      this.#consumer.keepAlive();
       if (performance.now() - this.#committedAtMs >= COMMIT_EVERY_MS) void this.#commit();
     }, ALIVE_MS);
   }
@@ -61,7 +61,7 @@ export class WorkerSlots implements Slots {
   async close(): Promise<void> {
     this.#closed = true;
     clearInterval(this.#alive);
-    await this.#driver.leave("the worker is shutting down");
+    await this.#consumer.close("the worker is shutting down");
   }
 
   /** Every worker holds the whole topic. Without commits the group would seem to fall behind, for whoever looks at groups. */
@@ -70,7 +70,7 @@ export class WorkerSlots implements Slots {
     const { engine, topic: name } = this.#options;
     const topic = engine.topic(name);
     if (topic === undefined || this.#slots.size === 0) return;
-    const driver = this.#driver;
+    const consumer = this.#consumer;
     const question = {
       partitions: [...this.#slots],
       timestamp: LATEST,
@@ -87,42 +87,44 @@ export class WorkerSlots implements Slots {
       leaderEpoch: -1,
       metadata: "",
     }));
-    // What is refused is told again with the next.
-    if ((await driver.commit(offsets)).ok) this.#committed = new Map([...this.#committed, ...ends]);
+    try {
+      await consumer.commit(offsets);
+      this.#committed = new Map([...this.#committed, ...ends]);
+    } catch {
+      // The next commit includes these offsets again.
+    }
   }
 
-  #join(): MemberDriver {
+  #join(): Consumer {
     const { engine, groupId, workerId, topic, sessionTimeoutMs, changed, tell } = this.#options;
-    const settings = {
+    const consumer = new Consumer(engine, {
       groupId,
       instanceId: workerId,
-      topics: [topic],
       assignors: ["cooperative-sticky"],
       sessionTimeoutMs,
       heartbeatIntervalMs: Math.floor(sessionTimeoutMs / 3),
-      maxPollIntervalMs: MAX_POLL_INTERVAL_MS,
-    } as const;
+    });
     const without = (partitions: readonly { readonly partition: number }[]) => {
       const gone = new Set(partitions.map(({ partition }) => partition));
       this.#slots = new Set([...this.#slots].filter((slot) => !gone.has(slot)));
     };
-    const driver: MemberDriver = new MemberDriver(engine, settings, {
-      assigned: (partitions) => {
+    consumer.subscribe([topic], {
+      onAssigned: (_added, partitions) => {
         this.#isMember = true;
         this.#toldReason = "";
         this.#slots = new Set(partitions.map(({ partition }) => partition));
         void changed();
       },
-      revoke: (partitions) => {
+      onRevoked: (partitions) => {
         without(partitions);
-        void changed().then(() => driver.revoked());
+        return changed();
       },
-      lost: (partitions, reason) => {
+      onLost: (partitions, reason) => {
         if (!this.#closed) tell(`this worker has lost its assignment: ${reason}`);
         without(partitions);
         void changed();
       },
-      ended: (_error, reason) => {
+      onEnded: (_error, reason) => {
         if (this.#closed) return;
         this.#isMember = false;
         this.#slots = new Set();
@@ -130,11 +132,10 @@ export class WorkerSlots implements Slots {
         if (reason !== this.#toldReason) tell(`this worker is not a member of the group ${groupId}: ${reason}`);
         this.#toldReason = reason;
         setTimeout(() => {
-          if (!this.#closed) this.#driver = this.#join();
+          if (!this.#closed) this.#consumer = this.#join();
         }, AGAIN_MS).unref();
       },
     });
-    driver.start();
-    return driver;
+    return consumer;
   }
 }

@@ -1,55 +1,37 @@
-/**
- * Fetches partitions from the source cluster, with one request in flight per broker, and records the offsets of the
- * copies.
- */
+/** Consumes partitions of the source cluster, and records the offsets of the copies. */
 import type { Position, SourceContext, SourceRecord, SourceTask, WrittenRecord } from "@vitrine/connect/plugin";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
-import {
-  EARLIEST,
-  LATEST,
-  type FetchTopic,
-  type LogRecord,
-  type PartitionChunk,
-  fetchTopicsFromLeader,
-  isAnyRecreated,
-  isForGood,
-  listOffsets,
-} from "@vitrine/kafka-client";
-import { firstOf, pause } from "../pause.ts";
+import { Consumer, type ConsumerBatch, KafkaError, type LogRecord } from "@vitrine/kafka-client";
+import { pause } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
 import { consumerOf, namesOf, openCluster } from "./clusters.ts";
 import { type OffsetSync, writeOffsetSync } from "./mirror-records.ts";
 import { readShare } from "./plan-mirror.ts";
-import { type FetchPosition, SourcePartition } from "./source-partition.ts";
+import { positionAfter, sourceOffsetOf } from "./source-offsets.ts";
 import type { MirrorSourceConfig } from "./source-settings.ts";
 import { type MirrorNames, offsetSyncsTopic, remoteTopic } from "./topic-names.ts";
 
-const FETCH_BYTES = 1 << 20;
-const WAIT_MS = 500;
-const ASK_MS = 10_000;
-/** Of leaders that are moving, or topics that are gone. */
-const PAUSE_MS = 200;
-/** So long a broker may be away before the task says so. */
+const PREFETCH_BYTES = 1 << 20;
+const POLL_MS = 500;
+/** How long the source may be unreachable before the task reports it. */
 const RETRY_TIMEOUT_MS = 10_000;
 
-/** A leader's response, or null if there was none, and the positions that were requested. */
-interface Fetched {
-  readonly leader: number;
-  readonly read: readonly { readonly topic: string; readonly chunks: readonly PartitionChunk[] }[] | null;
-  readonly from: ReadonlyMap<SourcePartition, FetchPosition>;
+interface SourcePartition {
+  readonly topic: string;
+  readonly partition: number;
+  /** The source offset of the last record that a poll returned, in this run or an earlier one. */
+  given: Position | null;
+  /** The last offset sync. */
+  synced: { readonly upstream: number; readonly downstream: number; readonly topicId: unknown } | null;
 }
 
 export class MirrorSourceTask implements SourceTask {
   readonly #config: MirrorSourceConfig;
   readonly #names: MirrorNames;
-  readonly #consumer: ReturnType<typeof consumerOf>;
   readonly #parts = new Map<string, SourcePartition>();
   readonly #share: string;
   readonly #syncs: OffsetSync[] = [];
-  /** By leader: what is asked of it now. */
-  readonly #asked = new Map<number, Promise<Fetched>>();
-  /** Partitions that stay unreadable while others are copied, each with the reason. */
-  readonly #unreadable = new Map<SourcePartition, string>();
+  #consumer: Consumer | null = null;
   #engine: KafkaEngine | null = null;
   #context: SourceContext | null = null;
   #goodMs = performance.now();
@@ -57,7 +39,6 @@ export class MirrorSourceTask implements SourceTask {
   constructor(config: MirrorSourceConfig, share: string) {
     this.#config = config;
     this.#names = namesOf(config);
-    this.#consumer = consumerOf(config);
     this.#share = share;
   }
 
@@ -66,7 +47,7 @@ export class MirrorSourceTask implements SourceTask {
     const share = readShare(this.#share);
     const kept = await context.offsets(share.map((part) => this.#place(part)));
     for (const [i, { topic, partition }] of share.entries())
-      this.#parts.set(`${topic}:${partition}`, new SourcePartition(topic, partition, kept[i] ?? null));
+      this.#parts.set(`${topic}:${partition}`, { topic, partition, given: kept[i] ?? null, synced: null });
   }
 
   async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
@@ -75,33 +56,16 @@ export class MirrorSourceTask implements SourceTask {
       return [];
     }
     while (!signal.aborted) {
-      if (this.#engine === null) {
-        this.#engine = await openCluster("source", this.#config);
-        await this.#engine.loadTopics(Array.from(this.#parts.values(), ({ topic }) => topic));
-      }
+      const consumer = (this.#consumer ??= await this.#open());
       if (this.#syncs.length > 0) return this.#syncs.splice(0).map((sync) => this.#syncRecord(sync));
-      await this.#startNew(this.#engine);
-      this.#ask(this.#engine);
-      if (this.#asked.size === 0) {
-        await this.#wait(signal, "no partition has a leader");
-        continue;
-      }
-      const first = await firstOf([...this.#asked.values()], signal);
-      if (first === null) break;
-      this.#asked.delete(first.leader);
-      const records = await this.#take(this.#engine, first);
-      const errors: readonly string[] = first.read?.flatMap(({ chunks }) => chunks.map(({ error }) => error)) ?? [
-        "no response",
-      ];
-      if (errors.includes("NONE")) {
-        this.#goodMs = performance.now();
-        // A poll does not return while there are no records, so it cannot show the recovery that way.
-        this.#context!.reportConnection(this.#unreadable.values().next().value ?? null);
-      }
+      const batches = await consumer.poll({ timeoutMs: POLL_MS, signal }).catch((error: unknown) => {
+        // An unreadable partition is reported below, while the others are copied.
+        if (error instanceof KafkaError) return [];
+        throw error;
+      });
+      const records = batches.flatMap((batch) => this.#take(batch));
+      if (!signal.aborted) this.#checkConnection(consumer, batches.length > 0);
       if (records.length > 0) return records;
-      // Such answers come at once, and would be asked for without end.
-      const trouble = errors.find((error) => error !== "NONE");
-      if (trouble !== undefined) await this.#wait(signal, trouble);
     }
     return [];
   }
@@ -125,6 +89,7 @@ export class MirrorSourceTask implements SourceTask {
   }
 
   stop(): void {
+    void this.#consumer?.close();
     this.#engine?.close();
   }
 
@@ -132,123 +97,61 @@ export class MirrorSourceTask implements SourceTask {
     return { cluster: this.#config["source.cluster.alias"], topic, partition };
   }
 
-  /** Partitions without a stored offset start where `auto.offset.reset` says. */
-  async #startNew(engine: KafkaEngine): Promise<void> {
-    for (const part of this.#parts.values()) {
-      if (part.next !== null) continue;
-      const offset = this.#consumer.from === "latest" ? await this.#offsetAt(engine, part, LATEST) : 0;
-      if (offset !== null) part.next = { offset, epoch: -1 };
-    }
+  async #open(): Promise<Consumer> {
+    const parts = [...this.#parts.values()];
+    const engine = (this.#engine = await openCluster("source", this.#config));
+    await engine.loadTopics(parts.map(({ topic }) => topic));
+    const { isolation, from } = consumerOf(this.#config);
+    // `auto.offset.reset` applies only without a stored offset. A log that has become shorter is copied again.
+    const options = {
+      isolation,
+      offsetReset: "earliest",
+      prefetchBytes: PREFETCH_BYTES,
+      verifyTopicIds: true,
+    } as const;
+    const consumer = new Consumer(engine, options);
+    consumer.assign(parts);
+    const start = from === "latest" ? "latest" : "earliest";
+    for (const part of parts) consumer.seek(part, positionAfter(part.given, this.#hasTopicId(part.topic)) ?? start);
+    return consumer;
   }
 
-  async #offsetAt(
-    engine: KafkaEngine,
-    { topic: name, partition }: SourcePartition,
-    timestamp: number,
-  ): Promise<number | null> {
-    const topic = engine.topic(name);
-    if (topic === undefined) return null;
-    const terms = { partitions: [partition], timestamp, isolation: this.#consumer.isolation, timeoutMs: ASK_MS };
-    const listed = (await listOffsets(engine, topic, terms)).get(partition);
-    return listed?.error === "NONE" ? listed.offset : null;
-  }
-
-  /** Fetches from each leader that has no request in flight. */
-  #ask(engine: KafkaEngine): void {
-    const leaderOf = ({ topic, partition }: SourcePartition) =>
-      engine.topic(topic)?.partitions[partition]?.leader ?? -1;
-    for (const [leader, parts] of Map.groupBy(
-      this.#parts.values().filter(({ next }) => next !== null),
-      leaderOf,
-    )) {
-      if (leader < 0 || this.#asked.has(leader)) continue;
-      for (const part of parts) {
-        const { topicId, hasSubstituteId } = engine.topic(part.topic)!;
-        if (part.follow(topicId, hasSubstituteId !== true))
-          this.#reportLoss(part, "was deleted and recreated; the new topic is copied from its start");
-      }
-      const from = new Map(parts.map((part) => [part, part.next!]));
-      const topics = Array.from(
-        Map.groupBy(parts, ({ topic }) => topic),
-        ([name, ofTopic]) => ({
-          topic: engine.topic(name)!,
-          positions: new Map(ofTopic.map((part) => [part.partition, part.next!])),
-        }),
-      );
-      this.#asked.set(
-        leader,
-        this.#fetch(engine, leader, topics).then((read) => ({ leader, from, read })),
-      );
-    }
-  }
-
-  async #fetch(engine: KafkaEngine, leader: number, topics: readonly FetchTopic[]): Promise<Fetched["read"]> {
-    const { isolation } = this.#consumer;
-    const terms = { leader, topics, waitMs: WAIT_MS, bytes: FETCH_BYTES, isolation, signal: this.#context!.signal };
-    const outcome = await fetchTopicsFromLeader(engine, terms);
-    if (!outcome.ok) return null;
-    // A topic that was recreated a moment ago has no backlog, so reading a backlog needs no second round trip. At
-    // worst, a few records are copied early and then again in their place.
-    const isSuspect = ({ error, divergesAt, records, next, end }: PartitionChunk) =>
-      error === "OFFSET_OUT_OF_RANGE" || divergesAt !== null || (records.length > 0 && next.offset >= end);
-    const suspects = topics
-      .filter((_topic, at) => outcome.topics[at]!.chunks.some(isSuspect))
-      .map(({ topic }) => topic);
-    return suspects.length > 0 && (await isAnyRecreated(engine, leader, suspects)) ? null : outcome.topics;
-  }
-
-  /** An error in the log is also the task's `last_error`. */
-  #reportLoss({ topic, partition }: SourcePartition, what: string): void {
-    this.#context!.log("error", `${topic}-${partition} of ${this.#names.source} ${what}`);
-  }
-
-  async #wait(signal: AbortSignal, why: string): Promise<void> {
-    if (performance.now() - this.#goodMs > RETRY_TIMEOUT_MS) {
+  /** Throws once no partition has been readable for a while. */
+  #checkConnection(consumer: Consumer, hasBatches: boolean): void {
+    const statuses = consumer.assignment();
+    if (hasBatches || statuses.some(({ log, lastError }) => log !== null && lastError === null)) {
       this.#goodMs = performance.now();
-      throw new RetriableError(`cannot fetch from the source cluster ${this.#config["source.cluster.alias"]}: ${why}`);
+      const failed = statuses.find(({ failure }) => failure !== null);
+      // A poll does not return while there are no records, so it cannot show the recovery that way.
+      this.#context!.reportConnection(
+        failed ? `${failed.topic}-${failed.partition} cannot be read: ${failed.lastError}` : null,
+      );
+      return;
     }
-    await pause(PAUSE_MS, signal);
+    const errors = statuses.flatMap(({ lastError }) => lastError ?? []);
+    if (errors.length === 0 || performance.now() - this.#goodMs <= RETRY_TIMEOUT_MS) return;
+    this.#goodMs = performance.now();
+    const error = errors.find((name) => name !== "LEADER_NOT_AVAILABLE");
+    // Kafka's error names are upper case, and the engine's connection failures are not.
+    const why = error === undefined ? "no partition has a leader" : /^[A-Z]/.test(error) ? error : "no response";
+    throw new RetriableError(`cannot fetch from the source cluster ${this.#config["source.cluster.alias"]}: ${why}`);
   }
 
-  async #take(engine: KafkaEngine, { read, from }: Fetched): Promise<SourceRecord[]> {
-    const records: SourceRecord[] = [];
-    for (const { topic, chunks } of read ?? [])
-      for (const chunk of chunks) {
-        const key = `${topic}:${chunk.partition}`;
-        const part = this.#parts.get(key)!;
-        // Another leader, or another topic of this name, has been read since.
-        if (part.next !== from.get(part)) continue;
-        if (isForGood(chunk.error))
-          this.#unreadable.set(part, `${topic}-${chunk.partition} cannot be read: ${chunk.error}`);
-        else this.#unreadable.delete(part);
-        if (chunk.divergesAt !== null) {
-          if (chunk.divergesAt < part.next.offset)
-            this.#reportLoss(part, `was truncated to offset ${chunk.divergesAt}; copying continues from there`);
-          part.next = { offset: chunk.divergesAt, epoch: -1 };
-        } else if (chunk.error === "OFFSET_OUT_OF_RANGE") await this.#restart(engine, part, part.next.offset);
-        else if (chunk.error === "NONE") {
-          part.next = chunk.next;
-          if (chunk.records.length === 0) continue;
-          for (const record of chunk.records) {
-            part.given = part.sourceOffset(record.offset, chunk.next.epoch);
-            records.push(this.#copy(part, record, part.given));
-          }
-          // A response has limited room, so a partition that got some is requested last.
-          this.#parts.delete(key);
-          this.#parts.set(key, part);
-        }
-      }
-    return records;
+  #take(batch: ConsumerBatch): SourceRecord[] {
+    const { topic, partition, records, next } = batch;
+    const part = this.#parts.get(`${topic}:${partition}`)!;
+    const loss = describeLoss(batch, part.given !== null);
+    // An error in the log is also the task's `last_error`.
+    if (loss !== null) this.#context!.log("error", `${topic}-${partition} of ${this.#names.source} ${loss}`);
+    const hasTopicId = this.#hasTopicId(topic);
+    return records.map((record) => {
+      part.given = sourceOffsetOf(record.offset, next, hasTopicId);
+      return this.#copy(part, record, part.given);
+    });
   }
 
-  /** The position is outside the log: retention was faster than the mirror, or the log is shorter than it was. */
-  async #restart(engine: KafkaEngine, part: SourcePartition, wanted: number): Promise<void> {
-    const offset = await this.#offsetAt(engine, part, EARLIEST);
-    if (offset === null) return;
-    if (offset <= wanted) this.#reportLoss(part, `now ends before offset ${wanted}; it is copied again from its start`);
-    else if (part.given !== null)
-      this.#reportLoss(part, `lost offsets ${wanted} to ${offset - 1} before they were copied`);
-    part.next = { offset, epoch: -1 };
+  #hasTopicId(topic: string): boolean {
+    return this.#engine!.topic(topic)?.hasSubstituteId !== true;
   }
 
   #copy(part: SourcePartition, { key, value, headers, timestampMs }: LogRecord, sourceOffset: Position): SourceRecord {
@@ -277,6 +180,21 @@ export class MirrorSourceTask implements SourceTask {
       // It says nothing new of how far the copy is.
       sourceOffset: part.given!,
     };
+  }
+}
+
+function describeLoss({ reset, next }: ConsumerBatch, hasCopied: boolean): string | null {
+  if (reset === null) return null;
+  const { offset } = reset.from;
+  switch (reset.reason) {
+    case "topic_recreated":
+      return "was deleted and recreated; the new topic is copied from its start";
+    case "truncated":
+      return next.offset < offset ? `was truncated to offset ${next.offset}; copying continues from there` : null;
+    case "beyond_end":
+      return `now ends before offset ${offset}; it is copied again from its start`;
+    case "retention":
+      return hasCopied ? `lost offsets ${offset} to ${next.offset - 1} before they were copied` : null;
   }
 }
 

@@ -5,7 +5,7 @@ import { consumerOf, namesOf } from "./clusters.ts";
 import { readOffsetSync, writeCheckpoint, writeHeartbeat, writeOffsetSync } from "./mirror-records.ts";
 import { mirrorSource } from "./mirror-source.ts";
 import { OffsetSyncs } from "./offset-syncs.ts";
-import { SourcePartition } from "./source-partition.ts";
+import { positionAfter, sourceOffsetOf } from "./source-offsets.ts";
 import { checkpointsTopic, chooser, isFromTarget, remoteTopic, topicChooser } from "./topic-names.ts";
 
 const names = { source: "west", target: "east", keepsNames: false };
@@ -66,14 +66,13 @@ test("IO91 an offset is translated to one that was surely read, however many are
 });
 
 test("IO92a an offset of an earlier release resumes, and from then on names its topic", () => {
-  const old = new SourcePartition("t", 0, { offset: 4 });
-  expect([old.follow("first"), old.next]).toEqual([false, { offset: 5, epoch: -1 }]);
-  const resumed = new SourcePartition("t", 0, old.sourceOffset(7, 3));
-  expect([resumed.follow("first"), resumed.next]).toEqual([false, { offset: 8, epoch: 3 }]);
-  expect([resumed.follow("second"), resumed.next]).toEqual([true, { offset: 0, epoch: -1 }]);
-  const withoutIds = new SourcePartition("t", 0, null);
-  withoutIds.follow("substitute", false);
-  expect(withoutIds.sourceOffset(7, 3)).toEqual({ offset: 7, leader_epoch: 3 });
+  expect(positionAfter({ offset: 4 }, true)).toEqual({ offset: 5, epoch: -1 });
+  const stored = sourceOffsetOf(7, { offset: 9, epoch: 3, topic: "first" }, true);
+  expect(positionAfter(stored, true)).toEqual({ offset: 8, epoch: 3, topic: "first" });
+  expect(positionAfter(stored, false)).toEqual({ offset: 8, epoch: 3 });
+  expect(positionAfter(null, true)).toBeNull();
+  const withoutIds = sourceOffsetOf(7, { offset: 9, epoch: 3, topic: "substitute" }, false);
+  expect(withoutIds).toEqual({ offset: 7, leader_epoch: 3 });
 });
 
 const parsed = (settings: Record<string, string>) =>

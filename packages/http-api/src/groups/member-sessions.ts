@@ -7,7 +7,8 @@ import { httpProblem, type JoinGroupBody } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
-import { Admin, fail, memberGone, MemberSession } from "@vitrine/kafka-client";
+import { Admin, fail } from "@vitrine/kafka-client";
+import { memberGone, MemberSession } from "./member-session.ts";
 import { refuse } from "../problem-error.ts";
 
 /** Members of REST and WebSocket callers in one process; each costs a heartbeat every three seconds. Beyond it 503. */

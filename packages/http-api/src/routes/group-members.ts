@@ -12,15 +12,16 @@ import {
 import Type from "typebox";
 import type { Static } from "typebox";
 import { readJson } from "../body/read-json.ts";
-import { asOffsets, findTopic, type MemberSession, type PollResult } from "@vitrine/kafka-client";
+import { asOffsets, findTopic } from "@vitrine/kafka-client";
 import { groupDetail } from "@vitrine/operations";
 import { holderOf, passToBroker } from "../groups/member-forward.ts";
+import type { MemberSession, PollResult } from "../groups/member-session.ts";
 import { negotiate } from "../negotiation.ts";
 import type { HttpContext } from "../options.ts";
 import { DURATION, durationMs } from "../query.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord, wireRecord } from "../read/record-json.ts";
-import { inFormatEach } from "../schemas/decoded-records.ts";
+import { inFormat } from "../schemas/decoded-records.ts";
 import { ReadQuery } from "../read/read-options.ts";
 import type { TailGate } from "../tail-gate.ts";
 import { checkQuota } from "../quota.ts";
@@ -144,7 +145,10 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
           signal: gate.signalOf(reply),
         }),
       );
-      const result = { ...polled, records: await inFormatEach(request.context, "", format, polled.records) };
+      const batches = [];
+      for (const batch of polled.batches)
+        batches.push({ ...batch, records: await inFormat(request.context, batch.topic, format, batch.records) });
+      const result = { ...polled, batches };
       reply.header("cache-control", "no-store");
       return type === "application/x-ndjson"
         ? sendLines(reply, result, format)
@@ -198,9 +202,8 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
 }
 
 function sendJson(reply: FastifyReply, session: MemberSession, result: PollResult, format: ValueFormat): FastifyReply {
-  const records = result.records.map(
-    ({ topic, partition, record }) =>
-      `{"topic":${JSON.stringify(topic)},${readRecord(record, partition, format).slice(1)}`,
+  const records = result.batches.flatMap(({ topic, partition, records: batch }) =>
+    batch.map((record) => `{"topic":${JSON.stringify(topic)},${readRecord(record, partition, format).slice(1)}`),
   );
   const { state, generation, assignment } = session.reply();
   const next = asOffsets(
@@ -211,9 +214,10 @@ function sendJson(reply: FastifyReply, session: MemberSession, result: PollResul
 }
 
 function sendLines(reply: FastifyReply, result: PollResult, format: ValueFormat): FastifyReply {
-  const lines = result.records.map(
-    ({ topic, partition, record }) =>
-      `{"topic":${JSON.stringify(topic)},${wireRecord(record, { format, partition }).slice(1)}\n`,
+  const lines = result.batches.flatMap(({ topic, partition, records }) =>
+    records.map(
+      (record) => `{"topic":${JSON.stringify(topic)},${wireRecord(record, { format, partition }).slice(1)}\n`,
+    ),
   );
   return reply.header("content-type", "application/x-ndjson").send(Buffer.from(lines.join("")));
 }

@@ -6,7 +6,7 @@ import type { Static } from "typebox";
 import { readBody } from "../body/read-body.ts";
 import { mediaType } from "../body/media-type.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
-import type { MemberIdentity } from "@vitrine/kafka-client";
+import type { MemberIdentity } from "../groups/member-identity.ts";
 import { holderOf, passToBroker } from "../groups/member-forward.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";
 import type { HttpContext } from "../options.ts";

@@ -5,100 +5,77 @@
  */
 import { kafkaProblem, type Problem, type SubGroupFrame } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
-import { ASSIGNOR_NAMES, type AssignorName, partitionId, type TopicPartition } from "@vitrine/group-member";
-import {
-  type CommitResult,
-  MemberDriver,
-  MemberBeginning,
-  type MemberPosition,
-  offsetsToCommit,
-} from "@vitrine/kafka-client";
-import type { OffsetToCommit } from "@vitrine/kafka-client";
+import { partitionId, type TopicPartition } from "@vitrine/group-member";
+import { Consumer, type Failure, KafkaError, type OffsetToCommit, type TopicPosition } from "@vitrine/kafka-client";
 import { toProblem } from "../problem-error.ts";
 
 /** The subscription that a membership serves. */
 export interface GroupListener {
-  /** All it has now, with where to read on; those named `added` are new. */
-  assigned(positions: readonly MemberPosition[], generation: number): void;
-  /** Send nothing more of these. */
+  /** The whole assignment, with the positions to continue at. */
+  assigned(positions: readonly TopicPosition[], generation: number): void;
+  /** No further record of these partitions may be sent. */
   revoking(partitions: readonly TopicPartition[], generation: number, leftMs: number): void;
   revoked(partitions: readonly TopicPartition[], generation: number, reason: "rebalance" | "lost"): void;
   ended(problem: Problem): void;
 }
 
-const SESSION_MS = 45_000;
-const HEARTBEAT_MS_MAX = 3_000;
-/** Socket pings detect a dead subscriber, so the group's timeout matters only for rebalances. */
-const MAX_POLL_INTERVAL_MS = 300_000;
-const ALIVE_MS = 1_000;
+/** Socket pings detect a dead subscriber, so the member is kept alive unconditionally. */
+const KEEP_ALIVE_MS = 1_000;
 /** Kafka's `auto.commit.interval.ms`. */
 const COMMIT_MS = 5_000;
-/** Kept of the time for giving up, so that the commit still arrives. */
+/** The part of a revocation's timeout that is reserved for the commit. */
 const COMMIT_MARGIN_MS = 1_000;
 
 export class GroupMembership {
   readonly frame: SubGroupFrame;
   readonly #engine: Engine;
-  readonly #driver: MemberDriver;
+  /** Its positions are those after the records that were sent. The subscription's tails do the fetching. */
+  readonly #consumer: Consumer;
   readonly #onEnded: () => void;
-  readonly #beginning: MemberBeginning;
   readonly #alive: ReturnType<typeof setInterval>;
   #listener: GroupListener | null = null;
-  /** Read on here: after what was sent. */
-  #sent = new Map<string, MemberPosition>();
-  /** Committed, or about to be. */
-  #committed = new Map<string, number>();
-  /** Of each partition that it ever had: a lower position was sent before it lost the partition and got it back. */
+  /** For each partition that is being served: its committed offset, or else the offset at which it started. */
+  readonly #committed = new Map<string, number>();
+  /** For each partition that was ever assigned: lower offsets were sent before it was lost and assigned again. */
   readonly #ackFloors = new Map<string, number>();
-  #going: readonly TopicPartition[] = [];
-  #goingTimer: ReturnType<typeof setTimeout> | null = null;
-  #graceTimer: ReturnType<typeof setTimeout> | null = null;
+  /** Assigned partitions whose positions are being looked up. */
+  readonly #starting = new Set<string>();
+  #assignments = 0;
+  #revoking: readonly TopicPartition[] = [];
+  #finishRevocation = () => {};
+  #revocationTimer: ReturnType<typeof setTimeout> | undefined;
+  #graceTimer: ReturnType<typeof setTimeout> | undefined;
   #commitAtMs = 0;
   #problem: Problem | null = null;
-  /** Assigned, and still without a place to begin; by the assignment that asks. */
-  readonly #placing = new Map<string, object>();
-  /** Resolves when the last assignment has found out where to begin, or has failed. */
-  #placed: Promise<void> = Promise.resolve();
 
   constructor(engine: Engine, frame: SubGroupFrame, onEnded: () => void) {
     this.frame = frame;
     this.#engine = engine;
     this.#onEnded = onEnded;
-    const sessionTimeoutMs = frame.session_timeout_ms ?? SESSION_MS;
-    const assignors: readonly AssignorName[] = frame.assignor === undefined ? ASSIGNOR_NAMES : [frame.assignor];
-    const settings = {
+    this.#consumer = new Consumer(engine, {
       groupId: frame.group,
       instanceId: frame.member ?? null,
-      topics: frame.topics,
-      assignors,
-      sessionTimeoutMs,
-      heartbeatIntervalMs: Math.min(HEARTBEAT_MS_MAX, Math.floor(sessionTimeoutMs / 3)),
-      maxPollIntervalMs: MAX_POLL_INTERVAL_MS,
-    };
-    this.#driver = new MemberDriver(engine, settings, {
-      assigned: (partitions, added) => (this.#placed = this.#onAssigned(partitions, added)),
-      revoke: (partitions, leftMs) => this.#onRevoke(partitions, leftMs),
-      lost: (partitions) => this.#onLost(partitions),
-      ended: (error, reason) =>
+      offsetReset: frame.from ?? "earliest",
+      isolation: frame.isolation ?? "committed",
+      ...(frame.assignor !== undefined && { assignors: [frame.assignor] }),
+      ...(frame.session_timeout_ms !== undefined && { sessionTimeoutMs: frame.session_timeout_ms }),
+    });
+    this.#alive = setInterval(() => this.#tick(), KEEP_ALIVE_MS);
+    this.#alive.unref();
+    this.#consumer.subscribe(frame.topics, {
+      onAssigned: (added) => void this.#onAssigned(added),
+      onRevoked: (partitions, leftMs) => new Promise((finish) => this.#onRevoked(partitions, leftMs, finish)),
+      onLost: (partitions) => this.#release(partitions, "lost"),
+      onEnded: (error, reason) =>
         this.#end(error === null ? left(frame.group, reason) : refused(frame.group, error, reason)),
     });
-    this.#beginning = new MemberBeginning(engine, {
-      groupId: frame.group,
-      from: frame.from ?? "earliest",
-      isolation: frame.isolation ?? "committed",
-      commit: (offsets) => this.#driver.commit(offsets),
-    });
-    this.#beginning.subscribe(frame.topics);
-    this.#alive = setInterval(() => this.#tick(), ALIVE_MS);
-    this.#alive.unref();
-    this.#driver.start();
   }
 
   get memberId(): string {
-    return this.#driver.member.memberId;
+    return this.#consumer.groupMetadata().memberId;
   }
 
-  /** Of the topic that has the name now. */
+  /** The id of the topic that has the name now. */
   topicId(topic: string): string | undefined {
     return this.#engine.topic(topic)?.topicId;
   }
@@ -107,22 +84,21 @@ export class GroupMembership {
     return this.#listener === null && this.#problem === null;
   }
 
-  /** A subscription takes it: told at once what it has. Another one that had it is told that it is over. */
+  /** Attaches a subscription, which receives the assignment at once, and ends the previous one. */
   bind(listener: GroupListener): void {
     this.#listener?.ended(takenOver(this.frame));
-    if (this.#graceTimer !== null) clearTimeout(this.#graceTimer);
-    this.#graceTimer = null;
+    clearTimeout(this.#graceTimer);
     this.#listener = listener;
     if (this.#problem !== null) listener.ended(this.#problem);
-    else if (this.#driver.member.state === "stable" && this.#placing.size === 0) this.#tellAssigned();
+    else if (this.#consumer.groupState().isStable && this.#starting.size === 0) this.#reportAssignment();
   }
 
-  /** The subscription is gone; without another within the grace the member leaves. */
+  /** Detaches the subscription. The member leaves unless another one binds within the grace period. */
   unbind(listener: GroupListener, graceMs: number): void {
     if (this.#listener !== listener) return;
     this.#listener = null;
-    if (this.#going.length > 0) this.#giveUp();
-    // Whoever comes back does not know what it was sent and did not acknowledge.
+    this.#release(this.#revoking, "rebalance");
+    // A subscriber that reconnects does not know what it received without acknowledging it.
     if (this.frame.commit !== "delivered") this.#rewind();
     this.#graceTimer = setTimeout(() => void this.leave("its socket was closed"), graceMs);
     this.#graceTimer.unref();
@@ -130,172 +106,140 @@ export class GroupMembership {
 
   async leave(reason: string): Promise<void> {
     if (this.#problem !== null) return;
-    if (this.frame.commit === "delivered") await this.#driver.commit(this.#toCommit(this.#sent.values()));
-    await this.#driver.leave(reason);
+    if (this.frame.commit === "delivered") await this.#commit(this.positions());
+    await this.#consumer.close(reason);
   }
 
-  /** Records were sent up to here. */
-  sent(at: MemberPosition): void {
+  /** Records were sent up to this position. */
+  sent(at: TopicPosition): void {
     const id = partitionId(at);
-    if (!this.#sent.has(id)) return;
-    this.#sent.set(id, at);
-    // The log was cut back, or the topic created again: what is committed beyond it is void.
-    if (at.next.offset < (this.#committed.get(id) ?? 0)) this.#committed.set(id, at.next.offset);
+    if (!this.#isServed(at)) return;
+    this.#consumer.seek(at, at.next);
+    // After a truncation or a recreation of the topic, higher offsets mean nothing.
+    if (at.next.offset < this.#committed.get(id)!) this.#committed.set(id, at.next.offset);
     if (at.next.offset < this.#ackFloors.get(id)!) this.#ackFloors.set(id, 0);
   }
 
-  positions(): readonly MemberPosition[] {
-    return [...this.#sent.values()];
+  positions(): readonly TopicPosition[] {
+    return this.#consumer.positions().filter((at) => this.#isServed(at));
   }
 
-  /** The subscriber finished with everything before these positions (null: all that was sent), and wants it committed or not. */
-  async ack(
-    next: readonly MemberPosition[] | null,
-    commit: boolean,
-  ): Promise<CommitResult & { readonly committed: readonly OffsetToCommit[] }> {
+  /** The subscriber has processed everything before these positions, or with null everything that was sent. */
+  async ack(next: readonly TopicPosition[] | null, commit: boolean): Promise<OffsetToCommit[] | Failure> {
     // An ack can cross a `revoked` frame, so what it says of a lost partition is skipped and is not an error.
-    const offsets = commit ? this.#toCommit(next?.filter((at) => this.#isCurrent(at)) ?? this.#sent.values()) : [];
-    const result = await this.#driver.commit(offsets);
-    if (result.ok) for (const row of offsets) this.#committed.set(partitionId(row), row.offset);
-    if (this.#going.length > 0 && this.#isFinished(next)) this.#giveUp();
-    return { ...result, committed: offsets };
+    const current = next?.filter((at) => this.#isServed(at) && at.next.offset >= this.#ackFloors.get(partitionId(at))!);
+    const result = await this.#commit(commit ? (current ?? this.positions()) : []);
+    if (this.#isProcessed(this.#revoking, next)) this.#release(this.#revoking, "rebalance");
+    return result;
   }
 
-  #isCurrent(at: MemberPosition): boolean {
-    const id = partitionId(at);
-    return this.#sent.has(id) && at.next.offset >= this.#ackFloors.get(id)!;
+  get #generation(): number {
+    return this.#consumer.groupMetadata().generation;
   }
 
-  /** Whether positions say that all that was sent of the partitions that go was dealt with. */
-  #isFinished(next: readonly MemberPosition[] | null): boolean {
+  #isServed(at: TopicPartition): boolean {
+    return this.#committed.has(partitionId(at)) && this.#consumer.position(at) !== null;
+  }
+
+  /** Whether everything that was sent of these partitions is acknowledged by `next`, or committed. */
+  #isProcessed(partitions: readonly TopicPartition[], next: readonly TopicPosition[] | null = []): boolean {
     if (next === null) return true;
     const acked = new Map(next.map((at) => [partitionId(at), at.next.offset]));
-    return this.#going.every((at) => {
-      const sent = this.#sent.get(partitionId(at));
-      const done = acked.get(partitionId(at)) ?? this.#committed.get(partitionId(at));
-      return sent === undefined || (done !== undefined && done >= sent.next.offset);
+    return partitions.every((at) => {
+      const id = partitionId(at);
+      return !this.#isServed(at) || (acked.get(id) ?? this.#committed.get(id)!) >= this.#consumer.position(at)!.offset;
     });
   }
 
-  async #onAssigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): Promise<void> {
-    const owned = new Set(this.#driver.member.owned.map(partitionId));
-    this.#forget([...this.#sent.values()].filter((at) => !owned.has(partitionId(at))));
+  async #onAssigned(added: readonly TopicPartition[]): Promise<void> {
+    const assignment = ++this.#assignments;
+    const isCurrent = () => assignment === this.#assignments && this.#problem === null;
     this.#forget(added);
-    const fresh = partitions.filter((at) => !this.#sent.has(partitionId(at)));
-    const run = {};
-    for (const at of fresh) this.#placing.set(partitionId(at), run);
-    const isWanted = () => this.#problem === null && fresh.some((at) => this.#placing.get(partitionId(at)) === run);
+    for (const at of added) this.#starting.add(partitionId(at));
     try {
-      const placed = await this.#beginning.positionsOf(fresh, isWanted);
-      if (placed === null) return;
-      // What went or came anew meanwhile has its own turn.
-      for (const at of placed) if (this.#placing.get(partitionId(at)) === run) this.#place(at);
-      if (this.#placing.size === 0) this.#tellAssigned();
+      // During a rebalance, the next assignment continues the lookup.
+      while (!(await this.#consumer.loadPositions())) if (!isCurrent() || !this.#consumer.groupState().isStable) return;
     } catch (error) {
-      if (!isWanted()) return;
-      // It cannot be found out where to begin: the member makes room for one that can.
-      const problem = toProblem(error);
-      await this.#driver.leave(problem.detail);
-      this.#end(problem);
+      // The member cannot find where to start, so it leaves the partitions to another one.
+      if (isCurrent()) await this.#consumer.close(toProblem(error).detail);
+      return;
     }
+    if (!isCurrent()) return;
+    for (const at of this.#consumer.positions()) {
+      const id = partitionId(at);
+      if (!this.#starting.has(id)) continue;
+      this.#ackFloors.set(id, this.#ackFloors.has(id) ? at.next.offset : 0);
+      this.#committed.set(id, at.next.offset);
+    }
+    this.#starting.clear();
+    this.#reportAssignment();
   }
 
-  #place(at: MemberPosition): void {
-    const id = partitionId(at);
-    this.#placing.delete(id);
-    this.#ackFloors.set(id, this.#ackFloors.has(id) ? at.next.offset : 0);
-    this.#sent.set(id, at);
-    this.#committed.set(id, at.next.offset);
+  #reportAssignment(): void {
+    const revoking = new Set(this.#revoking.map(partitionId));
+    const positions = this.positions().filter((at) => !revoking.has(partitionId(at)));
+    this.#listener?.assigned(positions, this.#generation);
   }
 
-  #tellAssigned(): void {
-    const going = new Set(this.#going.map(partitionId));
-    const positions = this.positions().filter((at) => !going.has(partitionId(at)));
-    this.#listener?.assigned(positions, this.#driver.member.generation);
-  }
-
-  #onRevoke(partitions: readonly TopicPartition[], leftMs: number): void {
-    this.#going = partitions;
+  #onRevoked(partitions: readonly TopicPartition[], leftMs: number, finish: () => void): void {
+    this.#revoking = partitions;
+    this.#finishRevocation = finish;
     const waitMs = Math.max(0, leftMs - COMMIT_MARGIN_MS);
-    this.#listener?.revoking(partitions, this.#driver.member.generation, waitMs);
-    const open = partitions.some((at) => this.#isOpen(at));
-    if (this.frame.commit === "delivered" || this.#listener === null || !open) void this.#giveUpWhenCommitted();
-    else this.#goingTimer = setTimeout(() => this.#giveUp(), waitMs);
+    this.#listener?.revoking(partitions, this.#generation, waitMs);
+    const release = () => this.#release(this.#revoking, "rebalance");
+    if (this.frame.commit === "delivered") void this.#commit(this.positions()).then(release);
+    else if (this.#listener === null || this.#isProcessed(partitions)) release();
+    else this.#revocationTimer = setTimeout(release, waitMs);
   }
 
-  /** Something of it was sent that is not committed. */
-  #isOpen(at: TopicPartition): boolean {
-    const sent = this.#sent.get(partitionId(at));
-    return sent !== undefined && sent.next.offset > (this.#committed.get(partitionId(at)) ?? 0);
-  }
-
-  /** Whoever has them next asks what is committed: also the place to begin. */
-  async #giveUpWhenCommitted(): Promise<void> {
-    if (this.frame.from === "latest") await this.#placed;
-    if (this.frame.commit === "delivered") await this.#driver.commit(this.#toCommit(this.#sent.values()));
-    this.#giveUp();
-  }
-
-  #giveUp(): void {
-    if (this.#goingTimer !== null) clearTimeout(this.#goingTimer);
-    this.#goingTimer = null;
-    const going = this.#going;
-    this.#going = [];
-    if (going.length === 0) return;
-    this.#forget(going);
-    this.#listener?.revoked(going, this.#driver.member.generation, "rebalance");
-    this.#driver.revoked();
-  }
-
-  #onLost(partitions: readonly TopicPartition[]): void {
-    if (this.#goingTimer !== null) clearTimeout(this.#goingTimer);
-    this.#going = [];
+  #release(partitions: readonly TopicPartition[], reason: "rebalance" | "lost"): void {
+    if (partitions.length === 0) return;
+    clearTimeout(this.#revocationTimer);
+    this.#revoking = [];
     this.#forget(partitions);
-    this.#listener?.revoked(partitions, this.#driver.member.generation, "lost");
+    this.#listener?.revoked(partitions, this.#generation, reason);
+    this.#finishRevocation();
   }
 
   #forget(partitions: readonly TopicPartition[]): void {
-    for (const at of partitions) {
-      const id = partitionId(at);
-      this.#sent.delete(id);
+    for (const id of partitions.map(partitionId)) {
       this.#committed.delete(id);
-      this.#placing.delete(id);
+      this.#starting.delete(id);
     }
   }
 
-  /** Back to what was committed. */
+  /** Returns to the committed offsets. */
   #rewind(): void {
-    for (const [id, at] of this.#sent) {
-      const offset = this.#committed.get(id) ?? at.next.offset;
-      if (offset !== at.next.offset) this.#sent.set(id, { ...at, next: { ...at.next, offset, epoch: -1 } });
+    for (const at of this.positions()) {
+      const offset = this.#committed.get(partitionId(at))!;
+      if (offset !== at.next.offset) this.#consumer.seek(at, { ...at.next, offset, epoch: -1 });
     }
   }
 
   #tick(): void {
-    this.#driver.poll();
+    this.#consumer.keepAlive();
     const nowMs = performance.now();
     if (this.frame.commit !== "delivered" || nowMs < this.#commitAtMs) return;
     this.#commitAtMs = nowMs + COMMIT_MS;
-    const due = this.#toCommit([...this.#sent.values()].filter((at) => this.#isOpen(at)));
-    if (due.length > 0 && this.#going.length === 0) void this.#commitDelivered(due);
+    if (this.#revoking.length === 0) void this.#commit(this.positions().filter((at) => !this.#isProcessed([at])));
   }
 
-  async #commitDelivered(due: readonly OffsetToCommit[]): Promise<void> {
-    const { ok } = await this.#driver.commit(due);
-    if (ok)
-      for (const row of due) if (this.#sent.has(partitionId(row))) this.#committed.set(partitionId(row), row.offset);
-  }
-
-  #toCommit(positions: Iterable<MemberPosition>): OffsetToCommit[] {
-    return offsetsToCommit(this.#engine, positions);
+  async #commit(positions: readonly TopicPosition[]): Promise<OffsetToCommit[] | Failure> {
+    try {
+      const committed = await this.#consumer.commit(positions);
+      for (const row of committed) if (this.#isServed(row)) this.#committed.set(partitionId(row), row.offset);
+      return committed;
+    } catch (error) {
+      if (error instanceof KafkaError) return error.failure;
+      throw error;
+    }
   }
 
   #end(problem: Problem): void {
-    if (this.#problem !== null) return;
     this.#problem = problem;
     clearInterval(this.#alive);
-    if (this.#graceTimer !== null) clearTimeout(this.#graceTimer);
-    if (this.#goingTimer !== null) clearTimeout(this.#goingTimer);
+    clearTimeout(this.#graceTimer);
+    clearTimeout(this.#revocationTimer);
     this.#listener?.ended(problem);
     this.#listener = null;
     this.#onEnded();

@@ -15,7 +15,7 @@ import {
 import { objectOf, ownValue } from "@vitrine/core";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
 import { groupFailure, byTopic } from "@vitrine/kafka-client";
-import type { RecordTail, OffsetToCommit, MemberPosition } from "@vitrine/kafka-client";
+import type { RecordTail, OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
 import { CreditWindow } from "./credit-window.ts";
 import type { GroupListener, GroupMembership } from "./group-membership.ts";
 import { recordFilter } from "./record-filter.ts";
@@ -93,11 +93,11 @@ export class GroupSubscription implements GroupListener {
     void this.#ack(next, frame.commit ?? true);
   }
 
-  async #ack(next: readonly MemberPosition[] | null, commit: boolean): Promise<void> {
+  async #ack(next: readonly TopicPosition[] | null, commit: boolean): Promise<void> {
     const result = await this.#membership.ack(next, commit);
     if (this.#closed) return;
-    if (result.ok)
-      this.#socket.send(JSON.stringify({ t: "acked", id: this.id, committed: this.#vectors(result.committed) }));
+    if (Array.isArray(result))
+      this.#socket.send(JSON.stringify({ t: "acked", id: this.id, committed: this.#vectors(result) }));
     else {
       const { sideEffects } = result;
       const outcome = sideEffects === "possible" ? "may or may not have been committed" : "was not committed";
@@ -112,7 +112,7 @@ export class GroupSubscription implements GroupListener {
     }
   }
 
-  assigned(positions: readonly MemberPosition[], generation: number): void {
+  assigned(positions: readonly TopicPosition[], generation: number): void {
     const start = this.#cursors(positions);
     this.#send("assigned", {
       group: this.#frame.group,
@@ -147,7 +147,7 @@ export class GroupSubscription implements GroupListener {
   }
 
   /** Tails over exactly these partitions. One whose partitions stay the same goes on undisturbed. */
-  async #read(positions: readonly MemberPosition[]): Promise<void> {
+  async #read(positions: readonly TopicPosition[]): Promise<void> {
     const run = ++this.#run;
     const wanted = Map.groupBy(positions, (at) => at.topic);
     for (const [topic, { pump, partitions }] of this.#pumps) {
@@ -169,7 +169,7 @@ export class GroupSubscription implements GroupListener {
     }
   }
 
-  async #openPump(topic: string, rows: readonly MemberPosition[], run: number): Promise<void> {
+  async #openPump(topic: string, rows: readonly TopicPosition[], run: number): Promise<void> {
     const tail = await this.#source.openTail({
       topic,
       partitions: rows.map((at) => at.partition),
@@ -209,7 +209,7 @@ export class GroupSubscription implements GroupListener {
         this.#socket.send(text);
       },
       sendFree: (text) => this.#socket.send(text),
-      moved: (partition, next) => this.#membership.sent({ topic, partition, next: { ...next, topic: tail.topicId } }),
+      moved: (partition, next) => this.#membership.sent({ topic, partition, next: { topic: tail.topicId, ...next } }),
       failed: (problem) => this.#fail(problem),
     };
   }
@@ -229,7 +229,7 @@ export class GroupSubscription implements GroupListener {
     this.#pumps.clear();
   }
 
-  #positionsOf(next: NonNullable<AckFrame["next"]>): MemberPosition[] {
+  #positionsOf(next: NonNullable<AckFrame["next"]>): TopicPosition[] {
     const { topics } = this.#frame;
     if (typeof next === "string" && topics.length > 1)
       refuse(badAck("next must be an object of cursors by topic when the subscription has several topics"));
@@ -242,7 +242,7 @@ export class GroupSubscription implements GroupListener {
     });
   }
 
-  #cursors(positions: readonly MemberPosition[]): Record<string, string> {
+  #cursors(positions: readonly TopicPosition[]): Record<string, string> {
     const topics = Map.groupBy(positions, (at) => at.topic);
     return Object.fromEntries(
       Array.from(topics, ([topic, rows]) => [

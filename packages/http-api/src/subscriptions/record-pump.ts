@@ -1,7 +1,7 @@
-import { lagOf } from "@vitrine/core";
+import { lagOf, type Position } from "@vitrine/core";
 import { formatCursor, formatPosition, type Problem, type SubId } from "@vitrine/api";
 import { toProblem } from "../problem-error.ts";
-import type { RecordTail, TailEvent, TailPosition, TailStart } from "@vitrine/kafka-client";
+import type { RecordTail, TailEvent, TailStart } from "@vitrine/kafka-client";
 import type { RecordDecoder } from "../schemas/decoded-records.ts";
 import { Latch } from "./latch.ts";
 import type { RecordFilter } from "./record-filter.ts";
@@ -34,7 +34,7 @@ export interface PumpHost {
   /** Sends a frame that costs no credit. */
   sendFree(frame: string): void;
   /** What a frame that is about to be sent leaves behind it: a reader that goes on there misses nothing. */
-  moved?(partition: number, next: TailPosition): void;
+  moved?(partition: number, next: Position): void;
   /** The tail cannot go on. */
   failed(problem: Problem): void;
 }
@@ -230,18 +230,18 @@ export class RecordPump {
   }
 
   /** The epoch of the whole batch's end: never earlier than the record's own, so it cannot make a later check see a truncation that was none. */
-  #positionAfter(event: RecordsEvent, at: number): TailPosition {
+  #positionAfter(event: RecordsEvent, at: number): Position {
     return { offset: event.records[at]!.offset, epoch: event.next.epoch };
   }
 
-  #recordsFrame(event: RecordsEvent, texts: readonly string[], next: TailPosition): string {
+  #recordsFrame(event: RecordsEvent, texts: readonly string[], next: Position): string {
     const position = formatPosition(event.partition, next);
     this.#host.moved?.(event.partition, next);
     const lag = lagOf(next.offset, { logStart: event.logStart, end: event.highWatermark });
     return `{"t":"records",${this.#head()}"p":${event.partition},"r":[${texts.join(",")}],"next":"${position}","hw":${event.highWatermark},"lag":${lag}${this.#gen()}}`;
   }
 
-  #sendSampledGap(partition: number, from: number, next: TailPosition): void {
+  #sendSampledGap(partition: number, from: number, next: Position): void {
     this.#host.sendFree(
       `{"t":"gap",${this.#head()}"p":${partition},"from":${from},"to":${next.offset},"reason":"sampled","next":"${formatPosition(partition, next)}"${this.#gen()}}`,
     );

@@ -10,14 +10,13 @@ import {
   fail,
   type Failure,
   KafkaError,
-  type MemberIdentity,
   type NewRecord,
-  notCommitted,
   type Producer,
   recordCheck,
   stableOffsets,
   within,
 } from "@vitrine/kafka-client";
+import { type MemberIdentity, notCommitted } from "../groups/member-identity.ts";
 import type { TopicMaker } from "../produce/auto-create.ts";
 import { partitionFor } from "../produce/write-options.ts";
 import type { ProducerPool } from "./producer-pool.ts";

@@ -2,6 +2,8 @@
 import { errorInfo, type ErrorName, invariant, isInTopic, lagOf, type Position } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
+import { alterOffsets } from "../admin/group-offsets.ts";
+import { sleep } from "../backoff.ts";
 import { fail, type Failure, failureOf } from "../failure.ts";
 import type { OffsetToCommit } from "../groups/commit-offsets.ts";
 import { groupFailure } from "../groups/coordinator-call.ts";
@@ -15,8 +17,6 @@ import { ConsumerState } from "./state/consumer-state.ts";
 import type { PartitionState } from "./state/partition-state.ts";
 import type { ConsumerBatch, PartitionStatus, SeekTarget, TakeLimits, TopicPosition } from "./state/types.ts";
 import { WakeUp } from "./wake-up.ts";
-import { alterOffsets } from "../admin/group-offsets.ts";
-import { sleep } from "../backoff.ts";
 
 const DEFAULTS = {
   offsetReset: "earliest",
@@ -277,7 +277,8 @@ export class Consumer {
 
   #prefetch(): void {
     const { isolation, prefetchBytes, fetchMaxBytes: maxBytes, fetchMaxWaitMs: maxWaitMs } = this.#options;
-    if (this.#stopMetadata === null || this.#state.bufferedBytes >= prefetchBytes) return;
+    // A new failure lets the buffer drain, so that busy partitions cannot keep it from being thrown.
+    if (this.#stopMetadata === null || this.#state.hasNewFailure || this.#state.bufferedBytes >= prefetchBytes) return;
     this.#fetcher.send(isolation, { isolation, maxWaitMs, maxBytes, maxRecords: Infinity });
   }
 
@@ -287,6 +288,7 @@ export class Consumer {
     const failures = active.flatMap(({ failure }) => failure ?? []);
     const isDue = this.#options.prefetchBytes === 0 ? failures.length === active.length : hasNewFailure;
     this.#state.hasNewFailure = false;
+    if (hasNewFailure) this.#prefetch();
     if (failures.length > 0 && (isOver || isDue)) fail(failures[0]!);
   }
 

@@ -1,18 +1,36 @@
 /**
  * Resolves "earliest", "the last ten", "since 15m" or a cursor to one offset per partition, querying leaders if needed.
  */
-import { errorInfo, type Position } from "@vitrine/core";
+import { errorInfo, isInTopic, type Position } from "@vitrine/core";
 import type { ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { fail, type Failure, failureOf } from "../failure.ts";
 import { nextMetadata } from "../metadata-wait.ts";
 import { partitionFacts, partitionState } from "../produce/write-failures.ts";
-import { earlierPositions } from "./earlier-topic.ts";
 import { lastStarts } from "./last-start.ts";
 import { DECOMPRESSION_ERRORS } from "./decompression-errors.ts";
 import { EARLIEST, LATEST, listOffsets } from "./list-offsets.ts";
 import type { ListedOffset } from "./offsets-of-leader.ts";
-import type { TailStart } from "../record-tail.ts";
+
+export type TailStart =
+  | { readonly from: "earliest" }
+  | { readonly from: "latest" }
+  /** The last n records of each partition. */
+  | { readonly from: "last"; readonly count: number }
+  /** The first record at or after a wall-clock time, milliseconds since 1970. */
+  | { readonly from: "timestamp"; readonly timestampMs: number }
+  /** Partitions without an entry start at `otherwise`. */
+  | {
+      readonly from: "cursor";
+      readonly positions: ReadonlyMap<number, Position>;
+      readonly otherwise: "earliest" | "latest";
+    };
+
+/** A cursor's positions in a deleted topic of the same name. Their offsets do not apply to the current topic. */
+export function earlierPositions(topic: Pick<TopicInfo, "topicId">, start: TailStart): ReadonlyMap<number, Position> {
+  if (start.from !== "cursor") return new Map();
+  return new Map([...start.positions].filter(([, position]) => !isInTopic(position, topic.topicId)));
+}
 
 export interface StartQuestion {
   readonly topic: TopicInfo;

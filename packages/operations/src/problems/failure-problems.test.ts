@@ -1,4 +1,4 @@
-import { failureOf, groupFailure, memberGone } from "@vitrine/kafka-client";
+import { failureOf, groupFailure } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
 import { problemOf } from "./failure-problems.ts";
 
@@ -43,7 +43,11 @@ test.each([
   [failureOf("CORRUPT_MESSAGE", "", { leader: 1, isr: [1], reason: { kind: "damaged-batch" } }), 500, "broker 1"],
   [failureOf("INVALID_PRODUCER_EPOCH", "", { reason: { kind: "newer-run" } }), 409, "Producer-Epoch"],
   [groupFailure("NON_EMPTY_GROUP", "a b"), 409, "GET /groups/a%20b "],
-  [memberGone("g", "m", "it left"), 404, "/groups/g/members"],
+  [
+    groupFailure("UNKNOWN_MEMBER_ID", "g", "it left", { member: "m", reason: { kind: "member-gone" } }),
+    404,
+    "/groups/g/members",
+  ],
 ])("%o is %d, and says what to do", (failure, status, hint) => {
   const problem = problemOf(failure);
   expect(problem.status).toBe(status);

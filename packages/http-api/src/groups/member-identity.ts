@@ -5,18 +5,18 @@
 import type { ErrorName, SideEffects } from "@vitrine/core";
 import { errorInfo } from "@vitrine/core";
 import type { TopicPartition } from "@vitrine/group-member";
-import { groupFailure } from "./coordinator-call.ts";
+import { groupFailure } from "@vitrine/kafka-client";
 
 export interface MemberIdentity {
-  /** As its caller calls it. */
+  /** The member's name in the HTTP API. */
   readonly member: string;
   readonly memberId: string;
-  /** In a group of the consumer protocol the member's epoch. */
+  /** With the consumer protocol, the member epoch. */
   readonly generation: number;
   readonly instanceId: string | null;
 }
 
-/** A commit that the coordinator did not take from a member. */
+/** The failure of a member's commit. */
 export function notCommitted(
   error: ErrorName,
   { group, member }: { readonly group: string; readonly member: string },

@@ -1,0 +1,339 @@
+/**
+ * The group membership of a REST client: a `Consumer` that this process runs on the client's behalf while the client
+ * polls. It buffers no records. Partitions are revoked at the next poll, which shows that the previous records were
+ * processed.
+ */
+import { setImmediate } from "node:timers/promises";
+import type { JoinGroupBody, MemberReply, OffsetsByTopic } from "@vitrine/api";
+import type { ErrorName } from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
+import { partitionId, type TopicPartition } from "@vitrine/group-member";
+import {
+  asOffsets,
+  byTopic,
+  Consumer,
+  type ConsumerBatch,
+  fail,
+  failureOf,
+  groupFailure,
+  KafkaError,
+  type OffsetToCommit,
+  sleep,
+  type TopicPosition,
+} from "@vitrine/kafka-client";
+import { type MemberIdentity, notCommitted } from "./member-identity.ts";
+
+interface SessionNames {
+  readonly group: string;
+  /** The member's name in paths. */
+  readonly member: string;
+  /** The client chose the name, which is then the `group.instance.id`. */
+  readonly isStatic: boolean;
+  readonly servedBy: string;
+}
+
+interface PollOptions {
+  readonly limit: number;
+  readonly bytes: number;
+  readonly waitMs: number;
+  readonly isolation: "committed" | "uncommitted";
+  /** The client has disconnected, or the server is closing. */
+  readonly signal: AbortSignal;
+}
+
+export interface PollResult {
+  readonly batches: readonly ConsumerBatch[];
+  /** Of all partitions, after these batches. */
+  readonly positions: readonly TopicPosition[];
+  readonly lag: number;
+  readonly rebalanced: boolean;
+}
+
+/** How often an open request resets the member's poll timeout. */
+const KEEP_ALIVE_MS = 500;
+const LOST = "the member lost this partition in a rebalance";
+
+export class MemberSession {
+  readonly names: SessionNames;
+  readonly #consumer: Consumer;
+  readonly #commitsDelivered: boolean;
+  readonly #from: "earliest" | "latest";
+  #topics: readonly string[];
+  /** Aborted and replaced when the assignment or the state changes, or a new poll takes over. */
+  #changed = new AbortController();
+  #revocation: { readonly partitions: readonly TopicPartition[]; readonly finish: () => void } | null = null;
+  /** Partitions that have delivered records. `commit {}` commits their positions. */
+  readonly #delivered = new Set<string>();
+  /** Partitions that the client has seen in a response since they were assigned. */
+  #reported = new Set<string>();
+  /** Taken away and not reported as assigned since, so an offset that the client names for them is out of date. */
+  readonly #lost = new Set<string>();
+  #reportedAssignment = "";
+  #ended: { readonly error: ErrorName | null; readonly reason: string } | null = null;
+  #polls = 0;
+
+  constructor(
+    engine: Engine,
+    names: SessionNames,
+    body: JoinGroupBody,
+    onEnded: (session: MemberSession, reason: string) => void,
+  ) {
+    this.names = names;
+    this.#topics = body.topics;
+    this.#commitsDelivered = body.commit === "delivered";
+    this.#from = body.from ?? "earliest";
+    this.#consumer = new Consumer(engine, {
+      groupId: names.group,
+      instanceId: names.isStatic ? names.member : null,
+      offsetReset: this.#from,
+      prefetchBytes: 0,
+      ...(body.assignor !== undefined && { assignors: [body.assignor] }),
+      ...(body.session_timeout_ms !== undefined && { sessionTimeoutMs: body.session_timeout_ms }),
+      ...(body.max_poll_interval_ms !== undefined && { maxPollIntervalMs: body.max_poll_interval_ms }),
+    });
+    this.#consumer.subscribe(body.topics, {
+      onAssigned: (added) => {
+        this.#drop([...added, ...(this.#revocation?.partitions ?? [])]);
+        this.#loadStart();
+      },
+      onRevoked: (partitions) =>
+        new Promise((finish) => {
+          this.#revocation = { partitions, finish };
+          this.#wake();
+        }),
+      onLost: (partitions) => this.#drop(partitions),
+      onEnded: (error, reason) => {
+        this.#ended = { error, reason };
+        this.#wake();
+        onEnded(this, reason);
+      },
+    });
+  }
+
+  get #isStable(): boolean {
+    return this.#consumer.groupState().isStable;
+  }
+
+  /** The member has its partitions, and will not miss a record that is written from now on. */
+  get isReady(): boolean {
+    return this.#isStable && (this.#from === "earliest" || this.#consumer.assignment().every((at) => at.position));
+  }
+
+  get assigned(): Record<string, number[]> {
+    return byTopic(this.#consumer.assignment());
+  }
+
+  /** The client joins again, possibly after a restart and with other topics. */
+  subscribe(topics: readonly string[]): void {
+    this.keepAlive();
+    if (!this.#commitsDelivered) this.#rewind();
+    if (topics.toSorted().join() === this.#topics.toSorted().join()) return;
+    this.#topics = topics;
+    this.#consumer.subscribe(topics);
+  }
+
+  /** Resolves when the member is ready, or after `waitMs`. Throws if the membership has ended. */
+  async untilStable(waitMs: number, signal: AbortSignal): Promise<void> {
+    const deadline = performance.now() + waitMs;
+    while (!this.isReady && this.#ended === null && !signal.aborted && performance.now() < deadline) {
+      this.keepAlive();
+      const changed = this.#changed.signal;
+      if (this.#revocation !== null) await this.#finishRevocation();
+      else if (this.#isStable) this.#loadStart();
+      await sleep(Math.min(KEEP_ALIVE_MS, deadline - performance.now()), changed);
+    }
+    this.#checkNotEnded();
+    this.#report();
+  }
+
+  keepAlive(): void {
+    this.#consumer.keepAlive();
+  }
+
+  /** The next records. A new poll ends the previous one. Throws if the membership has ended. */
+  async poll(options: PollOptions): Promise<PollResult> {
+    const poll = ++this.#polls;
+    this.#wake();
+    this.keepAlive();
+    const alive = setInterval(() => this.keepAlive(), KEEP_ALIVE_MS);
+    try {
+      if (this.#commitsDelivered) await this.#commitDelivered();
+      return await this.#pollUntil(performance.now() + options.waitMs, options, poll);
+    } finally {
+      clearInterval(alive);
+      this.keepAlive();
+    }
+  }
+
+  async #pollUntil(deadline: number, options: PollOptions, poll: number): Promise<PollResult> {
+    const consumer = this.#consumer;
+    const empty = { batches: [], positions: [], lag: 0 };
+    const isCurrent = () => poll === this.#polls && !options.signal.aborted;
+    for (;;) {
+      if (this.#revocation !== null) await this.#finishRevocation();
+      const changed = this.#changed.signal;
+      const canRead = this.#isStable && isCurrent() && (await consumer.loadPositions());
+      this.#checkNotEnded();
+      if (options.signal.aborted) return { ...empty, rebalanced: false };
+      if (changed.aborted) continue;
+      const timeoutMs = Math.max(0, deadline - performance.now());
+      if (canRead) {
+        const batches = await this.#read(options, timeoutMs, AbortSignal.any([changed, options.signal]));
+        if (batches.length > 0 || (performance.now() >= deadline && isCurrent() && !changed.aborted))
+          return { batches, positions: consumer.positions(), lag: consumer.lag(), rebalanced: this.#reportChange() };
+      } else if (timeoutMs === 0 || !isCurrent()) return { ...empty, rebalanced: this.#reportChange() };
+      else if (!this.#isStable) await sleep(Math.min(KEEP_ALIVE_MS, timeoutMs), changed);
+    }
+  }
+
+  /** The batches that have records. */
+  async #read({ limit, bytes, isolation }: PollOptions, timeoutMs: number, signal: AbortSignal) {
+    try {
+      const polled = await this.#consumer.poll({ maxRecords: limit, maxBytes: bytes, isolation, timeoutMs, signal });
+      const batches = polled.filter(({ records }) => records.length > 0);
+      for (const batch of batches) this.#delivered.add(partitionId(batch));
+      return batches;
+    } catch (error) {
+      // The client gets past an unreadable batch by committing an offset after it.
+      for (const at of this.#consumer.positions()) this.#lost.delete(partitionId(at));
+      throw error;
+    }
+  }
+
+  /** Commits the client's offsets, or with null everything that was delivered. */
+  async commit(named: readonly OffsetToCommit[] | null): Promise<OffsetsByTopic> {
+    this.#checkNotEnded();
+    this.keepAlive();
+    const lost = named?.find((at) => this.#lost.has(partitionId(at)));
+    if (lost && this.#consumer.groupState().canCommit) fail(notCommitted("ILLEGAL_GENERATION", this.names, lost, LOST));
+    return this.commitAsOwner(named ?? this.#deliveredPositions());
+  }
+
+  /** Commits offsets of partitions that the member owns now, whether or not its client has seen them. */
+  async commitAsOwner(offsets: readonly (OffsetToCommit | TopicPosition)[]): Promise<OffsetsByTopic> {
+    try {
+      return asOffsets(await this.#consumer.commit(offsets));
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      const { error: name, topic = "", partition = -1, sideEffects } = error.failure;
+      if (sideEffects === "none") this.#checkNotEnded();
+      return fail(notCommitted(name, this.names, { topic, partition, sideEffects }));
+    }
+  }
+
+  /**
+   * The identity with which a transaction commits offsets of these partitions. Throws if one of them was assigned since
+   * the client's last response, because another member may have processed the client's records in between.
+   */
+  identityFor(partitions: readonly TopicPartition[]): MemberIdentity {
+    this.#checkNotEnded();
+    this.keepAlive();
+    if (!this.#consumer.groupState().canCommit) fail(notCommitted("REBALANCE_IN_PROGRESS", this.names, partitions[0]!));
+    const unreported = partitions.find((at) => !this.#reported.has(partitionId(at)));
+    if (unreported) fail(notCommitted("ILLEGAL_GENERATION", this.names, unreported));
+    const { memberId, generation, instanceId } = this.#consumer.groupMetadata();
+    return { member: this.names.member, memberId, generation, instanceId };
+  }
+
+  async leave(reason: string): Promise<void> {
+    if (this.#commitsDelivered) await this.#commitDelivered();
+    await this.#consumer.close(reason);
+  }
+
+  reply(): MemberReply {
+    const { group, member, servedBy } = this.names;
+    const { memberId, generation } = this.#consumer.groupMetadata();
+    return {
+      group,
+      member,
+      member_id: memberId,
+      state: this.isReady ? "stable" : "joining",
+      generation,
+      protocol: this.#consumer.groupState().assignor,
+      assignment: this.assigned,
+      served_by: servedBy,
+      records: `/v1/groups/${encodeURIComponent(group)}/members/${encodeURIComponent(member)}/records`,
+    };
+  }
+
+  /** If the commit fails, the records are delivered again or the next commit covers them. */
+  async #commitDelivered(): Promise<void> {
+    await this.#consumer.commit(this.#deliveredPositions()).catch(() => undefined);
+  }
+
+  #deliveredPositions(): TopicPosition[] {
+    return this.#consumer.positions().filter((at) => this.#delivered.has(partitionId(at)));
+  }
+
+  /** Commits where `latest` is without waiting for a poll, because until then it would be lost with this process. */
+  #loadStart(): void {
+    if (this.#from === "earliest") return;
+    // The next poll retries and reports a failure.
+    this.#consumer.loadPositions().then(
+      (isLoaded) => isLoaded && this.#wake(),
+      () => undefined,
+    );
+  }
+
+  async #finishRevocation(): Promise<void> {
+    const { partitions, finish } = this.#revocation!;
+    this.#drop(partitions);
+    finish();
+    // Lets the consumer release the partitions before a response lists the assignment.
+    await setImmediate();
+  }
+
+  #drop(partitions: readonly TopicPartition[]): void {
+    for (const id of partitions.map(partitionId)) {
+      this.#delivered.delete(id);
+      if (this.#reported.delete(id)) this.#lost.add(id);
+    }
+    this.#revocation = null;
+    this.#wake();
+  }
+
+  /** Returns to the committed offsets, because a restarted client does not know what it had received. */
+  #rewind(): void {
+    this.#polls++;
+    this.#wake();
+    for (const partition of this.#consumer.assignment()) this.#consumer.seek(partition, "committed");
+    this.#delivered.clear();
+  }
+
+  #report(): void {
+    this.#reported = new Set(this.#consumer.assignment().map(partitionId));
+    for (const id of this.#reported) this.#lost.delete(id);
+  }
+
+  /** Whether the assignment differs from that of the previous response. */
+  #reportChange(): boolean {
+    this.#report();
+    const before = this.#reportedAssignment;
+    const assigned = Object.entries(this.assigned).toSorted(([a], [b]) => (a < b ? -1 : 1));
+    this.#reportedAssignment = `${this.#consumer.groupMetadata().generation} ${JSON.stringify(assigned)}`;
+    return this.#reportedAssignment !== before;
+  }
+
+  #wake(): void {
+    this.#changed.abort();
+    this.#changed = new AbortController();
+  }
+
+  #checkNotEnded(): void {
+    if (this.#ended === null) return;
+    const { group, member } = this.names;
+    const { error, reason } = this.#ended;
+    if (error !== null)
+      fail(groupFailure(error, group, `member ${member} cannot join or stay in group ${group}: ${reason}`));
+    fail(memberGone(group, member, `it left the group: ${reason}`));
+  }
+}
+
+/** The failure for a member that this process does not host. */
+export function memberGone(group: string, member: string, why: string) {
+  return failureOf("UNKNOWN_MEMBER_ID", `member ${member} of group ${group} has no session on this server: ${why}`, {
+    group,
+    member,
+    reason: { kind: "member-gone" },
+  });
+}

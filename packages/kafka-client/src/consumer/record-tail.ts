@@ -1,0 +1,256 @@
+/**
+ * Follows one topic through a `Consumer`, one event at a time: it finds the start, adds new partitions, and reports
+ * gaps, the end of the log and the deletion of the topic. It fetches again only when every batch has been taken, so a
+ * stalled reader holds one response (`fetchBytes`) per leader.
+ */
+import type { NodeId, Position, Uuid } from "@vitrine/core";
+import type { Engine, TopicInfo } from "@vitrine/engine";
+import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
+import { untilMetadata } from "../metadata-wait.ts";
+import type { LogRecord } from "../read/log-record.ts";
+import { earlierPositions, startPositions, type TailStart } from "../read/start-position.ts";
+import { hiddenTopic } from "../rights.ts";
+import { findTopic, noPartition, refreshTopic } from "../topic-lookup.ts";
+import { Consumer } from "./consumer.ts";
+import type { Isolation } from "./options.ts";
+import { outsideLog } from "./state/consumer-state.ts";
+import type { ConsumerBatch } from "./state/types.ts";
+
+interface TailContext {
+  readonly engine: Engine;
+  /** Closes the tail. */
+  readonly closing: AbortSignal;
+}
+
+export interface TailOptions {
+  readonly topic: string;
+  /** Default: all partitions, including those that are added later. */
+  readonly partitions?: readonly number[];
+  readonly start: TailStart;
+  readonly isolation: Isolation;
+  /** The size of one leader's response. Default: 1 MiB. */
+  readonly fetchBytes?: number;
+}
+
+export type TailEvent =
+  | {
+      readonly type: "records";
+      readonly partition: number;
+      /** Never empty, ascending. */
+      readonly records: readonly LogRecord[];
+      /** The position after the last record. */
+      readonly next: Position;
+      readonly highWatermark: number;
+      readonly logStart: number;
+      readonly leader: NodeId;
+    }
+  /** Reading continues at `to`. Unless the reason is retention, the reader must discard what it has from `to` on. */
+  | {
+      readonly type: "gap";
+      readonly partition: number;
+      readonly from: number;
+      readonly to: number;
+      readonly reason: "retention" | "truncated" | "topic_recreated";
+      readonly next: Position;
+    }
+  /** Every partition is at its end. Reported once each time the end is reached. */
+  | { readonly type: "caught-up" }
+  /** The tail cannot continue, and is closed. */
+  | { readonly type: "error"; readonly failure: Failure };
+
+/** Long enough that thousands of idle tails cost almost nothing. */
+const FETCH_WAIT_MS = 20_000;
+const START_TIMEOUT_MS = 10_000;
+/** How long a tail waits for its deleted topic to be recreated. */
+const RECREATION_TIMEOUT_MS = 2_000;
+
+/** Resolves once the start is known. Throws for an unknown topic or partition, or an unavailable leader. */
+export async function openRecordTail(context: TailContext, options: TailOptions): Promise<RecordTail> {
+  const known = await findTopic(context.engine, options.topic);
+  // A cursor with another topic id may be newer than this process's metadata.
+  const topic = earlierPositions(known, options.start).size === 0 ? known : await refreshTopic(context.engine, known);
+  const missing = options.partitions?.find((partition) => topic.partitions[partition] === undefined);
+  if (missing !== undefined) fail(noPartition(topic, missing));
+  const tail = new RecordTail(context, options, topic);
+  await tail.seek(options.start);
+  context.closing.addEventListener("abort", tail.close, { once: true });
+  if (context.closing.aborted) tail.close();
+  return tail;
+}
+
+export class RecordTail {
+  readonly #context: TailContext;
+  readonly #options: TailOptions;
+  readonly #consumer: Consumer;
+  #topic: TopicInfo;
+  /** Events that come before the consumer's next batch. */
+  #events: TailEvent[] = [];
+  /** A cursor's positions in an earlier topic. They stay until their gap is taken, so a reconnect reports it too. */
+  #earlier = new Map<number, Position>();
+  #isCaughtUp = false;
+  #isClosed = false;
+  #awaitsRecreation = false;
+  #wait: AbortController | null = null;
+
+  constructor(context: TailContext, options: TailOptions, topic: TopicInfo) {
+    this.#context = context;
+    this.#options = options;
+    this.#topic = topic;
+    this.#consumer = new Consumer(context.engine, {
+      isolation: options.isolation,
+      offsetReset: "latest",
+      fetchMaxWaitMs: FETCH_WAIT_MS,
+      prefetchBytes: 1,
+      ...(options.fetchBytes !== undefined && { fetchMaxBytes: options.fetchBytes }),
+    });
+  }
+
+  /** Changes when the topic is recreated, but only during `poll` and `next`. */
+  get topicId(): Uuid {
+    return this.#topic.topicId;
+  }
+
+  /** The positions after the events that were taken. Only those in an earlier topic have a topic id. */
+  positions(): ReadonlyMap<number, Position> {
+    const positions = this.#consumer.positions().map(({ partition, next }) => [partition, this.#local(next)] as const);
+    return new Map([...positions, ...this.#earlier]);
+  }
+
+  /** Discards the events that were not taken. */
+  async seek(start: TailStart): Promise<void> {
+    const topic = this.#topic;
+    const deadline = performance.now() + START_TIMEOUT_MS;
+    const query = { topic, partitions: this.#partitions(), start, isolation: this.#options.isolation, deadline };
+    const positions = await startPositions(this.#context.engine, query);
+    if (this.#isClosed) return;
+    this.#assign(positions);
+    this.#isCaughtUp = false;
+    this.#earlier = new Map([...earlierPositions(topic, start)].filter(([partition]) => positions.has(partition)));
+    this.#events = Array.from(this.#earlier, ([partition, { offset: from }]) => {
+      const next = positions.get(partition)!;
+      return { type: "gap", partition, from, to: next.offset, reason: "topic_recreated", next };
+    });
+  }
+
+  /** The next event if one is available now, else null. */
+  poll(): TailEvent | null {
+    if (this.#isClosed) return null;
+    if (this.#events.length === 0) this.#followTopic();
+    if (this.#events.length === 0) this.#add(this.#consumer.pollBuffered({ maxBatches: 1 })[0]);
+    const event = this.#events.shift() ?? null;
+    if (event?.type === "gap") this.#earlier.delete(event.partition);
+    if (event?.type === "error") this.close();
+    return event;
+  }
+
+  /** The next event; null when the tail is closed or the signal fires. One call at a time. */
+  async next(signal?: AbortSignal): Promise<TailEvent | null> {
+    for (;;) {
+      const event = this.poll();
+      if (event !== null || this.#isClosed || signal?.aborted === true) return event;
+      const wait = (this.#wait = new AbortController());
+      const interrupt = () => wait.abort();
+      const stopMetadata = this.#context.engine.onMetadata(interrupt);
+      signal?.addEventListener("abort", interrupt);
+      try {
+        const [batch] = await this.#consumer.poll({ timeoutMs: Infinity, maxBatches: 1, signal: wait.signal });
+        if (batch === undefined) continue;
+        if (batch.next.topic !== this.topicId) this.#followTopic();
+        this.#add(batch);
+      } catch (error) {
+        if (!(error instanceof KafkaError)) throw error;
+        this.#fail(error.failure);
+      } finally {
+        stopMetadata();
+        signal?.removeEventListener("abort", interrupt);
+      }
+    }
+  }
+
+  readonly close = (): void => {
+    // The positions stay readable, for the last frame or event id.
+    this.#earlier = new Map(this.positions());
+    this.#isClosed = true;
+    this.#context.closing.removeEventListener("abort", this.close);
+    void this.#consumer.close();
+  };
+
+  #partitions(): readonly number[] {
+    return this.#options.partitions ?? this.#topic.partitions.map(({ partition }) => partition);
+  }
+
+  /** Assigns all partitions, and moves those in `positions`. */
+  #assign(positions: ReadonlyMap<number, Position>): void {
+    const { name: topic, topicId } = this.#topic;
+    this.#consumer.assign(this.#partitions().map((partition) => ({ topic, partition })));
+    for (const [partition, position] of positions)
+      this.#consumer.seek({ topic, partition }, { ...position, topic: topicId });
+  }
+
+  #local(position: Position): Position {
+    return position.topic === this.topicId ? { offset: position.offset, epoch: position.epoch } : position;
+  }
+
+  /** Queues the event for a batch, and `caught-up` if the end has been reached. */
+  #add(batch: ConsumerBatch | undefined): void {
+    if (batch !== undefined) this.#events.push(this.#eventOf(batch));
+    if (batch?.reset === null) this.#isCaughtUp = false;
+    if (this.#isCaughtUp || (batch !== undefined && batch.next.offset < (batch.log?.end ?? Infinity))) return;
+    this.#isCaughtUp = this.#consumer.assignment().every((at) => at.log && at.position!.offset >= at.log.end);
+    if (this.#isCaughtUp) this.#events.push({ type: "caught-up" });
+  }
+
+  #eventOf(batch: ConsumerBatch): TailEvent {
+    const { partition, records, reset, log, leader } = batch;
+    const next = this.#local(batch.next);
+    if (reset === null)
+      return {
+        type: "records",
+        partition,
+        records,
+        next,
+        highWatermark: log!.highWatermark,
+        logStart: log!.logStart,
+        leader,
+      };
+    const { from, reason } = reset;
+    if (reason === "topic_recreated") this.#isCaughtUp = false;
+    // Without an epoch, the position never was in the log: the reader asked for an offset that does not exist yet.
+    if (reason === "beyond_end" && from.epoch < 0)
+      return { type: "error", failure: outsideLog(batch, from.offset, log!) };
+    const gap = { partition, from: from.offset, to: next.offset, next };
+    return { type: "gap", ...gap, reason: reason === "beyond_end" ? "truncated" : reason };
+  }
+
+  #followTopic(): void {
+    const before = this.#topic;
+    const topic = this.#context.engine.topic(before.name);
+    if (topic === undefined) return void this.#awaitRecreation();
+    this.#topic = topic;
+    if (topic.partitions.length === before.partitions.length) return;
+    const missing = this.#options.partitions?.find((partition) => topic.partitions[partition] === undefined);
+    if (missing !== undefined) return this.#fail(noPartition(topic, missing));
+    // All records of an added partition are new.
+    const added = this.#partitions().filter((partition) => partition >= before.partitions.length);
+    this.#assign(new Map(added.map((partition) => [partition, { offset: 0, epoch: -1 }])));
+  }
+
+  /** An engine that has lost its brokers keeps its metadata, so a missing topic was deleted or is hidden by ACLs. */
+  async #awaitRecreation(): Promise<void> {
+    if (this.#awaitsRecreation) return;
+    this.#awaitsRecreation = true;
+    const { engine } = this.#context;
+    const { name } = this.#topic;
+    const isOver = () => this.#isClosed || engine.topic(name) !== undefined;
+    const isFound = await untilMetadata(engine, isOver, performance.now() + RECREATION_TIMEOUT_MS, [name]);
+    const hidden = isFound ? null : await hiddenTopic(engine, name);
+    this.#awaitsRecreation = false;
+    if (!isOver())
+      this.#fail(hidden ?? failureOf("UNKNOWN_TOPIC_OR_PARTITION", `the topic ${name} was deleted`, { topic: name }));
+  }
+
+  #fail(failure: Failure): void {
+    this.#events.push({ type: "error", failure });
+    this.#wait?.abort();
+  }
+}
