@@ -6,12 +6,13 @@ import { untilKnown } from "../clients/ask.ts";
 import { startCluster, waitFor } from "../fixtures/cluster.ts";
 import { startKafka } from "../fixtures/kafka-peer.ts";
 
-/** Shorter delays than the defaults, so that rebalances take less than a second. */
+/** Shorter delays than the defaults, so that rebalances and compaction take less than a second. */
 const SETTINGS = {
   "group.initial.rebalance.delay.ms": "0",
   "group.min.session.timeout.ms": "1000",
   "group.consumer.min.heartbeat.interval.ms": "200",
   "group.consumer.heartbeat.interval.ms": "200",
+  "log.cleaner.backoff.ms": "200",
 };
 const KAFKA_SETTINGS = {
   ...SETTINGS,

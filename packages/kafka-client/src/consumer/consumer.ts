@@ -123,6 +123,7 @@ export class Consumer {
 
   /** The prefetched records, without waiting. */
   pollBuffered(limits: TakeLimits = {}): ConsumerBatch[] {
+    if (this.#options.prefetchBytes === 0) return [];
     this.#startPoll();
     const batches = this.#state.take(limits);
     this.#prefetch();
