@@ -1,5 +1,5 @@
 import type { Engine } from "@vitrine/engine";
-import { BufferBudget, Producer, producerIdOf, type ProducerOptions } from "@vitrine/kafka-client";
+import { BufferBudget, Producer, producerIdOf } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol/types";
 import kafkajs, { type KafkaMessage } from "kafkajs";
 import { expect, test } from "vitest";
@@ -49,8 +49,8 @@ function recordRequests(engine: Engine): number[] {
   return apiKeys;
 }
 
-async function transactional(engine: Engine, transactionalId: string, options: ProducerOptions = {}) {
-  const producer = new Producer(engine, { ...options, transactionalId });
+async function transactional(engine: Engine, transactionalId: string) {
+  const producer = new Producer(engine, { transactionalId });
   // The first transactional producer of a cluster waits for the coordinators' topic.
   const init = () =>
     producer.initTransactions().then(

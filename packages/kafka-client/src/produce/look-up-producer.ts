@@ -1,7 +1,7 @@
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine } from "@vitrine/engine";
 import { ApiKey, newDescribeProducersRequest } from "@vitrine/protocol/types";
-import { nextMetadata } from "../metadata-wait.ts";
+import { pollUntil } from "../retry.ts";
 import type { Delivery } from "./delivery.ts";
 
 const RETRY_MS = 50;
@@ -17,7 +17,7 @@ export type ProducerLookup =
   | { readonly kind: "known"; readonly epoch: number; readonly lastSequence: number }
   /** It never wrote to the partition, or its state has expired. */
   | { readonly kind: "unknown" }
-  /** This cluster does not tell us. */
+  /** The cluster does not support or allow the lookup. */
   | { readonly kind: "unavailable" }
   | { readonly kind: "timed-out" };
 
@@ -29,19 +29,21 @@ export async function lookUpProducer(
   deadline: number,
 ): Promise<ProducerLookup> {
   const request = newDescribeProducersRequest({ topics: [{ name: topic.name, partitionIndexes: [partition] }] });
-  for (let leftMs; (leftMs = deadline - performance.now()) > 0; await nextMetadata(engine, RETRY_MS)) {
+  const attempt = async (): Promise<ProducerLookup | null> => {
     const node = engine.topicById(topic.topicId)?.partitions[partition]?.leader ?? -1;
-    if (node < 0) continue;
-    const timeoutMs = Math.ceil(Math.min(REQUEST_MS_MAX, leftMs));
+    const timeoutMs = Math.ceil(Math.min(REQUEST_MS_MAX, deadline - performance.now()));
+    if (node < 0) engine.refreshMetadata?.([topic.name], "retry");
+    if (node < 0 || timeoutMs <= 0) return null;
     const result = await engine.call(ApiKey.DescribeProducers, request, { to: { node }, timeoutMs });
     const row = result.ok ? result.body.topics[0]?.partitions[0] : undefined;
     if (UNAVAILABLE.has(result.ok ? errorFromCode(row?.errorCode ?? -1).name : result.reason))
       return { kind: "unavailable" };
-    if (row?.errorCode !== 0) continue;
+    if (row?.errorCode !== 0) return null;
     const found = row.activeProducers.find((producer) => producer.producerId === producerId);
     return found
       ? { kind: "known", epoch: found.producerEpoch, lastSequence: found.lastSequence }
       : { kind: "unknown" };
-  }
-  return { kind: "timed-out" };
+  };
+  const options = { timeoutMs: deadline - performance.now(), backoffMs: RETRY_MS, wakeOn: engine };
+  return (await pollUntil(attempt, options)) ?? { kind: "timed-out" };
 }

@@ -57,7 +57,7 @@ interface SentBatch extends ReadyBatch {
 
 export type SenderRequest = BrokerRequest<SentBatch>;
 
-export interface PollResult {
+interface PollResult {
   readonly requests: readonly SenderRequest[];
   /** When to poll again if nothing else happens. */
   readonly wakeAtMs: number;
