@@ -1,4 +1,4 @@
-import type { Engine } from "@vitrine/engine";
+import type { KafkaEngine } from "@vitrine/engine-kafka";
 import { BufferBudget, Producer, producerIdOf } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol/types";
 import kafkajs, { type KafkaMessage } from "kafkajs";
@@ -39,17 +39,17 @@ async function readCommitted(target: Target, topic: string, partitions = 1): Pro
 }
 
 /** Returns the API keys of the requests that the engine sends from now on. */
-function recordRequests(engine: Engine): number[] {
+function recordRequests(engine: KafkaEngine): number[] {
   const apiKeys: number[] = [];
   const call = engine.call.bind(engine);
-  engine.call = ((apiKey: number, body: unknown, options: Parameters<Engine["call"]>[2]) => {
+  engine.call = ((apiKey: number, body: unknown, options: Parameters<KafkaEngine["call"]>[2]) => {
     apiKeys.push(apiKey);
     return call(apiKey, body, options);
-  }) as Engine["call"];
+  }) as KafkaEngine["call"];
   return apiKeys;
 }
 
-async function transactional(engine: Engine, transactionalId: string) {
+async function transactional(engine: KafkaEngine, transactionalId: string) {
   const producer = new Producer(engine, { transactionalId });
   // The first transactional producer of a cluster waits for the coordinators' topic.
   const init = () =>
@@ -93,7 +93,7 @@ export function testProducer(target: () => Target): void {
     const hashes = { "21": -973932308, foobar: -790332482, abc: 479470107, "": 275646681 };
     const keys = [...Object.keys(hashes), ...range(200).map((n) => `клиент-${n}`)];
     const { partitions } = await producer.produceAll(keys.map((key) => ({ topic, key, value: key })));
-    expect([...partitions.slice(0, 4)]).toEqual(Object.values(hashes).map((hash) => (hash & 0x7fff_ffff) % 7));
+    expect([...partitions].slice(0, 4)).toEqual(Object.values(hashes).map((hash) => (hash & 0x7fff_ffff) % 7));
     const partitionMetadata = range(7).map((partitionId) => {
       return { partitionId, partitionErrorCode: 0, leader: 1, replicas: [], isr: [] };
     });

@@ -9,7 +9,7 @@ import type { Engine, TopicInfo } from "@vitrine/engine";
 import { type Compression, partitionOfKey } from "@vitrine/protocol";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
 import { findTopic } from "../topic-lookup.ts";
-import { type GroupMetadata, type OffsetToSend, TransactionManager } from "./transaction-manager.ts";
+import { type GroupMetadata, type OffsetToSend, TransactionDriver } from "./transaction-driver.ts";
 import type { TransactionPhase } from "./state/transaction-state.ts";
 import { BufferBudget } from "./buffer-budget.ts";
 import {
@@ -74,7 +74,7 @@ export class Producer {
   readonly #defaults: Omit<Delivery, "topic" | "partition">;
   readonly #sender: Sender;
   readonly #loop: SendLoop;
-  readonly #transaction: TransactionManager | null;
+  readonly #transaction: TransactionDriver | null;
   readonly #calls = new PendingCalls();
   readonly #callerSequences = new ProducerSequences();
   readonly #lookups = new Map<string, Promise<TopicInfo | Failure>>();
@@ -87,7 +87,7 @@ export class Producer {
     const { acks = "all", compression = "none", deliveryTimeoutMs: timeoutMs = DELIVERY_TIMEOUT_MS } = options;
     const { transactionalId, transactionTimeoutMs, shouldRetry = () => true, stopsPartition = () => false } = options;
     const transaction =
-      transactionalId === undefined ? null : new TransactionManager(engine, transactionalId, transactionTimeoutMs);
+      transactionalId === undefined ? null : new TransactionDriver(engine, transactionalId, transactionTimeoutMs);
     this.budget = options.budget ?? new BufferBudget(BUFFER_BYTES);
     this.#engine = engine;
     this.#defaults = { acks, compression, timeoutMs };
@@ -226,7 +226,7 @@ export class Producer {
     return this.#transactional().end("abort", () => this.flush());
   }
 
-  #transactional(): TransactionManager {
+  #transactional(): TransactionDriver {
     return this.#transaction ?? fail(failureOf("INVALID_TXN_STATE", "the producer has no transactional id"));
   }
 

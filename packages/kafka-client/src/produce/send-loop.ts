@@ -1,7 +1,7 @@
 /** Drives the `Sender`: supplies the time, sends its requests, and passes on responses, metadata and outcomes. */
 import type { Engine } from "@vitrine/engine";
 import { ApiKey } from "@vitrine/protocol/types";
-import type { TransactionManager } from "./transaction-manager.ts";
+import type { TransactionDriver } from "./transaction-driver.ts";
 import type { BufferBudget } from "./buffer-budget.ts";
 import type { Delivery } from "./delivery.ts";
 import { requestBody } from "./state/produce-request.ts";
@@ -14,7 +14,7 @@ interface Parts {
   readonly engine: Engine;
   readonly sender: Sender;
   readonly budget: BufferBudget;
-  readonly transaction: TransactionManager | null;
+  readonly transaction: TransactionDriver | null;
   /** The second argument of `Sender.poll`. */
   readonly concurrentCalls: () => number | null;
 }
@@ -62,7 +62,7 @@ export class SendLoop {
     this.#deliverOutcomes();
   }
 
-  async #send(request: SenderRequest, added: ReturnType<TransactionManager["addPartitions"]> | undefined) {
+  async #send(request: SenderRequest, added: ReturnType<TransactionDriver["addPartitions"]> | undefined) {
     const { engine, sender, transaction } = this.#parts;
     const failure = added === undefined ? null : await added;
     if (failure !== null) sender.onRequestRejected(request, failure, performance.now());

@@ -1,4 +1,4 @@
-import { errorCode, type ErrorName, randomBelow, seededRandom } from "@vitrine/core";
+import { errorCode, type ErrorName, randomBelow, seededRandom, type Uuid } from "@vitrine/core";
 import type { BrokerInfo, CallResult, PartitionInfo, TopicInfo } from "@vitrine/engine";
 import { isBatchError, readBatchFacts } from "@vitrine/protocol/batch";
 import {
@@ -11,7 +11,7 @@ import type { ClusterMetadata, Delivery, ProduceOutcome } from "../delivery.ts";
 import { Sender, type SenderOptions, type SenderRequest, type Submission } from "./sender.ts";
 import { SequencerPool } from "./sequencers.ts";
 
-const TOPIC_ID = "orders-id";
+const TOPIC_ID = "orders-id" as Uuid;
 
 /** A sender with a virtual clock and a topic whose partitions are spread over three brokers. */
 class Harness {

@@ -39,7 +39,7 @@ export interface OffsetToSend {
   readonly metadata?: string;
 }
 
-export class TransactionManager {
+export class TransactionDriver {
   readonly transactionalId: string;
   readonly state = new TransactionState();
   readonly #engine: Engine;
