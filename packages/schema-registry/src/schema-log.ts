@@ -114,7 +114,7 @@ export class SchemaLog {
       if (read === "more") continue;
       why = read.why;
       if (STAYS.has(why)) break;
-      await nextMetadata(engine, PAUSE_MS);
+      await nextMetadata(engine, PAUSE_MS, [SCHEMAS_TOPIC]);
     }
     return refusals.storeFailed(`the topic ${SCHEMAS_TOPIC} cannot be read: ${why}`);
   }

@@ -142,7 +142,7 @@ async function ask(
       return MAY_PASS.has(error) || (error === "timeout" && abandon.signal.aborted);
     });
     if (performance.now() >= question.deadline) break;
-    if (open.length > 0) await nextMetadata(engine, Math.min(100, question.deadline - performance.now()));
+    if (open.length > 0) await nextMetadata(engine, Math.min(100, question.deadline - performance.now()), [topic.name]);
   }
   return found;
 }
