@@ -40,10 +40,10 @@ function refused(sentence: string): { readonly ok: false; readonly sentence: str
 }
 
 function readAuth(get: Get): Part<ChannelAuth> {
-  const told = get("sasl.mechanism") || "GSSAPI";
-  const mechanism = SASL_MECHANISMS.find((known) => known === told);
+  const configured = get("sasl.mechanism") || "GSSAPI";
+  const mechanism = SASL_MECHANISMS.find((known) => known === configured);
   if (mechanism === undefined)
-    return refused(`sasl.mechanism ${told} is not supported; use one of ${SASL_MECHANISMS.join(", ")}.`);
+    return refused(`sasl.mechanism ${configured} is not supported; use one of ${SASL_MECHANISMS.join(", ")}.`);
   const jaas = get("sasl.jaas.config");
   const user = jaasOption(jaas, "username");
   const secret = jaasOption(jaas, "password");

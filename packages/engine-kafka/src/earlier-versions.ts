@@ -19,14 +19,14 @@ import {
 interface EarlierForm {
   readonly bodies: readonly object[];
   /** Takes one response per body, in the same order. */
-  merge(answers: readonly unknown[]): object;
+  merge(responses: readonly unknown[]): object;
 }
 
 /** Returns null if this version accepts the request unchanged. */
 export function earlierForm(apiKey: number, apiVersion: number, body: unknown): EarlierForm | null {
   // Before Kafka 2.8 the request has only `topicNames`.
   if (apiKey === ApiKey.DeleteTopics && apiVersion < 6)
-    return { bodies: [{ ...(body as DeleteTopicsRequest), topics: [] }], merge: ([answer]) => answer as object };
+    return { bodies: [{ ...(body as DeleteTopicsRequest), topics: [] }], merge: ([response]) => response as object };
   // Before Kafka 2.5 a producer cannot state its current epoch (KIP-360).
   if (apiKey === ApiKey.InitProducerId && apiVersion < 3)
     return { bodies: [{ ...(body as object), producerId: -1, producerEpoch: -1 }], merge: ([only]) => only as object };
@@ -38,10 +38,10 @@ export function earlierForm(apiKey: number, apiVersion: number, body: unknown): 
 function findCoordinator({ keyType, coordinatorKeys }: FindCoordinatorRequest): EarlierForm {
   return {
     bodies: coordinatorKeys.map((key) => newFindCoordinatorRequest({ key, keyType })),
-    merge: (answers) =>
+    merge: (responses) =>
       newFindCoordinatorResponse({
-        coordinators: (answers as readonly FindCoordinatorResponse[]).map((answer, at) => {
-          const { nodeId, host, port, errorCode, errorMessage } = answer;
+        coordinators: (responses as readonly FindCoordinatorResponse[]).map((response, at) => {
+          const { nodeId, host, port, errorCode, errorMessage } = response;
           return { key: coordinatorKeys[at]!, nodeId, host, port, errorCode, errorMessage };
         }),
       }),
@@ -51,9 +51,9 @@ function findCoordinator({ keyType, coordinatorKeys }: FindCoordinatorRequest): 
 function offsetFetch({ groups, requireStable }: OffsetFetchRequest): EarlierForm {
   return {
     bodies: groups.map(({ groupId, topics }) => newOffsetFetchRequest({ groupId, topics, requireStable })),
-    merge: (answers) =>
+    merge: (responses) =>
       newOffsetFetchResponse({
-        groups: (answers as readonly OffsetFetchResponse[]).map(({ topics, errorCode }, at) => ({
+        groups: (responses as readonly OffsetFetchResponse[]).map(({ topics, errorCode }, at) => ({
           groupId: groups[at]!.groupId,
           topics: topics.map((topic) => ({ ...topic, topicId: ZERO_UUID })),
           errorCode,

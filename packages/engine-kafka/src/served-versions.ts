@@ -13,11 +13,11 @@ export type Served =
   | { readonly ok: true; readonly versions: Advertised }
   | { readonly ok: false; readonly reason: CallFailure };
 
-/** Version 3 is as old as Kafka 2.4, and every later broker answers it. */
+/** Version 3 is as old as Kafka 2.4, and every later broker supports it. */
 const API_VERSIONS_VERSION = 3;
 
 /** Allows for a new connection and the response. A caller with a shorter timeout stops waiting earlier. */
-const ANSWER_WITHIN_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 
 /**
  * The API versions that each broker supports (KIP-35). They are requested once, and again after a lost connection,
@@ -26,7 +26,7 @@ const ANSWER_WITHIN_MS = 15_000;
 export class ServedVersions {
   readonly #network: Pick<TcpPeerNetwork, "request">;
   readonly #known = new Map<NodeId, Served>();
-  readonly #asked = new Map<NodeId, Promise<Served>>();
+  readonly #inFlight = new Map<NodeId, Promise<Served>>();
 
   constructor(network: Pick<TcpPeerNetwork, "request">) {
     this.#network = network;
@@ -37,7 +37,7 @@ export class ServedVersions {
     if (known !== undefined) return Promise.resolve(known);
     const { promise, resolve } = Promise.withResolvers<Served>();
     const timer = setTimeout(() => resolve({ ok: false, reason: "timeout" }), timeoutMs);
-    void (this.#asked.get(node) ?? this.#begin(node)).then((served) => {
+    void (this.#inFlight.get(node) ?? this.#begin(node)).then((served) => {
       clearTimeout(timer);
       resolve(served);
     });
@@ -46,22 +46,22 @@ export class ServedVersions {
 
   forget(node: NodeId): void {
     this.#known.delete(node);
-    this.#asked.delete(node);
+    this.#inFlight.delete(node);
   }
 
   #begin(node: NodeId): Promise<Served> {
-    const asked = this.#ask(node);
-    this.#asked.set(node, asked);
-    void asked.then((served) => {
+    const request = this.#request(node);
+    this.#inFlight.set(node, request);
+    void request.then((served) => {
       // The entry was dropped meanwhile, so the response belongs to an earlier connection.
-      if (this.#asked.get(node) !== asked) return;
-      this.#asked.delete(node);
+      if (this.#inFlight.get(node) !== request) return;
+      this.#inFlight.delete(node);
       if (served.ok) this.#known.set(node, served);
     });
-    return asked;
+    return request;
   }
 
-  #ask(node: NodeId): Promise<Served> {
+  #request(node: NodeId): Promise<Served> {
     const request = {
       apiKey: ApiKey.ApiVersions,
       apiVersion: API_VERSIONS_VERSION,
@@ -69,7 +69,7 @@ export class ServedVersions {
       body: newApiVersionsRequest({ clientSoftwareName: "vitrine", clientSoftwareVersion: VERSION }),
     };
     return new Promise((resolve) =>
-      this.#network.request(node, "control", request, ANSWER_WITHIN_MS, (result) => {
+      this.#network.request(node, "control", request, TIMEOUT_MS, (result) => {
         if (!result.ok) return resolve(result);
         const versions = new Map<number, { readonly min: number; readonly max: number }>();
         for (const { apiKey, minVersion, maxVersion } of (result.body as ApiVersionsResponse).apiKeys) {

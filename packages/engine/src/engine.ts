@@ -93,14 +93,14 @@ export interface Engine {
   /** Calls the listener after each metadata change, and causes no request. Returns a function that unsubscribes. */
   onMetadata(listener: () => void): () => void;
   /**
-   * Requests an early refresh of these topics, or with null of all tracked topics. Retries back off. Errors in responses
-   * and failed connections need no call: the engine detects them. Absent if the cluster pushes its metadata.
+   * Requests an early refresh of these topics, or with null of all tracked topics. Retries back off. The engine
+   * detects errors in responses and failed connections itself. Absent if the cluster pushes its metadata.
    */
   refreshMetadata?(topics: readonly string[] | null, attempt: "first" | "retry"): void;
   /**
    * A client's engine tracks a topic from its first lookup, which finds nothing yet. Await this before concluding that
    * a topic does not exist. With null, `topics()` lists all topics from then on, until it is unused for five minutes.
-   * Resolves at once for tracked topics; false if a client reaches no broker. Absent if all topics are always tracked.
+   * Resolves at once for tracked topics; false if a client reaches no broker. Absent if all topics are tracked.
    */
   loadTopics?(names: readonly string[] | null): Promise<boolean>;
   /** The audit log, oldest entry first. */

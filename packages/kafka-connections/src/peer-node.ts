@@ -31,10 +31,10 @@ export interface ConnectionError {
   readonly detail: string;
 }
 
-/** A follower asks twice at once at most (F13); the others are for answers that are late. */
+/** A follower has at most two fetches in flight (F13); the other connections are for late responses. */
 const FOLLOW_CONNECTIONS_MAX = 16;
 
-/** A process that dies may accept once more and break at once: that says neither "gone" nor "there", so it is asked again. */
+/** A dying process may accept a connection and close it at once. That proves nothing, so the probe is repeated. */
 const UNOPENED_RETRIES = 4;
 const UNOPENED_DELAY_MS = 15;
 
@@ -48,8 +48,8 @@ export class PeerNode {
   /** The connection a probe made. It stays, so that the end of a process is noticed also by a node that sends it nothing (a controller of its own). */
   #probe: RequestChannel | null = null;
   #state: "unknown" | "connected" | "lost" | "refused" = "unknown";
-  /** What was last said of attempts to reach it: a peer that stays away for days is told of once, not at every attempt. */
-  #told: "away" | "distrusts" | null = null;
+  /** The last connection failure that was logged: a peer that stays down is reported once, not at every attempt. */
+  #loggedFailure: "unreachable" | "authentication" | null = null;
   #closed = false;
   #isolated = false;
 
@@ -68,7 +68,7 @@ export class PeerNode {
 
   submit(lane: Lane, call: PeerCall): void {
     if (this.#isolated) {
-      // Into the void: only the clock answers.
+      // The request is dropped, and times out.
       call.state = "sent";
       call.timer = setTimeout(() => failCall(call, "timeout"), call.timeoutMs);
       return;
@@ -197,8 +197,8 @@ export class PeerNode {
   // ---- what is known of the process -----------------------------------------------------------------------------------------------
 
   #onConnected(): void {
-    if (this.#told !== null) this.#settings.logger("info", `${this.#name()} is reachable again`);
-    this.#told = null;
+    if (this.#loggedFailure !== null) this.#settings.logger("info", `${this.#name()} is reachable again`);
+    this.#loggedFailure = null;
     if (this.#state === "connected") return;
     this.#state = "connected";
     this.#emit("connected");
@@ -230,8 +230,8 @@ export class PeerNode {
         this.#emit("refused");
         return;
       case "auth":
-        if (this.#told === "distrusts") return;
-        this.#told = "distrusts";
+        if (this.#loggedFailure === "authentication") return;
+        this.#loggedFailure = "authentication";
         this.#settings.logger(
           "error",
           this.#settings.software === null
@@ -241,8 +241,8 @@ export class PeerNode {
         return;
       case "unreachable":
       case "unopened":
-        if (this.#told !== null) return;
-        this.#told = "away";
+        if (this.#loggedFailure !== null) return;
+        this.#loggedFailure = "unreachable";
         this.#settings.logger("info", `cannot connect to ${this.#name()}: ${detail}; retrying until it is reachable`);
         return;
       case "ended":
