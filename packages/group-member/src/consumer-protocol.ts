@@ -18,9 +18,9 @@ import { compareText, type TopicPartition } from "./assignors/assignor.ts";
 export interface Subscription {
   readonly topics: readonly string[];
   readonly owned: readonly TopicPartition[];
-  /** -1: it does not say. */
+  /** -1 if not reported. */
   readonly generation: number;
-  /** `client.rack` (KIP-881); null or absent: it does not say. */
+  /** `client.rack` (KIP-881); null or absent if not reported. */
   readonly rack?: string | null;
 }
 
@@ -35,16 +35,16 @@ export function writeSubscription(subscription: Subscription, assignor: string):
   return write(DATA_CODECS.ConsumerProtocolSubscription, message);
 }
 
-/** A member's subscription; null when the bytes are none. Sticky members tell what they own in their user data. */
+/** Null if the bytes are malformed. Sticky members report their owned partitions in the user data. */
 export function readSubscription(bytes: Uint8Array): Subscription | null {
   const message = read<ConsumerProtocolSubscription>(DATA_CODECS.ConsumerProtocolSubscription, bytes);
   if (message === null) return null;
-  const told = message.userData === null ? null : readStickyData(message.userData);
+  const sticky = message.userData === null ? null : readStickyData(message.userData);
   const owned = flatten(message.ownedPartitions);
   return {
     topics: message.topics,
-    owned: owned.length > 0 ? owned : (told?.owned ?? []),
-    generation: message.generationId >= 0 ? message.generationId : (told?.generation ?? -1),
+    owned: owned.length > 0 ? owned : (sticky?.owned ?? []),
+    generation: message.generationId >= 0 ? message.generationId : (sticky?.generation ?? -1),
     rack: message.rackId,
   };
 }
@@ -55,7 +55,7 @@ export function writeAssignment(partitions: readonly TopicPartition[]): Uint8Arr
   return write(DATA_CODECS.ConsumerProtocolAssignment, message);
 }
 
-/** Empty bytes are an assignment of nothing; null when they cannot be read. */
+/** Zero bytes are an empty assignment. Null if the bytes are malformed. */
 export function readAssignment(bytes: Uint8Array): TopicPartition[] | null {
   if (bytes.length === 0) return [];
   const message = read<ConsumerProtocolAssignment>(DATA_CODECS.ConsumerProtocolAssignment, bytes);
@@ -76,7 +76,7 @@ function read<T>(codec: SchemaCodec<T>, bytes: Uint8Array): T | null {
       reader.int16();
       return codec.read(reader, version);
     } catch {
-      // Some clients claim a version and leave out what it added (GM36). Later versions only add at the end.
+      // Some clients declare a version and omit its fields (GM36). Later versions only append fields.
     }
   }
   return null;
@@ -86,7 +86,7 @@ function versionOf(bytes: Uint8Array): number {
   return bytes.length < 2 ? -1 : new Reader(bytes).int16();
 }
 
-/** `sticky` puts what it owns and the generation there (KIP-54, version 1), `cooperative-sticky` the generation. */
+/** `sticky` stores its owned partitions and generation there (KIP-54), `cooperative-sticky` only the generation. */
 function userData({ owned, generation }: Subscription, assignor: string): Uint8Array | null {
   if (assignor !== "sticky" && assignor !== "cooperative-sticky") return null;
   const writer = new Writer();

@@ -48,7 +48,7 @@ describe.each([
   });
 });
 
-test("GM23 cooperative: what somebody else claims is given to nobody, and to its claimant at most", () => {
+test("GM23 cooperative: a claimed partition goes to its claimant or stays unassigned", () => {
   fc.assert(
     fc.property(group, ({ counts, members }) => {
       const asked = members.map((member, i): AssignorMember => ({ ...member, memberId: `m${i}` }));
@@ -64,7 +64,7 @@ test("GM23 cooperative: what somebody else claims is given to nobody, and to its
   );
 });
 
-/** Partitions of topics that somebody subscribes to. */
+/** The partitions of topics that have a subscriber. */
 function wanted(members: readonly AssignorMember[], counts: ReadonlyMap<string, number>): number {
   const topics = new Set(members.flatMap((member) => member.topics));
   return [...topics].reduce((sum, topic) => sum + (counts.get(topic) ?? 0), 0);

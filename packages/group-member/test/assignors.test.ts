@@ -10,11 +10,11 @@ import {
   partitionId,
 } from "../src/index.ts";
 
-/** One call of an assignor and what Apache Kafka 4.3 answered to it; partitions are written `topic/partition`. */
+/** An assignor's input and Apache Kafka 4.3's result. Partitions are written `topic/partition`. */
 interface Golden {
   readonly assignor: string;
   readonly counts: Readonly<Record<string, number>>;
-  /** Of each partition's replicas; absent: nobody has a rack. */
+  /** The racks of each partition's replicas; absent in cases without racks. */
   readonly racks?: Readonly<Record<string, readonly (readonly string[])[]>>;
   readonly members: readonly {
     readonly id: string;
@@ -55,7 +55,7 @@ function run(row: Golden): Record<string, string[]> {
   );
 }
 
-describe.each(Object.keys(ASSIGNORS))("GM21 %s gives what Apache Kafka gives", (name) => {
+describe.each(Object.keys(ASSIGNORS))("GM21 %s matches Apache Kafka", (name) => {
   const rows = golden.filter((row) => row.assignor === name && row.racks === undefined);
   test.each(rows.map((row, index) => [index, row] as const))("case %i", (_index, row) => {
     const wanted = Object.entries(row.result).map(([id, partitions]) => [id, [...partitions].sort()]);
@@ -63,14 +63,14 @@ describe.each(Object.keys(ASSIGNORS))("GM21 %s gives what Apache Kafka gives", (
   });
 });
 
-describe("GM21 range with racks (KIP-881) gives what Apache Kafka gives", () => {
+describe("GM21 range with racks (KIP-881) matches Apache Kafka", () => {
   const racked = golden.filter((row) => row.racks !== undefined);
   test.each(racked.map((row, index) => [index, row] as const))("case %i", (_index, row) => {
     const wanted = Object.entries(row.result).map(([id, partitions]) => [id, [...partitions].sort()]);
     expect(run(row)).toEqual(Object.fromEntries(wanted));
   });
 
-  test("racks decide something in these cases", () => {
+  test("racks affect the result in these cases", () => {
     const blind = racked.map((row) => run({ ...row, racks: {} }));
     const differ = racked.filter((row, at) => JSON.stringify(run(row)) !== JSON.stringify(blind[at]));
     expect(differ.length).toBeGreaterThan(racked.length / 4);

@@ -14,7 +14,7 @@ test("GM31 a subscription of version 0, as old clients send it, is read", () => 
   });
 });
 
-test("GM32 a version that is not known yet is read as the newest that is", () => {
+test("GM32 an unknown version is decoded as the newest known one", () => {
   const bytes = writeSubscription(
     { topics: ["a"], owned: [{ topic: "a", partition: 1 }], generation: 7, rack: "r1" },
     "range",
@@ -28,7 +28,7 @@ test("GM32 a version that is not known yet is read as the newest that is", () =>
   });
 });
 
-test("GM33 sticky members tell what they own in user data: it is read where the message has none", () => {
+test("GM33 owned partitions are decoded from sticky user data if the message has none", () => {
   // version 0; user data: one topic "a" with partition 2, generation 3
   const data = "00000001" + "000161" + "00000001" + "00000002" + "00000003";
   const bytes = hex("0000" + "00000001" + "000161" + "00000013" + data);
@@ -40,7 +40,7 @@ test("GM33 sticky members tell what they own in user data: it is read where the 
   });
 });
 
-test("GM34 an assignment reads back; empty bytes are an assignment of nothing", () => {
+test("GM34 an assignment round-trips, and zero bytes are an empty one", () => {
   const partitions = [0, 3].map((partition) => ({ topic: "orders", partition }));
   expect(readAssignment(writeAssignment(partitions))).toEqual(partitions);
   expect(readAssignment(new Uint8Array())).toEqual([]);
@@ -53,7 +53,7 @@ test("GM36 a subscription that claims version 1 and ends like version 0 is read"
   });
 });
 
-test("GM35 bytes of anybody are read or refused, never thrown at", () => {
+test("GM35 arbitrary bytes never make decoding throw", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       readSubscription(bytes);

@@ -16,7 +16,7 @@ function joined(): FirstOffsets {
 
 const at = (partition: number, topic = "orders") => ({ topic, partition });
 
-test("GM41 latest is where the log ended at the first look, whatever is noted later", () => {
+test("GM41 latest is the end offset of the first lookup", () => {
   const first = joined();
   first.note("orders", {
     topicId: "a",
@@ -33,7 +33,7 @@ test("GM41 latest is where the log ended at the first look, whatever is noted la
   expect(first.of(at(0, "payments"), "b")).toBe("end unknown");
 });
 
-test("GM42 partitions that came later begin at their first record, all of them where the topic was made again", () => {
+test("GM42 added partitions and recreated topics start at their first record", () => {
   expect(joined().of(at(3), "a")).toBe("log start");
   expect(joined().of(at(0), "b")).toBe("log start");
 });

@@ -14,31 +14,31 @@ export interface AssignorMember {
   /** `group.instance.id`; static members come first and in the order of these ids (KIP-345). */
   readonly instanceId: string | null;
   readonly topics: readonly string[];
-  /** What it owns, or owned when it was last heard of. */
+  /** The partitions that the member reports as owned. */
   readonly owned: readonly TopicPartition[];
-  /** Generation in which it got what it owns; -1: it does not say. */
+  /** The generation in which it was assigned `owned`; -1 if not reported. */
   readonly generation: number;
-  /** `client.rack`; null or absent: it does not say. */
+  /** `client.rack`; null or absent if not reported. */
   readonly rack?: string | null;
 }
 
-/** Topic to its number of partitions; a topic that does not exist has no entry. */
+/** Partition counts by topic. A topic that does not exist has no entry. */
 export type PartitionCounts = ReadonlyMap<string, number>;
 
 /** Topic to the racks of each partition's replicas, by partition number. */
 export type PartitionRacks = ReadonlyMap<string, readonly (readonly string[])[]>;
 
-/** Member id to what it gets; every member has an entry. */
+/** Assigned partitions by member id. Every member has an entry. */
 export type Assignment = ReadonlyMap<string, readonly TopicPartition[]>;
 
-/** Gives every partition of the subscribed topics to exactly one member that subscribes to it. Same input, same answer. Only `range` looks at racks. */
+/** Deterministically assigns each partition to one of its topic's subscribers. Only `range` considers racks. */
 export type Assignor = (
   members: readonly AssignorMember[],
   counts: PartitionCounts,
   racks?: PartitionRacks,
 ) => Assignment;
 
-/** One string per partition; a topic's name holds no slash. */
+/** A unique key, because a topic name cannot contain a slash. */
 export function partitionId(at: TopicPartition): string {
   return `${at.topic}/${at.partition}`;
 }
@@ -48,7 +48,7 @@ export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Kafka's order of members: those with an instance id first, by it; the others by member id. */
+/** Kafka's member order: static members by instance id, then the others by member id. */
 export function compareMembers(a: AssignorMember, b: AssignorMember): number {
   if (a.instanceId !== null && b.instanceId !== null) return compareText(a.instanceId, b.instanceId);
   if (a.instanceId !== null) return -1;
@@ -56,13 +56,13 @@ export function compareMembers(a: AssignorMember, b: AssignorMember): number {
   return compareText(a.memberId, b.memberId);
 }
 
-/** Names of all topics that somebody subscribes to and that exist, sorted. */
+/** The sorted names of the existing topics that have a subscriber. */
 export function subscribedTopics(members: readonly AssignorMember[], counts: PartitionCounts): string[] {
   const names = new Set(members.flatMap((member) => member.topics));
   return [...names].filter((topic) => (counts.get(topic) ?? 0) > 0).sort(compareText);
 }
 
-/** Partitions of topics, in their order. */
+/** All partitions of the topics, in order. */
 export function partitionsOf(topics: Iterable<string>, counts: PartitionCounts): TopicPartition[] {
   const all: TopicPartition[] = [];
   for (const topic of topics) {

@@ -14,12 +14,12 @@ interface KnownAssignor {
 const ASSIGNORS: Readonly<Record<AssignorName, KnownAssignor>> = {
   range: { assign: assignRange, protocols: ["range"] },
   "cooperative-sticky": { assign: assignCooperativeSticky, protocols: ["cooperative-sticky"] },
-  // The second is what kafkajs calls it, which offers nothing else by default.
+  // The second name is kafkajs's, which offers no other assignor by default.
   roundrobin: { assign: assignRoundRobin, protocols: ["roundrobin", "RoundRobinAssigner"] },
   sticky: { assign: assignSticky, protocols: ["sticky"] },
 };
 
-/** All there are: offered together, they are shared with the default of every known client. Kafka's own default, `range`, is preferred. */
+/** Every known client's default is among these. Kafka's own default, `range`, is preferred. */
 export const ASSIGNOR_NAMES: readonly AssignorName[] = ["range", "cooperative-sticky", "roundrobin", "sticky"];
 
 /** The names under which an assignor is offered. */
@@ -27,12 +27,12 @@ export function protocolsOf(assignor: AssignorName): readonly string[] {
   return ASSIGNORS[assignor].protocols;
 }
 
-/** The assignor that clients call so; null: it is not known here. */
+/** The assignor with this protocol name; null if it is unknown. */
 export function assignorOf(protocol: string): AssignorName | null {
   return ASSIGNOR_NAMES.find((name) => ASSIGNORS[name].protocols.includes(protocol)) ?? null;
 }
 
-/** Assigns by the protocol that the coordinator chose among those that were offered. */
+/** The assign function for the protocol that the coordinator chose. */
 export function assignBy(protocol: string): Assignor {
   return ASSIGNORS[assignorOf(protocol) ?? "range"].assign;
 }

@@ -10,10 +10,10 @@ interface Move {
 }
 
 export class PartitionMoves {
-  /** Partition to where it came from and where it is now. */
+  /** The original and the current owner of each moved partition. */
   readonly #moves = new Map<string, Move & { readonly at: TopicPartition }>();
 
-  /** Which partition should really go where `at` is about to go. */
+  /** The partition to move in place of `at`, which may be `at` itself. */
   better(at: TopicPartition, from: string, to: string): TopicPartition {
     const origin = this.#moves.get(partitionId(at))?.from ?? from;
     for (const move of this.#moves.values()) {

@@ -2,15 +2,15 @@
 import { type AssignorMember, partitionId, type PartitionCounts, type TopicPartition } from "./assignor.ts";
 
 export interface PreviousOwners {
-  /** Member id to what it may keep; every member has an entry. */
+  /** The partitions that each member may keep. Every member has an entry. */
   readonly owned: ReadonlyMap<string, readonly TopicPartition[]>;
-  /** Claimed by two members of one generation: nobody may keep them, and they must be given up before they are given. */
+  /** Claimed by two members of one generation. Both must revoke them before they are assigned again. */
   readonly contested: ReadonlySet<string>;
-  /** Partition to whom it belonged in an earlier generation, where the present owner is another (or nobody). */
+  /** Each partition's owner in an earlier generation, if that is not its current owner. */
   readonly earlier: ReadonlyMap<string, string>;
 }
 
-/** Reads the claims of all members: of two, the one of the newer generation counts; of the same generation, none does. */
+/** Of two claims to a partition, the newer generation's wins. If the generations are equal, neither does. */
 export function previousOwners(members: readonly AssignorMember[], counts: PartitionCounts): PreviousOwners {
   const owned = new Map<string, TopicPartition[]>(members.map((member) => [member.memberId, []]));
   const owners = new Map<string, AssignorMember>();
@@ -33,7 +33,7 @@ export function previousOwners(members: readonly AssignorMember[], counts: Parti
   for (const member of members) {
     if (member.generation >= newest) continue;
     for (const at of member.owned) {
-      // To whom it cannot go, it does not go back.
+      // A partition cannot return to a member that is no longer eligible for it.
       if (!member.topics.includes(at.topic)) continue;
       const id = partitionId(at);
       if ((generations.get(id) ?? -2) >= member.generation) continue;

@@ -27,29 +27,29 @@ export const assignRange: Assignor = (
   const assignment = new Map<string, TopicPartition[]>(members.map((member) => [member.memberId, []]));
   const ordered = members.toSorted(compareMembers);
   const shares = subscribedTopics(members, counts).map((topic) => {
-    const readers = ordered.filter((member) => member.topics.includes(topic));
-    return new TopicShare(topic, { readers, count: counts.get(topic)!, racks: racks.get(topic) ?? [], assignment });
+    const subscribers = ordered.filter((member) => member.topics.includes(topic));
+    return new TopicShare(topic, { subscribers, count: counts.get(topic)!, racks: racks.get(topic) ?? [], assignment });
   });
-  if (shares.some((share) => share.looksAtRacks)) assignByRacks(shares);
+  if (shares.some((share) => share.isRackAware)) assignByRacks(shares);
   for (const share of shares) share.giveRanges(() => true);
   for (const partitions of assignment.values())
     partitions.sort((a, b) => compareText(a.topic, b.topic) || a.partition - b.partition);
   return assignment;
 };
 
-/** Topics that are cut alike together, the others each by itself. */
+/** Assigns co-partitioned topics together, and the others individually. */
 function assignByRacks(shares: readonly TopicShare[]): void {
-  const alike = Map.groupBy(shares, (share) => share.cut);
-  for (const group of alike.values()) {
-    if (group.length > 1) giveAlike(group);
-    else if (group[0]!.looksAtRacks) group[0]!.giveRanges((member, partition) => group[0]!.isNear(member, partition));
+  const copartitioned = Map.groupBy(shares, (share) => share.partitioning);
+  for (const group of copartitioned.values()) {
+    if (group.length > 1) assignCopartitioned(group);
+    else if (group[0]!.isRackAware) group[0]!.giveRanges((member, partition) => group[0]!.isNear(member, partition));
   }
 }
 
-function giveAlike(shares: readonly TopicShare[]): void {
-  const { readers, placedCount } = shares[0]!;
-  const remaining = new Set(readers);
-  for (let partition = 0; partition < placedCount && remaining.size > 0; partition++) {
+function assignCopartitioned(shares: readonly TopicShare[]): void {
+  const { subscribers, rackedCount } = shares[0]!;
+  const remaining = new Set(subscribers);
+  for (let partition = 0; partition < rackedCount && remaining.size > 0; partition++) {
     const found = remaining
       .values()
       .find((member) => shares.every((share) => share.isNear(member, partition) && share.roomOf(member) > 0));
@@ -60,23 +60,23 @@ function giveAlike(shares: readonly TopicShare[]): void {
 }
 
 interface TopicParts {
-  readonly readers: readonly AssignorMember[];
+  readonly subscribers: readonly AssignorMember[];
   readonly count: number;
   /** By partition. */
   readonly racks: readonly (readonly string[])[];
   readonly assignment: ReadonlyMap<string, TopicPartition[]>;
 }
 
-/** One topic while it is shared out. */
+/** The state of one topic during the assignment. */
 class TopicShare {
   readonly topic: string;
-  readonly readers: readonly AssignorMember[];
-  /** Whether racks decide anything for it. */
-  readonly looksAtRacks: boolean;
-  /** Partitions whose racks count; none where no reader has a rack. */
-  readonly placedCount: number;
-  /** The same for topics that are cut alike. */
-  readonly cut: string;
+  readonly subscribers: readonly AssignorMember[];
+  /** Whether racks affect this topic's assignment. */
+  readonly isRackAware: boolean;
+  /** The partitions whose racks matter; empty if no subscriber has a rack. */
+  readonly rackedCount: number;
+  /** Equal for co-partitioned topics. */
+  readonly partitioning: string;
   readonly #racks: readonly (readonly string[])[];
   readonly #assignment: TopicParts["assignment"];
   readonly #each: number;
@@ -84,34 +84,34 @@ class TopicShare {
   readonly #left: Set<number>;
   #withOneMore: number;
 
-  constructor(topic: string, { readers, count, racks, assignment }: TopicParts) {
+  constructor(topic: string, { subscribers, count, racks, assignment }: TopicParts) {
     this.topic = topic;
-    this.readers = readers;
+    this.subscribers = subscribers;
     this.#racks = racks;
     this.#assignment = assignment;
-    this.#each = Math.floor(count / readers.length);
-    this.#withOneMore = count % readers.length;
+    this.#each = Math.floor(count / subscribers.length);
+    this.#withOneMore = count % subscribers.length;
     this.#left = new Set(Array.from({ length: count }, (_, partition) => partition));
-    const ofReaders = new Set(readers.flatMap((member) => (hasRack(member) ? [member.rack] : [])));
+    const ofSubscribers = new Set(subscribers.flatMap((member) => (hasRack(member) ? [member.rack] : [])));
     const ofReplicas = new Set(racks.flat());
-    this.placedCount = ofReaders.size > 0 ? count : 0;
-    this.cut = JSON.stringify([readers.map((member) => member.memberId), this.placedCount]);
-    this.looksAtRacks =
-      !ofReaders.isDisjointFrom(ofReplicas) && !racks.every((each) => new Set(each).size === ofReplicas.size);
+    this.rackedCount = ofSubscribers.size > 0 ? count : 0;
+    this.partitioning = JSON.stringify([subscribers.map((member) => member.memberId), this.rackedCount]);
+    this.isRackAware =
+      !ofSubscribers.isDisjointFrom(ofReplicas) && !racks.every((each) => new Set(each).size === ofReplicas.size);
   }
 
   isNear(member: AssignorMember, partition: number): boolean {
     return !hasRack(member) || this.#racks[partition]?.includes(member.rack) === true;
   }
 
-  /** How many more it may get. */
+  /** The member's remaining quota. */
   roomOf(member: AssignorMember): number {
     return Math.max(0, this.#each + (this.#withOneMore > 0 ? 1 : 0) - (this.#given.get(member) ?? 0));
   }
 
-  /** Each reader in order gets what is left and may be given to it, up to its share. */
+  /** Gives each subscriber in order the unassigned partitions that it is eligible for, up to its quota. */
   giveRanges(mayGive: (member: AssignorMember, partition: number) => boolean): void {
-    for (const member of this.readers) {
+    for (const member of this.subscribers) {
       if (this.#left.size === 0) return;
       const fit = [...this.#left].filter((partition) => mayGive(member, partition)).slice(0, this.roomOf(member));
       if (fit.length > 0) this.give(member, fit);

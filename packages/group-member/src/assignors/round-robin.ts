@@ -17,7 +17,7 @@ export const assignRoundRobin: Assignor = (members: readonly AssignorMember[], c
   const ordered = members.toSorted(compareMembers);
   let turn = 0;
   for (const at of partitionsOf(subscribedTopics(members, counts), counts)) {
-    // Somebody subscribes to it, so the search ends.
+    // The topic has a subscriber, so the loop ends.
     while (!ordered[turn % ordered.length]!.topics.includes(at.topic)) turn++;
     assignment.get(ordered[turn % ordered.length]!.memberId)!.push(at);
     turn++;

@@ -29,15 +29,15 @@ type Held = Map<string, TopicPartition>;
 
 class Table {
   readonly #topicsOf = new Map<string, ReadonlySet<string>>();
-  readonly #readersOf = new Map<string, readonly string[]>();
+  readonly #subscribersOf = new Map<string, readonly string[]>();
   readonly #counts: PartitionCounts;
   readonly #earlier: ReadonlyMap<string, string>;
-  /** Fewest possible readers first: these are the hardest to place. */
+  /** Partitions with the fewest eligible members come first, because they are the hardest to assign. */
   readonly #partitions: readonly TopicPartition[];
   readonly #fresh: readonly TopicPartition[];
   #held: Map<string, Held>;
   #owner = new Map<string, string>();
-  /** Members that may still change, and those that may not. */
+  /** The members whose assignment may still change, and those whose assignment is final. */
   #open: string[];
   readonly #fixed = new Map<string, Held>();
   #moves = new PartitionMoves();
@@ -51,11 +51,11 @@ class Table {
       this.#topicsOf.set(member.memberId, new Set(member.topics.filter((topic) => topics.includes(topic))));
     }
     for (const topic of topics) {
-      const readers = members.filter((member) => member.topics.includes(topic)).map((member) => member.memberId);
-      this.#readersOf.set(topic, readers);
+      const subscribers = members.filter((member) => member.topics.includes(topic)).map((member) => member.memberId);
+      this.#subscribersOf.set(topic, subscribers);
     }
     const hardestFirst = topics.toSorted(
-      (a, b) => this.#readersOf.get(a)!.length - this.#readersOf.get(b)!.length || compareText(a, b),
+      (a, b) => this.#subscribersOf.get(a)!.length - this.#subscribersOf.get(b)!.length || compareText(a, b),
     );
     this.#partitions = partitionsOf(hardestFirst, counts);
     this.#open = members.map((member) => member.memberId);
@@ -67,10 +67,10 @@ class Table {
   balance(): Assignment {
     const initializing = [...this.#held.values()].every((held) => held.size === 0);
     for (const at of this.#fresh) this.#put(at, this.#leastLoaded(at.topic)!);
-    const movable = (at: TopicPartition) => this.#readersOf.get(at.topic)!.length > 1;
+    const movable = (at: TopicPartition) => this.#subscribersOf.get(at.topic)!.length > 1;
     this.#setAside();
     const before = { held: copy(this.#held), owner: new Map(this.#owner) };
-    // A new partition moves first: it belongs to nobody yet.
+    // New partitions move first, because they have no owner yet.
     if (!this.#revoked) this.#rearrange(this.#fresh.filter(movable));
     const moved = this.#rearrange(this.#partitions.filter(movable));
     if (!initializing && moved && imbalance(this.#held) >= imbalance(before.held)) {
@@ -95,7 +95,7 @@ class Table {
     this.#owner.set(partitionId(at), id);
   }
 
-  /** Whoever may read the topic and has fewest partitions; null: nobody that is open. */
+  /** The topic's least loaded subscriber whose assignment may still change; null if there is none. */
   #leastLoaded(topic: string): string | null {
     let best: string | null = null;
     for (const id of this.#open) {
@@ -109,12 +109,12 @@ class Table {
     return this.#held.get(a)!.size - this.#held.get(b)!.size || compareText(a, b);
   }
 
-  /** Members that have all they can have and only what nobody else may read stay as they are. */
+  /** A member's assignment is final if it has all its eligible partitions and no other member is eligible for them. */
   #setAside(): void {
     for (const id of this.#open) {
       const held = this.#held.get(id)!;
       const most = this.#mostOf(id);
-      const shared = [...held.values()].some((at) => this.#readersOf.get(at.topic)!.length > 1);
+      const shared = [...held.values()].some((at) => this.#subscribersOf.get(at.topic)!.length > 1);
       if (held.size < most || shared) continue;
       this.#open = this.#open.filter((other) => other !== id);
       this.#fixed.set(id, held);
@@ -142,7 +142,7 @@ class Table {
     return movedAny;
   }
 
-  /** Moves one partition if somebody who may read it has at least two fewer. */
+  /** Moves a partition if an eligible member has at least two fewer than its owner. */
   #improve(at: TopicPartition): boolean {
     const owner = this.#owner.get(partitionId(at))!;
     const size = (id: string) => this.#held.get(id)?.size ?? Number.POSITIVE_INFINITY;
@@ -151,7 +151,7 @@ class Table {
       this.#move(at, owner, earlier);
       return true;
     }
-    if (!this.#readersOf.get(at.topic)!.some((other) => size(owner) > size(other) + 1)) return false;
+    if (!this.#subscribersOf.get(at.topic)!.some((other) => size(owner) > size(other) + 1)) return false;
     this.#move(at, owner, this.#leastLoaded(at.topic)!);
     return true;
   }
@@ -173,7 +173,7 @@ class Table {
     return byLoad.every((id) => !this.#couldHaveMore(id));
   }
 
-  /** Somebody who has more holds a partition that this member may read. */
+  /** Whether a member with more partitions owns one that this member is eligible for. */
   #couldHaveMore(id: string): boolean {
     const held = this.#held.get(id)!;
     if (held.size === this.#mostOf(id)) return false;

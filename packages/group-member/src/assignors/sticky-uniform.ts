@@ -36,33 +36,33 @@ function comparePartitionFirst(a: TopicPartition, b: TopicPartition): number {
   return a.partition - b.partition || compareText(a.topic, b.topic);
 }
 
-/** How many partitions each member may have: `least` for all, one more for `luckyMax` of them. */
+/** The quotas: `least` partitions for every member, and one more for `extraSlots` members. */
 class Shares {
   readonly assignment = new Map<string, TopicPartition[]>();
   readonly #least: number;
   readonly #most: number;
-  readonly #luckyMax: number;
-  #lucky = 0;
-  /** Below the least; filled in turn. */
+  readonly #extraSlots: number;
+  #extrasTaken = 0;
+  /** Members below the minimum quota, which are filled in turn. */
   readonly #below: string[] = [];
-  /** At the least, and still candidates for one more. */
+  /** Members at the minimum quota, which may still get one more. */
   #atLeast: string[] = [];
   #turn = 0;
 
   constructor(ids: readonly string[], partitions: number) {
     this.#least = Math.floor(partitions / ids.length);
     this.#most = Math.ceil(partitions / ids.length);
-    this.#luckyMax = partitions % ids.length;
+    this.#extraSlots = partitions % ids.length;
     for (const id of ids) this.assignment.set(id, []);
   }
 
-  /** A member keeps of what it owns what its share allows; returns that. */
+  /** Returns the owned partitions that the member's quota lets it keep. */
   keep(id: string, owned: readonly TopicPartition[]): readonly TopicPartition[] {
     const kept = owned.slice(0, this.#keepCount(owned.length));
     this.assignment.get(id)!.push(...kept);
     if (kept.length < this.#least) this.#below.push(id);
     else if (kept.length > this.#least) this.#countLucky();
-    else if (this.#lucky < this.#luckyMax) this.#atLeast.push(id);
+    else if (this.#extrasTaken < this.#extraSlots) this.#atLeast.push(id);
     return kept;
   }
 
@@ -71,7 +71,7 @@ class Shares {
     this.#atLeast.sort(compareText);
   }
 
-  /** The next in turn gets the partition. */
+  /** Assigns the partition to the next member in turn. */
   give(at: TopicPartition): void {
     const fromBelow = this.#below.length > 0;
     if (fromBelow && this.#turn >= this.#below.length) this.#turn = 0;
@@ -89,10 +89,10 @@ class Shares {
 
   #keepCount(owned: number): number {
     if (owned < this.#least) return owned;
-    return owned >= this.#most && this.#lucky < this.#luckyMax ? this.#most : this.#least;
+    return owned >= this.#most && this.#extrasTaken < this.#extraSlots ? this.#most : this.#least;
   }
 
   #countLucky(): void {
-    if (++this.#lucky === this.#luckyMax) this.#atLeast = [];
+    if (++this.#extrasTaken === this.#extraSlots) this.#atLeast = [];
   }
 }

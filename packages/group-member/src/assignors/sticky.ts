@@ -14,8 +14,8 @@ import { assignUniformly } from "./sticky-uniform.ts";
 export const assignSticky: Assignor = (members, counts) => assign(members, counts, ownersOf(members, counts));
 
 /**
- * The same, but a partition that changes hands is given to nobody in this round: its owner gives it up, joins again, and the next round gives
- * it. So nobody stops reading what it keeps.
+ * Like `sticky`, but a partition that changes owner stays unassigned in this round. Its owner revokes it and rejoins,
+ * and the next round assigns it. Members therefore never stop reading the partitions that they keep.
  */
 export const assignCooperativeSticky: Assignor = (members, counts) => {
   const previous = ownersOf(members, counts);
@@ -31,16 +31,16 @@ export const assignCooperativeSticky: Assignor = (members, counts) => {
   return new Map(
     Array.from(ideal, ([memberId, partitions]) => [
       memberId,
-      partitions.filter((at) => !changesHands(ownedBy.get(partitionId(at)), memberId)),
+      partitions.filter((at) => !changesOwner(ownedBy.get(partitionId(at)), memberId)),
     ]),
   );
 };
 
-function changesHands(owners: ReadonlySet<string> | undefined, memberId: string): boolean {
+function changesOwner(owners: ReadonlySet<string> | undefined, memberId: string): boolean {
   return owners !== undefined && (owners.size > 1 || !owners.has(memberId));
 }
 
-/** Only topics that a member still subscribes to, and that exist, can be kept. */
+/** A member can keep only existing partitions of topics that it still subscribes to. */
 function ownersOf(members: readonly AssignorMember[], counts: PartitionCounts): PreviousOwners {
   const topics = new Set(subscribedTopics(members, counts));
   return previousOwners(members, new Map([...counts].filter(([topic]) => topics.has(topic))));
