@@ -188,7 +188,27 @@ const titlesOf = (source: string) =>
 const importsOf = (source: string) =>
   [...source.matchAll(/\bfrom\s+"([^"]+)"|\bimport\("([^"]+)"\)/g)].map((match) => match[1] ?? match[2]!);
 
+/** Each cycle in the relative imports, as `a -> b -> a`. Type imports and dynamic imports count. */
+function importCycles(): string[] {
+  const cycles: string[] = [];
+  const unvisited = new Set(sources);
+  const stack: string[] = [];
+  const visit = (path: string) => {
+    if (stack.includes(path)) cycles.push([...stack.slice(stack.indexOf(path)), path].join(" -> "));
+    if (!unvisited.delete(path)) return;
+    stack.push(path);
+    for (const name of new Set(importsOf(text(path)))) if (name.startsWith(".")) visit(join(dirname(path), name));
+    stack.pop();
+  };
+  for (const path of sources) visit(path);
+  return cycles;
+}
+
 describe("tidy", () => {
+  test("no files import each other in a cycle", () => {
+    expect(importCycles()).toEqual([]);
+  });
+
   test.each(Object.entries(MAY_IMPORT))("%s imports only what it may", (home, allowed) => {
     const wrong = sources
       .filter((path) => path.startsWith(`${home}/`) && !isTest(path))
