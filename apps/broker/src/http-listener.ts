@@ -57,8 +57,9 @@ export interface HttpListenerParts {
 export async function openHttpListener(parts: HttpListenerParts): Promise<() => Promise<void>> {
   const { config, broker, schemas, store, address, connections, embeddedGateway } = parts;
   const engine = parts.engine();
+  const cluster = sharedCluster(engine);
   const live = new LiveCluster({
-    engine,
+    engine: cluster.internal,
     version: VERSION,
     run: randomBytes(4).toString("hex"),
     errors: broker.errors,
@@ -80,7 +81,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   live.setFeed(new BrokerPositionFeed(live, config.nodeId, positions));
   live.start();
   const app = await createHttpServer({
-    cluster: sharedCluster(engine),
+    cluster,
     ...(embeddedGateway === null ? brokerRoutes(config, address) : openGatewayRoutes(config, embeddedGateway)),
     pathPrefix: config.pathPrefix,
     clientFile: join(import.meta.dirname, "client.js"),

@@ -53,8 +53,9 @@ export function engineOptions(
 export async function serveAttached(parts: AttachedParts): Promise<AttachedCluster> {
   const { engine, host, httpAccess, path, clusters, services, errors } = parts;
   const pathPrefix = `${httpAccess.pathPrefix}${path}`;
+  const cluster = sharedCluster(engine);
   const live = new LiveCluster({
-    engine,
+    engine: cluster.internal,
     version: VERSION,
     run: randomBytes(4).toString("hex"),
     // There is no data directory, so chart data restarts with the process.
@@ -62,7 +63,7 @@ export async function serveAttached(parts: AttachedParts): Promise<AttachedClust
     errors,
   });
   const instance = await createHttpServer({
-    cluster: sharedCluster(engine),
+    cluster,
     role: "gateway",
     guard: {
       clusterId: engine.clusterId || path.replaceAll("/", "_"),
@@ -93,7 +94,7 @@ export async function serveAttached(parts: AttachedParts): Promise<AttachedClust
   let isClosed = false;
   void engine.attached.then(() => {
     if (isClosed) return;
-    new PolledFeed({ cluster: live, engine }).begin();
+    new PolledFeed({ cluster: live, engine: cluster.internal }).begin();
     live.start();
   });
   return {

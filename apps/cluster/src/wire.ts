@@ -81,8 +81,9 @@ export async function openGateway({
     onFatal,
   });
   const engine = embeddedEngine({ broker, peers, clients, nowMs: () => clock.nowMs() });
+  const cluster = sharedCluster(engine);
   const live = new LiveCluster({
-    engine,
+    engine: cluster.internal,
     version: VERSION,
     run: randomBytes(4).toString("hex"),
     nodes: spec.nodes,
@@ -93,7 +94,7 @@ export async function openGateway({
     }),
     errors: broker.errors,
   });
-  const merge = new GatewayMerge({ cluster: live, engine, openLine: openNodeLine });
+  const merge = new GatewayMerge({ cluster: live, engine: cluster.internal, openLine: openNodeLine });
   if (processControl) {
     live.applyProcesses(processControl.rows());
     processControl.onChange(() => live.applyProcesses(processControl.rows()));
@@ -101,7 +102,7 @@ export async function openGateway({
   const clusters = start.attached.length === 0 ? null : new ClusterList();
   const ownUrl = `http://${hostPort(reachable(spec.host), spec.port)}`;
   const app = await createHttpServer({
-    cluster: sharedCluster(engine),
+    cluster,
     ...(clusters === null ? {} : { clusters }),
     role: "gateway",
     guard: {

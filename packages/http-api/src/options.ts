@@ -102,7 +102,7 @@ export interface HttpApiOptions {
   readonly clusters?: ServedClusters;
   /** Services beside the cluster with ports of their own, by name; also behind `/services/NAME`. */
   readonly services?: () => ServiceAddresses;
-  /** Values with schemas, loaded with the first question for them. */
+  /** Encodes and decodes values with schemas for a principal. The registry is loaded on first use. */
   readonly schemas?: (principal: Principal) => Promise<SchemaValues>;
   /** The WebSocket and the live views; `liveEndpoints(...)` makes it. */
   readonly live?: HttpExtension;

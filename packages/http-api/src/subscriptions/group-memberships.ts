@@ -1,6 +1,6 @@
 /**
- * The group memberships of this process's WebSocket subscriptions. A client that reconnects in time resumes its
- * membership.
+ * The group memberships of this process's WebSocket subscriptions. A client that reconnects in time, as the same
+ * principal, resumes its membership.
  */
 import type { SubGroupFrame } from "@vitrine/api";
 import { type Principal, principalText } from "@vitrine/core";
