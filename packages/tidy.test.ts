@@ -48,7 +48,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/engine-kafka": ["core", "engine", "kafka-connections", "protocol", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
-  "packages/kafka-client": ["core", "api", "engine", "group-member", "protocol", "protocol/types"].map(
+  "packages/kafka-client": ["core", "engine", "group-member", "protocol", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
   "packages/connect": [
@@ -145,6 +145,8 @@ const MACHINES = [
   "packages/kafka-client/src/produce/state",
 ];
 
+const CLIENT_STACK = ["engine", "engine-kafka", "kafka-connections", "group-member", "kafka-client"];
+
 const POISONED = [
   /\bfrom "(?:node:|fastify|better-sqlite3)/,
   /\bDate\.(?:now|parse|UTC)\b/,
@@ -218,6 +220,14 @@ describe("tidy", () => {
           .map((name) => `${path} imports ${name}`),
       );
     expect(wrong).toEqual([]);
+  });
+
+  test.each(CLIENT_STACK)("%s depends only on the client stack, protocol and core", (name) => {
+    const allowed = [...CLIENT_STACK, "protocol", "core"].map((one) => `@vitrine/${one}`);
+    const { dependencies } = JSON.parse(text(`packages/${name}/package.json`)) as { dependencies: object };
+    const used = [...Object.keys(dependencies), ...MAY_IMPORT[`packages/${name}`]!];
+    const ours = used.filter((one) => one.startsWith("@vitrine/"));
+    expect(ours.filter((one) => !allowed.includes(one.split("/", 2).join("/")))).toEqual([]);
   });
 
   test.each(MACHINES)("%s is deterministic", (home) => {

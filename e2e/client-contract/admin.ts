@@ -52,7 +52,9 @@ export function testAdmin(target: () => Target): void {
     const assignments = { 0: [3, 1], 1: [1, 2] };
     const spec = { name, partitions: -1, replicationFactor: -1, assignments, configs: { "retention.ms": "60000" } };
     expect(await admin.createTopic(spec, { validateOnly: true })).toBe(true);
+    expect(await admin.topicError(name)).toBe("UNKNOWN_TOPIC_OR_PARTITION");
     expect(await admin.createTopic(spec)).toBe(true);
+    await eventually(async () => expect(await admin.topicError(name)).toBe("NONE"));
     expect(admin.engine.topic(name)?.partitions.map(({ leader }) => leader)).toEqual([3, 1]);
     expect(await admin.createTopic(specOf(name, 7))).toBe(false);
     expect((await admin.ensureTopic(specOf(name, 7))).partitions).toHaveLength(2);

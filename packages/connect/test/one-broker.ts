@@ -3,7 +3,7 @@ import { Broker, type PeerNetwork, type Scheduler } from "@vitrine/broker";
 import { randomUuid, seededRandom } from "@vitrine/core";
 import type { SharedEngine } from "@vitrine/engine";
 import { embeddedEngine } from "@vitrine/engine-embedded";
-import { ensureTopic, Producer } from "@vitrine/kafka-client";
+import { Admin, Producer } from "@vitrine/kafka-client";
 import { MemoryLogStore } from "@vitrine/log";
 
 const ALONE: PeerNetwork = {
@@ -69,7 +69,7 @@ export async function startBroker(): Promise<OneBroker> {
     broker,
     engine,
     async write(name, records) {
-      const topic = await ensureTopic(engine, { name, partitions: 1, replicationFactor: 1, configs: {} });
+      const topic = await new Admin(engine).ensureTopic({ name, partitions: 1, replicationFactor: 1, configs: {} });
       const made = records.map(({ key, value }) => ({
         key: key === undefined ? null : Buffer.from(key),
         value: value === null ? null : Buffer.from(typeof value === "string" ? value : JSON.stringify(value)),

@@ -1,6 +1,6 @@
 /** Tests of tasks and their components against a broker, for cases that need control over timing. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Admin, ensureTopic, failureOf, KafkaError } from "@vitrine/kafka-client";
+import { Admin, failureOf, KafkaError } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol/types";
 import { readFramework } from "../src/config/task-config.ts";
 import type { Position } from "../src/plugin/record.ts";
@@ -48,7 +48,7 @@ test("CN31 offsets that cannot be kept for a while are kept later, and the task 
       },
       untilOffsetsRead: () => Promise.resolve(),
       transactions: null,
-      topicOf: (spec) => ensureTopic(engine, spec),
+      topicOf: (spec) => new Admin(engine).ensureTopic(spec),
       sawTopic: () => undefined,
       deadLetter: () => Promise.resolve(),
       log: () => undefined,
@@ -86,7 +86,7 @@ test("CN31 offsets that cannot be kept for a while are kept later, and the task 
 
 test("CN38 records on their way to a topic that is deleted are given again, for the next of its name", async () => {
   const { engine } = cluster;
-  const gone = await ensureTopic(engine, { name: "gone", partitions: 1, replicationFactor: 1, configs: {} });
+  const gone = await new Admin(engine).ensureTopic({ name: "gone", partitions: 1, replicationFactor: 1, configs: {} });
   await new Admin(engine).deleteTopic("gone");
   const writer = new SourceWriter({
     engine,
@@ -116,7 +116,7 @@ test("CN39 a record that is small enough only as it is packed is written where b
       engine,
       signal: new AbortController().signal,
       compression,
-      topicOf: (name) => ensureTopic(engine, { name, partitions: 1, replicationFactor: 1, configs: {} }),
+      topicOf: (name) => new Admin(engine).ensureTopic({ name, partitions: 1, replicationFactor: 1, configs: {} }),
       onRetry: () => undefined,
       onSkip: (message) => void refused.push(message),
     });
@@ -129,12 +129,12 @@ test("CN39 a record that is small enough only as it is packed is written where b
 
 test("CN12 what was read ahead is dropped where its partition has gone to another task meanwhile", async () => {
   const { engine } = cluster;
-  await ensureTopic(engine, { name: "shared", partitions: 2, replicationFactor: 1, configs: {} });
+  await new Admin(engine).ensureTopic({ name: "shared", partitions: 2, replicationFactor: 1, configs: {} });
   const writer = new SourceWriter({
     engine,
     signal: new AbortController().signal,
     compression: "none",
-    topicOf: (name) => ensureTopic(engine, { name, partitions: 2, replicationFactor: 1, configs: {} }),
+    topicOf: (name) => new Admin(engine).ensureTopic({ name, partitions: 2, replicationFactor: 1, configs: {} }),
     onRetry: () => undefined,
     onSkip: () => undefined,
   });

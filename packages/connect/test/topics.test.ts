@@ -1,6 +1,6 @@
 /** Connectors and their topics: creation, recreation, and the client settings that decide what is read. */
 import { writeFileSync } from "node:fs";
-import { Admin, committedOffsets, Producer } from "@vitrine/kafka-client";
+import { Admin, Producer } from "@vitrine/kafka-client";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ConnectorOffsets } from "../src/index.ts";
 import { create, startWorker, statusOf, type TestFile, type TestWorker, testFile, until } from "./harness.ts";
@@ -59,7 +59,7 @@ describe.concurrent("sinks", () => {
   test("CN46 a stopped sink reads all of a recreated topic, even with auto.offset.reset=latest", async () => {
     await write("stopped", 1);
     const file = await sink("stopped", { "consumer.override.auto.offset.reset": "latest" });
-    await until(async () => (await committedOffsets(cluster.engine, "connect-stopped")).length > 0);
+    await until(async () => (await new Admin(cluster.engine).fetchOffsets("connect-stopped")).length > 0);
     await write("stopped", 2);
     await linesUpTo(file, 2);
     await one.connectors.aim("stopped", "STOPPED");

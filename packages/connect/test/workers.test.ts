@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { CallOptions, CallResult, Engine } from "@vitrine/engine";
 import { ApiKey } from "@vitrine/protocol/types";
-import { committedOffsets } from "@vitrine/kafka-client";
+import { Admin } from "@vitrine/kafka-client";
 import { openConnectWorker } from "../src/index.ts";
 import { create, startWorker, statusOf, type TestWorker, testFile, until, valuesOf } from "./harness.ts";
 import { type OneBroker, startBroker } from "./one-broker.ts";
@@ -108,7 +108,7 @@ test("CN11 the group of the workers is never behind: they have read all of its t
   await create(worker, "read", { "connector.class": "Counting", topic: "read", upTo: "10", "tasks.max": "1" });
   await valuesOf(cluster.engine, "read", 10);
   await until(async () => {
-    const committed = await committedOffsets(cluster.engine, "readers");
+    const committed = await new Admin(cluster.engine).fetchOffsets("readers");
     const { length } = cluster.engine.topic(topic)!.partitions;
     return committed.length === length && committed.some(({ offset }) => offset > 0);
   });

@@ -1,6 +1,6 @@
 import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
-import { refuse } from "./problem-error.ts";
+import { refuse } from "@vitrine/operations";
 
 /** Refuses with 501 what an Apache Kafka does not do or tell; `what` begins the sentence. */
 export function refuseWhereAttached({ isAttached }: Engine, what: string): void {

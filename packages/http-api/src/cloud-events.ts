@@ -8,9 +8,9 @@
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
 import type { RecordHeader } from "@vitrine/protocol";
+import { refuse } from "@vitrine/operations";
 import { scanText, walkArray } from "./body/json-scanner.ts";
 import { withPosition } from "./body/envelope.ts";
-import { refuse } from "./problem-error.ts";
 
 export const EVENT_BATCH = "application/cloudevents-batch+json";
 /** Content type of an event in structured mode. */

@@ -6,8 +6,9 @@ import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { closest, type ContainedErrors } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { foreseenProblem, ProblemError } from "@vitrine/operations";
 import { pathHint } from "./path-hint.ts";
-import { foreseenProblem, ProblemError, toProblem } from "./problem-error.ts";
+import { toProblem } from "./problem-error.ts";
 
 /** After which an EventSource comes back. */
 export const RETRY_MS = 2_000;

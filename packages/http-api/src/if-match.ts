@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import { httpProblem } from "@vitrine/api";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
-import { refuse } from "./problem-error.ts";
+import { refuse } from "@vitrine/operations";
 import { matchesTag } from "./etag.ts";
 
 /** For the schema of a route that takes If-Match. */

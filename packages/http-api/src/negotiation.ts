@@ -2,8 +2,6 @@
  * Content negotiation. A type named in the Accept header takes precedence, then `?accept=`, then wildcards; otherwise
  * the response is 406.
  */
-import { httpProblem } from "@vitrine/api";
-import { refuse } from "./problem-error.ts";
 
 interface Range {
   readonly type: string;

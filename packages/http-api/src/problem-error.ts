@@ -3,8 +3,6 @@ import { STATUS_CODES } from "node:http";
 import { httpProblem, type Problem } from "@vitrine/api";
 import { foreseenProblem } from "@vitrine/operations";
 
-export { foreseenProblem, ProblemError, refuse, withSideEffects } from "@vitrine/operations";
-
 /** An unexpected error becomes a 500 that reveals no internals. */
 export function toProblem(error: unknown): Problem {
   const foreseen = foreseenProblem(error);

@@ -1,8 +1,8 @@
 import Type from "typebox";
 import { expect, test } from "vitest";
 import { closest, editDistance } from "@vitrine/core";
+import { ProblemError } from "@vitrine/operations";
 import { durationMs, parameterParser } from "./query.ts";
-import { ProblemError } from "./problem-error.ts";
 
 const schema = Type.Object(
   {

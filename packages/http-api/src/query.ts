@@ -6,7 +6,7 @@
 import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
 import { closest, type ErrorName, objectOf, ownValue } from "@vitrine/core";
-import { ProblemError } from "./problem-error.ts";
+import { ProblemError } from "@vitrine/operations";
 import { NOT_UTF8 } from "./query-string.ts";
 
 interface FieldSchema {

@@ -6,7 +6,7 @@ import { kafkaProblem } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import type { FastifyReply } from "fastify";
 import { QUOTA_WAIT_MS_MAX } from "@vitrine/kafka-client";
-import { refuse } from "./problem-error.ts";
+import { refuse } from "@vitrine/operations";
 
 const PROBLEM_TYPE = "https://iana.org/assignments/http-problem-types#quota-exceeded";
 

@@ -3,7 +3,7 @@
  */
 import type { FastifyReply } from "fastify";
 import { httpProblem } from "@vitrine/api";
-import { refuse } from "./problem-error.ts";
+import { refuse } from "@vitrine/operations";
 
 export class TailGate {
   readonly #max: number;

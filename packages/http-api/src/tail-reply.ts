@@ -18,8 +18,8 @@ import { encodeCompactCursor } from "./read/compact-cursor.ts";
 import type { ValueFormat } from "./read/format.ts";
 import { type ReadOptions, TOO_LONG_ID } from "./read/read-options.ts";
 import type { RecordTail, TailEvent } from "@vitrine/kafka-client";
+import { problemOf } from "@vitrine/operations";
 import { StreamReply } from "./stream-reply.ts";
-import { problemOf } from "./failure-problems.ts";
 
 interface Exchange {
   readonly request: FastifyRequest;

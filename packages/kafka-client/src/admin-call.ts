@@ -85,11 +85,11 @@ export function isRetriableControllerError(error: ErrorName | CallFailure): bool
 }
 
 /** Fails unless the code is NONE. */
-export function check(code: number, message: string | null, about: string, details: FailureDetails = {}): void {
+export function check(code: number, message: string | null, errorPrefix: string, details: FailureDetails = {}): void {
   if (code === 0) return;
-  const { name, message: sentence } = errorFromCode(code);
+  const { name, message: standard } = errorFromCode(code);
   fail(
-    failureOf(name, informativeMessage(name, message) ?? `${about}: ${sentence}`, {
+    failureOf(name, informativeMessage(name, message) ?? `${errorPrefix}: ${standard}`, {
       ...details,
       ...(name === "UNKNOWN_TOPIC_OR_PARTITION" ? { retriable: false } : {}),
     }),

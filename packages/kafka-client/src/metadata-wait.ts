@@ -1,6 +1,5 @@
 /**
- * Waits for a metadata change, and requests the refresh that reveals it. APIs use it to read their own writes, and
- * retries to find the new leader.
+ * Waits for a metadata change, and requests the refresh that reveals it. APIs use it to read their own writes.
  */
 import type { Engine } from "@vitrine/engine";
 
@@ -32,22 +31,5 @@ export function untilMetadata(
   engine.refreshMetadata?.(topics, "first");
   const refresher =
     engine.refreshMetadata && setInterval(() => engine.refreshMetadata?.(topics, "retry"), REFRESH_INTERVAL_MS);
-  return promise;
-}
-
-/**
- * Resolves at the next metadata change, or after `waitMs`. It refreshes `topics`, which a retry after an error response
- * or a failed connection can omit, because the engine refreshes after those itself.
- */
-export function nextMetadata(engine: Engine, waitMs: number, topics?: readonly string[]): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const finish = () => {
-    clearTimeout(timer);
-    stop();
-    resolve();
-  };
-  const timer = setTimeout(finish, Math.max(0, waitMs));
-  const stop = engine.onMetadata(finish);
-  if (topics !== undefined) engine.refreshMetadata?.(topics, "retry");
   return promise;
 }

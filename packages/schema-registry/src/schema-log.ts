@@ -2,20 +2,18 @@
  * Reads the `_schemas` topic on demand, with one Fetch for any new records. A response therefore reflects everything
  * that any registry committed before the request, and an idle registry costs nothing.
  */
-import { type ErrorName, errorFromCode, type Position, type Uuid } from "@vitrine/core";
+import type { ErrorName, Position, Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import {
-  brokerCall,
+  Admin,
   EARLIEST,
   fetchFromLeader,
   KafkaError,
   LATEST,
-  listOffsets,
   type LogRecord,
-  nextMetadata,
+  sleep,
   untilMetadata,
 } from "@vitrine/kafka-client";
-import { ApiKey, newMetadataRequest, newMetadataRequestMetadataRequestTopic } from "@vitrine/protocol/types";
 import { Refusal, refusals } from "./refusal.ts";
 import { parseKey } from "./state/record-key.ts";
 import { Registry } from "./state/registry.ts";
@@ -114,22 +112,18 @@ export class SchemaLog {
       if (read === "more") continue;
       why = read.why;
       if (STAYS.has(why)) break;
-      await nextMetadata(engine, PAUSE_MS, [SCHEMAS_TOPIC]);
+      engine.refreshMetadata?.([SCHEMAS_TOPIC], "retry");
+      await sleep(PAUSE_MS, undefined, engine);
     }
     return refusals.storeFailed(`the topic ${SCHEMAS_TOPIC} cannot be read: ${why}`);
   }
 
   /** Metadata comes up to a second late to whoever has to ask for it: what was made meanwhile by another registry has to be found too. */
   async #findTopic(): Promise<Progress> {
-    const request = newMetadataRequest({
-      topics: [newMetadataRequestMetadataRequestTopic({ name: SCHEMAS_TOPIC })],
-      allowAutoTopicCreation: false,
+    const error = await new Admin(this.#engine).topicError(SCHEMAS_TOPIC).catch((thrown: unknown) => {
+      if (thrown instanceof KafkaError) return "BROKER_NOT_AVAILABLE" as const;
+      throw thrown;
     });
-    const answer = await brokerCall(this.#engine, ApiKey.Metadata, request, null).catch((error: unknown) => {
-      if (error instanceof KafkaError) return null;
-      throw error;
-    });
-    const error = answer === null ? "BROKER_NOT_AVAILABLE" : errorFromCode(answer.topics[0]?.errorCode ?? 0).name;
     if (error === "UNKNOWN_TOPIC_OR_PARTITION") return "at the end";
     return { why: error === "NONE" ? "its metadata is not available yet" : error };
   }
@@ -179,7 +173,7 @@ export class SchemaLog {
 
   async #listOffset(topic: TopicInfo, timestamp: number) {
     const ask = { partitions: [0], timestamp, isolation: "committed", timeoutMs: 2_000 } as const;
-    return (await listOffsets(this.#engine, topic, ask)).get(0)!;
+    return (await new Admin(this.#engine).listOffsets(topic, ask)).get(0)!;
   }
 
   #restart(topic: TopicInfo | null): void {

@@ -1,7 +1,7 @@
 /** A cluster's schema registry. Any number of instances may run on one cluster, and all give the same responses. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Engine } from "@vitrine/engine";
-import { KafkaError, pollUntil, within } from "@vitrine/kafka-client";
+import { KafkaError, pollUntil } from "@vitrine/kafka-client";
 import { Refusal, refusals } from "./refusal.ts";
 import type { RegistryAccess } from "./rest/exchange.ts";
 import { SchemaLog } from "./schema-log.ts";

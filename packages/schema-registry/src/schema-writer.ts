@@ -8,7 +8,6 @@ import type { ErrorName } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import {
   Admin,
-  ensureTopic,
   fail,
   type Failure,
   failureOf,
@@ -133,7 +132,7 @@ export class SchemaWriter {
 
   async #topic(): Promise<TopicInfo> {
     const engine = this.#engine;
-    const topic = await ensureTopic(engine, {
+    const topic = await new Admin(engine).ensureTopic({
       name: SCHEMAS_TOPIC,
       partitions: 1,
       // Also on those that are down now: a topic keeps the replicas that it was made with.

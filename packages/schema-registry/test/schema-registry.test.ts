@@ -2,7 +2,7 @@
  * Registries on a real broker, including delayed metadata and a new leader that does not know its high watermark yet.
  */
 import type { Engine } from "@vitrine/engine";
-import { ensureTopic } from "@vitrine/kafka-client";
+import { Admin } from "@vitrine/kafka-client";
 import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { withNewLeader } from "../../connect/test/new-leader.ts";
@@ -192,7 +192,7 @@ test("SR20 a read that fails fails those who asked for it, and nobody after them
 });
 
 test("SR25 a topic that forgets its records takes no schemas", async () => {
-  await ensureTopic(broker.engine, { name: SCHEMAS_TOPIC, partitions: 1, replicationFactor: 1, configs: {} });
+  await new Admin(broker.engine).ensureTopic({ name: SCHEMAS_TOPIC, partitions: 1, replicationFactor: 1, configs: {} });
   await expect(newSchema(new SchemaRegistry(broker.engine), "a", '"int"')).rejects.toThrow(
     /_schemas has cleanup\.policy=delete.*compact/,
   );

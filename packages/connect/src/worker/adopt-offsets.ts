@@ -1,7 +1,7 @@
 /** Earlier releases ignored `consumer.override.group.id` and committed in `connect-NAME`. Those offsets move once. */
 import type { Engine } from "@vitrine/engine";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
-import { Admin, byTopic, committedOffsets, type Consumer, fail, failureOf, KafkaError } from "@vitrine/kafka-client";
+import { Admin, byTopic, type Consumer, fail, failureOf, KafkaError } from "@vitrine/kafka-client";
 
 export async function adoptOffsets(
   { engine, connector, groupId }: { readonly engine: Engine; readonly connector: string; readonly groupId: string },
@@ -11,9 +11,11 @@ export async function adoptOffsets(
   const earlierGroup = `connect-${connector}`;
   if (groupId === earlierGroup) return;
   // Commits of this release have metadata, so changing the group today starts afresh, as in Kafka.
-  const earlier = (await committedOffsets(engine, earlierGroup, byTopic(partitions))).filter((at) => !at.metadata);
+  const earlier = (await new Admin(engine).fetchOffsets(earlierGroup, byTopic(partitions))).filter(
+    (at) => !at.metadata,
+  );
   if (earlier.length === 0) return;
-  const own = new Set((await committedOffsets(engine, groupId, byTopic(partitions))).map(partitionId));
+  const own = new Set((await new Admin(engine).fetchOffsets(groupId, byTopic(partitions))).map(partitionId));
   await consumer.commit(earlier.filter((at) => !own.has(partitionId(at)))).catch((error: unknown) => {
     if (!(error instanceof KafkaError)) throw error;
     const message = `offsets could not be moved from ${earlierGroup} to ${groupId}`;

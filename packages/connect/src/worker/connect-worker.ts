@@ -3,7 +3,7 @@
  * through the internal topics and their group (CN11).
  */
 import type { Engine } from "@vitrine/engine";
-import { ensureTopic, Producer } from "@vitrine/kafka-client";
+import { Admin, Producer } from "@vitrine/kafka-client";
 import type { ConnectorRow, Settings } from "../cluster/connector-table.ts";
 import { statusRecord, topicRecord, type Unit, type UnitStatus } from "../cluster/status-table.ts";
 import { leftovers, type RunningUnit, unitId } from "../cluster/units.ts";
@@ -115,7 +115,7 @@ export class ConnectWorker {
               offsetRecords: (connector, all) => this.state.offsetRecords(connector, all),
             }
           : null,
-      topicOf: (spec) => ensureTopic(engine, spec),
+      topicOf: (spec) => new Admin(engine).ensureTopic(spec),
       sawTopic: (connector, topic, task) => this.#sawTopic(connector, topic, task),
       deadLetter: (letter) => writeDeadLetter({ engine, producer: this.#producer }, letter),
       log,

@@ -1,5 +1,5 @@
 /** Reads, alters and resets a connector's offsets. Changes require a stopped connector (CN24). */
-import { Admin, committedOffsets } from "@vitrine/kafka-client";
+import { Admin } from "@vitrine/kafka-client";
 import { objectOf } from "@vitrine/core";
 import { refusal, unknownConnector } from "../cluster/commands.ts";
 import type { ConnectorRow } from "../cluster/connector-table.ts";
@@ -26,7 +26,7 @@ export class ConnectorOffsets {
     const row = this.#worker.state.connectors.row(name);
     if (row === undefined) return unknownConnector(name);
     if (!this.#isSink(row)) return { ok: true, value: this.#worker.state.offsets.of(name) };
-    const committed = await committedOffsets(this.#worker.engine, this.#groupOf(row));
+    const committed = await new Admin(this.#worker.engine).fetchOffsets(this.#groupOf(row));
     return {
       ok: true,
       value: committed.map(({ topic, partition, offset }) => ({

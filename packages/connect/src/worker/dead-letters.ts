@@ -3,7 +3,7 @@
  * (CN34).
  */
 import type { Engine } from "@vitrine/engine";
-import { ensureTopic, type Producer } from "@vitrine/kafka-client";
+import { Admin, type Producer } from "@vitrine/kafka-client";
 import type { RawHeader } from "../thread/record-transfer.ts";
 import type { DeadLetter } from "./task-host.ts";
 import { isTransient } from "./transient-errors.ts";
@@ -32,7 +32,7 @@ async function write({ engine, producer }: Sender, letter: DeadLetter): Promise<
   const name = config["errors.deadletterqueue.topic.name"];
   if (name === "") return;
   const replicationFactor = config["errors.deadletterqueue.topic.replication.factor"];
-  await ensureTopic(engine, { name, partitions: 1, replicationFactor, configs: {} });
+  await new Admin(engine).ensureTopic({ name, partitions: 1, replicationFactor, configs: {} });
   const { key, value } = record;
   const why = config["errors.deadletterqueue.context.headers.enable"] ? whyHeaders(letter) : [];
   await producer.produce({

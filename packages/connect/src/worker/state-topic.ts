@@ -4,10 +4,9 @@
  */
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import {
-  ensureTopic,
+  Admin,
   KafkaError,
   LATEST,
-  listOffsets,
   type NewRecord,
   openRecordTail,
   pollUntil,
@@ -15,7 +14,6 @@ import {
   type ProducerRecord,
   type RecordTail,
   type TopicSpec,
-  within,
 } from "@vitrine/kafka-client";
 
 export interface TextRecord {
@@ -74,7 +72,7 @@ export class StateTopic {
   async write(records: readonly TextRecord[]): Promise<void> {
     if (records.length === 0) return;
     const { engine, producer, topic: spec } = this.#options;
-    const topic = await ensureTopic(engine, spec);
+    const topic = await new Admin(engine).ensureTopic(spec);
     const timestampMs = Date.now();
     const encoded = records.map(({ key, value }): NewRecord => ({
       key: Buffer.from(key),
@@ -95,18 +93,18 @@ export class StateTopic {
 
   /** The same records for a task's transactional producer. */
   async producerRecords(records: readonly TextRecord[]): Promise<readonly ProducerRecord[]> {
-    const { name } = await ensureTopic(this.#options.engine, this.#options.topic);
+    const { name } = await new Admin(this.#options.engine).ensureTopic(this.#options.topic);
     return records.map((record) => ({ topic: name, ...record }));
   }
 
   /** Resolves when all that was written before is applied, or undone. Fails where that cannot be known now. */
   async readToEnd(): Promise<void> {
     const { engine, topic: spec } = this.#options;
-    const topic = await ensureTopic(engine, spec);
+    const topic = await new Admin(engine).ensureTopic(spec);
     const partitions = topic.partitions.map(({ partition }) => partition);
     // The true end: transactions that are open before it have to end first.
     const ask = { partitions, timestamp: LATEST, isolation: "uncommitted", timeoutMs: ECHO_MS } as const;
-    const ends = Array.from(await listOffsets(engine, topic, ask), ([partition, { error, offset }]) => {
+    const ends = Array.from(await new Admin(engine).listOffsets(topic, ask), ([partition, { error, offset }]) => {
       if (error !== "NONE") throw new Error(`the end offset of ${spec.name}-${partition} is unavailable: ${error}`);
       return [partition, offset] as const;
     });
@@ -142,7 +140,7 @@ export class StateTopic {
 
   async #begin(): Promise<RecordTail> {
     const { engine, closing, topic } = this.#options;
-    await ensureTopic(engine, topic);
+    await new Admin(engine).ensureTopic(topic);
     await pollUntil(() => this.#hasSettledLeaders(), { timeoutMs: ECHO_MS, signal: closing, wakeOn: engine });
     return openRecordTail(
       { engine, closing },
@@ -156,7 +154,7 @@ export class StateTopic {
     if (info === undefined) return true;
     const partitions = info.partitions.map(({ partition }) => partition);
     const ask = { partitions, timestamp: LATEST, isolation: "uncommitted", timeoutMs: LIST_MS } as const;
-    const listed = [...(await listOffsets(this.#options.engine, info, ask)).values()];
+    const listed = [...(await new Admin(this.#options.engine).listOffsets(info, ask)).values()];
     // The tail reports a missing permission.
     return listed.every(({ error }) => error === "NONE" || error === "TOPIC_AUTHORIZATION_FAILED") ? true : null;
   }

@@ -1,6 +1,6 @@
 /** This worker's slots: the partitions of the offsets topic that the worker group assigns to it (CN11, CN12). */
 import type { Engine } from "@vitrine/engine";
-import { Consumer, LATEST, listOffsets } from "@vitrine/kafka-client";
+import { Admin, Consumer, LATEST } from "@vitrine/kafka-client";
 import type { Slots } from "../cluster/units.ts";
 
 export interface WorkerSlotsOptions {
@@ -78,7 +78,7 @@ export class WorkerSlots implements Slots {
       timeoutMs: ENDS_MS,
     } as const;
     const ends = new Map<number, number>();
-    for (const [slot, { offset, error }] of await listOffsets(engine, topic, question))
+    for (const [slot, { offset, error }] of await new Admin(engine).listOffsets(topic, question))
       if (error === "NONE" && this.#committed.get(slot) !== offset) ends.set(slot, offset);
     const offsets = [...ends].map(([partition, offset]) => ({
       topic: name,

@@ -1,14 +1,7 @@
 import type { SourceContext, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
 import type { Engine } from "@vitrine/engine";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
-import {
-  Admin,
-  type Committed,
-  committedOffsets,
-  KafkaError,
-  openRecordTail,
-  type RecordTail,
-} from "@vitrine/kafka-client";
+import { Admin, type Committed, KafkaError, openRecordTail, type RecordTail } from "@vitrine/kafka-client";
 import { pause } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";
 import type { MirrorCheckpointConfig } from "./checkpoint-settings.ts";
@@ -105,7 +98,7 @@ export class MirrorCheckpointTask implements SourceTask {
     const told = new Map<string, number>();
     for (const { group } of (await new Admin(source).listGroups()).groups) {
       if (!this.#isWanted(group)) continue;
-      const places = (await committedOffsets(source, group)).flatMap((at) => this.#translate(at) ?? []);
+      const places = (await new Admin(source).fetchOffsets(group)).flatMap((at) => this.#translate(at) ?? []);
       const fresh = places.filter(
         ({ topic, partition, offset }) => this.#told.get(`${group}\0${topic}:${partition}`) !== offset,
       );
@@ -135,7 +128,7 @@ export class MirrorCheckpointTask implements SourceTask {
   /** A group that has moved here goes its own way from then on. */
   async #commit(target: Engine, group: string, places: readonly Translated[]): Promise<void> {
     try {
-      const here = await committedOffsets(target, group);
+      const here = await new Admin(target).fetchOffsets(group);
       const ahead = places.filter(({ topic, partition, offset }) => {
         const own = here.find((at) => at.topic === topic && at.partition === partition);
         return own === undefined || own.offset < offset;

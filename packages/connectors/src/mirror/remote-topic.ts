@@ -3,7 +3,7 @@
  * order.
  */
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { Admin, ensureTopic } from "@vitrine/kafka-client";
+import { Admin } from "@vitrine/kafka-client";
 
 /** Creates it where it is missing, and adds partitions where the original has got more. */
 export async function ensureRemoteTopic(
@@ -19,7 +19,7 @@ export async function ensureRemoteTopic(
   const known = engine.topic(name);
   if (known === undefined) {
     const copied = [...original.config].filter(([setting]) => isCopied(setting));
-    await ensureTopic(engine, {
+    await new Admin(engine).ensureTopic({
       name,
       partitions,
       replicationFactor: Math.min(replicationFactor, engine.brokers().length),

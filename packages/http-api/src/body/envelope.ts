@@ -6,6 +6,7 @@ import { ENVELOPE_MEMBERS, httpProblem } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
 import type { NewRecord } from "@vitrine/kafka-client";
 import { closest } from "@vitrine/core";
+import { ProblemError } from "@vitrine/operations";
 import { parseDateMs } from "../parse-date.ts";
 import {
   JsonSyntaxError,
@@ -18,7 +19,6 @@ import {
 } from "./json-scanner.ts";
 import type { Span } from "./json-scanner.ts";
 import { syntaxProblem } from "./read-json.ts";
-import { ProblemError } from "../problem-error.ts";
 
 export interface Envelope {
   readonly record: NewRecord;

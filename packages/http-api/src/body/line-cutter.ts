@@ -3,7 +3,7 @@
  * line-delimited.
  */
 import { httpProblem } from "@vitrine/api";
-import { refuse } from "../problem-error.ts";
+import { refuse } from "@vitrine/operations";
 import { opensArray, skipSpace } from "./json-scanner.ts";
 import { LineEnds } from "./line-ends.ts";
 import type { LineEndRule } from "./line-ends.ts";

@@ -1,7 +1,7 @@
 /** Errors for text that is not UTF-8 and declares no encoding: the position of the first invalid byte, and the fix. */
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
-import { refuse } from "../problem-error.ts";
+import { refuse } from "@vitrine/operations";
 
 export const BYTES_HINT = "send binary data to /values as application/octet-stream";
 export const ENCODING_HINT = `save it as UTF-8, or specify its encoding in the Content-Type, for example charset=windows-1252; ${BYTES_HINT}`;

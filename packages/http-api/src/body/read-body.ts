@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Readable, Transform } from "node:stream";
 import { createBrotliDecompress, createGunzip, createInflate, createZstdDecompress } from "node:zlib";
 import { httpProblem } from "@vitrine/api";
-import { ProblemError, refuse } from "../problem-error.ts";
+import { ProblemError, refuse } from "@vitrine/operations";
 import { ChunkReader } from "./chunk-reader.ts";
 
 export interface BodyLimits {

@@ -9,13 +9,13 @@ import type { Static, TSchema } from "typebox";
 import { Compile } from "typebox/compile";
 import type { Validator } from "typebox/compile";
 import { closest } from "@vitrine/core";
+import { refuse } from "@vitrine/operations";
 import { nameChoices, type SchemaFault } from "../schema-faults.ts";
 import { JsonSyntaxError, lineAndColumn, scanText } from "./json-scanner.ts";
 import { mediaType } from "./media-type.ts";
 import { ENCODING_HINT, firstNotUtf8, readAsWindows1252 } from "./not-utf8.ts";
 import { readBody } from "./read-body.ts";
 import { toUtf8 } from "./text-encoding.ts";
-import { refuse } from "../problem-error.ts";
 
 const ADMIN_BODY_BYTES_MAX = 1024 * 1024;
 /** What JSON comes as: clients say something else where nobody told them. */

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { ProblemError } from "../problem-error.ts";
+import { ProblemError } from "@vitrine/operations";
 import { Utf8Converter, toUtf8 } from "./text-encoding.ts";
 
 /** The text cut into chunks at these places, converted one by one. */

@@ -6,7 +6,7 @@
 import { TextDecoder } from "node:util";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
-import { refuse } from "../problem-error.ts";
+import { refuse } from "@vitrine/operations";
 import { BYTES_HINT } from "./not-utf8.ts";
 
 /** How a text can begin. `markBytes` of it are the mark. */

@@ -5,8 +5,8 @@
 import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { BrokerInfo, Engine } from "@vitrine/engine";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { ProblemError } from "@vitrine/operations";
 import { NoAnswer, passOn } from "../pass-on.ts";
-import { ProblemError } from "../problem-error.ts";
 
 /** Set on what was passed on already. */
 export const HOP = "vitrine-hop";

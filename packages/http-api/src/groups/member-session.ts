@@ -9,7 +9,6 @@ import type { ErrorName } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
 import {
-  asOffsets,
   byTopic,
   Consumer,
   type ConsumerBatch,
@@ -21,6 +20,7 @@ import {
   sleep,
   type TopicPosition,
 } from "@vitrine/kafka-client";
+import { asOffsets } from "@vitrine/operations";
 import { type MemberIdentity, notCommitted } from "./member-identity.ts";
 
 interface SessionNames {

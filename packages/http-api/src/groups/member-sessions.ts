@@ -8,8 +8,8 @@ import { ownValue } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
 import { Admin, fail } from "@vitrine/kafka-client";
+import { refuse } from "@vitrine/operations";
 import { memberGone, MemberSession } from "./member-session.ts";
-import { refuse } from "../problem-error.ts";
 
 /** Members of REST and WebSocket callers in one process; each costs a heartbeat every three seconds. Beyond it 503. */
 export const MEMBERS_MAX = 1_000;

@@ -3,11 +3,11 @@ import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { ClusterHistory, ClusterMoment, Engine, PastCluster, TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { checkName, findTopic } from "@vitrine/kafka-client";
+import { refuse } from "@vitrine/operations";
 import { refuseWhereAttached } from "../attached.ts";
 import type { RequestContext } from "../options.ts";
 import { parseDateMs } from "../parse-date.ts";
 import { durationMs, parameterProblem } from "../query.ts";
-import { refuse } from "../problem-error.ts";
 
 export const AtQuery = {
   at: Type.Optional(

@@ -4,8 +4,8 @@
  */
 import { httpProblem, type Row, unknownColumns, viewCols, viewName, type ViewSpec } from "@vitrine/api";
 import type { PastCluster, Visibility } from "@vitrine/engine";
-import { refuse } from "../problem-error.ts";
 import type { LiveSource } from "@vitrine/live";
+import { refuse } from "@vitrine/operations";
 
 /** A page asks for several views of the same moment one after the other. */
 const MOMENTS_HELD = 4;

@@ -7,8 +7,7 @@ import type { Problem } from "@vitrine/api";
 import { isInternalTopic } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Admin, checkName, FRESHNESS_MS, hiddenTopic, KafkaError, sleep, untilMetadata } from "@vitrine/kafka-client";
-import { problemOf } from "../failure-problems.ts";
-import { refuse } from "../problem-error.ts";
+import { problemOf, refuse } from "@vitrine/operations";
 
 const ASK_MS = 2_000;
 /** How long this process's metadata may take to show a new topic before the controller is asked again. */

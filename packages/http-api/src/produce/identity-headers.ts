@@ -3,8 +3,8 @@ import type { IncomingHttpHeaders } from "node:http";
 import { type Principal, principalText } from "@vitrine/core";
 import Type from "typebox";
 import { producerIdOf, type CallerIdentity } from "@vitrine/kafka-client";
+import { refuse } from "@vitrine/operations";
 import { parameterProblem } from "../query.ts";
-import { refuse } from "../problem-error.ts";
 
 /** For the schemas of the routes that take them. */
 export const WriteIdentityHeaders = Type.Object({

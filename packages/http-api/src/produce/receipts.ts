@@ -1,7 +1,7 @@
 /** The outcome of each record of a streamed body, reported in body order. */
 import type { Problem } from "@vitrine/api";
 import type { ProduceOutcome } from "@vitrine/kafka-client";
-import { problemOf } from "../failure-problems.ts";
+import { problemOf } from "@vitrine/operations";
 
 /** Takes what became of each record. `n` is its number in the body, from 0. */
 export interface ReceiptSink {

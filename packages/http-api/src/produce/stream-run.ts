@@ -7,13 +7,12 @@ import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { BodyCut, bodyChunks } from "../body/read-body.ts";
 import { type NewRecord, type Producer, recordCheck, sizeOf } from "@vitrine/kafka-client";
+import { foreseenProblem, problemOf } from "@vitrine/operations";
 import type { RecordCutter } from "../body/record-cutter.ts";
 import type { RequestContext } from "../options.ts";
 import { Fate, ReceiptBook } from "./receipts.ts";
 import type { ReceiptSink } from "./receipts.ts";
 import { partitionFor, type WriteOptions } from "./write-options.ts";
-import { foreseenProblem } from "../problem-error.ts";
-import { problemOf } from "../failure-problems.ts";
 
 const PENDING_RECORDS_MAX = 200_000;
 

@@ -10,10 +10,9 @@ import type { Envelope } from "../body/envelope.ts";
 import { type CallerIdentity, recordCheck } from "@vitrine/kafka-client";
 import { parameterProblem } from "../query.ts";
 import type { Acks, Failure, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
+import { ProblemError, problemOf, refuse } from "@vitrine/operations";
 import { partitionFor } from "./write-options.ts";
 import type { WriteOptions } from "./write-options.ts";
-import { ProblemError, refuse } from "../problem-error.ts";
-import { problemOf } from "../failure-problems.ts";
 
 export interface WholeWrite {
   readonly topic: TopicInfo;

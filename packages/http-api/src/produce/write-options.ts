@@ -7,7 +7,7 @@ import { SEPARATORS } from "../body/csv/csv-head.ts";
 import { fail, noPartition } from "@vitrine/kafka-client";
 import { DURATION, durationMs } from "../query.ts";
 import type { Acks, Producer } from "@vitrine/kafka-client";
-import { refuse } from "../problem-error.ts";
+import { refuse } from "@vitrine/operations";
 
 export const WriteQuery = Type.Object(
   {

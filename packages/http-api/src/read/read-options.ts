@@ -7,11 +7,11 @@ import type { Static } from "typebox";
 import { fail, noPartition } from "@vitrine/kafka-client";
 import { DURATION, durationMs, parameterProblem } from "../query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
+import { refuse } from "@vitrine/operations";
 import { parseDateMs } from "../parse-date.ts";
 import { VALUE_FORMATS } from "./format.ts";
 import type { ValueFormat } from "./format.ts";
 import { decodeCompactCursor } from "./compact-cursor.ts";
-import { refuse } from "../problem-error.ts";
 
 export const ReadQuery = Type.Object(
   {

@@ -7,20 +7,20 @@ import type { Problem } from "@vitrine/api";
 import type { ErrorName, Position } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import {
-  nextMetadata,
+  Admin,
   earlierPositions,
-  fetchFromLeader,
   EARLIEST,
-  LATEST,
-  listOffsets,
+  fetchFromLeader,
   isForGood,
+  LATEST,
+  type LogRecord,
+  type PartitionChunk,
+  sleep,
   startPositions,
   unreadable,
 } from "@vitrine/kafka-client";
-import type { PartitionChunk, LogRecord } from "@vitrine/kafka-client";
+import { problemOf, refuse } from "@vitrine/operations";
 import type { ReadOptions } from "./read-options.ts";
-import { refuse } from "../problem-error.ts";
-import { problemOf } from "../failure-problems.ts";
 
 /** How long a read waits for leaders to say where it begins: without that there is no answer, and a silent leader has a successor sooner. */
 const START_RETRY_TIMEOUT_MS = 5_000;
@@ -125,7 +125,7 @@ class ClosedRead {
         if (this.#failed.size > 0) {
           const hopeless = [...this.#failed.values()].every(isForGood);
           if (hopeless || performance.now() >= retryDeadlineMs || this.#count > 0) break;
-          await nextMetadata(this.#engine, Math.min(100, retryDeadlineMs - performance.now()));
+          await sleep(Math.min(100, retryDeadlineMs - performance.now()), undefined, this.#engine);
         }
       }
     }
@@ -280,8 +280,8 @@ class ClosedRead {
   async #outOfRange(part: PartRead): Promise<void> {
     const ask = { partitions: [part.partition], isolation: this.#options.isolation, timeoutMs: 2_000 };
     const [first, last] = await Promise.all([
-      listOffsets(this.#engine, this.#topic, { ...ask, timestamp: EARLIEST }),
-      listOffsets(this.#engine, this.#topic, { ...ask, timestamp: LATEST }),
+      new Admin(this.#engine).listOffsets(this.#topic, { ...ask, timestamp: EARLIEST }),
+      new Admin(this.#engine).listOffsets(this.#topic, { ...ask, timestamp: LATEST }),
     ]);
     const logStart = first.get(part.partition)!;
     const end = last.get(part.partition)!;

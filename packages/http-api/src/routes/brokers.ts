@@ -6,7 +6,7 @@ import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { refuse } from "../problem-error.ts";
+import { refuse } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import { AtQuery, clusterAt, contextAt, contextOf } from "../past/cluster-at.ts";
 import { ListQuery, page } from "./page.ts";

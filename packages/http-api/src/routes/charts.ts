@@ -6,7 +6,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { type ChartRow, CLUSTER_SERIES, GROUP_SERIES, MINUTE_MS, TOPIC_SERIES } from "@vitrine/live";
-import { refuse } from "../problem-error.ts";
+import { refuse } from "@vitrine/operations";
 import { negotiate } from "../negotiation.ts";
 import { DURATION, durationMs } from "../query.ts";
 import { InTypes, replies, TopicParams } from "./schemas.ts";

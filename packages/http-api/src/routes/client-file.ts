@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { FastifyInstance } from "fastify";
 import { httpProblem } from "@vitrine/api";
-import { refuse } from "../problem-error.ts";
+import { refuse } from "@vitrine/operations";
 import { isNotModified } from "../etag.ts";
 
 /** Serves the built file; it is read once, for a process outlives no build of its own. */

@@ -1,12 +1,12 @@
 /** PATCH /cluster: sets the cluster's display name and colour. */
 import { ClusterReply, LabelClusterBody, httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
+import { refuse } from "@vitrine/operations";
 import { refuseWhereAttached } from "../attached.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { clusterReply } from "./brokers.ts";
 import { bodies, replies } from "./schemas.ts";
-import { refuse } from "../problem-error.ts";
 
 function notSeen() {
   return httpProblem({

@@ -5,10 +5,7 @@ import type { Engine } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { httpProblem } from "@vitrine/api";
-import { readClusterPath } from "../clusters/cluster-path.ts";
 import type { RouteOptions, HttpContext } from "../options.ts";
-import { refuse } from "../problem-error.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
 

@@ -8,7 +8,7 @@ import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { Admin, findTopic } from "@vitrine/kafka-client";
-import { alterTopicConfig, configEntries, wouldDelete } from "@vitrine/operations";
+import { alterTopicConfig, configEntries, refuse, withSideEffects, wouldDelete } from "@vitrine/operations";
 import { readJson } from "../body/read-json.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../if-match.ts";
 import type { HttpContext } from "../options.ts";
@@ -16,7 +16,6 @@ import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
 import { NodeParams } from "./brokers.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
-import { refuse, withSideEffects } from "../problem-error.ts";
 
 const ConfigQuery = Type.Object(
   {

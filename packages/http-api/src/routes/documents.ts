@@ -5,10 +5,10 @@ import type { FastifyInstance, FastifyReply } from "fastify";
 import { httpProblem, problemSlug } from "@vitrine/api";
 import { ERRORS } from "@vitrine/core";
 import Type from "typebox";
+import { refuse } from "@vitrine/operations";
 import { apiPage } from "../docs/api-page.ts";
 import { QUERY_CHARS_MAX } from "../docs/html.ts";
 import type { Manual } from "../docs/manual.ts";
-import { refuse } from "../problem-error.ts";
 import { openApiText } from "../openapi.ts";
 import type { RouteOptions } from "../options.ts";
 

@@ -12,8 +12,8 @@ import {
 import Type from "typebox";
 import type { Static } from "typebox";
 import { readJson } from "../body/read-json.ts";
-import { asOffsets, findTopic } from "@vitrine/kafka-client";
-import { groupDetail } from "@vitrine/operations";
+import { findTopic } from "@vitrine/kafka-client";
+import { asOffsets, groupDetail } from "@vitrine/operations";
 import { holderOf, passToBroker } from "../groups/member-forward.ts";
 import type { MemberSession, PollResult } from "../groups/member-session.ts";
 import { negotiate } from "../negotiation.ts";

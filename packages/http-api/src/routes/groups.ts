@@ -19,22 +19,17 @@ import type { Engine } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { readJson } from "../body/read-json.ts";
+import { type Admin, type Committed, fail, findTopic, type OffsetToCommit, unknownGroup } from "@vitrine/kafka-client";
 import {
-  type Admin,
   asOffsets,
-  type Committed,
-  fail,
-  findTopic,
-  type OffsetToCommit,
-  unknownGroup,
-} from "@vitrine/kafka-client";
-import {
   deleteOffsets,
   existingOffsets,
   groupDetail,
   groupLag,
   groupSummaries,
+  refuse,
   resetOffsets,
+  withSideEffects,
 } from "@vitrine/operations";
 import { isNotModified } from "../etag.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";
@@ -43,7 +38,6 @@ import { checkIfMatch, IfMatchHeaders, tagOf } from "../if-match.ts";
 import type { HttpContext } from "../options.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
 import { bodies, replies } from "./schemas.ts";
-import { refuse, withSideEffects } from "../problem-error.ts";
 
 export const GroupParams = Type.Object({
   group: Type.String({ maxLength: 1_000, description: "the group id (group.id), percent-encoded if necessary" }),

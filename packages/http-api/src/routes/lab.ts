@@ -15,12 +15,11 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { closest } from "@vitrine/core";
-import type { Lab } from "@vitrine/operations";
+import { type Lab, refuse } from "@vitrine/operations";
 import type { HttpContext, RequestContext, RouteOptions } from "../options.ts";
 import { StreamReply } from "../stream-reply.ts";
 import { preflightOf, topicDefaults } from "./process-control.ts";
 import { InTypes, NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
-import { refuse } from "../problem-error.ts";
 
 const LabParams = Type.Object({ scenario: Type.String({ description: LAB_SCENARIO_NAMES.join(", ") }) });
 const LabQuery = Type.Object(

@@ -1,21 +1,20 @@
 /** Reads one record by offset, as an envelope or as its original value. */
-import { kafkaProblem, offsetOutOfRange, ReadReply } from "@vitrine/api";
+import { kafkaProblem, ReadReply } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import { findTopic, startPositions, type LogRecord } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
+import { refuse } from "@vitrine/operations";
 import { isJson } from "../body/json-scanner.ts";
 import { attributesOut } from "../cloud-events.ts";
 import { isNotModified } from "../etag.ts";
 import type { RequestContext } from "../options.ts";
-import { refuse } from "../problem-error.ts";
 import { checkQuota } from "../quota.ts";
 import { decodingTag, recordCacheHeaders } from "../read/caching.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord } from "../read/record-json.ts";
-import { readOptions, ReadQuery } from "../read/read-options.ts";
-import { readRecords } from "../read/read-records.ts";
+import { ReadQuery } from "../read/read-options.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
 import type { TailGate } from "../tail-gate.ts";
 import { InTypes, PartitionParams, replies } from "./schemas.ts";

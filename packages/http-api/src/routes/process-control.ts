@@ -11,10 +11,9 @@ import type { Static } from "typebox";
 import { afterCatchingUp } from "../catching-up.ts";
 import { Admin } from "@vitrine/kafka-client";
 import { closest } from "@vitrine/core";
-import type { ProcessControl, ProcessResult } from "@vitrine/operations";
+import { type ProcessControl, type ProcessResult, refuse } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { replies } from "./schemas.ts";
-import { refuse } from "../problem-error.ts";
 
 const ActionParams = Type.Object({
   id: Type.Integer({ minimum: 0, maximum: 2_147_483_647 }),

@@ -18,6 +18,7 @@ import { type CallerIdentity } from "@vitrine/kafka-client";
 import type { StreamSource } from "../produce/stream-run.ts";
 import { checkQuota } from "../quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
+import { refuse } from "@vitrine/operations";
 import { produceStream } from "../produce/stream.ts";
 import { produceWhole } from "../produce/whole-body.ts";
 import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.ts";
@@ -26,7 +27,6 @@ import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers
 import { encodeAll, encodeEach, withSchemaOf } from "../schemas/write-with-schema.ts";
 import { NO_CONTENT_SCHEMA, TopicParams, bodies, replies } from "./schemas.ts";
 import { UNCHOSEN, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
-import { refuse } from "../problem-error.ts";
 
 const PartitionParams = Type.Object({
   topic: Type.String(),

@@ -13,9 +13,9 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { readJson } from "../body/read-json.ts";
 import { fail, noPartition, findTopic } from "@vitrine/kafka-client";
+import { refuse } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { bodies, replies } from "./schemas.ts";
-import { refuse } from "../problem-error.ts";
 
 const DryRun = { dry_run: Type.Optional(Type.Boolean({ description: "report the effect without applying it" })) };
 const DryRunQuery = Type.Object(DryRun, { additionalProperties: false });

@@ -5,7 +5,7 @@ import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable } from "@vitrine/kafka-client";
-import { type FoundRecord, TopicSearch } from "@vitrine/operations";
+import { type FoundRecord, refuse, TopicSearch } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import { parameterProblem } from "../query.ts";
 import type { ValueFormat } from "../read/format.ts";
@@ -14,7 +14,6 @@ import { inFormatEach } from "../schemas/decoded-records.ts";
 import { POSITION_HEADERS_MAX } from "../read/position-headers.ts";
 import { ReadQuery } from "../read/read-options.ts";
 import { planOf } from "../search/search-plan.ts";
-import { refuse } from "../problem-error.ts";
 
 const LIMIT_DEFAULT = 500;
 const BYTES_DEFAULT = 1024 * 1024;

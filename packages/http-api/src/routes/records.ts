@@ -6,6 +6,7 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { readJson } from "../body/read-json.ts";
 import { earlierPositions, findTopic, refreshTopic } from "@vitrine/kafka-client";
+import { refuse } from "@vitrine/operations";
 import { isNotModified } from "../etag.ts";
 import { negotiate } from "../negotiation.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
@@ -25,7 +26,6 @@ import { followNdjson, followSse, followValues } from "../tail-reply.ts";
 import type { TailGate } from "../tail-gate.ts";
 import { recordsOfKey, RecordsQuery } from "./records-of-key.ts";
 import { InTypes, PartitionParams, TopicParams, bodies, replies } from "./schemas.ts";
-import { refuse } from "../problem-error.ts";
 
 const ReadHeaders = { prefer: "prefer", resume: "last-event-id" } as const;
 const RecordTypes = ["application/json", "application/x-ndjson", "text/event-stream"] as const;

@@ -1,8 +1,7 @@
 /** POST /reset: returns an ephemeral cluster to its initial state in milliseconds, without a restart. */
 import { httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
-import { resetCluster } from "@vitrine/operations";
-import { refuse, withSideEffects } from "../problem-error.ts";
+import { refuse, resetCluster, withSideEffects } from "@vitrine/operations";
 import type { RouteOptions } from "../options.ts";
 import { NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 

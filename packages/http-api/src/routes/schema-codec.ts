@@ -2,9 +2,9 @@
 import { DecodeBody, DecodeReply, EncodeBody, EncodeReply } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import type { Static } from "typebox";
+import { refuse } from "@vitrine/operations";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
-import { refuse } from "../problem-error.ts";
 import { encodingProblem, registryOf, writerOf } from "../schemas/write-with-schema.ts";
 import { bodies, replies, TopicParams } from "./schemas.ts";
 

@@ -13,14 +13,13 @@ import { envelopeLine } from "../read/envelope-line.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
 import { ReadQuery } from "../read/read-options.ts";
-import { type FoundRecord, TopicSearch } from "@vitrine/operations";
+import { type FoundRecord, problemOf, TopicSearch } from "@vitrine/operations";
 import { unreadable, findTopic } from "@vitrine/kafka-client";
 import { planOf } from "../search/search-plan.ts";
 import { StreamReply } from "../stream-reply.ts";
 import { wireRecord } from "../subscriptions/wire-record.ts";
 import type { TailGate } from "../tail-gate.ts";
 import { bodies, InTypes, replies, TopicParams } from "./schemas.ts";
-import { problemOf } from "../failure-problems.ts";
 
 const LIMIT_DEFAULT = 500;
 /** How often a search that finds nothing says how far it is. */

@@ -2,7 +2,7 @@
 import type { FastifyInstance } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import Type from "typebox";
-import { refuse } from "../problem-error.ts";
+import { refuse } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { replies } from "./schemas.ts";
 

@@ -1,6 +1,7 @@
 /** Determines from the content type and query whether a body is a record stream, and how to split and parse it. */
 import { httpProblem } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
+import { refuse } from "@vitrine/operations";
 import { CsvCutter } from "../body/csv/csv-cutter.ts";
 import type { CsvPiece } from "../body/csv/csv-cutter.ts";
 import { SEPARATORS } from "../body/csv/csv-head.ts";
@@ -9,7 +10,6 @@ import type { Envelope } from "../body/envelope.ts";
 import { LineCutter } from "../body/line-cutter.ts";
 import type { MediaType } from "../body/media-type.ts";
 import { textLine } from "../body/not-utf8.ts";
-import { refuse } from "../problem-error.ts";
 import type { StreamSource } from "../produce/stream-run.ts";
 import type { ValuesQuery, WriteOptions } from "../produce/write-options.ts";
 import { parameterProblem } from "../query.ts";

@@ -7,13 +7,12 @@ import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { Admin, checkName, fail, findTopic, noPartition, unknownTopic } from "@vitrine/kafka-client";
-import { leaderEpochs, logBounds, putTopic } from "@vitrine/operations";
+import { leaderEpochs, logBounds, putTopic, refuse, withSideEffects } from "@vitrine/operations";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
-import { refuse, withSideEffects } from "../problem-error.ts";
 
 /** Answers to `dry_run=1`. */
 const WouldCreate = Type.Object({ topic: Type.String(), would_create: Type.Boolean() });

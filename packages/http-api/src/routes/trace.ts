@@ -5,6 +5,7 @@ import type { PartitionInfo, TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable, noPartition, findTopic } from "@vitrine/kafka-client";
+import { refuse } from "@vitrine/operations";
 import { HOP, passToBroker } from "../groups/member-forward.ts";
 import type { RouteOptions, RequestContext } from "../options.ts";
 import { credentialsOf } from "../pass-on.ts";
@@ -15,7 +16,6 @@ import type { CommitLine } from "../trace/commit-lines.ts";
 import type { RecordFollower } from "../trace/record-follower.ts";
 import { beginTrace, tellTrace } from "../trace/record-trace.ts";
 import { InTypes, PartitionParams, replies } from "./schemas.ts";
-import { refuse } from "../problem-error.ts";
 
 const TraceQuery = Type.Object(
   {

@@ -7,8 +7,8 @@ import { httpProblem } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
+import { refuse } from "@vitrine/operations";
 import { NoAnswer, passOn } from "../pass-on.ts";
-import { refuse } from "../problem-error.ts";
 
 /** Name to address; null: its port could not be had. */
 export type ServiceAddresses = Readonly<Partial<Record<string, string | null>>>;

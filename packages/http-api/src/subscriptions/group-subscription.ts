@@ -16,14 +16,14 @@ import { objectOf, ownValue } from "@vitrine/core";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
 import { groupFailure, byTopic } from "@vitrine/kafka-client";
 import type { RecordTail, OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
+import { problemOf, refuse } from "@vitrine/operations";
 import { CreditWindow } from "./credit-window.ts";
 import type { GroupListener, GroupMembership } from "./group-membership.ts";
 import { recordFilter } from "./record-filter.ts";
 import { type PumpHost, RecordPump } from "./record-pump.ts";
 import type { RecordSource } from "./record-source.ts";
 import type { RecordSocket } from "./record-subscription.ts";
-import { refuse, toProblem } from "../problem-error.ts";
-import { problemOf } from "../failure-problems.ts";
+import { toProblem } from "../problem-error.ts";
 
 const DEFAULT_MAX_WAIT_MS = 20;
 const DEFAULT_GRACE_MS = 10_000;

@@ -2,12 +2,12 @@ import { lagOf, type Position } from "@vitrine/core";
 import { formatCursor, formatPosition, type Problem, type SubId } from "@vitrine/api";
 import { toProblem } from "../problem-error.ts";
 import type { RecordTail, TailEvent, TailStart } from "@vitrine/kafka-client";
+import { problemOf } from "@vitrine/operations";
 import type { RecordDecoder } from "../schemas/decoded-records.ts";
 import { Latch } from "./latch.ts";
 import type { RecordFilter } from "./record-filter.ts";
 import { Sampler } from "./sampler.ts";
 import { wireRecord } from "./wire-record.ts";
-import { problemOf } from "../failure-problems.ts";
 
 type RecordsEvent = Extract<TailEvent, { type: "records" }>;
 

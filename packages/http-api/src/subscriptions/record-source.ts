@@ -1,14 +1,7 @@
 import type { Engine } from "@vitrine/engine";
 import type { RequestContext } from "../options.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
-import {
-  EARLIEST,
-  LATEST,
-  listOffsets,
-  openRecordTail,
-  type RecordTail,
-  type TailOptions,
-} from "@vitrine/kafka-client";
+import { Admin, EARLIEST, LATEST, openRecordTail, type RecordTail, type TailOptions } from "@vitrine/kafka-client";
 
 /** Partition to offset; partitions whose leader did not answer are left out. */
 export interface LogBounds {
@@ -49,7 +42,7 @@ async function boundsOf(
   const ask = { partitions, isolation, timeoutMs: BOUNDS_MS };
   const [start, end] = await Promise.all(
     [EARLIEST, LATEST].map(async (timestamp) => {
-      const listed = await listOffsets(engine, topic, { ...ask, timestamp });
+      const listed = await new Admin(engine).listOffsets(topic, { ...ask, timestamp });
       return new Map(
         [...listed].flatMap(([partition, { offset }]) => (offset < 0 ? [] : [[partition, offset] as const])),
       );

@@ -9,8 +9,8 @@ import {
   httpProblem,
 } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
-import { ProblemError, refuse } from "../problem-error.ts";
 import type { RecordTail, TailOptions, TailStart } from "@vitrine/kafka-client";
+import { ProblemError, refuse } from "@vitrine/operations";
 import { CreditWindow } from "./credit-window.ts";
 import { recordFilter } from "./record-filter.ts";
 import type { LogBounds, RecordSource } from "./record-source.ts";

@@ -6,6 +6,7 @@ import { httpProblem, kafkaProblem, type Problem } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import type { AddressedEnvelope } from "../body/envelope.ts";
 import {
+  Admin,
   byTopic,
   fail,
   type Failure,
@@ -13,17 +14,14 @@ import {
   type NewRecord,
   type Producer,
   recordCheck,
-  stableOffsets,
-  within,
 } from "@vitrine/kafka-client";
+import { foreseenProblem, ProblemError, problemOf, refuse } from "@vitrine/operations";
 import { type MemberIdentity, notCommitted } from "../groups/member-identity.ts";
 import type { TopicMaker } from "../produce/auto-create.ts";
 import { partitionFor } from "../produce/write-options.ts";
 import type { ProducerPool } from "./producer-pool.ts";
 import type { OffsetOfGroup, TransactionBody } from "./transaction-body.ts";
 import { untilReadable, type WrittenRange } from "./until-readable.ts";
-import { foreseenProblem, ProblemError, refuse } from "../problem-error.ts";
-import { problemOf } from "../failure-problems.ts";
 
 /** Markers take a few milliseconds, or as long as a leader election. */
 const SETTLED_MS = 10_000;
@@ -78,7 +76,7 @@ export async function runTransaction(
   // The caller may read the offsets or the records next. The commit stands even if this wait fails.
   const settled = Array.from(
     Map.groupBy(offsets, (offset) => offset.group),
-    ([group, of]) => stableOffsets(engine, group, { only: byTopic(of), isWanted: within(SETTLED_MS) }),
+    ([group, of]) => new Admin(engine).fetchStableOffsets(group, { only: byTopic(of), timeoutMs: SETTLED_MS }),
   );
   await Promise.allSettled([...settled, untilReadable(engine, ranges)]);
   return ranges;

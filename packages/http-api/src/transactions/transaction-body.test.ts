@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ProblemError } from "../problem-error.ts";
+import { ProblemError } from "@vitrine/operations";
 import { parseTransactionBody } from "./transaction-body.ts";
 
 const offsets = { billing: { orders: { 0: 42 } } };

@@ -4,9 +4,9 @@
  */
 import type { OffsetsByTopic } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
+import { asOffsets } from "@vitrine/operations";
 import { type AddressedEnvelope, parseAddressedRecords, withPosition, wrong } from "../body/envelope.ts";
 import { scanText, walkObject, type Span } from "../body/json-scanner.ts";
-import { asOffsets } from "@vitrine/kafka-client";
 import type { MemberIdentity } from "../groups/member-identity.ts";
 
 /** The next offset to read of a partition, for a group. */

@@ -3,7 +3,7 @@
  * response immediately.
  */
 import type { Engine } from "@vitrine/engine";
-import { LATEST, listOffsets, pollUntil } from "@vitrine/kafka-client";
+import { Admin, LATEST, pollUntil } from "@vitrine/kafka-client";
 
 /** A transaction of somebody else that is open in the same partition may hold readers back for much longer. */
 const READABLE_MS = 2_000;
@@ -28,7 +28,7 @@ async function unreadable(
   const topic = engine.topic(name);
   if (!topic) return [];
   const partitions = [...new Set(ranges.map(({ partition }) => partition))];
-  const ends = await listOffsets(engine, topic, {
+  const ends = await new Admin(engine).listOffsets(topic, {
     partitions,
     timestamp: LATEST,
     isolation: "committed",

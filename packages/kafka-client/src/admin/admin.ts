@@ -8,7 +8,7 @@ import type { TopicPartition } from "@vitrine/group-member";
 import { awaitMetadata, type ChangeOptions } from "../admin-call.ts";
 import { fail } from "../failure.ts";
 import type { OffsetToCommit } from "../groups/commit-offsets.ts";
-import { committedOffsets, offsetsOnceStable } from "../groups/group-reads.ts";
+import { committedOffsets, stableOffsets, type StableOffsetsQuery } from "../groups/group-reads.ts";
 import { listOffsets, type OffsetsQuestion } from "../read/list-offsets.ts";
 import { type LeaderQuestion, offsetsOfLeader } from "../read/offsets-of-leader.ts";
 import * as clients from "./clients.ts";
@@ -19,6 +19,7 @@ import * as logs from "./logs.ts";
 import * as replicas from "./replicas.ts";
 import * as topics from "./topics.ts";
 import * as transactions from "./transactions.ts";
+import { groupFailure } from "../groups/coordinator-call.ts";
 
 type PartitionsByTopic = Readonly<Record<string, readonly number[]>>;
 type Validation = Pick<ChangeOptions, "validateOnly">;
@@ -33,6 +34,11 @@ export class Admin {
   /** Waits up to five seconds until the metadata, or that of the named topics, shows a change. Returns whether it does. */
   awaitMetadata(isVisible: () => boolean, names: readonly string[] | null = null) {
     return awaitMetadata(this.engine, isVisible, names);
+  }
+
+  /** A broker's current error code for the topic, bypassing the cached metadata. "NONE" means that it exists. */
+  topicError(name: string) {
+    return topics.topicError(this.engine, name);
   }
 
   /** Returns once every partition has a leader, or false if the topic already exists. */
@@ -161,9 +167,13 @@ export class Admin {
     return committedOffsets(this.engine, groupId, only);
   }
 
-  /** All committed offsets, once no open transaction has pending ones (KIP-447). Waits up to five seconds. */
-  fetchStableOffsets(groupId: string) {
-    return offsetsOnceStable(this.engine, groupId);
+  /** The same, once no open transaction has pending offsets (KIP-447). By default it waits up to five seconds. */
+  async fetchStableOffsets(groupId: string, query: StableOffsetsQuery = {}) {
+    const message = `an open transaction has pending offset commits for group ${groupId}`;
+    return (
+      (await stableOffsets(this.engine, groupId, query)) ??
+      fail(groupFailure("UNSTABLE_OFFSET_COMMIT", groupId, message))
+    );
   }
 
   /** Commits offsets for a group without members, and creates the group if necessary. */

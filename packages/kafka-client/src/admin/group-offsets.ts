@@ -4,7 +4,13 @@ import type { Engine } from "@vitrine/engine";
 import { ApiKey, newOffsetCommitRequest, newOffsetDeleteRequest } from "@vitrine/protocol/types";
 import { Attempts } from "../attempts.ts";
 import { fail } from "../failure.ts";
-import { commitsAny, commitTopics, firstError, type OffsetToCommit, passingOf } from "../groups/commit-offsets.ts";
+import {
+  commitsAny,
+  commitTopics,
+  firstError,
+  type OffsetToCommit,
+  retriableErrorOf,
+} from "../groups/commit-offsets.ts";
 import { coordinatorCall, groupFailure } from "../groups/coordinator-call.ts";
 import { byTopic, committedOffsets } from "../groups/group-reads.ts";
 import { findGroup, unknownGroup } from "./groups.ts";
@@ -14,7 +20,7 @@ export async function alterOffsets(engine: Engine, groupId: string, offsets: rea
   const { body } = await coordinatorCall(engine, groupId, {
     apiKey: ApiKey.OffsetCommit,
     body: newOffsetCommitRequest({ groupId, topics: commitTopics(offsets) }),
-    errorOf: passingOf,
+    errorOf: retriableErrorOf,
     attempts,
   });
   const failed = firstError(body);

@@ -1,15 +1,17 @@
 /** Creates, extends and deletes topics. Each change returns once this process's metadata shows it. */
-import { errorFromCode, errorInfo, type Uuid, ZERO_UUID } from "@vitrine/core";
+import { errorFromCode, errorInfo, type ErrorName, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import {
   ApiKey,
   newCreatePartitionsRequest,
   newCreateTopicsRequest,
   newDeleteTopicsRequest,
+  newMetadataRequest,
 } from "@vitrine/protocol/types";
 import {
   ADMIN_MS,
   awaitMetadata,
+  brokerCall,
   type ChangeOptions,
   check,
   controllerCall,
@@ -28,6 +30,12 @@ export interface TopicSpec {
   /** Replicas by partition number. Without them the controller assigns the replicas. */
   readonly assignments?: Readonly<Record<string, readonly number[]>>;
   readonly configs: Readonly<Record<string, string>>;
+}
+
+export async function topicError(engine: Engine, name: string): Promise<ErrorName> {
+  const request = newMetadataRequest({ topics: [{ name, topicId: ZERO_UUID }], allowAutoTopicCreation: false });
+  const { topics } = await brokerCall(engine, ApiKey.Metadata, request, null);
+  return errorFromCode(topics[0]?.errorCode ?? 0).name;
 }
 
 function creatableTopic({ name, partitions, replicationFactor, assignments = {}, configs }: TopicSpec) {

@@ -8,7 +8,6 @@ import { byTopic, stableOffsets } from "../groups/group-reads.ts";
 import { LATEST, listOffsets } from "../read/list-offsets.ts";
 import { startPositions } from "../read/start-position.ts";
 import { findTopic } from "../topic-lookup.ts";
-import { within } from "../until-settled.ts";
 import type { ConsumerOptions, Isolation } from "./options.ts";
 import type { OffsetReset, TopicPosition } from "./state/types.ts";
 
@@ -62,7 +61,7 @@ export class StartOffsets {
     commit: (positions: readonly TopicPosition[]) => Promise<unknown>,
   ): Promise<TopicPosition[] | null> {
     const { groupId, offsetReset, wasRecreated } = this.#options;
-    const query = { only: byTopic(partitions), isWanted: within(STABLE_TIMEOUT_MS) };
+    const query = { only: byTopic(partitions), timeoutMs: STABLE_TIMEOUT_MS };
     const commits = await stableOffsets(this.#engine, groupId, query);
     if (commits === null) return null;
     const committed = new Map(commits.map((row) => [partitionId(row), row]));

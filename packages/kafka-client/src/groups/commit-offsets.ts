@@ -1,12 +1,12 @@
 /** Builds OffsetCommit requests and interprets their responses. */
-import { errorFromCode, objectOf } from "@vitrine/core";
+import { errorFromCode } from "@vitrine/core";
 import {
   newOffsetCommitRequestOffsetCommitRequestPartition,
   newOffsetCommitRequestOffsetCommitRequestTopic,
   type OffsetCommitRequest,
   type OffsetCommitResponse,
 } from "@vitrine/protocol/types";
-import { isPassing } from "./coordinator-call.ts";
+import { isRetriableCoordinatorError } from "./coordinator-call.ts";
 
 /** An offset to commit: the next one to read. */
 export interface OffsetToCommit {
@@ -40,7 +40,7 @@ export function commitsAny(body: OffsetCommitResponse): boolean {
   return body.topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode === 0));
 }
 
-/** The first partition that was refused; null: all were taken. */
+/** The first rejected partition; null if all were committed. */
 export function firstError(body: OffsetCommitResponse) {
   for (const topic of body.topics) {
     for (const row of topic.partitions) {
@@ -52,17 +52,8 @@ export function firstError(body: OffsetCommitResponse) {
   return null;
 }
 
-/** The code of the first refusal that may pass, else 0. */
-export function passingOf(body: OffsetCommitResponse): number {
+/** The first retriable error code, or 0. */
+export function retriableErrorOf(body: OffsetCommitResponse): number {
   const codes = body.topics.flatMap((topic) => topic.partitions.map((row) => row.errorCode));
-  return codes.find((code) => code !== 0 && isPassing(errorFromCode(code).name)) ?? 0;
-}
-
-/** Offsets by topic and partition. */
-export function asOffsets(
-  rows: Iterable<{ readonly topic: string; readonly partition: number; readonly offset: number }>,
-): Record<string, Record<string, number>> {
-  const topics = Map.groupBy(rows, ({ topic }) => topic);
-  const offsets = (of: typeof rows) => objectOf(Array.from(of, ({ partition, offset }) => [String(partition), offset]));
-  return objectOf(Array.from(topics, ([topic, of]) => [topic, offsets(of)]));
+  return codes.find((code) => code !== 0 && isRetriableCoordinatorError(errorFromCode(code).name)) ?? 0;
 }

@@ -13,11 +13,11 @@ import { Attempts } from "../attempts.ts";
 import { fail, type Failure, type FailureDetails, type FailureFacts, failureOf, unserved } from "../failure.ts";
 import { Backoff } from "../backoff.ts";
 
-const ASK_MS = 5_000;
+const REQUEST_MS = 5_000;
 const BACKOFF_MS = 5;
 
-/** Errors that pass by themselves: the coordinator moves, loads, its log waits for replicas, or the producer's last transaction is still being ended. */
-const PASSING: ReadonlySet<ErrorName> = new Set<ErrorName>([
+/** The coordinator is moving or loading, its log lacks replicas, or the previous transaction is still ending. */
+const RETRIABLE: ReadonlySet<ErrorName> = new Set<ErrorName>([
   "COORDINATOR_LOAD_IN_PROGRESS",
   "COORDINATOR_NOT_AVAILABLE",
   "NOT_COORDINATOR",
@@ -36,11 +36,11 @@ const CHANGES: ReadonlySet<number> = new Set([
   ApiKey.EndTxn,
 ]);
 
-export function isPassing(error: ErrorName): boolean {
-  return PASSING.has(error);
+export function isRetriableCoordinatorError(error: ErrorName): boolean {
+  return RETRIABLE.has(error);
 }
 
-export interface CoordinatorAnswer<Body> {
+export interface CoordinatorResponse<Body> {
   readonly body: Body;
   readonly coordinator: NodeId;
 }
@@ -50,9 +50,9 @@ interface Subject {
   /** Of FindCoordinator. */
   readonly keyType: number;
   readonly key: string;
-  /** For sentences: `group billing`. */
+  /** For messages: `group billing`. */
   readonly label: string;
-  /** What the answer says about it, beside the coordinator. */
+  /** Details for failures. */
   readonly facts: FailureFacts;
   failureOf(error: ErrorName): Failure;
 }
@@ -69,14 +69,14 @@ interface CoordinatorRequest<K extends ApiKeyNumber> {
 }
 
 /**
- * Asks the coordinator of a group, again while the answer may change, for ten seconds at most. Only for requests of which a repeat does what
- * once does. `errorOf` gives the error code of an answer that decides whether to ask again. Fails where no answer came.
+ * Sends an idempotent request to a group's coordinator, and retries for up to ten seconds while there is no response or
+ * `errorOf` returns a retriable error code.
  */
 export function coordinatorCall<K extends ApiKeyNumber>(
   engine: Engine,
   groupId: string,
   request: CoordinatorRequest<K>,
-): Promise<CoordinatorAnswer<ResponseOf<K>>> {
+): Promise<CoordinatorResponse<ResponseOf<K>>> {
   const subject = {
     keyType: 0,
     key: groupId,
@@ -92,7 +92,7 @@ export function transactionCall<K extends ApiKeyNumber>(
   engine: Engine,
   transactionalId: string,
   request: CoordinatorRequest<K>,
-): Promise<CoordinatorAnswer<ResponseOf<K>>> {
+): Promise<CoordinatorResponse<ResponseOf<K>>> {
   const subject = {
     keyType: 1,
     key: transactionalId,
@@ -107,7 +107,7 @@ async function call<K extends ApiKeyNumber>(
   engine: Engine,
   subject: Subject,
   request: CoordinatorRequest<K>,
-): Promise<CoordinatorAnswer<ResponseOf<K>>> {
+): Promise<CoordinatorResponse<ResponseOf<K>>> {
   const backoff = new Backoff({ timeoutMs: ADMIN_MS, backoffMs: BACKOFF_MS, wakeOn: engine });
   const attempts = request.attempts ?? new Attempts();
   const isChange = request.attempts !== undefined || CHANGES.has(request.apiKey);
@@ -116,12 +116,12 @@ async function call<K extends ApiKeyNumber>(
     if (found.isFinal) fail(attempts.failure(subject.failureOf(found.error)));
     let failure: ErrorName | CallFailure = found.error;
     if (found.error === "NONE") {
-      const leftMs = Math.max(100, Math.min(ASK_MS, backoff.remainingMs));
+      const leftMs = Math.max(100, Math.min(REQUEST_MS, backoff.remainingMs));
       const to = { node: found.coordinator };
       const result = await engine.call(request.apiKey, request.body, { to, timeoutMs: leftMs });
       if (!result.ok && result.reason === "unserved") fail(attempts.failure(unserved(request.apiKey)));
       failure = result.ok ? errorFromCode(request.errorOf(result.body)).name : result.reason;
-      if (result.ok && !isPassing(failure as ErrorName)) {
+      if (result.ok && !isRetriableCoordinatorError(failure as ErrorName)) {
         if (request.attempts === undefined) attempts.checkResponse(result.body, subject.label);
         return { body: result.body, coordinator: found.coordinator };
       }
@@ -136,7 +136,7 @@ type Lookup =
   /** An error that is not retriable. */
   | { readonly isFinal: true; readonly error: ErrorName };
 
-/** Asks any living broker who coordinates it. */
+/** Asks the unfenced brokers in turn, until one responds. */
 async function findCoordinator(engine: Engine, subject: Subject, backoff: Backoff): Promise<Lookup> {
   const body = newFindCoordinatorRequest({ keyType: subject.keyType, coordinatorKeys: [subject.key] });
   let failure: ErrorName | CallFailure = "COORDINATOR_NOT_AVAILABLE";
@@ -153,7 +153,7 @@ async function findCoordinator(engine: Engine, subject: Subject, backoff: Backof
     }
     const found = result.body.coordinators[0] ?? result.body;
     const error = errorFromCode(found.errorCode).name;
-    if (error !== "NONE" && !isPassing(error)) return { isFinal: true, error };
+    if (error !== "NONE" && !isRetriableCoordinatorError(error)) return { isFinal: true, error };
     return { error, coordinator: error === "NONE" ? found.nodeId : -1 };
   }
   return { error: failure, coordinator: -1 };
@@ -170,12 +170,12 @@ function noCoordinator({ label, facts }: Subject, coordinator: NodeId, failure: 
   });
 }
 
-/** What an error means that a coordinator answered about a group. */
+/** The failure for a coordinator's error about a group. */
 export function groupFailure(error: ErrorName, groupId: string, message?: string, details?: FailureDetails): Failure {
   return failureOf(error, message ?? `group ${groupId}: ${errorInfo(error).message}`, {
     ...details,
     group: groupId,
-    // Kafka's flag is false, and yet the same request is taken as soon as the rebalance is over.
+    // Kafka does not mark it retriable, but the same request succeeds after the rebalance.
     ...(error === "REBALANCE_IN_PROGRESS" ? { retriable: true } : {}),
   });
 }

@@ -10,8 +10,8 @@ import {
   type OffsetFetchResponse,
 } from "@vitrine/protocol/types";
 import { fail } from "../failure.ts";
-import { untilSettled, within } from "../until-settled.ts";
-import { coordinatorCall, groupFailure, isPassing } from "./coordinator-call.ts";
+import { coordinatorCall, groupFailure, isRetriableCoordinatorError } from "./coordinator-call.ts";
+import { pollUntil } from "../retry.ts";
 
 /** Longer than a transaction usually takes. */
 const STABLE_MS = 5_000;
@@ -33,32 +33,24 @@ export interface Committed extends TopicPartition {
 
 type Partitions = Readonly<Record<string, readonly number[]>> | null;
 
-/** Committed offsets of a group: all, or of these partitions. Partitions without a commit are left out; a group that does not exist has none. */
+/** Partitions without a committed offset are omitted. */
 export async function committedOffsets(engine: Engine, groupId: string, only: Partitions = null): Promise<Committed[]> {
-  return (await askOffsets(engine, groupId, only, false)) ?? [];
+  return (await fetchOffsets(engine, groupId, only, false)) ?? [];
 }
 
-/**
- * The same where work goes on from them (KIP-447): while a transaction that is open has committed newer ones, it is asked again, as long as that is wanted.
- * null: it was open still.
- */
-export function stableOffsets(
-  engine: Engine,
-  groupId: string,
-  { only, isWanted }: { readonly only: Partitions; readonly isWanted: () => boolean },
-): Promise<Committed[] | null> {
-  return untilSettled(engine, () => askOffsets(engine, groupId, only, true), isWanted);
+export interface StableOffsetsQuery {
+  readonly only?: Partitions;
+  readonly timeoutMs?: number;
 }
 
-/** All of them, for a caller that waits some seconds; then it fails. */
-export async function offsetsOnceStable(engine: Engine, groupId: string): Promise<Committed[]> {
-  const committed = await stableOffsets(engine, groupId, { only: null, isWanted: within(STABLE_MS) });
-  const detail = `an open transaction has pending offset commits for group ${groupId}`;
-  return committed ?? fail(groupFailure("UNSTABLE_OFFSET_COMMIT", groupId, detail));
+/** Waits while an open transaction has pending commits (KIP-447). Returns null if it is still open at the timeout. */
+export function stableOffsets(engine: Engine, groupId: string, query: StableOffsetsQuery): Promise<Committed[] | null> {
+  const { only = null, timeoutMs = STABLE_MS } = query;
+  return pollUntil(() => fetchOffsets(engine, groupId, only, true), { timeoutMs, wakeOn: engine });
 }
 
-/** null: offsets have to be stable, and are not. */
-async function askOffsets(
+/** Null if stable offsets are required and a transaction has pending ones. */
+async function fetchOffsets(
   engine: Engine,
   groupId: string,
   only: Partitions,
@@ -76,14 +68,14 @@ async function askOffsets(
       groups: [newOffsetFetchRequestOffsetFetchRequestGroup({ groupId, topics })],
       requireStable,
     }),
-    errorOf: (reply) => deciding(reply),
+    errorOf: decidingError,
   });
   const group = body.groups[0];
   const error = errorFromCode(group?.errorCode ?? body.errorCode).name;
   if (error === "GROUP_ID_NOT_FOUND") return [];
   if (error !== "NONE") fail(groupFailure(error, groupId));
-  const answers = (group?.topics ?? []).flatMap((topic) => topic.partitions);
-  if (answers.some((row) => errorFromCode(row.errorCode).name === "UNSTABLE_OFFSET_COMMIT")) return null;
+  const results = (group?.topics ?? []).flatMap((topic) => topic.partitions);
+  if (results.some((row) => errorFromCode(row.errorCode).name === "UNSTABLE_OFFSET_COMMIT")) return null;
   const rows = (group?.topics ?? []).flatMap(({ name, partitions }) =>
     partitions
       .filter((row) => row.errorCode === 0 && row.committedOffset >= 0)
@@ -98,11 +90,14 @@ async function askOffsets(
   return rows.sort((a, b) => (a.topic < b.topic ? -1 : a.topic > b.topic ? 1 : a.partition - b.partition));
 }
 
-/** The error of the group, else the first of a partition that may pass. */
-function deciding(reply: OffsetFetchResponse): number {
-  const group = reply.groups[0];
-  if (group === undefined) return reply.errorCode;
+/** The group's error, or else the first retriable error of a partition. */
+function decidingError(response: OffsetFetchResponse): number {
+  const group = response.groups[0];
+  if (group === undefined) return response.errorCode;
   if (group.errorCode !== 0) return group.errorCode;
   const rows = group.topics.flatMap((topic) => topic.partitions);
-  return rows.find((row) => row.errorCode !== 0 && isPassing(errorFromCode(row.errorCode).name))?.errorCode ?? 0;
+  return (
+    rows.find((row) => row.errorCode !== 0 && isRetriableCoordinatorError(errorFromCode(row.errorCode).name))
+      ?.errorCode ?? 0
+  );
 }

@@ -19,10 +19,10 @@ import {
 } from "@vitrine/group-member";
 import { ApiKey, newOffsetCommitRequest } from "@vitrine/protocol/types";
 import { Attempts } from "../attempts.ts";
-import { nextMetadata } from "../metadata-wait.ts";
-import { commitsAny, commitTopics, firstError, type OffsetToCommit, passingOf } from "./commit-offsets.ts";
-import { coordinatorCall, isPassing } from "./coordinator-call.ts";
+import { commitsAny, commitTopics, firstError, type OffsetToCommit, retriableErrorOf } from "./commit-offsets.ts";
+import { coordinatorCall, isRetriableCoordinatorError } from "./coordinator-call.ts";
 import { whyInconsistent } from "./why-inconsistent.ts";
+import { sleep } from "../backoff.ts";
 
 export interface MemberHooks {
   /** The assignment is now `partitions`. Those in `added` start at their committed offsets. */
@@ -114,10 +114,10 @@ export class MemberDriver {
     for (;;) {
       const failed = await this.#commitOnce(offsets, fence, attempts);
       if (failed === null) return { ok: true };
-      const isRetriable = isPassing(failed.error) || failed.error === "STALE_MEMBER_EPOCH";
+      const isRetriable = isRetriableCoordinatorError(failed.error) || failed.error === "STALE_MEMBER_EPOCH";
       if (!isRetriable || this.member.state === "ended" || performance.now() >= deadline)
         return { ok: false, sideEffects: attempts.mayBeApplied ? "possible" : "none", ...failed };
-      await nextMetadata(this.#engine, RETRY_MS);
+      await sleep(RETRY_MS, undefined, this.#engine);
     }
   }
 
@@ -155,7 +155,7 @@ export class MemberDriver {
     }
     const failed = firstError(result.body);
     if (failed === null) return null;
-    const passing = passingOf(result.body);
+    const passing = retriableErrorOf(result.body);
     const error = passing === 0 ? failed.error : errorFromCode(passing).name;
     attempts.record(error);
     this.#step({ type: "commitRejected", error, generation });
@@ -223,7 +223,7 @@ export class MemberDriver {
     }
     const target = to === null ? this.#anyBroker() : { node: to };
     if (target === null) {
-      await nextMetadata(this.#engine, RETRY_MS);
+      await sleep(RETRY_MS, undefined, this.#engine);
       return this.#step({ type: "failed", call });
     }
     const options = { to: target, timeoutMs, longPoll };

@@ -12,7 +12,12 @@ import {
   type TxnOffsetCommitResponse,
 } from "@vitrine/protocol/types";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
-import { coordinatorCall, groupFailure, isPassing, transactionCall } from "../groups/coordinator-call.ts";
+import {
+  coordinatorCall,
+  groupFailure,
+  isRetriableCoordinatorError,
+  transactionCall,
+} from "../groups/coordinator-call.ts";
 import type { Delivery } from "./delivery.ts";
 import { retry } from "../retry.ts";
 import { type ProducerEpoch, TransactionState } from "./state/transaction-state.ts";
@@ -203,7 +208,7 @@ export class TransactionDriver {
       apiKey: ApiKey.TxnOffsetCommit,
       body: newTxnOffsetCommitRequest({ transactionalId, ...state.epoch, ...member, topics }),
       errorOf: (response) =>
-        rowsOf(response).find((row) => isPassing(errorFromCode(row.errorCode).name))?.errorCode ?? 0,
+        rowsOf(response).find((row) => isRetriableCoordinatorError(errorFromCode(row.errorCode).name))?.errorCode ?? 0,
     });
     const rejected = rowsOf(body).find((row) => row.errorCode !== 0);
     if (rejected === undefined) return;

@@ -5,12 +5,12 @@ import { errorInfo, isInTopic, type Position } from "@vitrine/core";
 import type { ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { fail, type Failure, failureOf } from "../failure.ts";
-import { nextMetadata } from "../metadata-wait.ts";
 import { partitionFacts, partitionState } from "../produce/write-failures.ts";
 import { lastStarts } from "./last-start.ts";
 import { DECOMPRESSION_ERRORS } from "./decompression-errors.ts";
 import { EARLIEST, LATEST, listOffsets } from "./list-offsets.ts";
 import type { ListedOffset } from "./offsets-of-leader.ts";
+import { sleep } from "../backoff.ts";
 
 export type TailStart =
   | { readonly from: "earliest" }
@@ -142,7 +142,9 @@ async function ask(
       return MAY_PASS.has(error) || (error === "timeout" && abandon.signal.aborted);
     });
     if (performance.now() >= question.deadline) break;
-    if (open.length > 0) await nextMetadata(engine, Math.min(100, question.deadline - performance.now()), [topic.name]);
+    if (open.length === 0) break;
+    engine.refreshMetadata?.([topic.name], "retry");
+    await sleep(Math.min(100, question.deadline - performance.now()), undefined, engine);
   }
   return found;
 }

@@ -1,5 +1,5 @@
 /** Converts the admin client's group descriptions and offsets to the types of the public API. */
-import type { GroupDetail, GroupMember, GroupSummary, PartitionsByTopic } from "@vitrine/api";
+import type { GroupDetail, GroupMember, GroupSummary, OffsetsByTopic, PartitionsByTopic } from "@vitrine/api";
 import { objectOf, ownValue } from "@vitrine/core";
 import type { Admin, GroupDescription, ListedGroup } from "@vitrine/kafka-client";
 
@@ -38,4 +38,13 @@ export function revokingOf(assigned: Partitions, target: Partitions): Partitions
     return [topic, partitions.filter((partition) => !kept.has(partition))] as const;
   });
   return objectOf(revoking.filter(([, partitions]) => partitions.length > 0));
+}
+
+/** Offsets by topic and partition. */
+export function asOffsets(
+  rows: Iterable<{ readonly topic: string; readonly partition: number; readonly offset: number }>,
+): OffsetsByTopic {
+  const topics = Map.groupBy(rows, ({ topic }) => topic);
+  const offsets = (of: typeof rows) => objectOf(Array.from(of, ({ partition, offset }) => [String(partition), offset]));
+  return objectOf(Array.from(topics, ([topic, of]) => [topic, offsets(of)]));
 }

@@ -5,8 +5,8 @@
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
 import { closest } from "@vitrine/core";
+import { refuse } from "@vitrine/operations";
 import { ENCODING_HINT, readAsWindows1252 } from "../not-utf8.ts";
-import { refuse } from "../../problem-error.ts";
 
 export interface CsvRow {
   /** Each byte of the UTF-8 text as one character (latin1), so that what is not UTF-8 can be told. */

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { ProblemError } from "../../problem-error.ts";
+import { ProblemError } from "@vitrine/operations";
 import { CsvCutter } from "./csv-cutter.ts";
 import type { CsvOptions } from "./csv-cutter.ts";
 

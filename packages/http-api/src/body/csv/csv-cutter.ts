@@ -5,7 +5,7 @@
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { CsvError, Parser } from "csv-parse";
-import { ProblemError, refuse } from "../../problem-error.ts";
+import { ProblemError, refuse } from "@vitrine/operations";
 import type { RecordCutter } from "../record-cutter.ts";
 import { Utf8Converter } from "../text-encoding.ts";
 import { CsvColumns } from "./csv-columns.ts";

@@ -3,7 +3,7 @@
  * and decides only if those rows are unambiguous. Excel's first line `sep=;` sets the separator and is not data.
  */
 import { httpProblem } from "@vitrine/api";
-import { refuse } from "../../problem-error.ts";
+import { refuse } from "@vitrine/operations";
 
 /** By the words of the query. */
 export const SEPARATORS: Readonly<Record<string, string>> = { comma: ",", semicolon: ";", tab: "\t", pipe: "|" };
