@@ -913,9 +913,6 @@ importers:
 
   packages/kafka-client:
     dependencies:
-      '@vitrine/api':
-        specifier: workspace:*
-        version: link:../api
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
@@ -1152,9 +1149,6 @@ importers:
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
       ajv:
         specifier: 'catalog:'
         version: 8.20.0
@@ -1168,6 +1162,9 @@ importers:
         specifier: 'catalog:'
         version: 2.10.0
     devDependencies:
+      '@vitrine/protocol':
+        specifier: workspace:*
+        version: link:../protocol
       avsc:
         specifier: 'catalog:'
         version: 5.7.9

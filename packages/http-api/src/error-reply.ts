@@ -8,7 +8,7 @@ import { closest, type ContainedErrors } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { foreseenProblem, ProblemError } from "@vitrine/operations";
 import { pathHint } from "./path-hint.ts";
-import { toProblem } from "./problem-error.ts";
+import { toProblem } from "./to-problem.ts";
 
 /** After which an EventSource comes back. */
 export const RETRY_MS = 2_000;

@@ -8,7 +8,7 @@ import { ownValue } from "@vitrine/core";
 import type { PastCluster } from "@vitrine/engine";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
-import { toProblem } from "./problem-error.ts";
+import { toProblem } from "./to-problem.ts";
 import type { LiveViews, RingEntry } from "@vitrine/live";
 import { snapBody, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/live";
 import { refuse } from "@vitrine/operations";

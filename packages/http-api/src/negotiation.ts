@@ -2,6 +2,8 @@
  * Content negotiation. A type named in the Accept header takes precedence, then `?accept=`, then wildcards; otherwise
  * the response is 406.
  */
+import { httpProblem } from "@vitrine/api";
+import { refuse } from "@vitrine/operations";
 
 interface Range {
   readonly type: string;

@@ -5,7 +5,7 @@ import { createServer } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
 import { afterReply, cutBody } from "./body/read-body.ts";
 import { problemText, sendProblem } from "./error-reply.ts";
-import { toProblem } from "./problem-error.ts";
+import { toProblem } from "./to-problem.ts";
 import type { HttpApiOptions } from "./options.ts";
 import { withoutPrefix } from "./path-prefix.ts";
 import { httpApi } from "./plugin.ts";

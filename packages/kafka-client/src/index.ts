@@ -25,20 +25,27 @@ export type { Reassignment } from "./admin/replicas.ts";
 export type { TopicSpec } from "./admin/topics.ts";
 export type { ListedTransaction, ProducerState, TransactionDescription } from "./admin/transactions.ts";
 export type { OffsetToCommit } from "./groups/commit-offsets.ts";
-export { type Committed, byTopic } from "./groups/group-reads.ts";
+export { type Committed, byTopic } from "./groups/fetch-offsets.ts";
 export { EARLIEST, LATEST } from "./read/list-offsets.ts";
 
 // Errors and retries
 export { Backoff, type RetryOptions, sleep } from "./backoff.ts";
 export { type Failure, type FailureReason, KafkaError, fail, failureOf } from "./failure.ts";
-export { groupFailure } from "./groups/coordinator-call.ts";
+export { groupFailure } from "./requests/coordinator-call.ts";
 export { isRetriable, pollUntil, retry } from "./retry.ts";
 
 // Topics in the cached metadata
-export { untilMetadata } from "./metadata-wait.ts";
-export { hiddenTopic } from "./rights.ts";
-export { storableTopicId } from "./topic-ids.ts";
-export { FRESHNESS_MS, checkName, findTopic, noPartition, refreshTopic, unknownTopic } from "./topic-lookup.ts";
+export { untilMetadata } from "./metadata/metadata-wait.ts";
+export { hiddenTopic } from "./metadata/authorization.ts";
+export { storableTopicId } from "./metadata/topic-ids.ts";
+export {
+  FRESHNESS_MS,
+  checkName,
+  findTopic,
+  noPartition,
+  refreshTopic,
+  unknownTopic,
+} from "./metadata/topic-lookup.ts";
 
 // Single fetches, for searches and point reads
 export { type PartitionChunk, fetchFromLeader } from "./read/fetch-leader.ts";

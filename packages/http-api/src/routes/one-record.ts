@@ -1,5 +1,5 @@
 /** Reads one record by offset, as an envelope or as its original value. */
-import { kafkaProblem, ReadReply } from "@vitrine/api";
+import { kafkaProblem, offsetOutOfRange, ReadReply } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import { findTopic, startPositions, type LogRecord } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyReply } from "fastify";
@@ -14,7 +14,8 @@ import { checkQuota } from "../quota.ts";
 import { decodingTag, recordCacheHeaders } from "../read/caching.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord } from "../read/record-json.ts";
-import { ReadQuery } from "../read/read-options.ts";
+import { readOptions, ReadQuery } from "../read/read-options.ts";
+import { readRecords } from "../read/read-records.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
 import type { TailGate } from "../tail-gate.ts";
 import { InTypes, PartitionParams, replies } from "./schemas.ts";

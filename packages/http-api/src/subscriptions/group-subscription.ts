@@ -23,7 +23,7 @@ import { recordFilter } from "./record-filter.ts";
 import { type PumpHost, RecordPump } from "./record-pump.ts";
 import type { RecordSource } from "./record-source.ts";
 import type { RecordSocket } from "./record-subscription.ts";
-import { toProblem } from "../problem-error.ts";
+import { toProblem } from "../to-problem.ts";
 
 const DEFAULT_MAX_WAIT_MS = 20;
 const DEFAULT_GRACE_MS = 10_000;

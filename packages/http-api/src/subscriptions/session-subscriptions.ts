@@ -17,7 +17,7 @@ import {
 } from "@vitrine/api";
 import type { Principal } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { toProblem } from "../problem-error.ts";
+import { toProblem } from "../to-problem.ts";
 import { readOnlyProblem } from "../read-only.ts";
 import type { LiveViews, ViewMessage, ViewSubscription } from "@vitrine/live";
 import type { GroupMemberships } from "./group-memberships.ts";

@@ -5,10 +5,10 @@
 import type { NodeId, Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
-import { awaitMetadata, type ChangeOptions } from "../admin-call.ts";
+import { awaitMetadata, type ChangeOptions } from "../requests/admin-call.ts";
 import { fail } from "../failure.ts";
 import type { OffsetToCommit } from "../groups/commit-offsets.ts";
-import { committedOffsets, stableOffsets, type StableOffsetsQuery } from "../groups/group-reads.ts";
+import { committedOffsets, stableOffsets, type StableOffsetsQuery } from "../groups/fetch-offsets.ts";
 import { listOffsets, type OffsetsQuestion } from "../read/list-offsets.ts";
 import { type LeaderQuestion, offsetsOfLeader } from "../read/offsets-of-leader.ts";
 import * as clients from "./clients.ts";
@@ -19,7 +19,7 @@ import * as logs from "./logs.ts";
 import * as replicas from "./replicas.ts";
 import * as topics from "./topics.ts";
 import * as transactions from "./transactions.ts";
-import { groupFailure } from "../groups/coordinator-call.ts";
+import { groupFailure } from "../requests/coordinator-call.ts";
 
 type PartitionsByTopic = Readonly<Record<string, readonly number[]>>;
 type Validation = Pick<ChangeOptions, "validateOnly">;

@@ -8,7 +8,7 @@ import {
   newDescribeClientQuotasRequest,
   newDescribeUserScramCredentialsRequest,
 } from "@vitrine/protocol/types";
-import { anyBroker, brokerCall, check, controllerCall } from "../admin-call.ts";
+import { anyBroker, brokerCall, check, controllerCall } from "../requests/admin-call.ts";
 
 export type ClientQuota = NonNullable<DescribeClientQuotasResponse["entries"]>[number];
 

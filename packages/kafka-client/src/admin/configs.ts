@@ -17,7 +17,7 @@ import {
   type ChangeOptions,
   check,
   controllerCall,
-} from "../admin-call.ts";
+} from "../requests/admin-call.ts";
 
 const RESOURCE_TYPES = { topic: 2, broker: 4, clientMetrics: 16, group: 32 } as const;
 /** Indexed by Kafka's ids. */

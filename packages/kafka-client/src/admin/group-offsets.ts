@@ -2,7 +2,7 @@
 import { errorFromCode, ownValue } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { ApiKey, newOffsetCommitRequest, newOffsetDeleteRequest } from "@vitrine/protocol/types";
-import { Attempts } from "../attempts.ts";
+import { Attempts } from "../requests/attempts.ts";
 import { fail } from "../failure.ts";
 import {
   commitsAny,
@@ -11,8 +11,8 @@ import {
   type OffsetToCommit,
   retriableErrorOf,
 } from "../groups/commit-offsets.ts";
-import { coordinatorCall, groupFailure } from "../groups/coordinator-call.ts";
-import { byTopic, committedOffsets } from "../groups/group-reads.ts";
+import { coordinatorCall, groupFailure } from "../requests/coordinator-call.ts";
+import { byTopic, committedOffsets } from "../groups/fetch-offsets.ts";
 import { findGroup, unknownGroup } from "./groups.ts";
 
 export async function alterOffsets(engine: Engine, groupId: string, offsets: readonly OffsetToCommit[]): Promise<void> {

@@ -12,10 +12,10 @@ import {
   newDescribeGroupsRequest,
   newListGroupsRequest,
 } from "@vitrine/protocol/types";
-import { Attempts } from "../attempts.ts";
+import { Attempts } from "../requests/attempts.ts";
 import { fail, type Failure } from "../failure.ts";
-import { coordinatorCall, groupFailure } from "../groups/coordinator-call.ts";
-import { byTopic } from "../groups/group-reads.ts";
+import { coordinatorCall, groupFailure } from "../requests/coordinator-call.ts";
+import { byTopic } from "../groups/fetch-offsets.ts";
 import { describeAtCoordinators, LIST_MS, listAtCoordinators } from "./coordinators.ts";
 
 export interface ListedGroup {

@@ -17,13 +17,13 @@ import {
   RETENTION_TAG,
   tagJson,
 } from "@vitrine/protocol/types";
-import { ADMIN_MS, type ChangeOptions, check } from "../admin-call.ts";
-import { Attempts } from "../attempts.ts";
+import { ADMIN_MS, type ChangeOptions, check } from "../requests/admin-call.ts";
+import { Attempts } from "../requests/attempts.ts";
 import { fail, failureOf } from "../failure.ts";
-import { byTopic } from "../groups/group-reads.ts";
+import { byTopic } from "../groups/fetch-offsets.ts";
 import { EARLIEST, LATEST } from "../read/list-offsets.ts";
 import type { ConfigChanges } from "./configs.ts";
-import { leaderCall } from "./leader-call.ts";
+import { leaderCall } from "../requests/leader-call.ts";
 
 const EPOCHS_MS = 2_000;
 const EXTENSION_MS = 5_000;

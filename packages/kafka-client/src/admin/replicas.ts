@@ -10,10 +10,10 @@ import {
   newElectLeadersRequest,
   newListPartitionReassignmentsRequest,
 } from "@vitrine/protocol/types";
-import { ADMIN_MS, awaitMetadata, check, controllerCall } from "../admin-call.ts";
-import { Attempts } from "../attempts.ts";
+import { ADMIN_MS, awaitMetadata, check, controllerCall } from "../requests/admin-call.ts";
+import { Attempts } from "../requests/attempts.ts";
 import { fail, failureOf, KafkaError } from "../failure.ts";
-import { byTopic } from "../groups/group-reads.ts";
+import { byTopic } from "../groups/fetch-offsets.ts";
 
 const PREFERRED = 0;
 /** Partitions per request, which the controller writes as one batch of the metadata log. */

@@ -16,11 +16,11 @@ import {
   check,
   controllerCall,
   isRetriableControllerError,
-} from "../admin-call.ts";
-import { Attempts } from "../attempts.ts";
+} from "../requests/admin-call.ts";
+import { Attempts } from "../requests/attempts.ts";
 import { fail, failureOf } from "../failure.ts";
-import { informativeMessage } from "../rights.ts";
-import { findTopic } from "../topic-lookup.ts";
+import { informativeMessage } from "../metadata/authorization.ts";
+import { findTopic } from "../metadata/topic-lookup.ts";
 
 export interface TopicSpec {
   readonly name: string;

@@ -14,12 +14,12 @@ import {
   newWriteTxnMarkersRequest,
   type WriteTxnMarkersResponse,
 } from "@vitrine/protocol/types";
-import { Attempts } from "../attempts.ts";
+import { Attempts } from "../requests/attempts.ts";
 import { fail, failureOf, unserved } from "../failure.ts";
-import { transactionCall } from "../groups/coordinator-call.ts";
-import { byTopic } from "../groups/group-reads.ts";
+import { transactionCall } from "../requests/coordinator-call.ts";
+import { byTopic } from "../groups/fetch-offsets.ts";
 import { describeAtCoordinators, LIST_MS, listAtCoordinators } from "./coordinators.ts";
-import { leaderCall, leaderOf } from "./leader-call.ts";
+import { leaderCall, leaderOf } from "../requests/leader-call.ts";
 
 const TRANSACTION_KEY_TYPE = 1;
 /** A broker waits up to a second for a coordinator before it responds to FindCoordinator. */

@@ -6,7 +6,7 @@ import { type FetchTopic, fetchTopicsFromLeader, type PartitionChunk } from "../
 import { EARLIEST, LATEST } from "../read/list-offsets.ts";
 import { offsetsOfLeader } from "../read/offsets-of-leader.ts";
 import { isForGood, unreadable } from "../read/start-position.ts";
-import { isAnyRecreated } from "../topic-ids.ts";
+import { isAnyRecreated } from "../metadata/topic-ids.ts";
 import type { ConsumerOptions, Isolation } from "./options.ts";
 import type { ConsumerState, Request, Response } from "./state/consumer-state.ts";
 import type { PartitionState } from "./state/partition-state.ts";

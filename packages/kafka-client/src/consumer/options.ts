@@ -1,7 +1,7 @@
 /** The settings and callbacks of a `Consumer`. */
 import type { ErrorName } from "@vitrine/core";
 import type { AssignorName, GroupProtocol, TopicPartition } from "@vitrine/group-member";
-import type { Committed } from "../groups/group-reads.ts";
+import type { Committed } from "../groups/fetch-offsets.ts";
 import type { OffsetReset, TakeLimits } from "./state/types.ts";
 
 /** `isolation.level`: `read_committed` or `read_uncommitted`. */

@@ -6,11 +6,11 @@
 import type { NodeId, Position, Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
-import { untilMetadata } from "../metadata-wait.ts";
+import { untilMetadata } from "../metadata/metadata-wait.ts";
 import type { LogRecord } from "../read/log-record.ts";
 import { earlierPositions, startPositions, type TailStart } from "../read/start-position.ts";
-import { hiddenTopic } from "../rights.ts";
-import { findTopic, noPartition, refreshTopic } from "../topic-lookup.ts";
+import { hiddenTopic } from "../metadata/authorization.ts";
+import { findTopic, noPartition, refreshTopic } from "../metadata/topic-lookup.ts";
 import { Consumer } from "./consumer.ts";
 import type { Isolation } from "./options.ts";
 import { outsideLog } from "./state/consumer-state.ts";

@@ -3,11 +3,11 @@ import type { ErrorName, Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { FirstOffsets, partitionId, type TopicAtJoin, type TopicPartition } from "@vitrine/group-member";
 import { fail, KafkaError } from "../failure.ts";
-import { groupFailure } from "../groups/coordinator-call.ts";
-import { byTopic, stableOffsets } from "../groups/group-reads.ts";
+import { groupFailure } from "../requests/coordinator-call.ts";
+import { byTopic, stableOffsets } from "../groups/fetch-offsets.ts";
 import { LATEST, listOffsets } from "../read/list-offsets.ts";
 import { startPositions } from "../read/start-position.ts";
-import { findTopic } from "../topic-lookup.ts";
+import { findTopic } from "../metadata/topic-lookup.ts";
 import type { ConsumerOptions, Isolation } from "./options.ts";
 import type { OffsetReset, TopicPosition } from "./state/types.ts";
 

@@ -6,7 +6,7 @@ import {
   type OffsetCommitRequest,
   type OffsetCommitResponse,
 } from "@vitrine/protocol/types";
-import { isRetriableCoordinatorError } from "./coordinator-call.ts";
+import { isRetriableCoordinatorError } from "../requests/coordinator-call.ts";
 
 /** An offset to commit: the next one to read. */
 export interface OffsetToCommit {

@@ -18,9 +18,9 @@ import {
   type TopicPartition,
 } from "@vitrine/group-member";
 import { ApiKey, newOffsetCommitRequest } from "@vitrine/protocol/types";
-import { Attempts } from "../attempts.ts";
+import { Attempts } from "../requests/attempts.ts";
 import { commitsAny, commitTopics, firstError, type OffsetToCommit, retriableErrorOf } from "./commit-offsets.ts";
-import { coordinatorCall, isRetriableCoordinatorError } from "./coordinator-call.ts";
+import { coordinatorCall, isRetriableCoordinatorError } from "../requests/coordinator-call.ts";
 import { whyInconsistent } from "./why-inconsistent.ts";
 import { sleep } from "../backoff.ts";
 

@@ -2,7 +2,7 @@
 import type { TopicInfo } from "@vitrine/engine";
 import { partitionOfKey, type RecordHeader } from "@vitrine/protocol";
 import type { Failure } from "../failure.ts";
-import { noPartition } from "../topic-lookup.ts";
+import { noPartition } from "../metadata/topic-lookup.ts";
 import type { NewRecord } from "./new-record.ts";
 
 export interface ProducerRecord {

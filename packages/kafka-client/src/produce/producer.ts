@@ -8,8 +8,8 @@ import { seededRandom } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { type Compression, partitionOfKey } from "@vitrine/protocol";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
-import { findTopic } from "../topic-lookup.ts";
 import { type GroupMetadata, type OffsetToSend, TransactionDriver } from "./transaction-driver.ts";
+import { findTopic } from "../metadata/topic-lookup.ts";
 import type { TransactionPhase } from "./state/transaction-state.ts";
 import { BufferBudget } from "./buffer-budget.ts";
 import {

@@ -17,7 +17,7 @@ import {
   groupFailure,
   isRetriableCoordinatorError,
   transactionCall,
-} from "../groups/coordinator-call.ts";
+} from "../requests/coordinator-call.ts";
 import type { Delivery } from "./delivery.ts";
 import { retry } from "../retry.ts";
 import { type ProducerEpoch, TransactionState } from "./state/transaction-state.ts";

@@ -4,7 +4,7 @@
  */
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import type { CallFailure } from "@vitrine/engine";
-import { fail, type Failure, failureOf } from "./failure.ts";
+import { fail, type Failure, failureOf } from "../failure.ts";
 
 /**
  * Results after which a change may still take effect. Controllers, coordinators and leaders return the same "not me"

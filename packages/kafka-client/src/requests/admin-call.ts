@@ -8,10 +8,10 @@ import type { CallFailure, Engine, Target } from "@vitrine/engine";
 import { apiName } from "@vitrine/protocol";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
 import { Attempts } from "./attempts.ts";
-import { fail, type Failure, type FailureDetails, failureOf, unserved } from "./failure.ts";
-import { untilMetadata } from "./metadata-wait.ts";
-import { informativeMessage } from "./rights.ts";
-import { Backoff } from "./backoff.ts";
+import { fail, type Failure, type FailureDetails, failureOf, unserved } from "../failure.ts";
+import { untilMetadata } from "../metadata/metadata-wait.ts";
+import { informativeMessage } from "../metadata/authorization.ts";
+import { Backoff } from "../backoff.ts";
 
 /** How long an admin request may take, retries included. */
 export const ADMIN_MS = 10_000;

@@ -5,7 +5,7 @@
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { ApiKey, newMetadataRequest, newMetadataRequestMetadataRequestTopic } from "@vitrine/protocol/types";
-import { type Failure, failureOf } from "./failure.ts";
+import { type Failure, failureOf } from "../failure.ts";
 
 const ASK_MS = 2_000;
 

@@ -3,8 +3,8 @@ import { errorFromCode, type ErrorName, type NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
-import { adminBackoff } from "../admin-call.ts";
-import type { Attempts } from "../attempts.ts";
+import { adminBackoff } from "./admin-call.ts";
+import type { Attempts } from "./attempts.ts";
 import { fail } from "../failure.ts";
 import { unreadable } from "../read/start-position.ts";
 

@@ -1,9 +1,9 @@
 /** Looks up a topic by name in this process's metadata. Unknown and invalid names produce a `Failure`. */
 import { checkTopicName, closest } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { fail, type Failure, failureOf } from "./failure.ts";
+import { fail, type Failure, failureOf } from "../failure.ts";
 import { untilMetadata } from "./metadata-wait.ts";
-import { hiddenTopic } from "./rights.ts";
+import { hiddenTopic } from "./authorization.ts";
 
 /** Another node may have created it a moment ago: metadata gets this long to arrive before the answer is "unknown". */
 export const FRESHNESS_MS = 250;

@@ -8,8 +8,8 @@ import {
   type RequestOf,
   type ResponseOf,
 } from "@vitrine/protocol/types";
-import { ADMIN_MS } from "../admin-call.ts";
-import { Attempts } from "../attempts.ts";
+import { ADMIN_MS } from "./admin-call.ts";
+import { Attempts } from "./attempts.ts";
 import { fail, type Failure, type FailureDetails, type FailureFacts, failureOf, unserved } from "../failure.ts";
 import { Backoff } from "../backoff.ts";
 

@@ -10,7 +10,7 @@ import {
   type OffsetFetchResponse,
 } from "@vitrine/protocol/types";
 import { fail } from "../failure.ts";
-import { coordinatorCall, groupFailure, isRetriableCoordinatorError } from "./coordinator-call.ts";
+import { coordinatorCall, groupFailure, isRetriableCoordinatorError } from "../requests/coordinator-call.ts";
 import { pollUntil } from "../retry.ts";
 
 /** Longer than a transaction usually takes. */

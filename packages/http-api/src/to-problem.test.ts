@@ -1,7 +1,7 @@
 import { failureOf, KafkaError } from "@vitrine/kafka-client";
 import { ProblemError, problemOf } from "@vitrine/operations";
 import { expect, test } from "vitest";
-import { toProblem } from "./problem-error.ts";
+import { toProblem } from "./to-problem.ts";
 
 test("every error becomes a problem document, and an unexpected one reveals no internals", () => {
   expect(toProblem(new KafkaError(failureOf("INVALID_RECORD", "bad")))).toMatchObject({ status: 422, detail: "bad" });
