@@ -141,8 +141,7 @@ async function ask(
       const { error } = found.get(partition)!;
       return MAY_PASS.has(error) || (error === "timeout" && abandon.signal.aborted);
     });
-    if (performance.now() >= question.deadline) break;
-    if (open.length === 0) break;
+    if (performance.now() >= question.deadline || open.length === 0) break;
     engine.refreshMetadata?.([topic.name], "retry");
     await sleep(Math.min(100, question.deadline - performance.now()), undefined, engine);
   }
