@@ -6,7 +6,7 @@
  * topic id. An id applies to its own part and to preceding parts without one, so cursors can be joined with commas.
  * Epochs and the id are optional. JSON `next`, SSE `id:`, `?cursor=` and WebSocket `next` all use this form.
  */
-import { NO_TOPIC_ID, type Position } from "@vitrine/core";
+import type { Position } from "@vitrine/core";
 
 /** Partition to position. */
 export type Cursor = ReadonlyMap<number, Position>;
