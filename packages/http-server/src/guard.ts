@@ -30,7 +30,7 @@ export interface GuardOptions {
   readonly offersWebSocket?: (request: IncomingMessage) => boolean;
 }
 
-/** Inline styles are allowed because the console's component libraries inject style elements. Inline scripts are not. */
+/** Allows inline styles, which the console's component libraries inject, but no inline scripts. */
 const SECURITY_HEADERS: Readonly<Record<string, string>> = {
   "content-security-policy":
     "default-src 'self'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data: blob:; connect-src 'self'; object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'",

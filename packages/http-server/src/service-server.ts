@@ -23,7 +23,7 @@ interface ServiceServerOptions extends ServiceAccess, Pick<GuardOptions, "reject
 /** In the order of the Allow header. */
 const METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE"] as const;
 
-/** In its routes, `request.query` is a `URLSearchParams`, and `request.body` is the text of the body, if there is one. */
+/** In its routes, `request.query` is a `URLSearchParams`, and `request.body` is text or undefined. */
 export function createServiceServer(options: ServiceServerOptions): FastifyInstance {
   const app = createServer({
     bodyLimit: options.bodyBytesMax,
