@@ -40,8 +40,8 @@ export class Consumer {
   #membership: Membership | null = null;
   /** The lookup of committed offsets that is in progress. */
   #lookup: Promise<void> | null = null;
-  /** The same, if `poll` started it, including the backoff after it. */
-  #backgroundLookup: Promise<void> | null = null;
+  /** `poll` has started a lookup, which is in progress or backing off. */
+  #isLookingUp = false;
   /** Set while the consumer fetches: from the first poll on, or without prefetching during each poll. */
   #stopMetadata: (() => void) | null = null;
   #polls = 0;
@@ -257,7 +257,7 @@ export class Consumer {
       for (const state of this.#state.all) if (state.lastError === "LEADER_NOT_AVAILABLE") state.retryAtMs = 0;
       this.#changed.all();
     });
-    if (this.#needsLookup()) this.#backgroundLookup ??= this.#lookUpInBackground();
+    if (!this.#isLookingUp && this.#needsLookup()) void this.#lookUpInBackground();
   }
 
   /** Returns null while it waits for leaders that respond at once, so that the result includes all of them (CO13). */
@@ -320,11 +320,12 @@ export class Consumer {
   }
 
   async #lookUpInBackground(): Promise<void> {
+    this.#isLookingUp = true;
     const isLoaded = await this.loadPositions().catch((error: unknown) => {
       if (!isRetriable(error)) this.#throwFromPoll(error);
     });
     if (isLoaded !== true) await sleep(LOOKUP_BACKOFF_MS);
-    this.#backgroundLookup = null;
+    this.#isLookingUp = false;
     this.#changed.all();
   }
 
