@@ -284,6 +284,19 @@ export function testConsumer(target: () => Target): void {
     ]);
   });
 
+  test.concurrent("CO11 no record is returned until onAssigned has finished, so it can seek", async () => {
+    await using t = await setUp(target());
+    await t.write(range(0, 5));
+    const consumer = new Consumer(t.engine, { groupId: target().uniqueName("restoring") });
+    await using _closing = { [Symbol.asyncDispose]: () => consumer.close() };
+    const restored = Promise.withResolvers<number>();
+    consumer.subscribe([t.topic], { onAssigned: async () => consumer.seek(t.first, await restored.promise) });
+    while (consumer.assignment().length === 0) expect(await consumer.poll({ timeoutMs: 50 })).toEqual([]);
+    expect(await consumer.poll({ timeoutMs: 200 })).toEqual([]);
+    restored.resolve(3);
+    expect(valuesOf(await read(consumer, 2))).toEqual(["3", "4"]);
+  });
+
   test.concurrent("a signal and close end a waiting poll, and a closed consumer rejects the next one", async () => {
     await using t = await setUp(target());
     const consumer = t.assign({ prefetchBytes: 0 });
