@@ -41,7 +41,8 @@ test("a schema's text is sent as plain text", async () => {
 });
 
 test("every route is behind the guard, and a read-only registry serves only those that do not write", async () => {
-  const readOnly = await serve(true);
+  const readOnly = serve(true);
+  await readOnly.ready();
   const served = new Set<string>();
   for (const { method, url } of readOnly.routes.filter((route) => route.method !== "HEAD")) {
     const request = { method: method as "GET", url };
