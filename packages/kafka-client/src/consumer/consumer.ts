@@ -45,7 +45,7 @@ export class Consumer {
   /** Set while the consumer fetches: from the first poll on, or without prefetching during each poll. */
   #stopMetadata: (() => void) | null = null;
   #polls = 0;
-  /** From a callback or a lookup, for the next poll to throw. */
+  /** From a callback or a background request, for the next poll to throw. */
   #error: { readonly cause: unknown } | null = null;
   #ended: Failure | null = null;
 
@@ -53,7 +53,10 @@ export class Consumer {
     this.#engine = engine;
     this.#options = { ...DEFAULTS, ...options };
     this.#state = new ConsumerState(this.#options.offsetReset);
-    this.#fetcher = new Fetcher(engine, this.#state, options, () => this.#onChange());
+    this.#fetcher = new Fetcher(engine, this.#state, options, {
+      onResponse: () => this.#onChange(),
+      onError: (cause) => this.#throwFromPoll(cause),
+    });
     const { groupId } = options;
     this.#starts = groupId === undefined ? null : new StartOffsets(engine, { ...this.#options, groupId });
   }
@@ -99,7 +102,8 @@ export class Consumer {
     if (isOnDemand) this.#stopFetching();
     try {
       for (let isFirst = true; poll === this.#polls && options.signal?.aborted !== true; isFirst = false) {
-        const remainingMs = deadlineMs - performance.now();
+        const nowMs = performance.now();
+        const remainingMs = deadlineMs - nowMs;
         // Even a poll without a timeout waits once, so that a loop of them cannot block the event loop.
         const isOver = remainingMs <= 0 && !isFirst;
         const batches = isOnDemand ? this.#pollOnDemand(options, isFirst, remainingMs) : this.pollBuffered(options);
@@ -108,7 +112,7 @@ export class Consumer {
           this.#checkPartitions(isOver);
           if (isOver || this.#state.hasProgress) return [];
         }
-        const waitMs = batches === null ? KEEP_ALIVE_MS : Math.min(remainingMs, this.#nextWakeMs());
+        const waitMs = batches === null ? KEEP_ALIVE_MS : Math.min(remainingMs, this.#nextWakeMs(nowMs));
         await this.#changed.wait(waitMs, options.signal);
       }
       return [];
@@ -293,9 +297,8 @@ export class Consumer {
     if (failures.length > 0 && (isOver || isDue)) fail(failures[0]!);
   }
 
-  /** The time until a waiting poll has something to do. */
-  #nextWakeMs(): number {
-    const nowMs = performance.now();
+  /** The time until a waiting poll has work. `nowMs` predates the last send, so a delay that ended since counts. */
+  #nextWakeMs(nowMs: number): number {
     let waitMs = this.#membership === null ? Infinity : KEEP_ALIVE_MS;
     for (const { retryAtMs } of this.#state.all) if (retryAtMs > nowMs) waitMs = Math.min(waitMs, retryAtMs - nowMs);
     return waitMs;

@@ -19,6 +19,12 @@ export interface FetchTerms {
   readonly maxRecords: number;
 }
 
+interface FetchListener {
+  onResponse(): void;
+  /** An exception, as opposed to an error in a response. */
+  onError(cause: unknown): void;
+}
+
 interface InFlight {
   readonly leader: NodeId;
   readonly requests: readonly Request[];
@@ -35,17 +41,17 @@ export class Fetcher {
   readonly #engine: Engine;
   readonly #state: ConsumerState;
   readonly #options: ConsumerOptions;
-  readonly #onResponse: () => void;
+  readonly #listener: FetchListener;
   readonly #fetches = new Map<NodeId, InFlight>();
   readonly #lookups = new Map<NodeId, InFlight>();
   /** Leaders whose last response had no data, although their end offsets may promise some. */
   readonly #drained = new Set<NodeId>();
 
-  constructor(engine: Engine, state: ConsumerState, options: ConsumerOptions, onResponse: () => void) {
+  constructor(engine: Engine, state: ConsumerState, options: ConsumerOptions, listener: FetchListener) {
     this.#engine = engine;
     this.#state = state;
     this.#options = options;
-    this.#onResponse = onResponse;
+    this.#listener = listener;
   }
 
   /** Whether a request is in flight that its leader responds to without waiting. */
@@ -125,12 +131,15 @@ export class Fetcher {
     const waitsUntilMs = waitMs === 0 ? 0 : performance.now() + waitMs;
     const inFlight = { leader, requests, waitsUntilMs, abort: new AbortController() };
     byLeader.set(leader, inFlight);
-    const responseTo = await call(inFlight);
+    const responseTo = await call(inFlight).catch((cause: unknown) => {
+      this.#listener.onError(cause);
+      return (request: Request) => this.#error(request, "UNKNOWN_SERVER_ERROR");
+    });
     if (inFlight.abort.signal.aborted) return;
     byLeader.delete(leader);
     const nowMs = performance.now();
     for (const request of requests) this.#state.apply(request, responseTo(request), nowMs);
-    this.#onResponse();
+    this.#listener.onResponse();
   }
 
   async #fetch({ leader, requests, abort }: InFlight, terms: FetchTerms, waitMs: number) {
