@@ -30,7 +30,6 @@ import {
   type Topic,
 } from "./cluster.ts";
 
-const POLL_MS = 500;
 const FETCH_BYTES = 4 << 20;
 const WRITE_MS = 60_000;
 const LIST_MS = 10_000;
@@ -135,7 +134,8 @@ export class KafkaCluster implements Cluster {
     consumer.assign([of]);
     consumer.seek(of, from);
     for (let offset = from; offset < to; offset = consumer.position(of)!.offset) {
-      const batches = await consumer.poll({ timeoutMs: POLL_MS }).catch((error: unknown) => {
+      // A timeout would delay the end of a range that has only transaction markers left.
+      const batches = await consumer.poll({ timeoutMs: 0 }).catch((error: unknown) => {
         if (error instanceof KafkaError) return [];
         throw error;
       });
