@@ -1,4 +1,6 @@
 import { parseSettings } from "@vitrine/connect";
+import type { Engine } from "@vitrine/engine";
+import { Consumer } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
 import { documented } from "../../test/documented.ts";
 import { consumerOf, namesOf } from "./clusters.ts";
@@ -73,6 +75,24 @@ test("IO92a an offset of an earlier release resumes, and from then on names its 
   expect(positionAfter(null, true)).toBeNull();
   const withoutIds = sourceOffsetOf(7, { offset: 9, epoch: 3, topic: "substitute" }, false);
   expect(withoutIds).toEqual({ offset: 7, leader_epoch: 3 });
+});
+
+test("IO92a a stored offset restarts at offset 0 only if it names another topic", () => {
+  const resume = (stored: Parameters<typeof positionAfter>[0], topicId: string, hasSubstituteId = false) => {
+    const topic = { name: "t", topicId, hasSubstituteId, partitions: [] };
+    const consumer = new Consumer({ topic: () => topic, onMetadata: () => () => {} } as unknown as Engine);
+    const partition = { topic: "t", partition: 0 };
+    consumer.assign([partition]);
+    consumer.seek(partition, positionAfter(stored, !hasSubstituteId)!);
+    // The first poll compares the position with the metadata, and the second returns the result.
+    const [batch] = [...consumer.pollBuffered(), ...consumer.pollBuffered()];
+    return [batch?.reset?.reason, consumer.position(partition)];
+  };
+  const stored = sourceOffsetOf(7, { offset: 9, epoch: 3, topic: "first" }, true);
+  expect(resume({ offset: 4 }, "first")).toEqual([undefined, { offset: 5, epoch: -1, topic: "first" }]);
+  expect(resume(stored, "first")).toEqual([undefined, { offset: 8, epoch: 3, topic: "first" }]);
+  expect(resume(stored, "second")).toEqual(["topic_recreated", { offset: 0, epoch: -1, topic: "second" }]);
+  expect(resume(stored, "substitute", true)).toEqual([undefined, { offset: 8, epoch: 3, topic: "substitute" }]);
 });
 
 const parsed = (settings: Record<string, string>) =>
