@@ -36,6 +36,8 @@ export interface MemberSettings {
   readonly assignors: readonly AssignorName[];
   readonly sessionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
+  /** Limits the broker's heartbeat interval; `consumer` protocol only. */
+  readonly heartbeatIntervalMaxMs?: number;
   /** `max.poll.interval.ms`: the member leaves after this long without a poll. It is also the rebalance timeout. */
   readonly maxPollIntervalMs: number;
 }

@@ -85,6 +85,17 @@ describe("heartbeats", () => {
     expect(respond(script)).toMatchObject({ ...INCREMENTAL, memberId: join.memberId, instanceId: "a" });
   });
 
+  test("GM51 the member may shorten the coordinator's heartbeat interval", () => {
+    const script = joining({ heartbeatIntervalMaxMs: 500 });
+    respond(script, { epoch: 1, assignment: [] });
+    script.take("assigned");
+    respond(script);
+    script.pass(499);
+    expect(script.effects).toEqual([]);
+    script.pass(1);
+    expect(respond(script)).toMatchObject(INCREMENTAL);
+  });
+
   test("GM51 an empty first assignment is reported, and a new epoch alone is not", () => {
     const script = joining();
     respond(script, { epoch: 1, assignment: [] });

@@ -20,15 +20,13 @@ export interface Member {
   leave(): Promise<void>;
 }
 
-/** Shorter than Kafka's defaults, so that the scenario does not wait for them. */
+/** The same for both protocols, so that they can be compared, and shorter than Kafka's defaults. */
 const HEARTBEAT_MS = 500;
 const SESSION_MS = 6_000;
-/** The members never poll, so this must outlast the scenario. */
-const MAX_POLL_INTERVAL_MS = 300_000;
 
 /** `group.protocol=classic` with the range assignor: the member revokes all partitions before each rebalance. */
 export function joinClassic(place: MemberPlace): Member {
-  return join(place, { assignors: ["range"], sessionTimeoutMs: SESSION_MS, heartbeatIntervalMs: HEARTBEAT_MS });
+  return join(place, { assignors: ["range"], sessionTimeoutMs: SESSION_MS });
 }
 
 /** `group.protocol=consumer` (KIP-848): the member revokes only the partitions that move. */
@@ -40,7 +38,8 @@ function join({ engine, group, topic, ownership, finishMs }: MemberPlace, option
   const name = randomUUID();
   const numbers = (partitions: readonly { readonly partition: number }[]) =>
     partitions.map(({ partition }) => partition);
-  const consumer = new Consumer(engine, { ...options, groupId: group, maxPollIntervalMs: MAX_POLL_INTERVAL_MS });
+  // The member never polls. The scenario ends long before the default poll timeout.
+  const consumer = new Consumer(engine, { ...options, groupId: group, heartbeatIntervalMs: HEARTBEAT_MS });
   consumer.subscribe([topic], {
     onAssigned(_added, partitions) {
       const { generation } = consumer.groupMetadata();

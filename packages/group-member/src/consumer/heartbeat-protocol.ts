@@ -131,8 +131,9 @@ export class HeartbeatProtocol implements MemberProtocol {
     const error = errorFromCode(body.errorCode).name;
     if (error !== "NONE") return this.#onError(error, body.errorMessage, context);
     const member = this.#member;
+    const { heartbeatIntervalMaxMs = Infinity } = member.settings;
     member.generation = body.memberEpoch;
-    this.#nextRequestMs = context.nowMs + body.heartbeatIntervalMs;
+    this.#nextRequestMs = context.nowMs + Math.min(body.heartbeatIntervalMs, heartbeatIntervalMaxMs);
     const isNewTarget = body.assignment !== null && this.#target.set(body.assignment.topicPartitions);
     if (member.state !== "revoking") this.#reconcile(context);
     const sent = this.#sent!;

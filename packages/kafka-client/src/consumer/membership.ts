@@ -45,6 +45,7 @@ export class Membership {
       sessionTimeoutMs,
       heartbeatIntervalMs:
         options.heartbeatIntervalMs ?? Math.min(HEARTBEAT_INTERVAL_MS_MAX, Math.floor(sessionTimeoutMs / 3)),
+      heartbeatIntervalMaxMs: options.heartbeatIntervalMs ?? Infinity,
       maxPollIntervalMs: options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS,
     };
     this.driver = new MemberDriver(host.engine, settings, {
@@ -67,7 +68,6 @@ export class Membership {
     // Another member may have read the added partitions since this one last owned them.
     this.#remove(added);
     const fresh = state.assign(this.driver.member.owned);
-    for (const kept of state.all) if (kept.callback === "revoked") kept.callback = null;
     for (const partition of fresh) partition.callback = "assigned";
     const running = this.#call(() => this.#listener.onAssigned?.(added, partitions));
     if (running !== null) {

@@ -20,7 +20,10 @@ export interface ConsumerOptions {
   readonly serverAssignor?: string | null;
   /** Default: 45 s. */
   readonly sessionTimeoutMs?: number;
-  /** Default: a third of the session timeout, and at most 3 s. */
+  /**
+   * Default: a third of the session timeout, and at most 3 s. With the consumer protocol, the coordinator sets the
+   * interval, and this can only shorten it.
+   */
   readonly heartbeatIntervalMs?: number;
   /** The member leaves if neither `poll` nor `keepAlive` is called for this long. Default: 5 minutes. */
   readonly maxPollIntervalMs?: number;
