@@ -19,6 +19,7 @@ import type { HttpContext } from "./options.ts";
 import { clusterAt } from "./past/cluster-at.ts";
 import { pastRows, type PastViews } from "./past/past-views.ts";
 import { parameterProblem } from "./query.ts";
+import { addRoute } from "./routes/add-route.ts";
 import { chartRoutes } from "./routes/charts.ts";
 import { InTypes, replies } from "./routes/schemas.ts";
 import { StreamReply } from "./stream-reply.ts";
@@ -70,44 +71,33 @@ export function registerLiveRoutes(app: FastifyInstance, context: HttpContext, p
   for (const prefix of ["/v1", ""]) {
     const hide = prefix === "";
     chartRoutes(app, prefix);
-    app.get(
-      `${prefix}/live`,
-      {
-        ...asTheyAre,
-        onRequest: afterCatchingUp(asksForMetadata),
-        schema: {
-          hide,
-          tags: ["cluster"],
-          operationId: "live",
-          summary: "Live views, as SSE or one snapshot",
-          querystring: LiveQuery,
-          response: replies(
-            { 200: new InTypes({ "application/json": Type.Unknown(), "text/event-stream": Lines }) },
-            [404, 406, 410, 422, 503],
-          ),
-        },
-      },
-      (request, reply) => live(request, reply, parts),
-    );
-    app.get(
-      `${prefix}/cluster/events`,
-      {
-        ...asTheyAre,
-        schema: {
-          hide,
-          tags: ["cluster"],
-          operationId: "clusterEvents",
-          summary: "Cluster events, as SSE, NDJSON or a list",
-          description:
-            "As text/event-stream, this is the `events` view: first a snap, whose id is the cursor to resume " +
-            "from, then each event as it happens. With Last-Event-ID or from, missed events precede the snap. " +
-            'NDJSON with follow=1 omits the snap: each line is an event, or {"gap": ...} if events were lost.',
-          querystring: EventsQuery,
-          response: replies({ 200: EventsReply }, [406, 422, 503]),
-        },
-      },
-      (request, reply) => clusterEvents(request, reply, parts),
-    );
+    addRoute(app, "GET", `${prefix}/live`, {
+      hide,
+      tags: ["cluster"],
+      operationId: "live",
+      summary: "Live views, as SSE or one snapshot",
+      querystring: LiveQuery,
+      response: replies(
+        { 200: new InTypes({ "application/json": Type.Unknown(), "text/event-stream": Lines }) },
+        [404, 406, 410, 422, 503],
+      ),
+      options: { ...asTheyAre, onRequest: afterCatchingUp(asksForMetadata) },
+      handler: (request, reply) => live(request, reply, parts),
+    });
+    addRoute(app, "GET", `${prefix}/cluster/events`, {
+      hide,
+      tags: ["cluster"],
+      operationId: "clusterEvents",
+      summary: "Cluster events, as SSE, NDJSON or a list",
+      description:
+        "As text/event-stream, this is the `events` view: first a snap, whose id is the cursor to resume " +
+        "from, then each event as it happens. With Last-Event-ID or from, missed events precede the snap. " +
+        'NDJSON with follow=1 omits the snap: each line is an event, or {"gap": ...} if events were lost.',
+      querystring: EventsQuery,
+      response: replies({ 200: EventsReply }, [406, 422, 503]),
+      options: { ...asTheyAre },
+      handler: (request, reply) => clusterEvents(request, reply, parts),
+    });
   }
 }
 

@@ -5,7 +5,7 @@ import { ACTION_TYPES } from "@vitrine/core";
 import type { Action } from "@vitrine/core";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
-import type { Static } from "typebox";
+import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
 
@@ -21,21 +21,16 @@ const ActionsQuery = Type.Object(
 );
 
 export function actionRoutes(app: FastifyInstance): void {
-  app.get<{ Querystring: Static<typeof ActionsQuery> }>(
-    "/actions",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "listActions",
-        summary: "Read the audit log, newest first, with values before and after each change",
-        description:
-          "The last 1,000 changes requested over HTTP, in the console or through Kafka admin requests. They are " +
-          "stored with the cluster metadata, so they survive restarts and every broker returns the same list.",
-        querystring: ActionsQuery,
-        response: replies({ 200: ActionList }, [422]),
-      },
-    },
-    (request, reply) => {
+  addRoute(app, "GET", "/actions", {
+    tags: ["cluster"],
+    operationId: "listActions",
+    summary: "Read the audit log, newest first, with values before and after each change",
+    description:
+      "The last 1,000 changes requested over HTTP, in the console or through Kafka admin requests. They are " +
+      "stored with the cluster metadata, so they survive restarts and every broker returns the same list.",
+    querystring: ActionsQuery,
+    response: replies({ 200: ActionList }, [422]),
+    handler(request, reply) {
       const { action: type, name = "", by = "" } = request.query;
       const rows = request.engine
         .actions()
@@ -47,7 +42,7 @@ export function actionRoutes(app: FastifyInstance): void {
         );
       return page(request, reply, rows.map(rowOf), latestFirst, request.query);
     },
-  );
+  });
 }
 
 function isBy({ by }: Action, text: string): boolean {

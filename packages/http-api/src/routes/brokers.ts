@@ -5,10 +5,10 @@ import type { ProcessRow } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/engine";
 import Type from "typebox";
-import type { Static } from "typebox";
 import { refuse } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import { AtQuery, clusterAt, contextAt, contextOf } from "../past/cluster-at.ts";
+import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
 
@@ -18,18 +18,13 @@ const PageQuery = Type.Object({ ...ListQuery.properties, ...AtQuery }, { additio
 const MomentQuery = Type.Object(AtQuery, { additionalProperties: false });
 
 export function brokerRoutes(app: FastifyInstance): void {
-  app.get<{ Querystring: Static<typeof PageQuery> }>(
-    "/brokers",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "listBrokers",
-        summary: "List brokers with state, epoch, leader count and, if this server manages it, the process",
-        querystring: PageQuery,
-        response: replies({ 200: BrokerList }, [410, 422, 503]),
-      },
-    },
-    (request, reply) =>
+  addRoute(app, "GET", "/brokers", {
+    tags: ["cluster"],
+    operationId: "listBrokers",
+    summary: "List brokers with state, epoch, leader count and, if this server manages it, the process",
+    querystring: PageQuery,
+    response: replies({ 200: BrokerList }, [410, 422, 503]),
+    handler: (request, reply) =>
       page(
         request,
         reply,
@@ -37,21 +32,16 @@ export function brokerRoutes(app: FastifyInstance): void {
         (row) => String(row.id).padStart(10, "0"),
         request.query,
       ),
-  );
+  });
 
-  app.get<{ Params: Static<typeof NodeParams>; Querystring: Static<typeof MomentQuery> }>(
-    "/brokers/:id",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "describeBroker",
-        summary: "Describe a broker",
-        params: NodeParams,
-        querystring: MomentQuery,
-        response: replies({ 200: BrokerSummary }, [404, 410, 422, 503]),
-      },
-    },
-    (request, reply) => {
+  addRoute(app, "GET", "/brokers/:id", {
+    tags: ["cluster"],
+    operationId: "describeBroker",
+    summary: "Describe a broker",
+    params: NodeParams,
+    querystring: MomentQuery,
+    response: replies({ 200: BrokerSummary }, [404, 410, 422, 503]),
+    handler(request, reply) {
       const { id } = request.params;
       const rows = brokerRows(contextAt(request.context, request.query.at));
       const row = rows.find((broker) => broker.id === id);
@@ -64,39 +54,29 @@ export function brokerRoutes(app: FastifyInstance): void {
         );
       return reply.header("cache-control", "no-store").send(row);
     },
-  );
+  });
 
-  app.get<{ Querystring: Static<typeof MomentQuery> }>(
-    "/cluster",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "describeCluster",
-        summary: "Describe the cluster",
-        querystring: MomentQuery,
-        response: replies({ 200: ClusterReply }, [410, 422, 503]),
-      },
-    },
-    ({ query: { at }, context }, reply) => {
+  addRoute(app, "GET", "/cluster", {
+    tags: ["cluster"],
+    operationId: "describeCluster",
+    summary: "Describe the cluster",
+    querystring: MomentQuery,
+    response: replies({ 200: ClusterReply }, [410, 422, 503]),
+    handler({ query: { at }, context }, reply) {
       const past = at === undefined ? null : clusterAt(context.engine, at);
       const body =
         past === null ? clusterReply(context) : { ...clusterReply(contextOf(context, past)), quorum: past.hasQuorum };
       return reply.header("cache-control", "no-store").send(body);
     },
-  );
+  });
 
-  app.get(
-    "/metadata",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "metadata",
-        summary: "Get routing metadata: partition leaders and broker addresses",
-        response: replies({ 200: Type.Object({}, { additionalProperties: true }) }, []),
-      },
-    },
-    (request, reply) => reply.header("cache-control", "no-store").send(metadata(request.engine)),
-  );
+  addRoute(app, "GET", "/metadata", {
+    tags: ["cluster"],
+    operationId: "metadata",
+    summary: "Get routing metadata: partition leaders and broker addresses",
+    response: replies({ 200: Type.Object({}, { additionalProperties: true }) }, []),
+    handler: (request, reply) => reply.header("cache-control", "no-store").send(metadata(request.engine)),
+  });
 }
 
 function brokerRows(context: RequestContext): BrokerSummary[] {

@@ -9,6 +9,7 @@ import { type ChartRow, CLUSTER_SERIES, GROUP_SERIES, MINUTE_MS, TOPIC_SERIES } 
 import { refuse } from "@vitrine/operations";
 import { negotiate } from "../negotiation.ts";
 import { DURATION, durationMs } from "../query.ts";
+import { addRoute } from "./add-route.ts";
 import { InTypes, replies, TopicParams } from "./schemas.ts";
 
 const JSON_TYPE = "application/json";
@@ -51,16 +52,9 @@ export function chartRoutes(app: FastifyInstance, prefix: string): void {
     response: replies({ 200: Reply }, [406, 422, 501]),
   });
 
-  app.get<Query>(
-    `${prefix}/cluster/metrics`,
-    {
-      schema: schema(
-        "clusterMetrics",
-        "cluster",
-        "Get cluster rates, lag and health per minute for the last hour or day",
-      ),
-    },
-    (request, reply) => {
+  addRoute(app, "GET", `${prefix}/cluster/metrics`, {
+    ...schema("clusterMetrics", "cluster", "Get cluster rates, lag and health per minute for the last hour or day"),
+    handler(request, reply) {
       const lastMs = lastOf(request.query);
       const fromMs = Date.now() - lastMs;
       return lastMs <= SECONDS_MS
@@ -71,27 +65,27 @@ export function chartRoutes(app: FastifyInstance, prefix: string): void {
             rows: request.live.minutes(fromMs) ?? refuseOnBroker(),
           });
     },
-  );
-  app.get<Query & { Params: Static<typeof TopicParams> }>(
-    `${prefix}/topics/:topic/metrics`,
-    { schema: { ...schema("topicMetrics", "topics", "Get a topic's traffic per minute"), params: TopicParams } },
-    (request, reply) => {
+  });
+  addRoute(app, "GET", `${prefix}/topics/:topic/metrics`, {
+    ...schema("topicMetrics", "topics", "Get a topic's traffic per minute"),
+    params: TopicParams,
+    handler(request, reply) {
       const rows =
         request.live.minutes(Date.now() - lastOf(request.query), { type: "topic", name: request.params.topic }) ??
         refuseOnBroker();
       return send(request, reply, { stepMs: MINUTE_MS, names: TOPIC_SERIES, rows });
     },
-  );
-  app.get<Query & { Params: Static<typeof GroupParams> }>(
-    `${prefix}/groups/:group/metrics`,
-    { schema: { ...schema("groupMetrics", "groups", "Get a group's consumer lag per minute"), params: GroupParams } },
-    (request, reply) => {
+  });
+  addRoute(app, "GET", `${prefix}/groups/:group/metrics`, {
+    ...schema("groupMetrics", "groups", "Get a group's consumer lag per minute"),
+    params: GroupParams,
+    handler(request, reply) {
       const rows =
         request.live.minutes(Date.now() - lastOf(request.query), { type: "group", name: request.params.group }) ??
         refuseOnBroker();
       return send(request, reply, { stepMs: MINUTE_MS, names: GROUP_SERIES, rows });
     },
-  );
+  });
 }
 
 /** The gateway hears of all brokers; a broker beside it knows its own share only. */

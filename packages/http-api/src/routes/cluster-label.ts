@@ -5,6 +5,7 @@ import { refuse } from "@vitrine/operations";
 import { refuseWhereAttached } from "../attached.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
+import { addRoute } from "./add-route.ts";
 import { clusterReply } from "./brokers.ts";
 import { bodies, replies } from "./schemas.ts";
 
@@ -19,19 +20,14 @@ function notSeen() {
 }
 
 export function clusterLabelRoutes(app: FastifyInstance, context: HttpContext): void {
-  app.patch(
-    "/cluster",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "labelCluster",
-        summary: "Set the cluster's display name and colour for all users; null clears a value",
-        description: "Stored as the cluster-wide broker settings `vitrine.cluster.name` and `vitrine.cluster.colour`.",
-        body: bodies({ "application/json": LabelClusterBody }),
-        response: replies({ 200: ClusterReply }, [400, 415, 422, 501, 503, 504]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "PATCH", "/cluster", {
+    tags: ["cluster"],
+    operationId: "labelCluster",
+    summary: "Set the cluster's display name and colour for all users; null clears a value",
+    description: "Stored as the cluster-wide broker settings `vitrine.cluster.name` and `vitrine.cluster.colour`.",
+    body: bodies({ "application/json": LabelClusterBody }),
+    response: replies({ 200: ClusterReply }, [400, 415, 422, 501, 503, 504]),
+    async handler(request, reply) {
       const { engine, admin } = request;
       refuseWhereAttached(engine, "the name and colour are stored as Vitrine broker settings");
       const body = await readJson(request.raw, LabelClusterBody, { idleMs: context.limits.closedBodyIdleMs });
@@ -46,5 +42,5 @@ export function clusterLabelRoutes(app: FastifyInstance, context: HttpContext): 
       if (!isSeen) refuse(notSeen());
       return reply.header("cache-control", "no-store").send(clusterReply(request.context));
     },
-  );
+  });
 }

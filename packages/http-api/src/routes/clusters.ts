@@ -4,11 +4,11 @@ import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
-import type { Static } from "typebox";
 import { httpProblem } from "@vitrine/api";
 import { refuse } from "@vitrine/operations";
 import { readClusterPath } from "../clusters/cluster-path.ts";
 import type { RouteOptions, HttpContext } from "../options.ts";
+import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
 
@@ -20,19 +20,14 @@ export function clusterListRoutes(app: FastifyInstance, context: HttpContext, op
     options.clusters?.rows() ?? [
       servedCluster(engine, { name: engine.isAttached ? "attached" : "local", path: `${pathPrefix}/` }),
     ];
-  app.get<{ Querystring: Static<typeof ClustersQuery> }>(
-    "/clusters",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "listClusters",
-        summary: "List the clusters on this server, each under its own path; the first is at the root",
-        querystring: ClustersQuery,
-        response: replies({ 200: ServedClusterList }, [422]),
-      },
-    },
-    (request, reply) => page(request, reply, rows(request.engine), ({ path }) => path, request.query),
-  );
+  addRoute(app, "GET", "/clusters", {
+    tags: ["cluster"],
+    operationId: "listClusters",
+    summary: "List the clusters on this server, each under its own path; the first is at the root",
+    querystring: ClustersQuery,
+    response: replies({ 200: ServedClusterList }, [422]),
+    handler: (request, reply) => page(request, reply, rows(request.engine), ({ path }) => path, request.query),
+  });
   app.get(
     "/clusters/*",
     { schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) } },

@@ -6,13 +6,13 @@ import type { FastifyInstance } from "fastify";
 import { ConfigList, httpProblem, PatchConfigBody, WouldChangeConfig } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
-import type { Static } from "typebox";
 import { Admin, findTopic } from "@vitrine/kafka-client";
 import { alterTopicConfig, configEntries, refuse, withSideEffects, wouldDelete } from "@vitrine/operations";
 import { readJson } from "../body/read-json.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../if-match.ts";
 import type { HttpContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
+import { addRoute } from "./add-route.ts";
 import { NodeParams } from "./brokers.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
@@ -38,19 +38,14 @@ const PatchQuery = Type.Object(
 const TopicConfigQuery = Type.Object({ ...ConfigQuery.properties, ...AtQuery }, { additionalProperties: false });
 
 export function configRoutes(app: FastifyInstance, context: HttpContext): void {
-  app.get<{ Params: Static<typeof TopicParams>; Querystring: Static<typeof TopicConfigQuery> }>(
-    "/topics/:topic/config",
-    {
-      schema: {
-        tags: ["topics"],
-        operationId: "describeTopicConfig",
-        summary: "List a topic's settings with value, source and description",
-        params: TopicParams,
-        querystring: TopicConfigQuery,
-        response: replies({ 200: ConfigList }, [404, 410, 422, 503, 504]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "GET", "/topics/:topic/config", {
+    tags: ["topics"],
+    operationId: "describeTopicConfig",
+    summary: "List a topic's settings with value, source and description",
+    params: TopicParams,
+    querystring: TopicConfigQuery,
+    response: replies({ 200: ConfigList }, [404, 410, 422, 503, 504]),
+    async handler(request, reply) {
       const then = contextAt(request.context, request.query.at);
       const topic = await topicAt(then, request.params.topic, request.query.at);
       const rows = await configEntries(new Admin(then.engine), { type: "topic", name: topic.name });
@@ -63,21 +58,16 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
         request.query,
       );
     },
-  );
+  });
 
-  app.get<{ Params: Static<typeof NodeParams>; Querystring: Static<typeof ConfigQuery> }>(
-    "/brokers/:id/config",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "describeBrokerConfig",
-        summary: "List a broker's settings with value, source and description",
-        params: NodeParams,
-        querystring: ConfigQuery,
-        response: replies({ 200: ConfigList }, [404, 422, 503, 504]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "GET", "/brokers/:id/config", {
+    tags: ["cluster"],
+    operationId: "describeBrokerConfig",
+    summary: "List a broker's settings with value, source and description",
+    params: NodeParams,
+    querystring: ConfigQuery,
+    response: replies({ 200: ConfigList }, [404, 422, 503, 504]),
+    async handler(request, reply) {
       const rows = await configEntries(request.admin, { type: "broker", name: String(request.params.id) });
       return page(
         request,
@@ -87,25 +77,19 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
         request.query,
       );
     },
-  );
+  });
 
-  app.patch<{ Params: Static<typeof TopicParams>; Querystring: Static<typeof PatchQuery> }>(
-    "/topics/:topic/config",
-    {
-      schema: {
-        tags: ["topics"],
-        operationId: "alterTopicConfig",
-        summary: "Change settings; null restores a setting's default",
-        description:
-          "Send the ETag from GET .../config as If-Match to apply only if the topic's overrides are unchanged.",
-        params: TopicParams,
-        headers: IfMatchHeaders,
-        querystring: PatchQuery,
-        body: bodies({ "application/json": PatchConfigBody }),
-        response: replies({ 200: Type.Union([ConfigList, WouldChangeConfig]) }, [400, 404, 412, 415, 422, 503, 504]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "PATCH", "/topics/:topic/config", {
+    tags: ["topics"],
+    operationId: "alterTopicConfig",
+    summary: "Change settings; null restores a setting's default",
+    description: "Send the ETag from GET .../config as If-Match to apply only if the topic's overrides are unchanged.",
+    params: TopicParams,
+    headers: IfMatchHeaders,
+    querystring: PatchQuery,
+    body: bodies({ "application/json": PatchConfigBody }),
+    response: replies({ 200: Type.Union([ConfigList, WouldChangeConfig]) }, [400, 404, 412, 415, 422, 503, 504]),
+    async handler(request, reply) {
       const { engine, admin } = request;
       const topic = await findTopic(engine, request.params.topic);
       const body = await readJson(request.raw, PatchConfigBody, { idleMs: context.limits.closedBodyIdleMs });
@@ -136,7 +120,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
         {},
       );
     },
-  );
+  });
 }
 
 /** The version of what is set on a topic itself; a topic that was made anew has another. */

@@ -2,9 +2,9 @@
 import { DeleteRecordsReply, EmptyTopicReply } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
-import type { Static } from "typebox";
 import { fail, findTopic, LATEST, noPartition } from "@vitrine/kafka-client";
 import { deleteRecords } from "@vitrine/operations";
+import { addRoute } from "./add-route.ts";
 import { PartitionParams, TopicParams, replies } from "./schemas.ts";
 
 const BeforeQuery = Type.Object(
@@ -19,19 +19,14 @@ const BeforeQuery = Type.Object(
 );
 
 export function deleteRecordsRoutes(app: FastifyInstance): void {
-  app.delete<{ Params: Static<typeof PartitionParams>; Querystring: Static<typeof BeforeQuery> }>(
-    "/topics/:topic/partitions/:partition/records",
-    {
-      schema: {
-        tags: ["records"],
-        operationId: "deleteRecords",
-        summary: "Delete the records below an offset",
-        params: PartitionParams,
-        querystring: BeforeQuery,
-        response: replies({ 200: DeleteRecordsReply }, [404, 416, 422, 503, 504]),
-      },
-    },
-    async (request) => {
+  addRoute(app, "DELETE", "/topics/:topic/partitions/:partition/records", {
+    tags: ["records"],
+    operationId: "deleteRecords",
+    summary: "Delete the records below an offset",
+    params: PartitionParams,
+    querystring: BeforeQuery,
+    response: replies({ 200: DeleteRecordsReply }, [404, 416, 422, 503, 504]),
+    async handler(request) {
       const { engine, admin } = request;
       const topic = await findTopic(engine, request.params.topic);
       const { partition } = request.params;
@@ -40,20 +35,15 @@ export function deleteRecordsRoutes(app: FastifyInstance): void {
       const logStarts = await deleteRecords(admin, topic, [partition], before);
       return { topic: topic.name, partition, log_start: logStarts.get(partition) };
     },
-  );
+  });
 
-  app.delete<{ Params: Static<typeof TopicParams> }>(
-    "/topics/:topic/records",
-    {
-      schema: {
-        tags: ["records"],
-        operationId: "emptyTopic",
-        summary: "Delete all records of a topic; the topic remains and offsets are not reset",
-        params: TopicParams,
-        response: replies({ 200: EmptyTopicReply }, [404, 422, 503, 504]),
-      },
-    },
-    async (request) => {
+  addRoute(app, "DELETE", "/topics/:topic/records", {
+    tags: ["records"],
+    operationId: "emptyTopic",
+    summary: "Delete all records of a topic; the topic remains and offsets are not reset",
+    params: TopicParams,
+    response: replies({ 200: EmptyTopicReply }, [404, 422, 503, 504]),
+    async handler(request) {
       const { engine, admin } = request;
       const topic = await findTopic(engine, request.params.topic);
       const partitions = topic.partitions.map((row) => row.partition);
@@ -62,5 +52,5 @@ export function deleteRecordsRoutes(app: FastifyInstance): void {
         log_start: Object.fromEntries(await deleteRecords(admin, topic, partitions, LATEST)),
       };
     },
-  );
+  });
 }

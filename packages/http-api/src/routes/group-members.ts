@@ -25,6 +25,7 @@ import { inFormat } from "../schemas/decoded-records.ts";
 import { ReadQuery } from "../read/read-options.ts";
 import type { TailGate } from "../tail-gate.ts";
 import { checkQuota } from "../quota.ts";
+import { addRoute } from "./add-route.ts";
 import { GroupParams, offsetsOf } from "./groups.ts";
 import { bodies, replies } from "./schemas.ts";
 
@@ -52,36 +53,29 @@ const LIMIT_DEFAULT = 500;
 const BYTES_DEFAULT = 1024 * 1024;
 const RecordTypes = ["application/json", "application/x-ndjson"] as const;
 
-type Group = { Params: Static<typeof GroupParams> };
-type Member = { Params: Static<typeof MemberParams> };
-
 export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, gate: TailGate): void {
   const idleMs = context.limits.closedBodyIdleMs;
   /** What is for a member that another broker holds goes there. */
-  const preHandler = async (request: FastifyRequest<Member>, reply: FastifyReply) => {
-    const broker = holderOf(request.engine, request.params.member, request);
+  const preHandler = async (request: FastifyRequest, reply: FastifyReply) => {
+    const { member } = request.params as Static<typeof MemberParams>;
+    const broker = holderOf(request.engine, member, request);
     if (broker === null) return undefined;
     return gate.count(() => passToBroker(request, reply, { broker, signal: gate.signalOf(reply) }));
   };
 
-  app.post<Group & { Querystring: Static<typeof JoinQuery> }>(
-    "/groups/:group/members",
-    {
-      schema: {
-        tags: ["groups"],
-        operationId: "joinGroup",
-        summary: "Join a group; the response has the member's name and partitions",
-        description:
-          "This process acts as the member and sends heartbeats as long as the caller keeps polling. 202 means the " +
-          "group is still waiting for other members; start polling. Joining again with the same name resumes the " +
-          "same member at its committed offsets.",
-        params: GroupParams,
-        querystring: JoinQuery,
-        body: bodies({ "application/json": JoinGroupBody }),
-        response: replies({ 200: MemberReply, 201: MemberReply, 202: MemberReply }, [400, 404, 409, 415, 422, 503]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "POST", "/groups/:group/members", {
+    tags: ["groups"],
+    operationId: "joinGroup",
+    summary: "Join a group; the response has the member's name and partitions",
+    description:
+      "This process acts as the member and sends heartbeats as long as the caller keeps polling. 202 means the " +
+      "group is still waiting for other members; start polling. Joining again with the same name resumes the " +
+      "same member at its committed offsets.",
+    params: GroupParams,
+    querystring: JoinQuery,
+    body: bodies({ "application/json": JoinGroupBody }),
+    response: replies({ 200: MemberReply, 201: MemberReply, 202: MemberReply }, [400, 404, 409, 415, 422, 503]),
+    async handler(request, reply) {
       const body = await readJson(request.raw, JoinGroupBody, { idleMs });
       for (const topic of body.topics) await findTopic(request.engine, topic);
       const { session, created } = request.services.sessions.join(request.params.group, body);
@@ -94,41 +88,30 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
         .header("location", answer.records)
         .send(answer);
     },
-  );
+  });
 
-  app.get<Group>(
-    "/groups/:group/members",
-    {
-      schema: {
-        tags: ["groups"],
-        operationId: "listMembers",
-        summary: "List a group's members and their assignments",
-        params: GroupParams,
-        response: replies({ 200: Type.Object({ data: Type.Array(GroupMember), next: Type.Null() }) }, [404, 422, 503]),
-      },
-    },
-    async (request) => ({
+  addRoute(app, "GET", "/groups/:group/members", {
+    tags: ["groups"],
+    operationId: "listMembers",
+    summary: "List a group's members and their assignments",
+    params: GroupParams,
+    response: replies({ 200: Type.Object({ data: Type.Array(GroupMember), next: Type.Null() }) }, [404, 422, 503]),
+    handler: async (request) => ({
       data: groupDetail(await request.admin.describeGroup(request.params.group)).members,
       next: null,
     }),
-  );
+  });
 
-  app.get<Member & { Querystring: Static<typeof PollQuery> }>(
-    "/groups/:group/members/:member/records",
-    {
-      // A poll delivers: an answer without a body would lose what it delivered.
-      exposeHeadRoute: false,
-      preHandler,
-      schema: {
-        tags: ["groups"],
-        operationId: "pollMember",
-        summary: "Poll for the next records of the member's partitions; also keeps the member alive",
-        params: MemberParams,
-        querystring: PollQuery,
-        response: replies({ 200: MemberRecordsReply }, [404, 406, 409, 422, 429, 502, 503]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "GET", "/groups/:group/members/:member/records", {
+    tags: ["groups"],
+    operationId: "pollMember",
+    summary: "Poll for the next records of the member's partitions; also keeps the member alive",
+    params: MemberParams,
+    querystring: PollQuery,
+    response: replies({ 200: MemberRecordsReply }, [404, 406, 409, 422, 429, 502, 503]),
+    // A poll delivers: an answer without a body would lose what it delivered.
+    options: { exposeHeadRoute: false, preHandler },
+    async handler(request, reply) {
       const { query } = request;
       const session = await request.services.sessions.find(request.params.group, request.params.member);
       const type = negotiate(request.headers.accept, query.accept, RecordTypes);
@@ -154,22 +137,18 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
         ? sendLines(reply, result, format)
         : sendJson(reply, session, result, format);
     },
-  );
+  });
 
   for (const method of ["POST", "PUT"] as const) {
-    app.route<Member>({
-      method,
-      url: "/groups/:group/members/:member/commit",
-      preHandler,
-      schema: {
-        tags: ["groups"],
-        operationId: method === "POST" ? "commitMember" : "putMemberCommit",
-        summary: "Commit as the member: {} for all delivered records, or offsets by topic and partition",
-        params: MemberParams,
-        body: bodies({ "application/json": CommitOffsetsBody }),
-        response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 415, 422, 502, 503]),
-      },
-      handler: async (request) => {
+    addRoute(app, method, "/groups/:group/members/:member/commit", {
+      tags: ["groups"],
+      operationId: method === "POST" ? "commitMember" : "putMemberCommit",
+      summary: "Commit as the member: {} for all delivered records, or offsets by topic and partition",
+      params: MemberParams,
+      body: bodies({ "application/json": CommitOffsetsBody }),
+      response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 415, 422, 502, 503]),
+      options: { preHandler },
+      async handler(request) {
         const { group, member } = request.params;
         const session = await request.services.sessions.find(group, member);
         const body = await readJson(request.raw, CommitOffsetsBody, { idleMs, empty: {} });
@@ -179,26 +158,21 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
     });
   }
 
-  app.delete<Member>(
-    "/groups/:group/members/:member",
-    {
-      preHandler,
-      schema: {
-        tags: ["groups"],
-        operationId: "leaveGroup",
-        summary: "Leave the group; the member's partitions are reassigned immediately",
-        params: MemberParams,
-        response: replies({ 200: LeaveReply }, [404, 422, 502, 503]),
-      },
-    },
-    async (request) => {
+  addRoute(app, "DELETE", "/groups/:group/members/:member", {
+    tags: ["groups"],
+    operationId: "leaveGroup",
+    summary: "Leave the group; the member's partitions are reassigned immediately",
+    params: MemberParams,
+    response: replies({ 200: LeaveReply }, [404, 422, 502, 503]),
+    options: { preHandler },
+    async handler(request) {
       const { group, member } = request.params;
       const session = await request.services.sessions.find(group, member);
       const partitions = session.assigned;
       await session.leave("its client requested to leave");
       return { group, member, left: true, partitions };
     },
-  );
+  });
 }
 
 function sendJson(reply: FastifyReply, session: MemberSession, result: PollResult, format: ValueFormat): FastifyReply {

@@ -36,6 +36,7 @@ import type { MemberSessions } from "../groups/member-sessions.ts";
 import { resetTarget } from "../groups/reset-target.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../if-match.ts";
 import type { HttpContext } from "../options.ts";
+import { addRoute } from "./add-route.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
 import { bodies, replies } from "./schemas.ts";
 
@@ -79,18 +80,13 @@ type Group = { Params: Static<typeof GroupParams> };
 export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
   const idleMs = context.limits.closedBodyIdleMs;
 
-  app.get<{ Querystring: Static<typeof ListGroupsQuery> }>(
-    "/groups",
-    {
-      schema: {
-        tags: ["groups"],
-        operationId: "listGroups",
-        summary: "List consumer groups by id",
-        querystring: ListGroupsQuery,
-        response: replies({ 200: GroupList }, [422]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "GET", "/groups", {
+    tags: ["groups"],
+    operationId: "listGroups",
+    summary: "List consumer groups by id",
+    querystring: ListGroupsQuery,
+    response: replies({ 200: GroupList }, [422]),
+    async handler(request, reply) {
       const { admin } = request;
       const { prefix = "", state } = request.query;
       const listed = await admin.listGroups();
@@ -103,55 +99,40 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       const all = wanted.map((row) => rows.get(row.group) ?? { group: row.group });
       return page(request, reply, all, (row) => row.group, request.query);
     },
-  );
+  });
 
-  app.get<Group>(
-    "/groups/:group",
-    {
-      schema: {
-        tags: ["groups"],
-        operationId: "describeGroup",
-        summary: "Describe a group: state, members, assignment, coordinator and total lag",
-        params: GroupParams,
-        response: replies({ 200: GroupDetail }, [404, 422, 503]),
-      },
-    },
-    async (request) => {
+  addRoute(app, "GET", "/groups/:group", {
+    tags: ["groups"],
+    operationId: "describeGroup",
+    summary: "Describe a group: state, members, assignment, coordinator and total lag",
+    params: GroupParams,
+    response: replies({ 200: GroupDetail }, [404, 422, 503]),
+    async handler(request) {
       const { admin } = request;
       const group = await admin.describeGroup(request.params.group);
       const { lag } = await groupLag(admin, group, request.services.times, Date.now);
       return { ...groupDetail(group), lag };
     },
-  );
+  });
 
-  app.get<Group>(
-    "/groups/:group/lag",
-    {
-      schema: {
-        tags: ["groups"],
-        operationId: "groupLag",
-        summary: "Get consumer lag per partition, in records and seconds",
-        params: GroupParams,
-        response: replies({ 200: GroupLagReply }, [404, 422, 503]),
-      },
-    },
-    async ({ admin, params, services }) =>
+  addRoute(app, "GET", "/groups/:group/lag", {
+    tags: ["groups"],
+    operationId: "groupLag",
+    summary: "Get consumer lag per partition, in records and seconds",
+    params: GroupParams,
+    response: replies({ 200: GroupLagReply }, [404, 422, 503]),
+    handler: async ({ admin, params, services }) =>
       groupLag(admin, await admin.describeGroup(params.group), services.times, Date.now),
-  );
+  });
 
-  app.get<Group & { Querystring: Static<typeof OffsetsQuery> }>(
-    "/groups/:group/offsets",
-    {
-      schema: {
-        tags: ["groups"],
-        operationId: "groupOffsets",
-        summary: "Get committed offsets; `offsets` has the format that PUT accepts, and the ETag is for If-Match",
-        params: GroupParams,
-        querystring: OffsetsQuery,
-        response: replies({ 200: GroupOffsetsReply }, [404, 422, 503]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "GET", "/groups/:group/offsets", {
+    tags: ["groups"],
+    operationId: "groupOffsets",
+    summary: "Get committed offsets; `offsets` has the format that PUT accepts, and the ETag is for If-Match",
+    params: GroupParams,
+    querystring: OffsetsQuery,
+    response: replies({ 200: GroupOffsetsReply }, [404, 422, 503]),
+    async handler(request, reply) {
       const { admin } = request;
       const { group } = request.params;
       const committed = await (request.query.stable === true
@@ -169,49 +150,39 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       }));
       return { group, offsets: asOffsets(committed), data };
     },
-  );
+  });
 
-  app.put<Group>(
-    "/groups/:group/offsets",
-    {
-      schema: {
-        tags: ["groups"],
-        operationId: "commitOffsets",
-        summary: "Commit offsets for an empty group, or for partitions of a member hosted by this process",
-        description:
-          "As in Kafka, only its members can commit offsets for an active group. If a partition belongs to a member " +
-          "that this process hosts, the commit is made as that member. A group that does not exist is created.",
-        params: GroupParams,
-        headers: IfMatchHeaders,
-        body: bodies({ "application/json": CommitOffsetsBody }),
-        response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
-      },
-    },
-    async (request) => {
+  addRoute(app, "PUT", "/groups/:group/offsets", {
+    tags: ["groups"],
+    operationId: "commitOffsets",
+    summary: "Commit offsets for an empty group, or for partitions of a member hosted by this process",
+    description:
+      "As in Kafka, only its members can commit offsets for an active group. If a partition belongs to a member " +
+      "that this process hosts, the commit is made as that member. A group that does not exist is created.",
+    params: GroupParams,
+    headers: IfMatchHeaders,
+    body: bodies({ "application/json": CommitOffsetsBody }),
+    response: replies({ 200: CommitOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
+    async handler(request) {
       const { admin } = request;
       const { group } = request.params;
       const offsets = await offsetsOf(request.engine, await readJson(request.raw, CommitOffsetsBody, { idleMs }));
       await checkOffsets(request);
       return { group, committed: await commitOffsets(admin, group, offsets, request.services.sessions) };
     },
-  );
+  });
 
-  app.post<Group & { Querystring: Static<typeof DryRunQuery> }>(
-    "/groups/:group/offsets/reset",
-    {
-      schema: {
-        tags: ["groups"],
-        operationId: "resetOffsets",
-        summary: "Reset an empty group's offsets to earliest, latest, an offset or a time, or shift them",
-        description: "dry_run=1 returns the plan and an ETag; with If-Match, the reset fails if the offsets changed.",
-        params: GroupParams,
-        headers: IfMatchHeaders,
-        querystring: DryRunQuery,
-        body: bodies({ "application/json": ResetOffsetsBody }),
-        response: replies({ 200: ResetOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "POST", "/groups/:group/offsets/reset", {
+    tags: ["groups"],
+    operationId: "resetOffsets",
+    summary: "Reset an empty group's offsets to earliest, latest, an offset or a time, or shift them",
+    description: "dry_run=1 returns the plan and an ETag; with If-Match, the reset fails if the offsets changed.",
+    params: GroupParams,
+    headers: IfMatchHeaders,
+    querystring: DryRunQuery,
+    body: bodies({ "application/json": ResetOffsetsBody }),
+    response: replies({ 200: ResetOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
+    async handler(request, reply) {
       const body = await readJson(request.raw, ResetOffsetsBody, { idleMs });
       const { group } = request.params;
       const dryRun = request.query.dry_run === true;
@@ -224,42 +195,32 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       reply.header("etag", etag);
       return { group, dry_run: dryRun, etag, partitions };
     },
-  );
+  });
 
-  app.delete<Group>(
-    "/groups/:group/offsets",
-    {
-      schema: {
-        tags: ["groups"],
-        operationId: "deleteOffsets",
-        summary: "Delete committed offsets: partitions by topic, [] for a whole topic, or no body for all",
-        params: GroupParams,
-        headers: IfMatchHeaders,
-        body: bodies({ "application/json": PartitionsByTopic }),
-        response: replies({ 200: DeleteOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
-      },
-    },
-    async (request) => {
+  addRoute(app, "DELETE", "/groups/:group/offsets", {
+    tags: ["groups"],
+    operationId: "deleteOffsets",
+    summary: "Delete committed offsets: partitions by topic, [] for a whole topic, or no body for all",
+    params: GroupParams,
+    headers: IfMatchHeaders,
+    body: bodies({ "application/json": PartitionsByTopic }),
+    response: replies({ 200: DeleteOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
+    async handler(request) {
       const body = await readJson(request.raw, PartitionsByTopic, { idleMs, empty: {} });
       const { group } = request.params;
       await checkOffsets(request);
       return { group, deleted: await deleteOffsets(request.admin, group, body) };
     },
-  );
+  });
 
-  app.delete<Group & { Querystring: Static<typeof DeleteQuery> }>(
-    "/groups/:group",
-    {
-      schema: {
-        tags: ["groups"],
-        operationId: "deleteGroup",
-        summary: "Delete an empty group and its offsets",
-        params: GroupParams,
-        querystring: DeleteQuery,
-        response: replies({ 204: Type.Null() }, [404, 409, 422, 503]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "DELETE", "/groups/:group", {
+    tags: ["groups"],
+    operationId: "deleteGroup",
+    summary: "Delete an empty group and its offsets",
+    params: GroupParams,
+    querystring: DeleteQuery,
+    response: replies({ 204: Type.Null() }, [404, 409, 422, 503]),
+    async handler(request, reply) {
       const { admin } = request;
       const { group: name } = request.params;
       if (await admin.deleteGroup(name))
@@ -267,7 +228,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       else if (request.query.missing_ok !== true) fail(unknownGroup(name));
       return reply.code(204).send();
     },
-  );
+  });
 }
 
 /** Checks a commit body against the topics there are. */

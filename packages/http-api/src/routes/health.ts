@@ -2,10 +2,10 @@
 import type { Engine } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
-import type { Static } from "typebox";
 import { isCatchingUp } from "../catching-up.ts";
 import { visibleSeries } from "../metrics.ts";
 import type { HealthCheck, RouteOptions, HttpContext } from "../options.ts";
+import { addRoute } from "./add-route.ts";
 import { InTypes, replies } from "./schemas.ts";
 
 const VerboseQuery = Type.Object(
@@ -17,29 +17,20 @@ const Text = new InTypes({ "text/plain": Type.String() });
 
 export function healthRoutes(app: FastifyInstance, context: HttpContext, options: RouteOptions): void {
   for (const path of ["/livez", "/healthy"])
-    app.get(
-      path,
-      {
-        schema: {
-          tags: ["health"],
-          summary: "Liveness check: this process's event loop is running",
-          response: replies({ 200: Text }, []),
-        },
-      },
-      (_request, reply) => reply.header("cache-control", "no-store").type("text/plain; charset=utf-8").send("ok\n"),
-    );
+    addRoute(app, "GET", path, {
+      tags: ["health"],
+      summary: "Liveness check: this process's event loop is running",
+      response: replies({ 200: Text }, []),
+      handler: (_request, reply) =>
+        reply.header("cache-control", "no-store").type("text/plain; charset=utf-8").send("ok\n"),
+    });
   for (const path of ["/readyz", "/ready", "/status/ready"])
-    app.get<{ Querystring: Static<typeof VerboseQuery> }>(
-      path,
-      {
-        schema: {
-          tags: ["health"],
-          summary: "Readiness check: this process can serve requests",
-          querystring: VerboseQuery,
-          response: replies({ 200: Text, 503: Text }, [422]),
-        },
-      },
-      (request, reply) => {
+    addRoute(app, "GET", path, {
+      tags: ["health"],
+      summary: "Readiness check: this process can serve requests",
+      querystring: VerboseQuery,
+      response: replies({ 200: Text, 503: Text }, [422]),
+      handler(request, reply) {
         // What the process knows better of itself takes the place of what its metadata says.
         const own = options.health?.() ?? [];
         const known = clusterChecks(request.engine, context).filter((check) =>
@@ -64,16 +55,17 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
                 : `not ready\n${failing}`,
           );
       },
-    );
-  app.get(
-    "/metrics",
-    { schema: { tags: ["health"], summary: "OpenMetrics", response: replies({ 200: Metrics }, []) } },
-    async (request, reply) =>
+    });
+  addRoute(app, "GET", "/metrics", {
+    tags: ["health"],
+    summary: "OpenMetrics",
+    response: replies({ 200: Metrics }, []),
+    handler: async (request, reply) =>
       reply
         .header("cache-control", "no-store")
         .header("content-type", context.registry.contentType)
         .send(visibleSeries(await context.registry.metrics(), request.engine)),
-  );
+  });
 }
 
 function clusterChecks(engine: Engine, { closing, role }: HttpContext): HealthCheck[] {

@@ -3,8 +3,8 @@ import { describeEvent, HistoryReply, type HistoryStep } from "@vitrine/api";
 import type { ClusterMoment } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
-import type { Static } from "typebox";
 import { stepEvents } from "../past/step-events.ts";
+import { addRoute } from "./add-route.ts";
 import { replies } from "./schemas.ts";
 
 const STEPS_DEFAULT = 500;
@@ -24,18 +24,13 @@ const HistoryQuery = Type.Object(
 );
 
 export function historyRoutes(app: FastifyInstance): void {
-  app.get<{ Querystring: Static<typeof HistoryQuery> }>(
-    "/cluster/history",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "clusterHistory",
-        summary: "List cluster history: points in time for ?at= and the changes at each",
-        querystring: HistoryQuery,
-        response: replies({ 200: HistoryReply }, [422]),
-      },
-    },
-    (request, reply) => {
+  addRoute(app, "GET", "/cluster/history", {
+    tags: ["cluster"],
+    operationId: "clusterHistory",
+    summary: "List cluster history: points in time for ?at= and the changes at each",
+    querystring: HistoryQuery,
+    response: replies({ 200: HistoryReply }, [422]),
+    handler(request, reply) {
       const { before = Number.MAX_SAFE_INTEGER, limit = STEPS_DEFAULT } = request.query;
       const { history } = request.engine;
       const steps = history?.steps(before, limit) ?? [];
@@ -55,7 +50,7 @@ export function historyRoutes(app: FastifyInstance): void {
       };
       return reply.header("cache-control", "no-store").send(body);
     },
-  );
+  });
 }
 
 function momentOf(moment: ClusterMoment | null): { at: number; ts: number } | null {

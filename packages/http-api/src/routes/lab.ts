@@ -18,6 +18,7 @@ import { closest } from "@vitrine/core";
 import { type Lab, refuse } from "@vitrine/operations";
 import type { HttpContext, RequestContext, RouteOptions } from "../options.ts";
 import { StreamReply } from "../stream-reply.ts";
+import { addRoute } from "./add-route.ts";
 import { preflightOf, topicDefaults } from "./process-control.ts";
 import { InTypes, NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 
@@ -50,39 +51,29 @@ const LINES = new InTypes({ "application/x-ndjson": Type.String(), "application/
 export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, topicRates }: RouteOptions): void {
   const theLab = (): Lab => lab ?? refuse(noLab());
 
-  app.get(
-    "/lab",
-    {
-      schema: {
-        tags: ["lab"],
-        operationId: "listScenarios",
-        summary: "List the failure scenarios",
-        response: replies({ 200: Scenarios }, [501]),
-      },
-    },
-    (_request, reply) => {
+  addRoute(app, "GET", "/lab", {
+    tags: ["lab"],
+    operationId: "listScenarios",
+    summary: "List the failure scenarios",
+    response: replies({ 200: Scenarios }, [501]),
+    handler(_request, reply) {
       const answer: LabReply = { scenarios: LAB_SCENARIOS, running: theLab().running };
       return reply.header("cache-control", "no-store").send(answer);
     },
-  );
+  });
 
-  app.post<{ Params: Static<typeof LabParams>; Querystring: Static<typeof LabQuery> }>(
-    "/lab/:scenario",
-    {
-      schema: {
-        tags: ["lab"],
-        operationId: "playScenario",
-        summary: "Run a scenario and stream its progress; ?dry_run=1 reports what it would do",
-        description:
-          "Each line has a `lab` field: begins, step, counts or ends. Disconnecting stops the scenario. The cluster " +
-          "is always restored afterwards.",
-        security: [{ token: [] }],
-        params: LabParams,
-        querystring: LabQuery,
-        response: replies({ 200: LINES }, [401, 404, 409, 422, 501]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "POST", "/lab/:scenario", {
+    tags: ["lab"],
+    operationId: "playScenario",
+    summary: "Run a scenario and stream its progress; ?dry_run=1 reports what it would do",
+    description:
+      "Each line has a `lab` field: begins, step, counts or ends. Disconnecting stops the scenario. The cluster " +
+      "is always restored afterwards.",
+    security: [{ token: [] }],
+    params: LabParams,
+    querystring: LabQuery,
+    response: replies({ 200: LINES }, [401, 404, 409, 422, 501]),
+    async handler(request, reply) {
       const name = scenarioOf(request.params.scenario);
       const outlook = await outlookOf(request.context, theLab(), name, topicRates?.() ?? new Map());
       if (request.query.dry_run === true) return reply.header("cache-control", "no-store").send(outlook);
@@ -93,25 +84,20 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
       if (outlook.under_load.length > 0 && request.query.disturb !== true) refuse(wouldDisturb(outlook));
       return play(context, theLab(), name, request, reply);
     },
-  );
+  });
 
-  app.delete(
-    "/lab",
-    {
-      schema: {
-        tags: ["lab"],
-        operationId: "stopScenario",
-        summary: "Stop the running scenario; its stream reports when the cluster has recovered",
-        security: [{ token: [] }],
-        response: replies({ 204: NO_CONTENT_SCHEMA }, [401, 501]),
-      },
-    },
-    (request, reply) => {
+  addRoute(app, "DELETE", "/lab", {
+    tags: ["lab"],
+    operationId: "stopScenario",
+    summary: "Stop the running scenario; its stream reports when the cluster has recovered",
+    security: [{ token: [] }],
+    response: replies({ 204: NO_CONTENT_SCHEMA }, [401, 501]),
+    handler(request, reply) {
       if (!context.guard.mayControl(request.headers)) refuse(context.guard.controlProblem());
       theLab().stop();
       return reply.code(204).send();
     },
-  );
+  });
 }
 
 async function play(

@@ -4,7 +4,6 @@ import type { TopicInfo } from "@vitrine/engine";
 import { findTopic, startPositions, type LogRecord } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import Type from "typebox";
-import type { Static } from "typebox";
 import { refuse } from "@vitrine/operations";
 import { isJson } from "../body/json-scanner.ts";
 import { attributesOut } from "../cloud-events.ts";
@@ -18,6 +17,7 @@ import { readOptions, ReadQuery } from "../read/read-options.ts";
 import { readRecords } from "../read/read-records.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
 import type { TailGate } from "../tail-gate.ts";
+import { addRoute } from "./add-route.ts";
 import { InTypes, PartitionParams, replies } from "./schemas.ts";
 
 const OffsetParams = Type.Object({
@@ -30,22 +30,14 @@ const OneQuery = Type.Object({ value_format: ReadQuery.properties.value_format }
 const END_KNOWN_MS = 5_000;
 
 export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
-  app.get<{ Params: Static<typeof OffsetParams>; Querystring: Static<typeof OneQuery> }>(
-    "/topics/:topic/partitions/:partition/records/:offset",
-    {
-      schema: {
-        tags: ["records"],
-        operationId: "readRecord",
-        summary: "Read one record",
-        params: OffsetParams,
-        querystring: OneQuery,
-        response: replies(
-          { 200: ReadReply.properties.records.items, 304: Type.Null() },
-          [404, 410, 416, 422, 429, 503],
-        ),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "GET", "/topics/:topic/partitions/:partition/records/:offset", {
+    tags: ["records"],
+    operationId: "readRecord",
+    summary: "Read one record",
+    params: OffsetParams,
+    querystring: OneQuery,
+    response: replies({ 200: ReadReply.properties.records.items, 304: Type.Null() }, [404, 410, 416, 422, 429, 503]),
+    async handler(request, reply) {
       const { context } = request;
       const { topic, partition, offset } = request.params;
       const info = await findTopic(context.engine, topic);
@@ -57,23 +49,17 @@ export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
       if (isNotModified(request, reply)) return reply.code(304).send();
       return reply.type("application/json; charset=utf-8").send(`${readRecord(shown, partition, format)}\n`);
     },
-  );
-  app.get<{ Params: Static<typeof OffsetParams> }>(
-    "/topics/:topic/partitions/:partition/records/:offset/value",
-    {
-      schema: {
-        tags: ["records"],
-        operationId: "readRawValue",
-        summary:
-          "Read one value with its original bytes and content type, plus any CloudEvents attributes (binary mode)",
-        params: OffsetParams,
-        response: replies(
-          { 200: new InTypes({ "*/*": Type.Unknown() }), 304: Type.Null() },
-          [404, 410, 416, 422, 429, 503],
-        ),
-      },
-    },
-    async (request, reply) => {
+  });
+  addRoute(app, "GET", "/topics/:topic/partitions/:partition/records/:offset/value", {
+    tags: ["records"],
+    operationId: "readRawValue",
+    summary: "Read one value with its original bytes and content type, plus any CloudEvents attributes (binary mode)",
+    params: OffsetParams,
+    response: replies(
+      { 200: new InTypes({ "*/*": Type.Unknown() }), 304: Type.Null() },
+      [404, 410, 416, 422, 429, 503],
+    ),
+    async handler(request, reply) {
       const { context } = request;
       const { topic, partition, offset } = request.params;
       const info = await findTopic(context.engine, topic);
@@ -84,7 +70,7 @@ export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
       if (isNotModified(request, reply)) return reply.code(304).send();
       return sendRawValue(reply, `${info.name}-${partition}-${offset}`, record, value);
     },
-  );
+  });
 }
 
 async function oneRecord(

@@ -13,6 +13,7 @@ import { Admin } from "@vitrine/kafka-client";
 import { closest } from "@vitrine/core";
 import { type ProcessControl, type ProcessResult, refuse } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
+import { addRoute } from "./add-route.ts";
 import { replies } from "./schemas.ts";
 
 const ActionParams = Type.Object({
@@ -40,22 +41,17 @@ interface TopicDefaults {
 
 export function processControlRoutes(app: FastifyInstance, context: HttpContext): void {
   for (const kind of ["broker", "controller"] as const)
-    app.post<{ Params: Static<typeof ActionParams>; Querystring: Static<typeof ActionQuery> }>(
-      `/${kind}s/:id/:verb`,
-      {
-        preHandler: afterCatchingUp(previewsOutage),
-        schema: {
-          tags: ["process control"],
-          operationId: `${kind}Verb`,
-          summary: `Stop, kill, restart, freeze, unfreeze, isolate or rejoin a ${kind} process; ?dry_run=1 reports the effect`,
-          security: [{ token: [] }],
-          params: ActionParams,
-          querystring: ActionQuery,
-          response: replies({ 200: Type.Union([ProcessReply, Report]) }, [401, 403, 404, 409, 422, 501, 503]),
-        },
-      },
-      (request, reply) => act(context, kind, request, reply),
-    );
+    addRoute(app, "POST", `/${kind}s/:id/:verb`, {
+      tags: ["process control"],
+      operationId: `${kind}Verb`,
+      summary: `Stop, kill, restart, freeze, unfreeze, isolate or rejoin a ${kind} process; ?dry_run=1 reports the effect`,
+      security: [{ token: [] }],
+      params: ActionParams,
+      querystring: ActionQuery,
+      response: replies({ 200: Type.Union([ProcessReply, Report]) }, [401, 403, 404, 409, 422, 501, 503]),
+      options: { preHandler: afterCatchingUp(previewsOutage) },
+      handler: (request, reply) => act(context, kind, request, reply),
+    });
 }
 
 /**

@@ -5,7 +5,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ProduceReply, ReceiptLine, RecordEnvelope, httpProblem } from "@vitrine/api";
 import Type from "typebox";
-import type { Static } from "typebox";
 import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
 import { mediaType } from "../body/media-type.ts";
@@ -25,6 +24,7 @@ import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.
 import type { WriteOptions } from "../produce/write-options.ts";
 import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers.ts";
 import { encodeAll, encodeEach, withSchemaOf } from "../schemas/write-with-schema.ts";
+import { addRoute } from "./add-route.ts";
 import { NO_CONTENT_SCHEMA, TopicParams, bodies, replies } from "./schemas.ts";
 import { UNCHOSEN, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
 
@@ -51,50 +51,40 @@ export function produceRoutes(app: FastifyInstance): void {
     ["/topics/:topic", TopicParams, ""],
     ["/topics/:topic/partitions/:partition", PartitionParams, "ToPartition"],
   ] as const) {
-    app.post<{ Params: Static<typeof PartitionParams>; Querystring: ValuesQuery }>(
-      `${path}/values`,
-      {
-        schema: {
-          tags: ["records"],
-          operationId: `produceValues${suffix}`,
-          summary: "Produce bare values: the whole body, or each line, JSON item or CSV row of a stream",
-          params,
-          querystring: ValuesQuery,
-          headers: WriteIdentityHeaders,
-          body: bodies({
-            "application/octet-stream": {},
-            "application/json": {},
-            "application/x-ndjson": {},
-            "application/json-seq": {},
-            "text/plain": {},
-            "text/csv": {},
-          }),
-          response: receipts,
-        },
-      },
-      (request, reply) => produceValues(request, reply),
-    );
-    app.post<{ Params: Static<typeof PartitionParams>; Querystring: Static<typeof WriteQuery> }>(
-      `${path}/records`,
-      {
-        schema: {
-          tags: ["records"],
-          operationId: `produceRecords${suffix}`,
-          summary: 'Produce envelopes: one, an array, {"records": [...]}, one per NDJSON line, or CSV rows',
-          params,
-          querystring: WriteQuery,
-          headers: WriteIdentityHeaders,
-          body: bodies({
-            "application/json": RecordEnvelope,
-            "application/x-ndjson": {},
-            "application/json-seq": {},
-            "text/csv": {},
-          }),
-          response: receipts,
-        },
-      },
-      (request, reply) => produceRecords(request, reply),
-    );
+    addRoute(app, "POST", `${path}/values`, {
+      tags: ["records"],
+      operationId: `produceValues${suffix}`,
+      summary: "Produce bare values: the whole body, or each line, JSON item or CSV row of a stream",
+      params,
+      querystring: ValuesQuery,
+      headers: WriteIdentityHeaders,
+      body: bodies({
+        "application/octet-stream": {},
+        "application/json": {},
+        "application/x-ndjson": {},
+        "application/json-seq": {},
+        "text/plain": {},
+        "text/csv": {},
+      }),
+      response: receipts,
+      handler: (request, reply) => produceValues(request, reply),
+    });
+    addRoute(app, "POST", `${path}/records`, {
+      tags: ["records"],
+      operationId: `produceRecords${suffix}`,
+      summary: 'Produce envelopes: one, an array, {"records": [...]}, one per NDJSON line, or CSV rows',
+      params,
+      querystring: WriteQuery,
+      headers: WriteIdentityHeaders,
+      body: bodies({
+        "application/json": RecordEnvelope,
+        "application/x-ndjson": {},
+        "application/json-seq": {},
+        "text/csv": {},
+      }),
+      response: receipts,
+      handler: (request, reply) => produceRecords(request, reply),
+    });
   }
 }
 

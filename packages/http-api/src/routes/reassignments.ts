@@ -15,6 +15,7 @@ import { readJson } from "../body/read-json.ts";
 import { fail, noPartition, findTopic } from "@vitrine/kafka-client";
 import { refuse } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
+import { addRoute } from "./add-route.ts";
 import { bodies, replies } from "./schemas.ts";
 
 const DryRun = { dry_run: Type.Optional(Type.Boolean({ description: "report the effect without applying it" })) };
@@ -29,23 +30,18 @@ const ScopeQuery = Type.Object(Scope, { additionalProperties: false });
 const ElectionQuery = Type.Object({ ...Scope, ...DryRun }, { additionalProperties: false });
 
 export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): void {
-  app.post<{ Querystring: Static<typeof DryRunQuery> }>(
-    "/reassignments",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "reassignPartitions",
-        summary: "Reassign partitions to other brokers, or change their replication factor",
-        description:
-          "With dry_run=1, the response is a plan: the moves, the bytes to copy, each broker's load before and " +
-          "after, and the risks. The plan can be sent back as the body, and Kafka's tools accept it as a " +
-          "reassignment file.",
-        querystring: DryRunQuery,
-        body: bodies({ "application/json": ReassignBody }),
-        response: replies({ 200: ReassignmentPlan, 202: ReassignmentPlan }, [400, 404, 409, 415, 422, 503, 504]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "POST", "/reassignments", {
+    tags: ["cluster"],
+    operationId: "reassignPartitions",
+    summary: "Reassign partitions to other brokers, or change their replication factor",
+    description:
+      "With dry_run=1, the response is a plan: the moves, the bytes to copy, each broker's load before and " +
+      "after, and the risks. The plan can be sent back as the body, and Kafka's tools accept it as a " +
+      "reassignment file.",
+    querystring: DryRunQuery,
+    body: bodies({ "application/json": ReassignBody }),
+    response: replies({ 200: ReassignmentPlan, 202: ReassignmentPlan }, [400, 404, 409, 415, 422, 503, 504]),
+    async handler(request, reply) {
       const body = await readJson(request.raw, ReassignBody, { idleMs: context.limits.closedBodyIdleMs });
       reply.header("cache-control", "no-store");
       if (request.query.dry_run === true) return reply.send(await request.services.reassignments.plan(body));
@@ -53,56 +49,41 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
       if (plan.partitions.length > 0) reply.code(202).header("location", "/v1/reassignments");
       return reply.send(plan);
     },
-  );
+  });
 
-  app.get(
-    "/reassignments",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "listReassignments",
-        summary: "List reassignments in progress, with remaining bytes, rate and estimated time",
-        response: replies({ 200: ReassignmentsUnderWay }, [503, 504]),
-      },
-    },
-    async (request, reply) =>
+  addRoute(app, "GET", "/reassignments", {
+    tags: ["cluster"],
+    operationId: "listReassignments",
+    summary: "List reassignments in progress, with remaining bytes, rate and estimated time",
+    response: replies({ 200: ReassignmentsUnderWay }, [503, 504]),
+    handler: async (request, reply) =>
       reply.header("cache-control", "no-store").send(await request.services.reassignments.progress()),
-  );
+  });
 
-  app.delete<{ Querystring: Static<typeof ScopeQuery> }>(
-    "/reassignments",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "cancelReassignments",
-        summary: "Cancel reassignments; partitions keep their original replicas",
-        querystring: ScopeQuery,
-        response: replies({ 200: CancelledReassignments }, [404, 422, 503, 504]),
-      },
-    },
-    async (request) => {
+  addRoute(app, "DELETE", "/reassignments", {
+    tags: ["cluster"],
+    operationId: "cancelReassignments",
+    summary: "Cancel reassignments; partitions keep their original replicas",
+    querystring: ScopeQuery,
+    response: replies({ 200: CancelledReassignments }, [404, 422, 503, 504]),
+    async handler(request) {
       await scopeOf(request.engine, request.query);
       return request.services.reassignments.cancel(request.query, request.admin);
     },
-  );
+  });
 
-  app.post<{ Querystring: Static<typeof ElectionQuery> }>(
-    "/elections",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "electPreferredLeaders",
-        summary: "Elect preferred leaders (the first replica of each partition)",
-        querystring: ElectionQuery,
-        response: replies({ 200: ElectionReply }, [404, 422, 503, 504]),
-      },
-    },
-    async (request) => {
+  addRoute(app, "POST", "/elections", {
+    tags: ["cluster"],
+    operationId: "electPreferredLeaders",
+    summary: "Elect preferred leaders (the first replica of each partition)",
+    querystring: ElectionQuery,
+    response: replies({ 200: ElectionReply }, [404, 422, 503, 504]),
+    async handler(request) {
       const { partition, dry_run: validateOnly = false } = request.query;
       const topics = await scopeOf(request.engine, request.query);
       return request.admin.electPreferredLeaders(topics, { partition, validateOnly });
     },
-  );
+  });
 }
 
 /** The topics that are meant. A partition needs its topic. */

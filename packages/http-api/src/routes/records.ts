@@ -3,7 +3,6 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ReadReply, formatCursor } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
-import type { Static } from "typebox";
 import { readJson } from "../body/read-json.ts";
 import { earlierPositions, findTopic, refreshTopic } from "@vitrine/kafka-client";
 import { refuse } from "@vitrine/operations";
@@ -24,6 +23,7 @@ import { parameterProblem } from "../query.ts";
 import { checkQuota } from "../quota.ts";
 import { followNdjson, followSse, followValues } from "../tail-reply.ts";
 import type { TailGate } from "../tail-gate.ts";
+import { addRoute } from "./add-route.ts";
 import { recordsOfKey, RecordsQuery } from "./records-of-key.ts";
 import { InTypes, PartitionParams, TopicParams, bodies, replies } from "./schemas.ts";
 
@@ -53,41 +53,30 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
     ["/topics/:topic", TopicParams, ""],
     ["/topics/:topic/partitions/:partition", PartitionParams, "OfPartition"],
   ] as const) {
-    app.get<{ Params: Static<typeof PartitionParams>; Querystring: RecordsQuery }>(
-      `${path}/records`,
-      {
-        schema: {
-          tags: ["records"],
-          operationId: `readRecords${suffix}`,
-          summary:
-            "Read records by offset, time, cursor or key; long poll with wait; tail as SSE, or NDJSON with follow=1",
-          params,
-          querystring: RecordsQuery,
-          response: replies({ 200: RecordsReply, 304: Type.Null() }, problems),
-        },
-      },
-      (request, reply) =>
+    addRoute(app, "GET", `${path}/records`, {
+      tags: ["records"],
+      operationId: `readRecords${suffix}`,
+      summary: "Read records by offset, time, cursor or key; long poll with wait; tail as SSE, or NDJSON with follow=1",
+      params,
+      querystring: RecordsQuery,
+      response: replies({ 200: RecordsReply, 304: Type.Null() }, problems),
+      handler: (request, reply) =>
         request.query.key === undefined && request.query.order === undefined
           ? records(gate, request, reply)
           : keyed(gate, request, reply),
-    );
-    app.get<{ Params: Static<typeof PartitionParams>; Querystring: ValuesReadQuery }>(
-      `${path}/values`,
-      {
-        schema: {
-          tags: ["records"],
-          operationId: `readValues${suffix}`,
-          summary: "Read bare values as lines, as NDJSON, or concatenated with raw=1",
-          description:
-            "As text/plain, every value ends with LF, including the last, so a file without a final newline that was " +
-            "produced with split=lines comes back one byte longer. raw=1 returns only the value bytes.",
-          params,
-          querystring: ValuesReadQuery,
-          response: replies({ 200: ValuesReply, 304: Type.Null() }, problems),
-        },
-      },
-      (request, reply) => values(gate, request, reply),
-    );
+    });
+    addRoute(app, "GET", `${path}/values`, {
+      tags: ["records"],
+      operationId: `readValues${suffix}`,
+      summary: "Read bare values as lines, as NDJSON, or concatenated with raw=1",
+      description:
+        "As text/plain, every value ends with LF, including the last, so a file without a final newline that was " +
+        "produced with split=lines comes back one byte longer. raw=1 returns only the value bytes.",
+      params,
+      querystring: ValuesReadQuery,
+      response: replies({ 200: ValuesReply, 304: Type.Null() }, problems),
+      handler: (request, reply) => values(gate, request, reply),
+    });
   }
   cursorInBody(app, context, {
     path: "records",
@@ -121,26 +110,21 @@ interface CursorRead {
 /** The same read with its cursor in the body: positions of hundreds of partitions are longer than servers and proxies take in an address. */
 function cursorInBody(app: FastifyInstance, context: HttpContext, route: CursorRead): void {
   const { offset: _offset, since: _since, timestamp: _timestamp, cursor: _cursor, ...rest } = route.query.properties;
-  app.post<{ Params: Static<typeof TopicParams>; Querystring: ValuesReadQuery }>(
-    `/topics/:topic/${route.path}/read`,
-    {
-      config: { allowedWhenReadOnly: true },
-      schema: {
-        tags: ["records"],
-        operationId: route.operationId,
-        summary: `Same as GET /topics/{topic}/${route.path}, for cursors that are too long for a URL`,
-        params: TopicParams,
-        querystring: Type.Object(rest, { additionalProperties: false }),
-        body: bodies({ "application/json": CursorBody }),
-        response: replies({ 200: route.schema }, [400, 404, 406, 410, 413, 415, 416, 422, 429, 503]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "POST", `/topics/:topic/${route.path}/read`, {
+    tags: ["records"],
+    operationId: route.operationId,
+    summary: `Same as GET /topics/{topic}/${route.path}, for cursors that are too long for a URL`,
+    params: TopicParams,
+    querystring: Type.Object(rest, { additionalProperties: false }),
+    body: bodies({ "application/json": CursorBody }),
+    response: replies({ 200: route.schema }, [400, 404, 406, 410, 413, 415, 416, 422, 429, 503]),
+    options: { config: { allowedWhenReadOnly: true } },
+    async handler(request, reply) {
       const { cursor } = await readJson(request.raw, CursorBody, { idleMs: context.limits.closedBodyIdleMs });
       request.query.cursor = cursor;
       return route.read(request, reply);
     },
-  );
+  });
 }
 
 function optionsOf(request: ReadRequest, topic: TopicInfo, fallback: "earliest" | "latest"): ReadOptions {

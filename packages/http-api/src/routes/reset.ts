@@ -3,25 +3,21 @@ import { httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import { refuse, resetCluster, withSideEffects } from "@vitrine/operations";
 import type { RouteOptions } from "../options.ts";
+import { addRoute } from "./add-route.ts";
 import { NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 
 export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
   const { ephemeral, aroundReset } = options;
-  app.post(
-    "/reset",
-    {
-      schema: {
-        tags: ["cluster"],
-        operationId: "resetCluster",
-        summary: "Delete all topics, records, groups, settings, quotas and user accounts",
-        description:
-          "Only for ephemeral clusters (`vitrine up --ephemeral`), on the gateway. State declared with " +
-          "`--topic` or `--init` is restored. Topics created during the reset " +
-          "may survive it. A recreated topic has a new id. Producers keep working, including transactional ones.",
-        response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "POST", "/reset", {
+    tags: ["cluster"],
+    operationId: "resetCluster",
+    summary: "Delete all topics, records, groups, settings, quotas and user accounts",
+    description:
+      "Only for ephemeral clusters (`vitrine up --ephemeral`), on the gateway. State declared with " +
+      "`--topic` or `--init` is restored. Topics created during the reset " +
+      "may survive it. A recreated topic has a new id. Producers keep working, including transactional ones.",
+    response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
+    async handler(request, reply) {
       if (ephemeral !== true)
         refuse(
           httpProblem({
@@ -47,5 +43,5 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
         );
       return reply.code(204).send();
     },
-  );
+  });
 }

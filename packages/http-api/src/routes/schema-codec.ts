@@ -1,11 +1,11 @@
 /** POST /topics/{topic}/decode and /encode: edit a key or value by its schema. Neither reads nor writes the topic. */
 import { DecodeBody, DecodeReply, EncodeBody, EncodeReply } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
-import type { Static } from "typebox";
 import { refuse } from "@vitrine/operations";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { encodingProblem, registryOf, writerOf } from "../schemas/write-with-schema.ts";
+import { addRoute } from "./add-route.ts";
 import { bodies, replies, TopicParams } from "./schemas.ts";
 
 const PROBLEMS = [400, 404, 413, 415, 422, 501, 503];
@@ -14,41 +14,31 @@ const base64Of = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
 
 export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): void {
   const limits = { idleMs: context.limits.closedBodyIdleMs, bytesMax: context.limits.closedBodyBytes };
-  app.post<{ Params: Static<typeof TopicParams> }>(
-    "/topics/:topic/decode",
-    {
-      config: { allowedWhenReadOnly: true },
-      schema: {
-        tags: ["records"],
-        operationId: "decodeWithSchema",
-        summary: "Decode keys or values into JSON text that can be edited and encoded again",
-        params: TopicParams,
-        body: bodies({ "application/json": DecodeBody }),
-        response: replies({ 200: DecodeReply }, PROBLEMS),
-      },
-    },
-    async (request): Promise<DecodeReply> => {
+  addRoute(app, "POST", "/topics/:topic/decode", {
+    tags: ["records"],
+    operationId: "decodeWithSchema",
+    summary: "Decode keys or values into JSON text that can be edited and encoded again",
+    params: TopicParams,
+    body: bodies({ "application/json": DecodeBody }),
+    response: replies({ 200: DecodeReply }, PROBLEMS),
+    options: { config: { allowedWhenReadOnly: true } },
+    async handler(request): Promise<DecodeReply> {
       const { items, part = "value", schema_headers: given = [] } = await readJson(request.raw, DecodeBody, limits);
       const values = items.map((base64) => Buffer.from(base64, "base64"));
       const headers = given.map((base64) => (base64 === null ? null : Buffer.from(base64, "base64")));
       const registry = await registryOf(request.services.schemas);
       return { items: await registry.decodeForEdit(request.params.topic, values, { part, headers }) };
     },
-  );
-  app.post<{ Params: Static<typeof TopicParams> }>(
-    "/topics/:topic/encode",
-    {
-      config: { allowedWhenReadOnly: true },
-      schema: {
-        tags: ["records"],
-        operationId: "encodeWithSchema",
-        summary: "Encode JSON text with a schema, for key_b64 or value_b64 of an envelope",
-        params: TopicParams,
-        body: bodies({ "application/json": EncodeBody }),
-        response: replies({ 200: EncodeReply }, PROBLEMS),
-      },
-    },
-    async (request): Promise<EncodeReply> => {
+  });
+  addRoute(app, "POST", "/topics/:topic/encode", {
+    tags: ["records"],
+    operationId: "encodeWithSchema",
+    summary: "Encode JSON text with a schema, for key_b64 or value_b64 of an envelope",
+    params: TopicParams,
+    body: bodies({ "application/json": EncodeBody }),
+    response: replies({ 200: EncodeReply }, PROBLEMS),
+    options: { config: { allowedWhenReadOnly: true } },
+    async handler(request): Promise<EncodeReply> {
       const { items, part = "value" } = await readJson(request.raw, EncodeBody, limits);
       const results: EncodeReply["items"] = [];
       for (const [schema, group] of Map.groupBy(items.entries(), ([, item]) => item.schema)) {
@@ -70,5 +60,5 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
       }
       return { items: results };
     },
-  );
+  });
 }

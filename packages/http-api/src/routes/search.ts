@@ -19,6 +19,7 @@ import { planOf } from "../search/search-plan.ts";
 import { StreamReply } from "../stream-reply.ts";
 import { wireRecord } from "../subscriptions/wire-record.ts";
 import type { TailGate } from "../tail-gate.ts";
+import { addRoute } from "./add-route.ts";
 import { bodies, InTypes, replies, TopicParams } from "./schemas.ts";
 
 const LIMIT_DEFAULT = 500;
@@ -109,45 +110,35 @@ const FOUND = new InTypes({ "application/x-ndjson": Type.String(), "text/csv": T
 type SearchRequest = FastifyRequest<{ Params: Static<typeof TopicParams>; Querystring: SearchQuery }>;
 
 export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: TailGate): void {
-  app.get<{ Params: Static<typeof TopicParams>; Querystring: SearchQuery }>(
-    "/topics/:topic/search",
-    {
-      schema: {
-        tags: ["records"],
-        operationId: "searchRecords",
-        summary: "Search a topic for records that match a filter, newest first",
-        description:
-          "Streams one record per line. Lines whose only field is `search` report progress: `state` is looking, done, " +
-          "limit or failed; `next` is the cursor to continue from; `end` has the end offsets of the searched range; " +
-          "`indexed` counts offsets covered by a key index lookup; `undecoded`, if present, counts records whose " +
-          "fields the filter could not check because decoding timed out.",
-        params: TopicParams,
-        querystring: SearchQuery,
-        response: replies({ 200: FOUND }, [404, 422, 429, 503]),
-      },
-    },
-    (request, reply) => search(gate, request, reply),
-  );
-  app.post<{ Params: Static<typeof TopicParams>; Querystring: SearchQuery }>(
-    "/topics/:topic/search",
-    {
-      config: { allowedWhenReadOnly: true },
-      schema: {
-        tags: ["records"],
-        operationId: "searchRecordsFrom",
-        summary: "Same as GET, for parameters that are too long for a URL",
-        params: TopicParams,
-        querystring: Type.Object(inAddress, { additionalProperties: false }),
-        body: bodies({ "application/json": SearchBody }),
-        response: replies({ 200: FOUND }, [400, 404, 413, 415, 422, 429, 503]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "GET", "/topics/:topic/search", {
+    tags: ["records"],
+    operationId: "searchRecords",
+    summary: "Search a topic for records that match a filter, newest first",
+    description:
+      "Streams one record per line. Lines whose only field is `search` report progress: `state` is looking, done, " +
+      "limit or failed; `next` is the cursor to continue from; `end` has the end offsets of the searched range; " +
+      "`indexed` counts offsets covered by a key index lookup; `undecoded`, if present, counts records whose " +
+      "fields the filter could not check because decoding timed out.",
+    params: TopicParams,
+    querystring: SearchQuery,
+    response: replies({ 200: FOUND }, [404, 422, 429, 503]),
+    handler: (request, reply) => search(gate, request, reply),
+  });
+  addRoute(app, "POST", "/topics/:topic/search", {
+    tags: ["records"],
+    operationId: "searchRecordsFrom",
+    summary: "Same as GET, for parameters that are too long for a URL",
+    params: TopicParams,
+    querystring: Type.Object(inAddress, { additionalProperties: false }),
+    body: bodies({ "application/json": SearchBody }),
+    response: replies({ 200: FOUND }, [400, 404, 413, 415, 422, 429, 503]),
+    options: { config: { allowedWhenReadOnly: true } },
+    async handler(request, reply) {
       const body = await readJson(request.raw, SearchBody, { idleMs: context.limits.closedBodyIdleMs });
       Object.assign(request.query, body);
       return search(gate, request, reply);
     },
-  );
+  });
 }
 
 async function search(gate: TailGate, request: SearchRequest, reply: FastifyReply) {

@@ -4,6 +4,7 @@ import { httpProblem } from "@vitrine/api";
 import Type from "typebox";
 import { refuse } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
+import { addRoute } from "./add-route.ts";
 import { replies } from "./schemas.ts";
 
 const TICKET_MS = 30_000;
@@ -17,19 +18,14 @@ const SessionReply = Type.Object({
 
 export function sessionRoutes(app: FastifyInstance, context: HttpContext): void {
   const { guard } = context;
-  app.post(
-    "/tickets",
-    {
-      config: { allowedWhenReadOnly: true },
-      schema: {
-        tags: ["process control"],
-        operationId: "createTicket",
-        summary: "Create a single-use ticket for a browser session",
-        security: [{ token: [] }],
-        response: replies({ 201: TicketReply }, [401, 501]),
-      },
-    },
-    (request, reply) => {
+  addRoute(app, "POST", "/tickets", {
+    tags: ["process control"],
+    operationId: "createTicket",
+    summary: "Create a single-use ticket for a browser session",
+    security: [{ token: [] }],
+    response: replies({ 201: TicketReply }, [401, 501]),
+    options: { config: { allowedWhenReadOnly: true } },
+    handler(request, reply) {
       if (!guard.mayControl(request.headers)) refuse(guard.controlProblem());
       const ticket = guard.issueTicket(TICKET_MS);
       if (ticket === null)
@@ -43,33 +39,23 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
         );
       return reply.code(201).header("cache-control", "no-store").send({ ticket, expires_ms: TICKET_MS });
     },
-  );
-  app.get(
-    "/session",
-    {
-      schema: {
-        tags: ["process control"],
-        operationId: "session",
-        summary: "Check whether the caller may control processes",
-        response: replies({ 200: SessionReply }, []),
-      },
-    },
-    (request, reply) =>
+  });
+  addRoute(app, "GET", "/session", {
+    tags: ["process control"],
+    operationId: "session",
+    summary: "Check whether the caller may control processes",
+    response: replies({ 200: SessionReply }, []),
+    handler: (request, reply) =>
       reply
         .header("cache-control", "no-store")
         .send({ control: context.processControl !== null && guard.mayControl(request.headers) }),
-  );
-  app.delete(
-    "/session",
-    {
-      config: { allowedWhenReadOnly: true },
-      schema: {
-        tags: ["process control"],
-        operationId: "logout",
-        summary: "End the browser session",
-        response: replies({ 204: Type.Null() }, []),
-      },
-    },
-    (request, reply) => reply.code(204).header("set-cookie", guard.logout(request.headers)).send(),
-  );
+  });
+  addRoute(app, "DELETE", "/session", {
+    tags: ["process control"],
+    operationId: "logout",
+    summary: "End the browser session",
+    response: replies({ 204: Type.Null() }, []),
+    options: { config: { allowedWhenReadOnly: true } },
+    handler: (request, reply) => reply.code(204).header("set-cookie", guard.logout(request.headers)).send(),
+  });
 }

@@ -5,12 +5,12 @@ import type { PartitionDetail, TopicSummary } from "@vitrine/api";
 import { isInternalTopic } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
-import type { Static } from "typebox";
 import { Admin, checkName, fail, findTopic, noPartition, unknownTopic } from "@vitrine/kafka-client";
 import { leaderEpochs, logBounds, putTopic, refuse, withSideEffects } from "@vitrine/operations";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
+import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
 
@@ -51,30 +51,23 @@ const EpochsQuery = Type.Object(
 );
 const EPOCHS_DEFAULT = 10;
 
-type Topic = { Params: Static<typeof TopicParams> };
-
 export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
   const idleMs = context.limits.closedBodyIdleMs;
   const detailOf = async (caller: RequestContext, name: string) =>
     describe(caller, await findTopic(caller.engine, name));
 
-  app.put<Topic & { Querystring: Static<typeof ChangeQuery> }>(
-    "/topics/:topic",
-    {
-      schema: {
-        tags: ["topics"],
-        operationId: "createTopic",
-        summary: "Create a topic, or verify that the existing topic matches",
-        params: TopicParams,
-        querystring: ChangeQuery,
-        body: bodies({ "application/json": CreateTopicBody }),
-        response: replies(
-          { 200: Type.Union([TopicDetail, WouldCreate]), 201: TopicDetail },
-          [400, 409, 415, 422, 503, 504],
-        ),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "PUT", "/topics/:topic", {
+    tags: ["topics"],
+    operationId: "createTopic",
+    summary: "Create a topic, or verify that the existing topic matches",
+    params: TopicParams,
+    querystring: ChangeQuery,
+    body: bodies({ "application/json": CreateTopicBody }),
+    response: replies(
+      { 200: Type.Union([TopicDetail, WouldCreate]), 201: TopicDetail },
+      [400, 409, 415, 422, 503, 504],
+    ),
+    async handler(request, reply) {
       const name = request.params.topic;
       checkName(name);
       const body = await readJson(request.raw, CreateTopicBody, { idleMs, empty: {} });
@@ -91,60 +84,45 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       if (created) reply.code(201).header("location", `/v1/topics/${name}`);
       return reply.send(await withSideEffects(created ? "applied" : "none", detailOf(request.context, name)));
     },
-  );
+  });
 
-  app.get<{ Querystring: Static<typeof ListTopicsQuery> }>(
-    "/topics",
-    {
-      schema: {
-        tags: ["topics"],
-        operationId: "listTopics",
-        summary: "List topics by name",
-        querystring: ListTopicsQuery,
-        response: replies({ 200: TopicList }, [410, 422, 503]),
-      },
-    },
-    (request, reply) => {
+  addRoute(app, "GET", "/topics", {
+    tags: ["topics"],
+    operationId: "listTopics",
+    summary: "List topics by name",
+    querystring: ListTopicsQuery,
+    response: replies({ 200: TopicList }, [410, 422, 503]),
+    handler(request, reply) {
       const { prefix = "", internal = false } = request.query;
       const rows = [...contextAt(request.context, request.query.at).engine.topics()]
         .filter((topic) => (internal || !topic.internal) && topic.name.startsWith(prefix))
         .map(summary);
       return page(request, reply, rows, (row) => row.name, request.query);
     },
-  );
+  });
 
-  app.get<Topic & { Querystring: Static<typeof MomentQuery> }>(
-    "/topics/:topic",
-    {
-      schema: {
-        tags: ["topics"],
-        operationId: "describeTopic",
-        summary: "Describe a topic: partitions, leaders, in-sync replicas, epochs, offsets and configuration",
-        params: TopicParams,
-        querystring: MomentQuery,
-        response: replies({ 200: TopicDetail }, [404, 410, 422, 503]),
-      },
-    },
-    async (request) => {
+  addRoute(app, "GET", "/topics/:topic", {
+    tags: ["topics"],
+    operationId: "describeTopic",
+    summary: "Describe a topic: partitions, leaders, in-sync replicas, epochs, offsets and configuration",
+    params: TopicParams,
+    querystring: MomentQuery,
+    response: replies({ 200: TopicDetail }, [404, 410, 422, 503]),
+    async handler(request) {
       const { at } = request.query;
       const then = contextAt(request.context, at);
       return describe(then, await topicAt(then, request.params.topic, at));
     },
-  );
+  });
 
-  app.get<Topic & { Querystring: Static<typeof EpochsQuery> }>(
-    "/topics/:topic/epochs",
-    {
-      schema: {
-        tags: ["topics"],
-        operationId: "listLeaderEpochs",
-        summary: "List each partition's leader epochs and their start offsets",
-        params: TopicParams,
-        querystring: EpochsQuery,
-        response: replies({ 200: LeaderEpochsList }, [404, 422]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "GET", "/topics/:topic/epochs", {
+    tags: ["topics"],
+    operationId: "listLeaderEpochs",
+    summary: "List each partition's leader epochs and their start offsets",
+    params: TopicParams,
+    querystring: EpochsQuery,
+    response: replies({ 200: LeaderEpochsList }, [404, 422]),
+    async handler(request, reply) {
       const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
       const { partitions: listed, last = EPOCHS_DEFAULT } = request.query;
@@ -155,22 +133,17 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       reply.header("cache-control", "no-store");
       return { data: await leaderEpochs(request.admin, topic, { partitions, last }), next: null };
     },
-  );
+  });
 
-  app.patch<Topic & { Querystring: Static<typeof ChangeQuery> }>(
-    "/topics/:topic",
-    {
-      schema: {
-        tags: ["topics"],
-        operationId: "growTopic",
-        summary: "Add partitions; the count can only increase, and keys may then map to different partitions",
-        params: TopicParams,
-        querystring: ChangeQuery,
-        body: bodies({ "application/json": PatchTopicBody }),
-        response: replies({ 200: Type.Union([TopicDetail, WouldHave]) }, [400, 404, 415, 422, 503, 504]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "PATCH", "/topics/:topic", {
+    tags: ["topics"],
+    operationId: "growTopic",
+    summary: "Add partitions; the count can only increase, and keys may then map to different partitions",
+    params: TopicParams,
+    querystring: ChangeQuery,
+    body: bodies({ "application/json": PatchTopicBody }),
+    response: replies({ 200: Type.Union([TopicDetail, WouldHave]) }, [400, 404, 415, 422, 503, 504]),
+    async handler(request, reply) {
       const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
       const { partitions } = await readJson(request.raw, PatchTopicBody, { idleMs });
@@ -180,21 +153,16 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       if (validateOnly) return reply.send({ topic: topic.name, would_have: partitions });
       return reply.send(await withSideEffects(isChanged ? "applied" : "none", detailOf(request.context, topic.name)));
     },
-  );
+  });
 
-  app.delete<Topic & { Querystring: Static<typeof DeleteQuery> }>(
-    "/topics/:topic",
-    {
-      schema: {
-        tags: ["topics"],
-        operationId: "deleteTopic",
-        summary: "Delete a topic with all its records",
-        params: TopicParams,
-        querystring: DeleteQuery,
-        response: replies({ 204: Type.Null() }, [403, 404, 422, 503, 504]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "DELETE", "/topics/:topic", {
+    tags: ["topics"],
+    operationId: "deleteTopic",
+    summary: "Delete a topic with all its records",
+    params: TopicParams,
+    querystring: DeleteQuery,
+    response: replies({ 204: Type.Null() }, [403, 404, 422, 503, 504]),
+    async handler(request, reply) {
       const { engine } = request;
       const name = request.params.topic;
       checkName(name);
@@ -208,7 +176,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       if (!isGone && request.query.missing_ok !== true) unknownTopic(engine, name);
       return reply.code(204).send();
     },
-  );
+  });
 }
 
 function summary(topic: TopicInfo): TopicSummary {

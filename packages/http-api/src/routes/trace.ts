@@ -15,6 +15,7 @@ import type { TailGate } from "../tail-gate.ts";
 import type { CommitLine } from "../trace/commit-lines.ts";
 import type { RecordFollower } from "../trace/record-follower.ts";
 import { beginTrace, tellTrace } from "../trace/record-trace.ts";
+import { addRoute } from "./add-route.ts";
 import { InTypes, PartitionParams, replies } from "./schemas.ts";
 
 const TraceQuery = Type.Object(
@@ -50,25 +51,19 @@ type TraceRequest = FastifyRequest<{
 }>;
 
 export function traceRoutes(app: FastifyInstance, { followRecords: follower }: RouteOptions, gate: TailGate): void {
-  app.get<{ Params: Static<typeof PartitionParams>; Querystring: Static<typeof TraceQuery> }>(
-    "/topics/:topic/partitions/:partition/trace",
-    {
-      exposeHeadRoute: false,
-      schema: {
-        tags: ["records"],
-        operationId: "traceRecord",
-        summary:
-          "Trace the next record: log append, each replica's disk, the response, consumer fetches and group commits",
-        description:
-          "Streams one line per stage; `ms` is measured from when the leader received the complete request. The first " +
-          "and last lines have only a `trace` field: `state` is waiting, then done, nothing (no record arrived) or " +
-          "moved (the leader changed).",
-        params: PartitionParams,
-        querystring: TraceQuery,
-        response: replies({ 200: new InTypes({ [NDJSON]: Type.String() }) }, [404, 422, 501, 502, 503]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "GET", "/topics/:topic/partitions/:partition/trace", {
+    tags: ["records"],
+    operationId: "traceRecord",
+    summary: "Trace the next record: log append, each replica's disk, the response, consumer fetches and group commits",
+    description:
+      "Streams one line per stage; `ms` is measured from when the leader received the complete request. The first " +
+      "and last lines have only a `trace` field: `state` is waiting, then done, nothing (no record arrived) or " +
+      "moved (the leader changed).",
+    params: PartitionParams,
+    querystring: TraceQuery,
+    response: replies({ 200: new InTypes({ [NDJSON]: Type.String() }) }, [404, 422, 501, 502, 503]),
+    options: { exposeHeadRoute: false },
+    async handler(request, reply) {
       const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
       const at = topic.partitions[request.params.partition];
@@ -85,7 +80,7 @@ export function traceRoutes(app: FastifyInstance, { followRecords: follower }: R
       const signal = gate.signalOf(reply);
       return gate.count(() => passToBroker(request, reply, { broker, signal, has: "leads the partition" }));
     },
-  );
+  });
 }
 
 interface Asked {

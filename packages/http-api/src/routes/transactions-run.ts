@@ -2,7 +2,6 @@
 import type { FastifyInstance } from "fastify";
 import { RunTransactionReply } from "@vitrine/api";
 import Type from "typebox";
-import type { Static } from "typebox";
 import { readBody } from "../body/read-body.ts";
 import { mediaType } from "../body/media-type.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
@@ -15,33 +14,29 @@ import { checkQuota } from "../quota.ts";
 import { refuseIdempotencyKey, runTransaction } from "../transactions/run-transaction.ts";
 import type { TailGate } from "../tail-gate.ts";
 import { offsetsByGroup, parseTransactionBody, type TransactionBody } from "../transactions/transaction-body.ts";
+import { addRoute } from "./add-route.ts";
 import { bodies, replies } from "./schemas.ts";
 
 const RunQuery = Type.Object({ timeout: WriteQuery.properties.timeout }, { additionalProperties: false });
 
 export function transactionRunRoutes(app: FastifyInstance, { limits }: HttpContext, gate: TailGate): void {
-  app.post<{ Querystring: Static<typeof RunQuery> }>(
-    // Two colons are one in the path: what follows a single one would be a parameter.
-    "/transactions::run",
-    {
-      schema: {
-        tags: ["transactions"],
-        operationId: "runTransaction",
-        summary: "Atomically produce records to several topics and commit group offsets",
-        description:
-          'The body is {"records":[{"topic":"orders","key":"7","value":{...}}],' +
-          '"offsets":{"billing":{"orders":{"0":42}}}}: /records envelopes, each with a topic, and for each group the ' +
-          'next offset to read. "members":{"billing":"m1"} commits the offsets of billing as its member m1, ' +
-          'identified by its name in paths or by {"member_id":"...","generation":7}. If that member has left the ' +
-          "group or lost the partitions, the response is 404 or 409 and nothing is committed. Consumers see the whole " +
-          "transaction or, if the response is an error, none of it. Consumers with `isolation=uncommitted` see the " +
-          "records before the commit.",
-        querystring: RunQuery,
-        body: bodies({ "application/json": {} }),
-        response: replies({ 200: RunTransactionReply }, [400, 403, 404, 409, 413, 422, 429, 502, 503, 504, 507]),
-      },
-    },
-    async (request, reply) => {
+  // Two colons are one in the path: what follows a single one would be a parameter.
+  addRoute(app, "POST", "/transactions::run", {
+    tags: ["transactions"],
+    operationId: "runTransaction",
+    summary: "Atomically produce records to several topics and commit group offsets",
+    description:
+      'The body is {"records":[{"topic":"orders","key":"7","value":{...}}],' +
+      '"offsets":{"billing":{"orders":{"0":42}}}}: /records envelopes, each with a topic, and for each group the ' +
+      'next offset to read. "members":{"billing":"m1"} commits the offsets of billing as its member m1, ' +
+      'identified by its name in paths or by {"member_id":"...","generation":7}. If that member has left the ' +
+      "group or lost the partitions, the response is 404 or 409 and nothing is committed. Consumers see the whole " +
+      "transaction or, if the response is an error, none of it. Consumers with `isolation=uncommitted` see the " +
+      "records before the commit.",
+    querystring: RunQuery,
+    body: bodies({ "application/json": {} }),
+    response: replies({ 200: RunTransactionReply }, [400, 403, 404, 409, 413, 422, 429, 502, 503, 504, 507]),
+    async handler(request, reply) {
       const { engine } = request;
       const { producer, topics, transactionalProducers: producers, sessions } = request.services;
       if (request.headers["idempotency-key"] !== undefined) refuseIdempotencyKey();
@@ -62,7 +57,7 @@ export function transactionRunRoutes(app: FastifyInstance, { limits }: HttpConte
       });
       return { committed: true, records, offsets: offsetsByGroup(transaction.offsets) };
     },
-  );
+  });
 }
 
 /** Fails with a problem where a member is no more, or has not got the partitions. */

@@ -13,7 +13,6 @@ import {
   TransactionList,
 } from "@vitrine/api";
 import Type from "typebox";
-import type { Static } from "typebox";
 import { findTopic } from "@vitrine/kafka-client";
 import {
   abortHanging,
@@ -23,6 +22,7 @@ import {
   transactionOf,
   withPositions,
 } from "@vitrine/operations";
+import { addRoute } from "./add-route.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
 import { PartitionParams, replies } from "./schemas.ts";
 
@@ -57,24 +57,14 @@ const DryRunQuery = Type.Object(
   { additionalProperties: false },
 );
 
-type OfTransaction = { Params: Static<typeof TransactionParams> };
-type OfPartition = { Params: Static<typeof PartitionParams> };
-type OfProducer = { Params: Static<typeof ProducerParams> };
-type DryRun = { Querystring: Static<typeof DryRunQuery> };
-
 export function transactionRoutes(app: FastifyInstance): void {
-  app.get<{ Querystring: Static<typeof ListTransactionsQuery> }>(
-    "/transactions",
-    {
-      schema: {
-        tags: ["transactions"],
-        operationId: "listTransactions",
-        summary: "List transactional ids with their last transaction",
-        querystring: ListTransactionsQuery,
-        response: replies({ 200: TransactionList }, [422]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "GET", "/transactions", {
+    tags: ["transactions"],
+    operationId: "listTransactions",
+    summary: "List transactional ids with their last transaction",
+    querystring: ListTransactionsQuery,
+    response: replies({ 200: TransactionList }, [422]),
+    async handler(request, reply) {
       const { admin } = request;
       const { prefix = "", state, open, positions } = request.query;
       const wanted = (name: string) =>
@@ -91,44 +81,33 @@ export function transactionRoutes(app: FastifyInstance): void {
       const all = rows.map((row) => byId.get(row.transactionalId) ?? { transactional_id: row.transactionalId });
       return page(request, reply, all, (row) => row.transactional_id, request.query);
     },
-  );
+  });
 
-  app.get<OfTransaction>(
-    "/transactions/:transaction",
-    {
-      schema: {
-        tags: ["transactions"],
-        operationId: "describeTransaction",
-        summary:
-          "Describe a transaction: state, producer, and per partition its first offset and the offsets it blocks",
-        params: TransactionParams,
-        response: replies({ 200: Transaction }, [404, 422, 503]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "GET", "/transactions/:transaction", {
+    tags: ["transactions"],
+    operationId: "describeTransaction",
+    summary: "Describe a transaction: state, producer, and per partition its first offset and the offsets it blocks",
+    params: TransactionParams,
+    response: replies({ 200: Transaction }, [404, 422, 503]),
+    async handler(request, reply) {
       const { admin } = request;
       const found = await admin.describeTransaction(request.params.transaction).then(transactionOf);
       reply.header("cache-control", "no-store");
       return (await withPositions(admin, [found]))[0];
     },
-  );
+  });
 
-  app.post<OfTransaction & DryRun>(
-    "/transactions/:transaction/abort",
-    {
-      schema: {
-        tags: ["transactions"],
-        operationId: "abortTransaction",
-        summary: "Abort a transactional id's open transaction and fence its producer",
-        description:
-          "Initializes a new producer with the id, like Kafka's fenceProducers: an open transaction is aborted, and " +
-          "the previous producer's requests are rejected. A transaction whose commit is already decided still commits.",
-        params: TransactionParams,
-        querystring: DryRunQuery,
-        response: replies({ 200: AbortTransactionReply }, [404, 409, 422, 503]),
-      },
-    },
-    async (request) => {
+  addRoute(app, "POST", "/transactions/:transaction/abort", {
+    tags: ["transactions"],
+    operationId: "abortTransaction",
+    summary: "Abort a transactional id's open transaction and fence its producer",
+    description:
+      "Initializes a new producer with the id, like Kafka's fenceProducers: an open transaction is aborted, and " +
+      "the previous producer's requests are rejected. A transaction whose commit is already decided still commits.",
+    params: TransactionParams,
+    querystring: DryRunQuery,
+    response: replies({ 200: AbortTransactionReply }, [404, 409, 422, 503]),
+    async handler(request) {
       const { engine, admin } = request;
       const { transaction: name } = request.params;
       const dryRun = request.query.dry_run === true;
@@ -137,45 +116,35 @@ export function transactionRoutes(app: FastifyInstance): void {
       if (!dryRun) engine.noteAction("abort-transaction", [change]);
       return reply;
     },
-  );
+  });
 
-  app.get<OfPartition & { Querystring: Static<typeof ListQuery> }>(
-    "/topics/:topic/partitions/:partition/producers",
-    {
-      schema: {
-        tags: ["transactions"],
-        operationId: "listProducers",
-        summary: "List a partition's active producers and their open transactions",
-        params: PartitionParams,
-        querystring: ListQuery,
-        response: replies({ 200: PartitionProducerList }, [404, 422, 503]),
-      },
-    },
-    async (request, reply) => {
+  addRoute(app, "GET", "/topics/:topic/partitions/:partition/producers", {
+    tags: ["transactions"],
+    operationId: "listProducers",
+    summary: "List a partition's active producers and their open transactions",
+    params: PartitionParams,
+    querystring: ListQuery,
+    response: replies({ 200: PartitionProducerList }, [404, 422, 503]),
+    async handler(request, reply) {
       const { engine, admin } = request;
       const topic = await findTopic(engine, request.params.topic);
       const producers = await partitionProducers(admin, { topic, partition: request.params.partition });
       const keyOf = (row: { producer_id: number }) => String(row.producer_id).padStart(16, "0");
       return page(request, reply, producers, keyOf, request.query);
     },
-  );
+  });
 
-  app.post<OfProducer & DryRun>(
-    "/topics/:topic/partitions/:partition/producers/:producer/abort",
-    {
-      schema: {
-        tags: ["transactions"],
-        operationId: "abortHangingTransaction",
-        summary: "Abort a hanging transaction, one that is open in a partition but unknown to every coordinator",
-        description:
-          "Writes the marker that the coordinator would have written. Returns 409 if a coordinator knows the " +
-          "transaction; abort it by its transactional id instead.",
-        params: ProducerParams,
-        querystring: DryRunQuery,
-        response: replies({ 200: AbortHangingReply }, [404, 409, 422, 503]),
-      },
-    },
-    async (request) => {
+  addRoute(app, "POST", "/topics/:topic/partitions/:partition/producers/:producer/abort", {
+    tags: ["transactions"],
+    operationId: "abortHangingTransaction",
+    summary: "Abort a hanging transaction, one that is open in a partition but unknown to every coordinator",
+    description:
+      "Writes the marker that the coordinator would have written. Returns 409 if a coordinator knows the " +
+      "transaction; abort it by its transactional id instead.",
+    params: ProducerParams,
+    querystring: DryRunQuery,
+    response: replies({ 200: AbortHangingReply }, [404, 409, 422, 503]),
+    async handler(request) {
       const { engine, admin } = request;
       const { topic: name, partition, producer: producerId } = request.params;
       const topic = await findTopic(engine, name);
@@ -186,5 +155,5 @@ export function transactionRoutes(app: FastifyInstance): void {
       if (!dryRun) engine.noteAction("abort-transaction", [change]);
       return reply;
     },
-  );
+  });
 }

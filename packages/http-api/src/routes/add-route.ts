@@ -1,0 +1,26 @@
+/** Registers a route whose handler is typed by its own parameter schemas. */
+import type { FastifyInstance, FastifyReply, FastifyRequest, FastifySchema, RouteShorthandOptions } from "fastify";
+import type { Static, TSchema } from "typebox";
+
+type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
+
+/** The route's OpenAPI description and its handler. */
+interface Route<Params extends TSchema, Query extends TSchema> extends FastifySchema {
+  readonly params?: Params;
+  readonly querystring?: Query;
+  /** Fastify's route options, such as hooks. */
+  readonly options?: RouteShorthandOptions;
+  readonly handler: (
+    request: FastifyRequest<{ Params: Static<Params>; Querystring: Static<Query> }>,
+    reply: FastifyReply,
+  ) => unknown;
+}
+
+export function addRoute<Params extends TSchema, Query extends TSchema>(
+  app: FastifyInstance,
+  method: Method,
+  url: string,
+  { options, handler, ...schema }: Route<Params, Query>,
+): void {
+  app.route<{ Params: Static<Params>; Querystring: Static<Query> }>({ ...options, method, url, schema, handler });
+}
