@@ -3,11 +3,20 @@
  * the wrong type are rejected, never coerced. The TypeBox route schemas are the only definition, so OpenAPI matches the
  * validation.
  */
-import { httpProblem, kafkaProblem } from "@vitrine/api";
+import { httpProblem, kafkaProblem, strictObject } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
 import { closest, type ErrorName, objectOf, ownValue } from "@vitrine/core";
 import { ProblemError } from "@vitrine/operations";
+import Type, { type TOptional, type TProperties } from "typebox";
 import { NOT_UTF8 } from "./query-string.ts";
+
+type OptionalProperties<Properties extends TProperties> = { [Name in keyof Properties]: TOptional<Properties[Name]> };
+
+/** The schema of a query string. Every parameter is optional, and unknown parameters are rejected. */
+export function querySchema<Properties extends TProperties>(parameters: Properties) {
+  const optional = Object.entries(parameters).map(([name, schema]) => [name, Type.Optional(schema)]);
+  return strictObject(Object.fromEntries(optional) as OptionalProperties<Properties>);
+}
 
 interface FieldSchema {
   readonly type?: string;

@@ -1,5 +1,5 @@
 import Type from "typebox";
-import type { TSchema } from "typebox";
+import type { TProperties, TSchema } from "typebox";
 
 /** An offset in JSON: a number in [0, 2^53). */
 export const OffsetSchema = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
@@ -32,4 +32,13 @@ export const ProblemSchema = Type.Object(
 /** One page of a list: `next` is the cursor of the following page, or null at the end. */
 export function PageSchema<Item extends TSchema>(item: Item) {
   return Type.Object({ data: Type.Array(item), next: Type.Union([Type.String(), Type.Null()]) });
+}
+
+/** An object that has no other fields than these. */
+export function strictObject<Properties extends TProperties>(properties: Properties) {
+  return Type.Object(properties, { additionalProperties: false });
+}
+
+export function Nullable<Schema extends TSchema>(schema: Schema) {
+  return Type.Union([schema, Type.Null()]);
 }

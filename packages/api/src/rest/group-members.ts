@@ -4,7 +4,7 @@
  */
 import Type from "typebox";
 import type { Static } from "typebox";
-import { OffsetSchema, PartitionSchema } from "./common.ts";
+import { OffsetSchema, PartitionSchema, strictObject } from "./common.ts";
 import { PartitionsByTopic } from "./groups.ts";
 import { ReadRecord } from "./records.ts";
 
@@ -33,33 +33,30 @@ const Milliseconds = (minimum: number, maximum: number, description: string) =>
   Type.Optional(Type.Integer({ minimum, maximum, description }));
 
 /** Body of `POST /groups/{group}/members`. */
-export const JoinGroupBody = Type.Object(
-  {
-    topics: Type.Array(Type.String({ minLength: 1, maxLength: 249 }), { minItems: 1, maxItems: 1_000 }),
-    member: Type.Optional(
-      Type.String({
-        pattern: "^[A-Za-z0-9._-]{1,200}$",
-        description:
-          "member name, used as group.instance.id: rejoining with the same name gets the same partitions. " +
-          "Generated if omitted",
-      }),
-    ),
-    assignor: Type.Optional(AssignorSchema),
-    from: Type.Optional(StartSchema),
-    commit: Type.Optional(CommitModeSchema),
-    session_timeout_ms: Milliseconds(
-      6_000,
-      1_800_000,
-      "how long the group waits for a member whose process has died; default 45000",
-    ),
-    max_poll_interval_ms: Milliseconds(
-      1_000,
-      86_400_000,
-      "the member leaves the group after this long without a poll; default 300000",
-    ),
-  },
-  { additionalProperties: false },
-);
+export const JoinGroupBody = strictObject({
+  topics: Type.Array(Type.String({ minLength: 1, maxLength: 249 }), { minItems: 1, maxItems: 1_000 }),
+  member: Type.Optional(
+    Type.String({
+      pattern: "^[A-Za-z0-9._-]{1,200}$",
+      description:
+        "member name, used as group.instance.id: rejoining with the same name gets the same partitions. " +
+        "Generated if omitted",
+    }),
+  ),
+  assignor: Type.Optional(AssignorSchema),
+  from: Type.Optional(StartSchema),
+  commit: Type.Optional(CommitModeSchema),
+  session_timeout_ms: Milliseconds(
+    6_000,
+    1_800_000,
+    "how long the group waits for a member whose process has died; default 45000",
+  ),
+  max_poll_interval_ms: Milliseconds(
+    1_000,
+    86_400_000,
+    "the member leaves the group after this long without a poll; default 300000",
+  ),
+});
 export type JoinGroupBody = Static<typeof JoinGroupBody>;
 
 /** joining: the group waits for its other members; poll on. stable: it has its assignment. */

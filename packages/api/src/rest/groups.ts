@@ -1,10 +1,7 @@
 /** Bodies of /groups: list, description, lag, offsets, reset. */
 import Type from "typebox";
 import type { Static } from "typebox";
-import { NodeIdSchema, OffsetSchema, PageSchema, PartitionSchema } from "./common.ts";
-
-const Nullable = <Schema extends Parameters<typeof Type.Union>[0][number]>(schema: Schema) =>
-  Type.Union([schema, Type.Null()]);
+import { NodeIdSchema, Nullable, OffsetSchema, PageSchema, PartitionSchema, strictObject } from "./common.ts";
 
 export const GroupSummary = Type.Object({
   group: Type.String(),
@@ -122,14 +119,11 @@ export type GroupOffsetsReply = Static<typeof GroupOffsetsReply>;
 
 const OffsetOrMore = Type.Union([
   OffsetSchema,
-  Type.Object(
-    {
-      offset: OffsetSchema,
-      metadata: Type.Optional(Type.String({ maxLength: 32_767 })),
-      leader_epoch: Type.Optional(Type.Integer({ minimum: -1, maximum: 2_147_483_647 })),
-    },
-    { additionalProperties: false },
-  ),
+  strictObject({
+    offset: OffsetSchema,
+    metadata: Type.Optional(Type.String({ maxLength: 32_767 })),
+    leader_epoch: Type.Optional(Type.Integer({ minimum: -1, maximum: 2_147_483_647 })),
+  }),
 ]);
 
 /** Body of `PUT .../offsets` and of a member's commit: `{"orders":{"0":3}}`; the offset is the next one to read. */
@@ -142,32 +136,29 @@ export type CommitOffsetsBody = Static<typeof CommitOffsetsBody>;
 export const CommitOffsetsReply = Type.Object({ group: Type.String(), committed: OffsetsByTopic });
 export type CommitOffsetsReply = Static<typeof CommitOffsetsReply>;
 
-export const ResetOffsetsBody = Type.Object(
-  {
-    to: Type.Optional(
-      Type.Union([
-        OffsetSchema,
-        Type.String({
-          description:
-            "earliest, latest, an offset, an ISO 8601 time (2026-11-20T09:00:00Z), or a duration before now " +
-            "(15m, 2h, PT15M)",
-        }),
-      ]),
-    ),
-    shift: Type.Optional(
-      Type.Integer({
-        description: "number of records to move from the committed offset, backwards if negative; alternative to `to`",
+export const ResetOffsetsBody = strictObject({
+  to: Type.Optional(
+    Type.Union([
+      OffsetSchema,
+      Type.String({
+        description:
+          "earliest, latest, an offset, an ISO 8601 time (2026-11-20T09:00:00Z), or a duration before now " +
+          "(15m, 2h, PT15M)",
       }),
-    ),
-    topics: Type.Optional(
-      Type.Array(Type.String(), { description: "reset only these topics; default: all topics with committed offsets" }),
-    ),
-    partitions: Type.Optional(
-      Type.Record(Type.String(), Type.Array(PartitionSchema), { description: "reset only these partitions, by topic" }),
-    ),
-  },
-  { additionalProperties: false },
-);
+    ]),
+  ),
+  shift: Type.Optional(
+    Type.Integer({
+      description: "number of records to move from the committed offset, backwards if negative; alternative to `to`",
+    }),
+  ),
+  topics: Type.Optional(
+    Type.Array(Type.String(), { description: "reset only these topics; default: all topics with committed offsets" }),
+  ),
+  partitions: Type.Optional(
+    Type.Record(Type.String(), Type.Array(PartitionSchema), { description: "reset only these partitions, by topic" }),
+  ),
+});
 export type ResetOffsetsBody = Static<typeof ResetOffsetsBody>;
 
 export const ResetOffset = Type.Object({

@@ -1,64 +1,56 @@
 /** Bodies of /reassignments and /elections: replica placement and partition leadership. */
 import Type from "typebox";
 import type { Static } from "typebox";
-import { NodeIdSchema, PartitionSchema } from "./common.ts";
+import { NodeIdSchema, PartitionSchema, strictObject } from "./common.ts";
 
 const BrokerId = Type.Integer({ minimum: 0, maximum: 2_147_483_647 });
 const Bytes = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
 const TopicName = Type.String({ minLength: 1, maxLength: 249 });
 
 /** A partition as Kafka's tools write it into a reassignment file. */
-export const ReassignablePartition = Type.Object(
-  {
-    topic: TopicName,
-    partition: PartitionSchema,
-    replicas: Type.Optional(Type.Array(BrokerId, { description: "target replicas, preferred leader first" })),
-    before: Type.Optional(
-      Type.Array(BrokerId, {
-        description: "expected current replicas; if they differ, nothing is moved (409)",
-      }),
-    ),
-    bytes: Type.Optional(Type.Union([Bytes, Type.Null()], { description: "copied from a plan; ignored" })),
-    log_dirs: Type.Optional(Type.Array(Type.String(), { description: "written by Kafka's tools; ignored" })),
-  },
-  { additionalProperties: false },
-);
+export const ReassignablePartition = strictObject({
+  topic: TopicName,
+  partition: PartitionSchema,
+  replicas: Type.Optional(Type.Array(BrokerId, { description: "target replicas, preferred leader first" })),
+  before: Type.Optional(
+    Type.Array(BrokerId, {
+      description: "expected current replicas; if they differ, nothing is moved (409)",
+    }),
+  ),
+  bytes: Type.Optional(Type.Union([Bytes, Type.Null()], { description: "copied from a plan; ignored" })),
+  log_dirs: Type.Optional(Type.Array(Type.String(), { description: "written by Kafka's tools; ignored" })),
+});
 export type ReassignablePartition = Static<typeof ReassignablePartition>;
 
 /** Body of `POST /reassignments`. */
-export const ReassignBody = Type.Object(
-  {
-    topics: Type.Optional(
-      Type.Array(TopicName, { minItems: 1, description: "topics to reassign; default: all topics" }),
-    ),
-    partitions: Type.Optional(
-      Type.Array(ReassignablePartition, {
-        minItems: 1,
-        description: "individual partitions; `replicas` sets their exact replicas, as in a Kafka reassignment file",
-      }),
-    ),
-    empty: Type.Optional(
-      Type.Array(BrokerId, { minItems: 1, description: "brokers to drain of the selected partitions" }),
-    ),
-    replication: Type.Optional(Type.Integer({ minimum: 1, maximum: 32_767, description: "target replication factor" })),
-    fewer_replicas: Type.Optional(
-      Type.Boolean({
-        description: "reduce the replication factor if too few brokers remain; otherwise the request fails with 422",
-      }),
-    ),
-    spread: Type.Optional(Type.Boolean({ description: "balance replicas and leaders evenly across brokers" })),
-    throttle: Type.Optional(
-      Type.Union([Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), Type.Null()], {
-        description:
-          "replication throttle in bytes per second, sent and received per broker, for all moving replicas until they " +
-          "are in sync; null removes the throttle",
-      }),
-    ),
-    version: Type.Optional(Type.Literal(1, { description: "version of Kafka's reassignment file format" })),
-    effect: Type.Optional(Type.Unknown({ description: "copied from a plan; ignored" })),
-  },
-  { additionalProperties: false },
-);
+export const ReassignBody = strictObject({
+  topics: Type.Optional(Type.Array(TopicName, { minItems: 1, description: "topics to reassign; default: all topics" })),
+  partitions: Type.Optional(
+    Type.Array(ReassignablePartition, {
+      minItems: 1,
+      description: "individual partitions; `replicas` sets their exact replicas, as in a Kafka reassignment file",
+    }),
+  ),
+  empty: Type.Optional(
+    Type.Array(BrokerId, { minItems: 1, description: "brokers to drain of the selected partitions" }),
+  ),
+  replication: Type.Optional(Type.Integer({ minimum: 1, maximum: 32_767, description: "target replication factor" })),
+  fewer_replicas: Type.Optional(
+    Type.Boolean({
+      description: "reduce the replication factor if too few brokers remain; otherwise the request fails with 422",
+    }),
+  ),
+  spread: Type.Optional(Type.Boolean({ description: "balance replicas and leaders evenly across brokers" })),
+  throttle: Type.Optional(
+    Type.Union([Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER }), Type.Null()], {
+      description:
+        "replication throttle in bytes per second, sent and received per broker, for all moving replicas until they " +
+        "are in sync; null removes the throttle",
+    }),
+  ),
+  version: Type.Optional(Type.Literal(1, { description: "version of Kafka's reassignment file format" })),
+  effect: Type.Optional(Type.Unknown({ description: "copied from a plan; ignored" })),
+});
 export type ReassignBody = Static<typeof ReassignBody>;
 
 export const BrokerShare = Type.Object({

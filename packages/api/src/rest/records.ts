@@ -5,7 +5,7 @@
 import Type from "typebox";
 import type { Static } from "typebox";
 import { DECODED_KEY, DECODED_VALUE } from "../records/decoded-fields.ts";
-import { OffsetSchema, PartitionSchema, ProblemSchema } from "./common.ts";
+import { OffsetSchema, PartitionSchema, ProblemSchema, strictObject } from "./common.ts";
 
 /** Names repeat and have an order; what is no text is base64. */
 const HeaderPairs = Type.Array(
@@ -16,30 +16,27 @@ const HeaderPairs = Type.Array(
 );
 
 /** One record of a `/records` body. Exactly one of value, value_text, value_b64; none of them is a tombstone only with `"value":null`. */
-export const RecordEnvelope = Type.Object(
-  {
-    key: Type.Optional(
-      Type.Unknown({
-        description:
-          "a string is stored as UTF-8, other JSON as its text; with key_schema, any JSON is encoded; null or " +
-          "absent: no key",
-      }),
-    ),
-    key_b64: Type.Optional(Type.String()),
-    headers: Type.Optional(
-      Type.Union([Type.Record(Type.String(), Type.Union([Type.String(), Type.Null()])), HeaderPairs]),
-    ),
-    partition: Type.Optional(PartitionSchema),
-    timestamp: Type.Optional(
-      Type.Union([Type.Integer({ minimum: 0 }), Type.String({ description: "milliseconds since 1970, or ISO 8601" })]),
-    ),
-    value: Type.Optional(Type.Unknown({ description: "any JSON, stored exactly as sent" })),
-    value_text: Type.Optional(Type.String()),
-    value_b64: Type.Optional(Type.String()),
-    tombstone: Type.Optional(Type.Boolean({ description: "true: a record with a null value, which deletes its key" })),
-  },
-  { additionalProperties: false },
-);
+export const RecordEnvelope = strictObject({
+  key: Type.Optional(
+    Type.Unknown({
+      description:
+        "a string is stored as UTF-8, other JSON as its text; with key_schema, any JSON is encoded; null or " +
+        "absent: no key",
+    }),
+  ),
+  key_b64: Type.Optional(Type.String()),
+  headers: Type.Optional(
+    Type.Union([Type.Record(Type.String(), Type.Union([Type.String(), Type.Null()])), HeaderPairs]),
+  ),
+  partition: Type.Optional(PartitionSchema),
+  timestamp: Type.Optional(
+    Type.Union([Type.Integer({ minimum: 0 }), Type.String({ description: "milliseconds since 1970, or ISO 8601" })]),
+  ),
+  value: Type.Optional(Type.Unknown({ description: "any JSON, stored exactly as sent" })),
+  value_text: Type.Optional(Type.String()),
+  value_b64: Type.Optional(Type.String()),
+  tombstone: Type.Optional(Type.Boolean({ description: "true: a record with a null value, which deletes its key" })),
+});
 export type RecordEnvelope = Static<typeof RecordEnvelope>;
 
 /** The members an envelope may have; everything else is refused with a hint. */

@@ -1,7 +1,7 @@
 /** Bodies of /topics: creation, change, list, description, configuration. */
 import Type from "typebox";
 import type { Static } from "typebox";
-import { NodeIdSchema, OffsetSchema, PageSchema, PartitionSchema } from "./common.ts";
+import { NodeIdSchema, OffsetSchema, PageSchema, PartitionSchema, strictObject } from "./common.ts";
 
 /** A longer text fits no request to a controller. */
 const SettingText = Type.String({ maxLength: 32_767 });
@@ -18,27 +18,20 @@ const SettingValue = Type.Union([
 const COUNT = { minimum: -1, description: "1 or more; -1 or absent: the cluster default" };
 
 /** Body of `PUT /topics/{topic}`; an empty body takes every default. */
-export const CreateTopicBody = Type.Object(
-  {
-    partitions: Type.Optional(Type.Integer({ ...COUNT, maximum: 10_000 })),
-    replication: Type.Optional(Type.Integer({ ...COUNT, maximum: 32_767 })),
-    assignments: Type.Optional(
-      Type.Record(Type.String({ pattern: "^[0-9]+$" }), Type.Array(NodeIdSchema, { minItems: 1 }), {
-        description:
-          "broker ids by partition, preferred leader first; cannot be combined with partitions or replication",
-      }),
-    ),
-    config: Type.Optional(Type.Record(Type.String(), SettingValue)),
-  },
-  { additionalProperties: false },
-);
+export const CreateTopicBody = strictObject({
+  partitions: Type.Optional(Type.Integer({ ...COUNT, maximum: 10_000 })),
+  replication: Type.Optional(Type.Integer({ ...COUNT, maximum: 32_767 })),
+  assignments: Type.Optional(
+    Type.Record(Type.String({ pattern: "^[0-9]+$" }), Type.Array(NodeIdSchema, { minItems: 1 }), {
+      description: "broker ids by partition, preferred leader first; cannot be combined with partitions or replication",
+    }),
+  ),
+  config: Type.Optional(Type.Record(Type.String(), SettingValue)),
+});
 export type CreateTopicBody = Static<typeof CreateTopicBody>;
 
 /** Body of `PATCH /topics/{topic}`: the count may only grow. */
-export const PatchTopicBody = Type.Object(
-  { partitions: Type.Integer({ minimum: 1, maximum: 10_000 }) },
-  { additionalProperties: false },
-);
+export const PatchTopicBody = strictObject({ partitions: Type.Integer({ minimum: 1, maximum: 10_000 }) });
 export type PatchTopicBody = Static<typeof PatchTopicBody>;
 
 /** Body of `PATCH /topics/{topic}/config`: null takes a setting back to its default. */

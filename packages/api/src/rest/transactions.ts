@@ -1,12 +1,9 @@
 /** Transactions over HTTP. */
 import Type from "typebox";
 import type { Static } from "typebox";
-import { NodeIdSchema, OffsetSchema, PageSchema, PartitionSchema } from "./common.ts";
+import { NodeIdSchema, Nullable, OffsetSchema, PageSchema, PartitionSchema } from "./common.ts";
 import { TRANSACTION_STATES } from "../transaction-states.ts";
 import { OffsetsByTopic, PartitionsByTopic } from "./groups.ts";
-
-const Nullable = <Schema extends Parameters<typeof Type.Union>[0][number]>(schema: Schema) =>
-  Type.Union([schema, Type.Null()]);
 
 /** Where an open transaction stands in one partition. */
 export const TransactionPosition = Type.Object({

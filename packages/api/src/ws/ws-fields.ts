@@ -1,6 +1,7 @@
 /** Fields shared by client and server frames: ids, cursors, credits and filters. */
 import Type from "typebox";
 import type { Static } from "typebox";
+import { strictObject } from "../rest/common.ts";
 
 export const strict = { additionalProperties: false } as const;
 
@@ -15,16 +16,13 @@ const CursorText = Type.String({
 });
 export const From = Type.Union([CursorText, Type.Record(Type.String(), CursorText)]);
 
-export const Credit = Type.Object(
-  { records: Type.Integer({ minimum: 0 }), bytes: Type.Integer({ minimum: 0 }) },
-  strict,
-);
+export const Credit = strictObject({ records: Type.Integer({ minimum: 0 }), bytes: Type.Integer({ minimum: 0 }) });
 
 export const RecordFilter = Type.Object(
   {
     key: Type.Optional(Type.String()),
     key_prefix: Type.Optional(Type.String()),
-    header: Type.Optional(Type.Object({ name: Type.String(), value: Type.String() }, strict)),
+    header: Type.Optional(strictObject({ name: Type.String(), value: Type.String() })),
   },
   { ...strict, description: "All given conditions must match. Filters save bandwidth; they are not access control." },
 );

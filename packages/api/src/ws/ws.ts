@@ -8,7 +8,7 @@ import type { Static } from "typebox";
 import type { LiveEvent } from "../views/events.ts";
 import type { Problem } from "../problem.ts";
 import { DECODED_KEY, DECODED_VALUE } from "../records/decoded-fields.ts";
-import { OffsetSchema, PartitionSchema, ProblemSchema } from "../rest/common.ts";
+import { OffsetSchema, PartitionSchema, ProblemSchema, strictObject } from "../rest/common.ts";
 import { Credit, Cursors, From, RecordFilter, strict, SubId, TopicIds, ValueFormat } from "./ws-fields.ts";
 import { AckFrame, AckedFrame, AssignedFrame, RevokedFrame, RevokingFrame, SubGroupFrame } from "./ws-groups.ts";
 
@@ -18,7 +18,7 @@ export const HelloFrame = Type.Object(
   {
     t: Type.Literal("hello"),
     client: Type.Optional(Type.String({ maxLength: 256, description: "client name and version, for the server log" })),
-    auth: Type.Optional(Type.Object({ bearer: Type.Optional(Type.String({ maxLength: 4096 })) }, strict)),
+    auth: Type.Optional(strictObject({ bearer: Type.Optional(Type.String({ maxLength: 4096 })) })),
     resume: Type.Optional(
       Type.String({
         maxLength: 64,
@@ -99,8 +99,8 @@ export const ResumeFrame = Type.Object(
   { t: Type.Literal("resume"), id: Type.Optional(SubId) },
   { ...strict, description: "Applies to all views if id is omitted. Each view then sends one snap." },
 );
-export const UnsubFrame = Type.Object({ t: Type.Literal("unsub"), id: SubId }, strict);
-export const PongFrame = Type.Object({ t: Type.Literal("pong"), ts: Type.Optional(Type.Number()) }, strict);
+export const UnsubFrame = strictObject({ t: Type.Literal("unsub"), id: SubId });
+export const PongFrame = strictObject({ t: Type.Literal("pong"), ts: Type.Optional(Type.Number()) });
 
 /** Client frames by `t`; `sub` is two. */
 export const CLIENT_FRAMES = {

@@ -5,98 +5,73 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { SEPARATORS } from "../body/csv/csv-head.ts";
 import { fail, noPartition } from "@vitrine/kafka-client";
-import { DURATION, durationMs } from "../query.ts";
+import { DURATION, durationMs, querySchema } from "../query.ts";
 import type { Acks, Producer } from "@vitrine/kafka-client";
 import { refuse } from "@vitrine/operations";
 
-export const WriteQuery = Type.Object(
-  {
-    acks: Type.Optional(
-      Type.String({
-        enum: ["0", "1", "all", "-1"],
-        "x-kafka-error": "INVALID_REQUIRED_ACKS",
-        description:
-          "replicas that must have the records on disk before the response: none (0), the leader (1), or all " +
-          "in-sync replicas (all, the default)",
-      }),
-    ),
-    timeout: Type.Optional(
-      Type.String({ ...DURATION, description: "how long to keep retrying; default 30s, at most 120s" }),
-    ),
-    partition: Type.Optional(
-      Type.Integer({ minimum: 0, maximum: 2_147_483_647, description: "overrides the partition derived from the key" }),
-    ),
-    key: Type.Optional(
-      Type.String({
-        description: "key for every record in the body, as UTF-8; for text/csv, the name of the key column",
-      }),
-    ),
-    separator: Type.Optional(
-      Type.String({
-        enum: Object.keys(SEPARATORS),
-        description: "text/csv: the cell separator; detected from the first rows by default",
-      }),
-    ),
-    header_line: Type.Optional(
-      Type.Integer({
-        minimum: 1,
-        maximum: 1_000,
-        description:
-          "text/csv: number of the header line; earlier lines are skipped. Default: the first non-empty line",
-      }),
-    ),
-    schema: Type.Optional(
-      Type.String({
-        maxLength: 300,
-        description:
-          "validate and serialize values with this schema: latest (of the subject TOPIC-value), an id, or " +
-          "SUBJECT:VERSION. Values are JSON, or CSV rows whose cells are converted to the schema's types",
-      }),
-    ),
-    message: Type.Optional(
-      Type.String({
-        maxLength: 1_000,
-        description:
-          "with a Protobuf schema: the message's full name (`schema.name` in a read response); default: the first " +
-          "message in the file",
-      }),
-    ),
-    key_schema: Type.Optional(
-      Type.String({
-        maxLength: 300,
-        description:
-          "like schema, for keys; latest refers to the subject TOPIC-key. The envelope's key is then JSON " +
-          "(`key_json` in a read response)",
-      }),
-    ),
-    key_message: Type.Optional(Type.String({ maxLength: 1_000, description: "like message, for keys" })),
-    types: Type.Optional(
-      Type.String({
-        enum: ["text", "infer"],
-        description:
-          "text/csv: text (default) keeps every value a string; infer converts numbers and booleans to JSON types " +
-          "when that is lossless. With a schema, this applies only to columns that allow both",
-      }),
-    ),
-  },
-  { additionalProperties: false },
-);
+export const WriteQuery = querySchema({
+  acks: Type.String({
+    enum: ["0", "1", "all", "-1"],
+    "x-kafka-error": "INVALID_REQUIRED_ACKS",
+    description:
+      "replicas that must have the records on disk before the response: none (0), the leader (1), or all " +
+      "in-sync replicas (all, the default)",
+  }),
+  timeout: Type.String({ ...DURATION, description: "how long to keep retrying; default 30s, at most 120s" }),
+  partition: Type.Integer({
+    minimum: 0,
+    maximum: 2_147_483_647,
+    description: "overrides the partition derived from the key",
+  }),
+  key: Type.String({
+    description: "key for every record in the body, as UTF-8; for text/csv, the name of the key column",
+  }),
+  separator: Type.String({
+    enum: Object.keys(SEPARATORS),
+    description: "text/csv: the cell separator; detected from the first rows by default",
+  }),
+  header_line: Type.Integer({
+    minimum: 1,
+    maximum: 1_000,
+    description: "text/csv: number of the header line; earlier lines are skipped. Default: the first non-empty line",
+  }),
+  schema: Type.String({
+    maxLength: 300,
+    description:
+      "validate and serialize values with this schema: latest (of the subject TOPIC-value), an id, or " +
+      "SUBJECT:VERSION. Values are JSON, or CSV rows whose cells are converted to the schema's types",
+  }),
+  message: Type.String({
+    maxLength: 1_000,
+    description:
+      "with a Protobuf schema: the message's full name (`schema.name` in a read response); default: the first " +
+      "message in the file",
+  }),
+  key_schema: Type.String({
+    maxLength: 300,
+    description:
+      "like schema, for keys; latest refers to the subject TOPIC-key. The envelope's key is then JSON " +
+      "(`key_json` in a read response)",
+  }),
+  key_message: Type.String({ maxLength: 1_000, description: "like message, for keys" }),
+  types: Type.String({
+    enum: ["text", "infer"],
+    description:
+      "text/csv: text (default) keeps every value a string; infer converts numbers and booleans to JSON types " +
+      "when that is lossless. With a schema, this applies only to columns that allow both",
+  }),
+});
 
-export const ValuesQuery = Type.Object(
-  {
-    ...WriteQuery.properties,
-    split: Type.Optional(
-      Type.String({
-        enum: ["lines", "newlines", "rows", "none"],
-        description:
-          "lines: one record per line, split at LF; a preceding CR is kept. newlines: one record per line, split at " +
-          "LF, CR LF or CR, which are removed. rows: one record per text/csv row, as on /records. none: the whole " +
-          "body is one record, regardless of its type",
-      }),
-    ),
-  },
-  { additionalProperties: false },
-);
+export const ValuesQuery = querySchema({
+  ...WriteQuery.properties,
+  split: Type.String({
+    enum: ["lines", "newlines", "rows", "none"],
+    description:
+      "lines: one record per line, split at LF; a preceding CR is kept. newlines: one record per line, split at " +
+      "LF, CR LF or CR, which are removed. rows: one record per text/csv row, as on /records. none: the whole " +
+      "body is one record, regardless of its type",
+  }),
+});
 export type ValuesQuery = Static<typeof ValuesQuery>;
 
 const TIMEOUT_MS_DEFAULT = 30_000;

@@ -5,7 +5,7 @@ import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, noPartition } from "@vitrine/kafka-client";
-import { DURATION, durationMs, parameterProblem } from "../query.ts";
+import { DURATION, durationMs, parameterProblem, querySchema } from "../query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
 import { refuse } from "@vitrine/operations";
 import { parseDateMs } from "../parse-date.ts";
@@ -13,85 +13,58 @@ import { VALUE_FORMATS } from "./format.ts";
 import type { ValueFormat } from "./format.ts";
 import { decodeCompactCursor } from "./compact-cursor.ts";
 
-export const ReadQuery = Type.Object(
-  {
-    offset: Type.Optional(
-      Type.String({
-        pattern: "^(earliest|latest|-?\\d{1,16})$",
-        errorMessage: "must be a number, -N for the last N, earliest or latest",
-        description: "a number, -N (the last N per partition), earliest (default; a tail starts at latest) or latest",
-      }),
-    ),
-    since: Type.Optional(Type.String({ ...DURATION, description: "start this long ago, for example 15m, 2h or 7d" })),
-    timestamp: Type.Optional(
-      Type.String({ maxLength: 40, description: "start at this time, in ISO 8601 or milliseconds since 1970" }),
-    ),
-    cursor: Type.Optional(
-      Type.String({
-        maxLength: 400_000,
-        description:
-          "`next` from an earlier read: comma-separated partition:offset@leaderEpoch, then ~ and a topic id prefix",
-      }),
-    ),
-    until: Type.Optional(
-      Type.Integer({ minimum: 0, description: "stop before this offset; such a closed range can be cached" }),
-    ),
-    limit: Type.Optional(
-      Type.Integer({ minimum: 1, maximum: 10_000, description: "maximum number of records; default 500" }),
-    ),
-    max_bytes: Type.Optional(
-      Type.Integer({
-        minimum: 1,
-        maximum: 16_777_216,
-        description: "maximum bytes, but at least one record is returned; default 1048576",
-      }),
-    ),
-    wait: Type.Optional(
-      Type.String({
-        ...DURATION,
-        description: "long poll: how long to wait for the first record, at most 60s; or send Prefer: wait=30",
-      }),
-    ),
-    partitions: Type.Optional(
-      Type.String({ pattern: "^\\d{1,9}(,\\d{1,9})*$", errorMessage: "must be comma-separated partition numbers" }),
-    ),
-    value_format: Type.Optional(
-      Type.String({
-        enum: [...VALUE_FORMATS],
-        description:
-          "auto (default): JSON unchanged, otherwise text, otherwise base64. schema: values written with a " +
-          "registered schema are decoded to JSON, and such keys are also returned as key_json",
-      }),
-    ),
-    isolation: Type.Optional(
-      Type.String({
-        enum: ["committed", "uncommitted"],
-        description:
-          "committed (default): skip aborted records and stop at the first open transaction; uncommitted: all records",
-      }),
-    ),
-    clamp: Type.Optional(
-      Type.Boolean({
-        description: "move an out-of-range offset to the nearest end of the log instead of returning 410 or 416",
-      }),
-    ),
-    follow: Type.Optional(Type.Boolean({ description: "keep streaming new records as they arrive (NDJSON, lines)" })),
-    ids: Type.Optional(Type.Boolean({ description: "SSE: send cursors as ids; default 1" })),
-    accept: Type.Optional(
-      Type.String({ maxLength: 200, description: "overrides the Accept header, for browser address bars" }),
-    ),
-  },
-  { additionalProperties: false },
-);
+export const ReadQuery = querySchema({
+  offset: Type.String({
+    pattern: "^(earliest|latest|-?\\d{1,16})$",
+    errorMessage: "must be a number, -N for the last N, earliest or latest",
+    description: "a number, -N (the last N per partition), earliest (default; a tail starts at latest) or latest",
+  }),
+  since: Type.String({ ...DURATION, description: "start this long ago, for example 15m, 2h or 7d" }),
+  timestamp: Type.String({ maxLength: 40, description: "start at this time, in ISO 8601 or milliseconds since 1970" }),
+  cursor: Type.String({
+    maxLength: 400_000,
+    description:
+      "`next` from an earlier read: comma-separated partition:offset@leaderEpoch, then ~ and a topic id prefix",
+  }),
+  until: Type.Integer({ minimum: 0, description: "stop before this offset; such a closed range can be cached" }),
+  limit: Type.Integer({ minimum: 1, maximum: 10_000, description: "maximum number of records; default 500" }),
+  max_bytes: Type.Integer({
+    minimum: 1,
+    maximum: 16_777_216,
+    description: "maximum bytes, but at least one record is returned; default 1048576",
+  }),
+  wait: Type.String({
+    ...DURATION,
+    description: "long poll: how long to wait for the first record, at most 60s; or send Prefer: wait=30",
+  }),
+  partitions: Type.String({
+    pattern: "^\\d{1,9}(,\\d{1,9})*$",
+    errorMessage: "must be comma-separated partition numbers",
+  }),
+  value_format: Type.String({
+    enum: [...VALUE_FORMATS],
+    description:
+      "auto (default): JSON unchanged, otherwise text, otherwise base64. schema: values written with a " +
+      "registered schema are decoded to JSON, and such keys are also returned as key_json",
+  }),
+  isolation: Type.String({
+    enum: ["committed", "uncommitted"],
+    description:
+      "committed (default): skip aborted records and stop at the first open transaction; uncommitted: all records",
+  }),
+  clamp: Type.Boolean({
+    description: "move an out-of-range offset to the nearest end of the log instead of returning 410 or 416",
+  }),
+  follow: Type.Boolean({ description: "keep streaming new records as they arrive (NDJSON, lines)" }),
+  ids: Type.Boolean({ description: "SSE: send cursors as ids; default 1" }),
+  accept: Type.String({ maxLength: 200, description: "overrides the Accept header, for browser address bars" }),
+});
 export type ReadQuery = Static<typeof ReadQuery>;
 
-export const ValuesReadQuery = Type.Object(
-  {
-    ...ReadQuery.properties,
-    raw: Type.Optional(Type.Boolean({ description: "concatenate values without separators" })),
-  },
-  { additionalProperties: false },
-);
+export const ValuesReadQuery = querySchema({
+  ...ReadQuery.properties,
+  raw: Type.Boolean({ description: "concatenate values without separators" }),
+});
 export type ValuesReadQuery = Static<typeof ValuesReadQuery>;
 
 const WAIT_MS_MAX = 60_000;

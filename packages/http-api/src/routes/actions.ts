@@ -5,20 +5,18 @@ import { ACTION_TYPES } from "@vitrine/core";
 import type { Action } from "@vitrine/core";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
+import { querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
 
 const Contained = (description: string) => Type.Optional(Type.String({ maxLength: 1_000, description }));
-const ActionsQuery = Type.Object(
-  {
-    ...ListQuery.properties,
-    action: Type.Optional(Type.String({ enum: [...ACTION_TYPES], description: "filter by action type" })),
-    name: Contained("filter by a substring of the resource name (topic, group or broker)"),
-    by: Contained("filter by a substring of the principal, address, software or interface (kafka, http, console)"),
-  },
-  { additionalProperties: false },
-);
+const ActionsQuery = querySchema({
+  ...ListQuery.properties,
+  action: Type.String({ enum: [...ACTION_TYPES], description: "filter by action type" }),
+  name: Contained("filter by a substring of the resource name (topic, group or broker)"),
+  by: Contained("filter by a substring of the principal, address, software or interface (kafka, http, console)"),
+});
 
 export function actionRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/actions", {

@@ -8,14 +8,15 @@ import Type from "typebox";
 import { refuse } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import { AtQuery, clusterAt, contextAt, contextOf } from "../past/cluster-at.ts";
+import { querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
 
 export const NodeParams = Type.Object({ id: Type.Integer({ minimum: 0, maximum: 2_147_483_647 }) });
 
-const PageQuery = Type.Object({ ...ListQuery.properties, ...AtQuery }, { additionalProperties: false });
-const MomentQuery = Type.Object(AtQuery, { additionalProperties: false });
+const PageQuery = querySchema({ ...ListQuery.properties, ...AtQuery });
+const MomentQuery = querySchema(AtQuery);
 
 export function brokerRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/brokers", {

@@ -8,7 +8,7 @@ import type { Static } from "typebox";
 import { type ChartRow, CLUSTER_SERIES, GROUP_SERIES, MINUTE_MS, TOPIC_SERIES } from "@vitrine/live";
 import { refuse } from "@vitrine/operations";
 import { negotiate } from "../negotiation.ts";
-import { DURATION, durationMs } from "../query.ts";
+import { DURATION, durationMs, querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
 import { InTypes, replies, TopicParams } from "./schemas.ts";
 
@@ -20,15 +20,10 @@ const CSV = "text/csv";
 const SECONDS_MS = 5 * MINUTE_MS;
 const LAST_DEFAULT = "1h";
 
-const ChartQuery = Type.Object(
-  {
-    last: Type.Optional(
-      Type.String({ ...DURATION, description: "time range, from 5m (one row per second) to 24h; default 1h" }),
-    ),
-    accept: Type.Optional(Type.String({ description: "overrides the Accept header, for browser address bars" })),
-  },
-  { additionalProperties: false },
-);
+const ChartQuery = querySchema({
+  last: Type.String({ ...DURATION, description: "time range, from 5m (one row per second) to 24h; default 1h" }),
+  accept: Type.String({ description: "overrides the Accept header, for browser address bars" }),
+});
 const GroupParams = Type.Object({ group: Type.String({ description: "id of the consumer group" }) });
 
 const Reply = new InTypes({

@@ -8,11 +8,12 @@ import { httpProblem } from "@vitrine/api";
 import { refuse } from "@vitrine/operations";
 import { readClusterPath } from "../clusters/cluster-path.ts";
 import type { RouteOptions, HttpContext } from "../options.ts";
+import { querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";
 
-const ClustersQuery = Type.Object(ListQuery.properties, { additionalProperties: false });
+const ClustersQuery = querySchema(ListQuery.properties);
 
 export function clusterListRoutes(app: FastifyInstance, context: HttpContext, options: RouteOptions): void {
   const { pathPrefix } = context;

@@ -12,30 +12,23 @@ import { readJson } from "../body/read-json.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../if-match.ts";
 import type { HttpContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
+import { querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
 import { NodeParams } from "./brokers.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
 
-const ConfigQuery = Type.Object(
-  {
-    ...ListQuery.properties,
-    set: Type.Optional(Type.Boolean({ description: "only settings that differ from the default" })),
-  },
-  { additionalProperties: false },
-);
-const PatchQuery = Type.Object(
-  {
-    dry_run: Type.Optional(
-      Type.Boolean({
-        description: "validate without applying; for retention settings, also report what would be deleted",
-      }),
-    ),
-  },
-  { additionalProperties: false },
-);
+const ConfigQuery = querySchema({
+  ...ListQuery.properties,
+  set: Type.Boolean({ description: "only settings that differ from the default" }),
+});
+const PatchQuery = querySchema({
+  dry_run: Type.Boolean({
+    description: "validate without applying; for retention settings, also report what would be deleted",
+  }),
+});
 
-const TopicConfigQuery = Type.Object({ ...ConfigQuery.properties, ...AtQuery }, { additionalProperties: false });
+const TopicConfigQuery = querySchema({ ...ConfigQuery.properties, ...AtQuery });
 
 export function configRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "GET", "/topics/:topic/config", {

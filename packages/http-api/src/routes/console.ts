@@ -15,6 +15,7 @@ import { sendProblem } from "../error-reply.ts";
 import type { RouteTable } from "../error-reply.ts";
 import { isNotModified } from "../etag.ts";
 import type { RouteOptions, HttpContext } from "../options.ts";
+import { querySchema } from "../query.ts";
 import { indexDocument } from "./index-document.ts";
 
 const TYPES = new Map(
@@ -45,10 +46,7 @@ const COMPRESS_BYTES_MIN = 1_000;
 /** Names without a dot in front and without anything that could climb out of the directory. */
 const SAFE = /^(?:[\w-][\w.-]*\/)*[\w-][\w.-]*$/;
 
-const RootQuery = Type.Object(
-  { ticket: Type.Optional(Type.String({ maxLength: 100 })) },
-  { additionalProperties: false },
-);
+const RootQuery = querySchema({ ticket: Type.String({ maxLength: 100 }) });
 
 export function consoleRoutes(
   app: FastifyInstance,

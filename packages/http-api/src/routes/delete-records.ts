@@ -1,5 +1,5 @@
 /** Deletes records from the start of a log, up to an offset or entirely, in one partition or a whole topic. */
-import { DeleteRecordsReply, EmptyTopicReply } from "@vitrine/api";
+import { DeleteRecordsReply, EmptyTopicReply, strictObject } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { fail, findTopic, LATEST, noPartition } from "@vitrine/kafka-client";
@@ -7,16 +7,13 @@ import { deleteRecords } from "@vitrine/operations";
 import { addRoute } from "./add-route.ts";
 import { PartitionParams, TopicParams, replies } from "./schemas.ts";
 
-const BeforeQuery = Type.Object(
-  {
-    before: Type.String({
-      pattern: "^(\\d{1,16}|latest)$",
-      errorMessage: "must be an offset or latest",
-      description: "delete records below this offset",
-    }),
-  },
-  { additionalProperties: false },
-);
+const BeforeQuery = strictObject({
+  before: Type.String({
+    pattern: "^(\\d{1,16}|latest)$",
+    errorMessage: "must be an offset or latest",
+    description: "delete records below this offset",
+  }),
+});
 
 export function deleteRecordsRoutes(app: FastifyInstance): void {
   addRoute(app, "DELETE", "/topics/:topic/partitions/:partition/records", {

@@ -18,7 +18,7 @@ import { holderOf, passToBroker } from "../groups/member-forward.ts";
 import type { MemberSession, PollResult } from "../groups/member-session.ts";
 import { negotiate } from "../negotiation.ts";
 import type { HttpContext } from "../options.ts";
-import { DURATION, durationMs } from "../query.ts";
+import { DURATION, durationMs, querySchema } from "../query.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord, wireRecord } from "../read/record-json.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
@@ -33,19 +33,11 @@ const MemberParams = Type.Object({
   ...GroupParams.properties,
   member: Type.String({ maxLength: 300, description: "`member` from the join response" }),
 });
-const JoinQuery = Type.Object(
-  {
-    wait: Type.Optional(
-      Type.String({ ...DURATION, description: "how long to wait for the assignment; default 10s, at most 60s" }),
-    ),
-  },
-  { additionalProperties: false },
-);
+const JoinQuery = querySchema({
+  wait: Type.String({ ...DURATION, description: "how long to wait for the assignment; default 10s, at most 60s" }),
+});
 const { limit, max_bytes, wait, value_format, isolation, accept } = ReadQuery.properties;
-const PollQuery = Type.Object(
-  { limit, max_bytes, wait, value_format, isolation, accept },
-  { additionalProperties: false },
-);
+const PollQuery = querySchema({ limit, max_bytes, wait, value_format, isolation, accept });
 
 const JOIN_WAIT_MS = 10_000;
 const WAIT_MS_MAX = 60_000;

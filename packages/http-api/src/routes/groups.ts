@@ -36,44 +36,32 @@ import type { MemberSessions } from "../groups/member-sessions.ts";
 import { resetTarget } from "../groups/reset-target.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../if-match.ts";
 import type { HttpContext } from "../options.ts";
+import { querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
-import { bodies, replies } from "./schemas.ts";
+import { bodies, DryRunQuery, replies } from "./schemas.ts";
 
 export const GroupParams = Type.Object({
   group: Type.String({ maxLength: 1_000, description: "the group id (group.id), percent-encoded if necessary" }),
 });
 
-const ListGroupsQuery = Type.Object(
-  {
-    ...ListQuery.properties,
-    prefix: Type.Optional(Type.String({ maxLength: 1_000 })),
-    state: Type.Optional(
-      Type.String({
-        enum: ["Empty", "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling", "Stable"],
-        description: "filter by state",
-      }),
-    ),
-  },
-  { additionalProperties: false },
-);
-const DryRunQuery = Type.Object(
-  { dry_run: Type.Optional(Type.Boolean({ description: "report the effect without applying it" })) },
-  { additionalProperties: false },
-);
-const DeleteQuery = Type.Object(
-  { missing_ok: Type.Optional(Type.Boolean({ description: "return 204 even if the group does not exist" })) },
-  { additionalProperties: false },
-);
+const ListGroupsQuery = querySchema({
+  ...ListQuery.properties,
+  prefix: Type.String({ maxLength: 1_000 }),
+  state: Type.String({
+    enum: ["Empty", "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling", "Stable"],
+    description: "filter by state",
+  }),
+});
+const DeleteQuery = querySchema({
+  missing_ok: Type.Boolean({ description: "return 204 even if the group does not exist" }),
+});
 
-const OffsetsQuery = Type.Object(
-  {
-    stable: Type.Optional(
-      Type.Boolean({ description: "wait a few seconds for offsets pending in an open transaction, then return 503" }),
-    ),
-  },
-  { additionalProperties: false },
-);
+const OffsetsQuery = querySchema({
+  stable: Type.Boolean({
+    description: "wait a few seconds for offsets pending in an open transaction, then return 503",
+  }),
+});
 
 type Group = { Params: Static<typeof GroupParams> };
 

@@ -5,13 +5,11 @@ import Type from "typebox";
 import { isCatchingUp } from "../catching-up.ts";
 import { visibleSeries } from "../metrics.ts";
 import type { HealthCheck, RouteOptions, HttpContext } from "../options.ts";
+import { querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
 import { InTypes, replies } from "./schemas.ts";
 
-const VerboseQuery = Type.Object(
-  { verbose: Type.Optional(Type.Boolean({ description: "list each check on its own line" })) },
-  { additionalProperties: false },
-);
+const VerboseQuery = querySchema({ verbose: Type.Boolean({ description: "list each check on its own line" }) });
 const Metrics = new InTypes({ "application/openmetrics-text": Type.String() });
 const Text = new InTypes({ "text/plain": Type.String() });
 

@@ -4,6 +4,7 @@ import type { ClusterMoment } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { stepEvents } from "../past/step-events.ts";
+import { querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
 import { replies } from "./schemas.ts";
 
@@ -11,17 +12,14 @@ const STEPS_DEFAULT = 500;
 /** A broker that dies moves thousands of partitions in one step: so many are named. */
 const EVENTS_NAMED = 20;
 
-const HistoryQuery = Type.Object(
-  {
-    before: Type.Optional(
-      Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: "`next` from the previous response" }),
-    ),
-    limit: Type.Optional(
-      Type.Integer({ minimum: 1, maximum: 2_000, description: "number of steps to examine; default 500" }),
-    ),
-  },
-  { additionalProperties: false },
-);
+const HistoryQuery = querySchema({
+  before: Type.Integer({
+    minimum: 0,
+    maximum: Number.MAX_SAFE_INTEGER,
+    description: "`next` from the previous response",
+  }),
+  limit: Type.Integer({ minimum: 1, maximum: 2_000, description: "number of steps to examine; default 500" }),
+});
 
 export function historyRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/cluster/history", {

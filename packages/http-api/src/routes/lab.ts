@@ -17,22 +17,18 @@ import type { Static } from "typebox";
 import { closest } from "@vitrine/core";
 import { type Lab, refuse } from "@vitrine/operations";
 import type { HttpContext, RequestContext, RouteOptions } from "../options.ts";
+import { querySchema } from "../query.ts";
 import { StreamReply } from "../stream-reply.ts";
 import { addRoute } from "./add-route.ts";
 import { preflightOf, topicDefaults } from "./process-control.ts";
 import { InTypes, NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 
 const LabParams = Type.Object({ scenario: Type.String({ description: LAB_SCENARIO_NAMES.join(", ") }) });
-const LabQuery = Type.Object(
-  {
-    dry_run: Type.Optional(
-      Type.Boolean({ description: "report the planned actions and the affected topics without running" }),
-    ),
-    disturb: Type.Optional(Type.Boolean({ description: "run even if other topics are being written to" })),
-    keep: Type.Optional(Type.Boolean({ description: "keep the scenario's topics and groups for inspection" })),
-  },
-  { additionalProperties: false },
-);
+const LabQuery = querySchema({
+  dry_run: Type.Boolean({ description: "report the planned actions and the affected topics without running" }),
+  disturb: Type.Boolean({ description: "run even if other topics are being written to" }),
+  keep: Type.Boolean({ description: "keep the scenario's topics and groups for inspection" }),
+});
 type LabRequest = FastifyRequest<{ Params: Static<typeof LabParams>; Querystring: Static<typeof LabQuery> }>;
 
 const Scenarios = Type.Object(

@@ -9,6 +9,7 @@ import { isJson } from "../body/json-scanner.ts";
 import { attributesOut } from "../cloud-events.ts";
 import { isNotModified } from "../etag.ts";
 import type { RequestContext } from "../options.ts";
+import { querySchema } from "../query.ts";
 import { checkQuota } from "../quota.ts";
 import { decodingTag, recordCacheHeaders } from "../read/caching.ts";
 import type { ValueFormat } from "../read/format.ts";
@@ -24,7 +25,7 @@ const OffsetParams = Type.Object({
   ...PartitionParams.properties,
   offset: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }),
 });
-const OneQuery = Type.Object({ value_format: ReadQuery.properties.value_format }, { additionalProperties: false });
+const OneQuery = querySchema({ value_format: ReadQuery.properties.value_format });
 
 /** How long a new leader may take to learn what is committed. */
 const END_KNOWN_MS = 5_000;

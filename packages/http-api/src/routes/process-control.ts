@@ -14,16 +14,12 @@ import { closest } from "@vitrine/core";
 import { type ProcessControl, type ProcessResult, refuse } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { addRoute } from "./add-route.ts";
-import { replies } from "./schemas.ts";
+import { DryRunQuery, replies } from "./schemas.ts";
 
 const ActionParams = Type.Object({
   id: Type.Integer({ minimum: 0, maximum: 2_147_483_647 }),
   verb: Type.String({ description: PROCESS_ACTIONS.join(", ") }),
 });
-const ActionQuery = Type.Object(
-  { dry_run: Type.Optional(Type.Boolean({ description: "report the effect without applying it" })) },
-  { additionalProperties: false },
-);
 const Report = Type.Object(
   {},
   {
@@ -32,7 +28,7 @@ const Report = Type.Object(
   },
 );
 
-type ActionRequest = FastifyRequest<{ Params: Static<typeof ActionParams>; Querystring: Static<typeof ActionQuery> }>;
+type ActionRequest = FastifyRequest<{ Params: Static<typeof ActionParams>; Querystring: Static<typeof DryRunQuery> }>;
 
 /** Topic defaults that the preflight needs where the topic sets nothing. */
 interface TopicDefaults {
@@ -47,7 +43,7 @@ export function processControlRoutes(app: FastifyInstance, context: HttpContext)
       summary: `Stop, kill, restart, freeze, unfreeze, isolate or rejoin a ${kind} process; ?dry_run=1 reports the effect`,
       security: [{ token: [] }],
       params: ActionParams,
-      querystring: ActionQuery,
+      querystring: DryRunQuery,
       response: replies({ 200: Type.Union([ProcessReply, Report]) }, [401, 403, 404, 409, 422, 501, 503]),
       options: { preHandler: afterCatchingUp(previewsOutage) },
       handler: (request, reply) => act(context, kind, request, reply),

@@ -4,7 +4,6 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ProduceReply, ReceiptLine, RecordEnvelope, httpProblem } from "@vitrine/api";
-import Type from "typebox";
 import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
 import { mediaType } from "../body/media-type.ts";
@@ -25,13 +24,8 @@ import type { WriteOptions } from "../produce/write-options.ts";
 import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers.ts";
 import { encodeAll, encodeEach, withSchemaOf } from "../schemas/write-with-schema.ts";
 import { addRoute } from "./add-route.ts";
-import { NO_CONTENT_SCHEMA, TopicParams, bodies, replies } from "./schemas.ts";
+import { bodies, NO_CONTENT_SCHEMA, PartitionParams, replies, TopicParams } from "./schemas.ts";
 import { UNCHOSEN, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
-
-const PartitionParams = Type.Object({
-  topic: Type.String(),
-  partition: Type.Integer({ minimum: 0, maximum: 2_147_483_647 }),
-});
 
 export function produceRoutes(app: FastifyInstance): void {
   const receipts = {

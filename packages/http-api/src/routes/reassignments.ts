@@ -15,19 +15,16 @@ import { readJson } from "../body/read-json.ts";
 import { fail, noPartition, findTopic } from "@vitrine/kafka-client";
 import { refuse } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
+import { querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
-import { bodies, replies } from "./schemas.ts";
+import { bodies, DryRunQuery, replies } from "./schemas.ts";
 
-const DryRun = { dry_run: Type.Optional(Type.Boolean({ description: "report the effect without applying it" })) };
-const DryRunQuery = Type.Object(DryRun, { additionalProperties: false });
-const Scope = {
-  topic: Type.Optional(Type.String({ description: "only this topic" })),
-  partition: Type.Optional(
-    Type.Integer({ minimum: 0, maximum: 2_147_483_647, description: "only this partition of the topic" }),
-  ),
-};
-const ScopeQuery = Type.Object(Scope, { additionalProperties: false });
-const ElectionQuery = Type.Object({ ...Scope, ...DryRun }, { additionalProperties: false });
+const ScopeQuery = querySchema({
+  topic: Type.String({ description: "only this topic" }),
+  partition: Type.Integer({ minimum: 0, maximum: 2_147_483_647, description: "only this partition of the topic" }),
+});
+
+const ElectionQuery = querySchema({ ...ScopeQuery.properties, ...DryRunQuery.properties });
 
 export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "POST", "/reassignments", {

@@ -7,7 +7,7 @@ import type { Static } from "typebox";
 import { fail, unreadable } from "@vitrine/kafka-client";
 import { type FoundRecord, refuse, TopicSearch } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
-import { parameterProblem } from "../query.ts";
+import { parameterProblem, querySchema } from "../query.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord, wireRecord } from "../read/record-json.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
@@ -22,21 +22,17 @@ const PAGE_MS = 5_000;
 /** What says where or how another read goes on. */
 const OF_OTHER_READS = ["offset", "until", "wait", "follow", "clamp", "ids"] as const;
 
-export const RecordsQuery = Type.Object(
-  {
-    ...ReadQuery.properties,
-    key: Type.Optional(
-      Type.String({
-        maxLength: 8_000,
-        description: "only records with this key, newest first unless `order` is set",
-      }),
-    ),
-    order: Type.Optional(
-      Type.String({ enum: ["newest", "oldest"], description: "with `key`: which end to start from; default newest" }),
-    ),
-  },
-  { additionalProperties: false },
-);
+export const RecordsQuery = querySchema({
+  ...ReadQuery.properties,
+  key: Type.String({
+    maxLength: 8_000,
+    description: "only records with this key, newest first unless `order` is set",
+  }),
+  order: Type.String({
+    enum: ["newest", "oldest"],
+    description: "with `key`: which end to start from; default newest",
+  }),
+});
 export type RecordsQuery = Static<typeof RecordsQuery>;
 
 export interface KeyRead {

@@ -1,6 +1,6 @@
 /** Read routes: GET .../records (envelopes) and .../values (bare values), as bounded reads, long polls and tails. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { ReadReply, formatCursor } from "@vitrine/api";
+import { formatCursor, ReadReply, strictObject } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { readJson } from "../body/read-json.ts";
@@ -19,7 +19,7 @@ import { ReadQuery, ValuesReadQuery, readOptions, refuseClosedParameters } from 
 import type { ReadOptions } from "../read/read-options.ts";
 import { readRecords } from "../read/read-records.ts";
 import type { ReadResult } from "../read/read-records.ts";
-import { parameterProblem } from "../query.ts";
+import { parameterProblem, querySchema } from "../query.ts";
 import { checkQuota } from "../quota.ts";
 import { followNdjson, followSse, followValues } from "../tail-reply.ts";
 import type { TailGate } from "../tail-gate.ts";
@@ -94,10 +94,9 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
   });
 }
 
-const CursorBody = Type.Object(
-  { cursor: Type.String({ maxLength: 400_000, description: "`next` from an earlier response" }) },
-  { additionalProperties: false },
-);
+const CursorBody = strictObject({
+  cursor: Type.String({ maxLength: 400_000, description: "`next` from an earlier response" }),
+});
 
 interface CursorRead {
   readonly path: "records" | "values";
@@ -115,13 +114,13 @@ function cursorInBody(app: FastifyInstance, context: HttpContext, route: CursorR
     operationId: route.operationId,
     summary: `Same as GET /topics/{topic}/${route.path}, for cursors that are too long for a URL`,
     params: TopicParams,
-    querystring: Type.Object(rest, { additionalProperties: false }),
+    querystring: querySchema(rest),
     body: bodies({ "application/json": CursorBody }),
     response: replies({ 200: route.schema }, [400, 404, 406, 410, 413, 415, 416, 422, 429, 503]),
     options: { config: { allowedWhenReadOnly: true } },
     async handler(request, reply) {
       const { cursor } = await readJson(request.raw, CursorBody, { idleMs: context.limits.closedBodyIdleMs });
-      request.query.cursor = cursor;
+      Object.assign(request.query, { cursor });
       return route.read(request, reply);
     },
   });

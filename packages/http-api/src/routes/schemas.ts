@@ -2,12 +2,17 @@
 import { ProblemSchema } from "@vitrine/api";
 import Type from "typebox";
 import type { TSchema } from "typebox";
+import { querySchema } from "../query.ts";
 
 export const TopicParams = Type.Object({ topic: Type.String({ description: "topic name" }) });
 export const PartitionParams = Type.Object({
   ...TopicParams.properties,
   partition: Type.Integer({ minimum: 0, maximum: 2_147_483_647 }),
 });
+export const DryRunQuery = querySchema({
+  dry_run: Type.Boolean({ description: "report the effect without applying it" }),
+});
+
 export const NO_CONTENT_SCHEMA = Type.Object({}, { additionalProperties: true });
 
 const STATUS_TEXT: Record<number, string> = {

@@ -1,6 +1,6 @@
 /** GET /topics/{topic}/search: streams the records that match a filter as they are found, with progress lines. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { formatCursor, kafkaProblem } from "@vitrine/api";
+import { formatCursor, kafkaProblem, strictObject } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -15,6 +15,7 @@ import { inFormatEach } from "../schemas/decoded-records.ts";
 import { ReadQuery } from "../read/read-options.ts";
 import { type FoundRecord, problemOf, TopicSearch } from "@vitrine/operations";
 import { unreadable, findTopic } from "@vitrine/kafka-client";
+import { querySchema } from "../query.ts";
 import { planOf } from "../search/search-plan.ts";
 import { StreamReply } from "../stream-reply.ts";
 import { wireRecord } from "../subscriptions/wire-record.ts";
@@ -27,83 +28,55 @@ const LIMIT_DEFAULT = 500;
 const PROGRESS_MS = 250;
 
 const { since, timestamp, partitions, isolation, value_format: valueFormat, limit } = ReadQuery.properties;
-const SearchQuery = Type.Object(
-  {
-    filter: Type.Optional(
-      Type.String({
-        maxLength: 8_000,
-        description: 'alice, "two words", value.total > 100 and not headers.region = eu',
-      }),
-    ),
-    key: Type.Optional(
-      Type.String({
-        maxLength: 8_000,
-        description: "only records with this key, located through the key index",
-      }),
-    ),
-    records: Type.Optional(
-      Type.String({
-        maxLength: 50_000,
-        description: "only these records, by partition and offset: 0:17,0:20-24,2:9",
-      }),
-    ),
-    latest_by_key: Type.Optional(
-      Type.Boolean({
-        description: "only the latest record per key in each partition, as in a compacted topic",
-      }),
-    ),
-    order: Type.Optional(
-      Type.String({ enum: ["newest", "oldest"], description: "which end to start from; default newest" }),
-    ),
-    since,
-    timestamp,
-    until: Type.Optional(
-      Type.String({
-        maxLength: 40,
-        description: "only records before this time, in ISO 8601 or milliseconds since 1970",
-      }),
-    ),
-    partitions,
-    limit,
-    cursor: Type.Optional(
-      Type.String({ maxLength: 400_000, description: "`next` from an earlier search, to continue it" }),
-    ),
-    start: Type.Optional(
-      Type.String({ maxLength: 400_000, description: "lowest offset of each partition, as a cursor: 0:42" }),
-    ),
-    end: Type.Optional(
-      Type.String({
-        maxLength: 400_000,
-        description: "`end` from an earlier search, to exclude records written since",
-      }),
-    ),
-    isolation,
-    value_format: valueFormat,
-    preview: Type.Optional(
-      Type.Integer({
-        minimum: 1,
-        description:
-          "truncate longer values to this many bytes; `size` has the full length. Does not apply to downloads",
-      }),
-    ),
-    keep_partition: Type.Optional(
-      Type.Boolean({ description: "with download=ndjson: include the source partition in each envelope" }),
-    ),
-    download: Type.Optional(
-      Type.String({
-        enum: ["ndjson", "csv"],
-        description:
-          "return only the records, as a file of `/records` envelopes or spreadsheet rows. Returns all matches unless " +
-          "`limit` is set. With value_format=schema, keys and values are decoded",
-      }),
-    ),
-  },
-  { additionalProperties: false },
-);
+const SearchQuery = querySchema({
+  filter: Type.String({
+    maxLength: 8_000,
+    description: 'alice, "two words", value.total > 100 and not headers.region = eu',
+  }),
+  key: Type.String({
+    maxLength: 8_000,
+    description: "only records with this key, located through the key index",
+  }),
+  records: Type.String({
+    maxLength: 50_000,
+    description: "only these records, by partition and offset: 0:17,0:20-24,2:9",
+  }),
+  latest_by_key: Type.Boolean({
+    description: "only the latest record per key in each partition, as in a compacted topic",
+  }),
+  order: Type.String({ enum: ["newest", "oldest"], description: "which end to start from; default newest" }),
+  since,
+  timestamp,
+  until: Type.String({
+    maxLength: 40,
+    description: "only records before this time, in ISO 8601 or milliseconds since 1970",
+  }),
+  partitions,
+  limit,
+  cursor: Type.String({ maxLength: 400_000, description: "`next` from an earlier search, to continue it" }),
+  start: Type.String({ maxLength: 400_000, description: "lowest offset of each partition, as a cursor: 0:42" }),
+  end: Type.String({
+    maxLength: 400_000,
+    description: "`end` from an earlier search, to exclude records written since",
+  }),
+  isolation,
+  value_format: valueFormat,
+  preview: Type.Integer({
+    minimum: 1,
+    description: "truncate longer values to this many bytes; `size` has the full length. Does not apply to downloads",
+  }),
+  keep_partition: Type.Boolean({ description: "with download=ndjson: include the source partition in each envelope" }),
+  download: Type.String({
+    enum: ["ndjson", "csv"],
+    description:
+      "return only the records, as a file of `/records` envelopes or spreadsheet rows. Returns all matches unless " +
+      "`limit` is set. With value_format=schema, keys and values are decoded",
+  }),
+});
 type SearchQuery = Static<typeof SearchQuery>;
 
 const { filter, key, records, cursor, start, end, ...inAddress } = SearchQuery.properties;
-const SearchBody = Type.Object({ filter, key, records, cursor, start, end }, { additionalProperties: false });
+const SearchBody = strictObject({ filter, key, records, cursor, start, end });
 
 const FOUND = new InTypes({ "application/x-ndjson": Type.String(), "text/csv": Type.String() });
 
@@ -129,7 +102,7 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
     operationId: "searchRecordsFrom",
     summary: "Same as GET, for parameters that are too long for a URL",
     params: TopicParams,
-    querystring: Type.Object(inAddress, { additionalProperties: false }),
+    querystring: querySchema(inAddress),
     body: bodies({ "application/json": SearchBody }),
     response: replies({ 200: FOUND }, [400, 404, 413, 415, 422, 429, 503]),
     options: { config: { allowedWhenReadOnly: true } },

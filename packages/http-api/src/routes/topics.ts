@@ -10,6 +10,7 @@ import { leaderEpochs, logBounds, putTopic, refuse, withSideEffects } from "@vit
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
+import { querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
@@ -17,38 +18,26 @@ import { TopicParams, bodies, replies } from "./schemas.ts";
 /** Answers to `dry_run=1`. */
 const WouldCreate = Type.Object({ topic: Type.String(), would_create: Type.Boolean() });
 const WouldHave = Type.Object({ topic: Type.String(), would_have: Type.Integer({ description: "partitions" }) });
-const DryRun = { dry_run: Type.Optional(Type.Boolean({ description: "validate without applying" })) };
-const ChangeQuery = Type.Object(DryRun, { additionalProperties: false });
-const DeleteQuery = Type.Object(
-  { missing_ok: Type.Optional(Type.Boolean({ description: "return 204 even if the topic does not exist" })) },
-  { additionalProperties: false },
-);
-const ListTopicsQuery = Type.Object(
-  {
-    ...ListQuery.properties,
-    prefix: Type.Optional(Type.String({ maxLength: 249 })),
-    internal: Type.Optional(Type.Boolean({ description: "include internal topics" })),
-    ...AtQuery,
-  },
-  { additionalProperties: false },
-);
-const MomentQuery = Type.Object(AtQuery, { additionalProperties: false });
+const ChangeQuery = querySchema({ dry_run: Type.Boolean({ description: "validate without applying" }) });
+const DeleteQuery = querySchema({
+  missing_ok: Type.Boolean({ description: "return 204 even if the topic does not exist" }),
+});
+const ListTopicsQuery = querySchema({
+  ...ListQuery.properties,
+  prefix: Type.String({ maxLength: 249 }),
+  internal: Type.Boolean({ description: "include internal topics" }),
+  ...AtQuery,
+});
+const MomentQuery = querySchema(AtQuery);
 
-const EpochsQuery = Type.Object(
-  {
-    partitions: Type.Optional(
-      Type.String({
-        pattern: "^\\d{1,10}(,\\d{1,10})*$",
-        errorMessage: "must be comma-separated partition numbers",
-        description: "only these partitions, for example 0,2; default all",
-      }),
-    ),
-    last: Type.Optional(
-      Type.Integer({ minimum: 1, maximum: 50, description: "maximum number of epochs per partition; default 10" }),
-    ),
-  },
-  { additionalProperties: false },
-);
+const EpochsQuery = querySchema({
+  partitions: Type.String({
+    pattern: "^\\d{1,10}(,\\d{1,10})*$",
+    errorMessage: "must be comma-separated partition numbers",
+    description: "only these partitions, for example 0,2; default all",
+  }),
+  last: Type.Integer({ minimum: 1, maximum: 50, description: "maximum number of epochs per partition; default 10" }),
+});
 const EPOCHS_DEFAULT = 10;
 
 export function topicRoutes(app: FastifyInstance, context: HttpContext): void {

@@ -9,7 +9,7 @@ import { refuse } from "@vitrine/operations";
 import { HOP, passToBroker } from "../groups/member-forward.ts";
 import type { RouteOptions, RequestContext } from "../options.ts";
 import { credentialsOf } from "../pass-on.ts";
-import { DURATION, durationMs } from "../query.ts";
+import { DURATION, durationMs, querySchema } from "../query.ts";
 import { StreamReply } from "../stream-reply.ts";
 import type { TailGate } from "../tail-gate.ts";
 import type { CommitLine } from "../trace/commit-lines.ts";
@@ -18,28 +18,18 @@ import { beginTrace, tellTrace } from "../trace/record-trace.ts";
 import { addRoute } from "./add-route.ts";
 import { InTypes, PartitionParams, replies } from "./schemas.ts";
 
-const TraceQuery = Type.Object(
-  {
-    wait: Type.Optional(
-      Type.String({ ...DURATION, description: "how long to wait for the record; default 30s, at most 60s" }),
-    ),
-    quiet: Type.Optional(
-      Type.String({
-        ...DURATION,
-        description: "end the trace after this long without a new stage; default 10s, at most 60s",
-      }),
-    ),
-    behind: Type.Optional(
-      Type.Integer({
-        minimum: 0,
-        maximum: Number.MAX_SAFE_INTEGER,
-        description:
-          "instead of tracing a record, report when groups coordinated by this broker commit past this offset",
-      }),
-    ),
-  },
-  { additionalProperties: false },
-);
+const TraceQuery = querySchema({
+  wait: Type.String({ ...DURATION, description: "how long to wait for the record; default 30s, at most 60s" }),
+  quiet: Type.String({
+    ...DURATION,
+    description: "end the trace after this long without a new stage; default 10s, at most 60s",
+  }),
+  behind: Type.Integer({
+    minimum: 0,
+    maximum: Number.MAX_SAFE_INTEGER,
+    description: "instead of tracing a record, report when groups coordinated by this broker commit past this offset",
+  }),
+});
 const NDJSON = "application/x-ndjson";
 const WAIT_MS = 30_000;
 const QUIET_MS = 10_000;

@@ -1,7 +1,6 @@
 /** POST /transactions:run: atomically writes records to several topics and commits group offsets. */
 import type { FastifyInstance } from "fastify";
 import { RunTransactionReply } from "@vitrine/api";
-import Type from "typebox";
 import { readBody } from "../body/read-body.ts";
 import { mediaType } from "../body/media-type.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
@@ -10,6 +9,7 @@ import { holderOf, passToBroker } from "../groups/member-forward.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";
 import type { HttpContext } from "../options.ts";
 import { WriteQuery, writeOptions } from "../produce/write-options.ts";
+import { querySchema } from "../query.ts";
 import { checkQuota } from "../quota.ts";
 import { refuseIdempotencyKey, runTransaction } from "../transactions/run-transaction.ts";
 import type { TailGate } from "../tail-gate.ts";
@@ -17,7 +17,7 @@ import { offsetsByGroup, parseTransactionBody, type TransactionBody } from "../t
 import { addRoute } from "./add-route.ts";
 import { bodies, replies } from "./schemas.ts";
 
-const RunQuery = Type.Object({ timeout: WriteQuery.properties.timeout }, { additionalProperties: false });
+const RunQuery = querySchema({ timeout: WriteQuery.properties.timeout });
 
 export function transactionRunRoutes(app: FastifyInstance, { limits }: HttpContext, gate: TailGate): void {
   // Two colons are one in the path: what follows a single one would be a parameter.

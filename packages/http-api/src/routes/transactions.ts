@@ -22,9 +22,10 @@ import {
   transactionOf,
   withPositions,
 } from "@vitrine/operations";
+import { querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
-import { PartitionParams, replies } from "./schemas.ts";
+import { DryRunQuery, PartitionParams, replies } from "./schemas.ts";
 
 const TransactionParams = Type.Object({
   transaction: Type.String({
@@ -36,26 +37,17 @@ const ProducerParams = Type.Object({
   ...PartitionParams.properties,
   producer: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: "the producer id" }),
 });
-const ListTransactionsQuery = Type.Object(
-  {
-    ...ListQuery.properties,
-    prefix: Type.Optional(Type.String({ maxLength: 1_000 })),
-    state: Type.Optional(Type.String({ enum: [...TRANSACTION_STATES], description: "filter by state" })),
-    open: Type.Optional(
-      Type.Boolean({
-        description: `only transactions that block read_committed consumers: ${OPEN_TRANSACTION_STATES.join(", ")}`,
-      }),
-    ),
-    positions: Type.Optional(
-      Type.Boolean({ description: "include `positions` for open transactions, as in GET /transactions/{transaction}" }),
-    ),
-  },
-  { additionalProperties: false },
-);
-const DryRunQuery = Type.Object(
-  { dry_run: Type.Optional(Type.Boolean({ description: "report the effect without applying it" })) },
-  { additionalProperties: false },
-);
+const ListTransactionsQuery = querySchema({
+  ...ListQuery.properties,
+  prefix: Type.String({ maxLength: 1_000 }),
+  state: Type.String({ enum: [...TRANSACTION_STATES], description: "filter by state" }),
+  open: Type.Boolean({
+    description: `only transactions that block read_committed consumers: ${OPEN_TRANSACTION_STATES.join(", ")}`,
+  }),
+  positions: Type.Boolean({
+    description: "include `positions` for open transactions, as in GET /transactions/{transaction}",
+  }),
+});
 
 export function transactionRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/transactions", {
