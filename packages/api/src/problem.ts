@@ -93,7 +93,7 @@ export interface HttpProblemOptions {
   readonly detail: string;
   readonly retriable?: boolean;
   readonly sideEffects?: SideEffects;
-  readonly hint?: string;
+  readonly hint?: string | undefined;
   readonly errors?: readonly FieldError[];
   readonly extra?: ProblemExtra;
 }

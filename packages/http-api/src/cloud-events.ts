@@ -8,7 +8,7 @@
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
 import type { RecordHeader } from "@vitrine/protocol";
-import { refuse } from "@vitrine/operations";
+import { refuse, rejectRequest } from "@vitrine/operations";
 import { scanText, walkArray } from "./body/json-scanner.ts";
 import { withPosition } from "./body/envelope.ts";
 
@@ -41,14 +41,12 @@ function decodeAttribute(name: string, value: string): string {
     try {
       return decodeURIComponent(encoded);
     } catch {
-      return refuse(
-        httpProblem({
-          status: 400,
-          slug: "invalid-attribute",
-          title: "Invalid CloudEvents attribute",
-          detail: `${encoded.slice(0, 100)} in ${name} is not percent-encoded UTF-8`,
-        }),
-      );
+      return rejectRequest({
+        status: 400,
+        slug: "invalid-attribute",
+        title: "Invalid CloudEvents attribute",
+        detail: `${encoded.slice(0, 100)} in ${name} is not percent-encoded UTF-8`,
+      });
     }
   });
 }

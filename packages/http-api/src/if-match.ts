@@ -4,10 +4,9 @@
  * simultaneous changes can still both succeed.
  */
 import { createHash } from "node:crypto";
-import { httpProblem } from "@vitrine/api";
+import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import Type from "typebox";
-import { refuse } from "@vitrine/operations";
 import { matchesTag } from "./etag.ts";
 
 /** For the schema of a route that takes If-Match. */
@@ -33,14 +32,12 @@ export function checkIfMatch(request: FastifyRequest, current: string | null, wh
     current === null
       ? `${what} do not exist, but If-Match requires ${wanted}`
       : `${what} have changed and no longer match ${wanted}`;
-  refuse(
-    httpProblem({
-      status: 412,
-      slug: "precondition-failed",
-      title: "Precondition failed",
-      detail,
-      hint: "read the current state, then retry with the new ETag",
-      extra: { etag: current },
-    }),
-  );
+  rejectRequest({
+    status: 412,
+    slug: "precondition-failed",
+    title: "Precondition failed",
+    detail,
+    hint: "read the current state, then retry with the new ETag",
+    extra: { etag: current },
+  });
 }

@@ -3,7 +3,7 @@
  * `/v1`. Event bodies are the WebSocket frames without `t` and `id`. With a JSON Accept header, `/live` returns one
  * snapshot and `/cluster/events` a list.
  */
-import { describeEvent, httpProblem, parseView, type ViewSpec } from "@vitrine/api";
+import { describeEvent, parseView, type ViewSpec } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { PastCluster } from "@vitrine/engine";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
@@ -11,14 +11,14 @@ import Type from "typebox";
 import { toProblem } from "./to-problem.ts";
 import type { LiveViews, RingEntry } from "@vitrine/live";
 import { snapBody, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/live";
-import { refuse } from "@vitrine/operations";
+import { refuse, rejectRequest } from "@vitrine/operations";
 import { afterCatchingUp, needsMetadata } from "./catching-up.ts";
 import { negotiate } from "./negotiation.ts";
 import { RETRY_MS } from "./error-reply.ts";
 import type { HttpContext } from "./options.ts";
 import { clusterAt } from "./past/cluster-at.ts";
 import { pastRows, type PastViews } from "./past/past-views.ts";
-import { parameterProblem } from "./query.ts";
+import { parameterProblem, rejectParameter } from "./query.ts";
 import { addRoute } from "./routes/add-route.ts";
 import { chartRoutes } from "./routes/charts.ts";
 import { InTypes, replies } from "./routes/schemas.ts";
@@ -118,10 +118,8 @@ interface Parts {
 function live(request: FastifyRequest, reply: FastifyReply, parts: Parts): FastifyReply | Promise<FastifyReply> {
   const query = new Query(request, ["view", "hz", "from", "accept", "at"]);
   const names = query.all("view");
-  if (names.length === 0)
-    refuse(parameterProblem([{ pointer: "?view", detail: "is required", hint: "?view=cluster" }]));
-  if (names.length > VIEWS_MAX)
-    refuse(parameterProblem([{ pointer: "?view", detail: `may be specified at most ${VIEWS_MAX} times` }]));
+  if (names.length === 0) rejectParameter("?view", "is required", "?view=cluster");
+  if (names.length > VIEWS_MAX) rejectParameter("?view", `may be specified at most ${VIEWS_MAX} times`);
   const views = names.map((name) => parseView(name) ?? refuse(unknownView(name)));
   const hz = query.number("hz", 0.1, 60);
   const type = negotiate(request.headers.accept, query.one("accept"), [JSON_TYPE, SSE]);
@@ -133,11 +131,7 @@ function live(request: FastifyRequest, reply: FastifyReply, parts: Parts): Fasti
       at === undefined ? request.live.snapshots(views) : pastSnaps(parts.past, clusterAt(request.engine, at), views),
     );
   if (at !== undefined)
-    refuse(
-      parameterProblem([
-        { pointer: "?at", detail: "applies only to snapshots, not to streams", hint: "add accept=application/json" },
-      ]),
-    );
+    rejectParameter("?at", "applies only to snapshots, not to streams", "add accept=application/json");
   const from = cursorOf(request, query);
   const stream = openStream(request, reply, parts);
   const subscriptions = views.map((view, index) => {
@@ -227,7 +221,7 @@ function openStream(request: FastifyRequest, reply: FastifyReply, parts: Parts, 
   const { streams, context } = parts;
   if (streams.open >= streams.max) {
     const detail = `this process has reached its limit of ${streams.max} live streams; retry later or use the WebSocket`;
-    refuse(httpProblem({ status: 503, slug: "too-many-streams", title: "Too many streams", detail, retriable: true }));
+    rejectRequest({ status: 503, slug: "too-many-streams", title: "Too many streams", detail, retriable: true });
   }
   const stream = new StreamReply(request, reply, type);
   streams.open++;
@@ -294,14 +288,13 @@ class Query {
 
   one(name: string): string | undefined {
     const values = this.all(name);
-    if (values.length > 1) refuse(parameterProblem([{ pointer: `?${name}`, detail: "is specified more than once" }]));
+    if (values.length > 1) rejectParameter(`?${name}`, "is specified more than once");
     return values[0];
   }
 
   flag(name: string): boolean {
     const text = this.one(name) ?? "0";
-    if (!["1", "true", "", "0", "false"].includes(text))
-      refuse(parameterProblem([{ pointer: `?${name}`, detail: "must be 1 or 0" }]));
+    if (!["1", "true", "", "0", "false"].includes(text)) rejectParameter(`?${name}`, "must be 1 or 0");
     return ["1", "true", ""].includes(text);
   }
 
@@ -310,7 +303,7 @@ class Query {
     if (text === undefined) return undefined;
     const value = Number(text);
     if (text === "" || !(value >= min && value <= max))
-      refuse(parameterProblem([{ pointer: `?${name}`, detail: `must be a number from ${min} to ${max}` }]));
+      rejectParameter(`?${name}`, `must be a number from ${min} to ${max}`);
     return value;
   }
 }

@@ -2,8 +2,7 @@
  * Content negotiation. A type named in the Accept header takes precedence, then `?accept=`, then wildcards; otherwise
  * the response is 406.
  */
-import { httpProblem } from "@vitrine/api";
-import { refuse } from "@vitrine/operations";
+import { rejectRequest } from "@vitrine/operations";
 
 interface Range {
   readonly type: string;
@@ -32,14 +31,12 @@ export function negotiate<Type extends string>(
     );
     if (wild !== undefined) return wild;
   }
-  return refuse(
-    httpProblem({
-      status: 406,
-      slug: "not-acceptable",
-      title: "Not acceptable",
-      detail: `this endpoint returns ${offered.join(", ")}, but the request accepts only ${JSON.stringify((override ?? header ?? "").slice(0, 200))}`,
-    }),
-  );
+  return rejectRequest({
+    status: 406,
+    slug: "not-acceptable",
+    title: "Not acceptable",
+    detail: `this endpoint returns ${offered.join(", ")}, but the request accepts only ${JSON.stringify((override ?? header ?? "").slice(0, 200))}`,
+  });
 }
 
 function parseAccept(header: string): Range[] {

@@ -6,7 +6,7 @@
 import { httpProblem, kafkaProblem, strictObject } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
 import { closest, type ErrorName, objectOf, ownValue } from "@vitrine/core";
-import { ProblemError } from "@vitrine/operations";
+import { ProblemError, refuse } from "@vitrine/operations";
 import Type, { type TOptional, type TProperties } from "typebox";
 import { NOT_UTF8 } from "./query-string.ts";
 
@@ -106,9 +106,14 @@ export function parameterProblem(errors: readonly FieldError[], kafka?: ErrorNam
     slug: "invalid-parameter",
     title: "Invalid parameter",
     detail,
-    ...(first.hint === undefined ? {} : { hint: first.hint }),
+    hint: first.hint,
     errors,
   });
+}
+
+/** Fails the request with 422 for one invalid parameter or header. */
+export function rejectParameter(pointer: string, detail: string, hint?: string): never {
+  refuse(parameterProblem([{ pointer, detail, ...(hint === undefined ? {} : { hint }) }]));
 }
 
 function parse(text: string, field: FieldSchema, pattern: RegExp | null): Parsed {

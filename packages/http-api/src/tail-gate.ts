@@ -1,9 +1,8 @@
 /**
  * Limits concurrent long polls and tails, rejecting new ones with a retriable error, and detects client disconnects.
  */
+import { rejectRequest } from "@vitrine/operations";
 import type { FastifyReply } from "fastify";
-import { httpProblem } from "@vitrine/api";
-import { refuse } from "@vitrine/operations";
 
 export class TailGate {
   readonly #max: number;
@@ -35,15 +34,13 @@ export class TailGate {
 
   async count<Result>(run: () => Promise<Result>): Promise<Result> {
     if (this.#open >= this.#max)
-      refuse(
-        httpProblem({
-          status: 503,
-          slug: "too-many-tails",
-          title: "Too many tails",
-          detail: `the limit of ${this.#max} open long polls and tails has been reached`,
-          retriable: true,
-        }),
-      );
+      rejectRequest({
+        status: 503,
+        slug: "too-many-tails",
+        title: "Too many tails",
+        detail: `the limit of ${this.#max} open long polls and tails has been reached`,
+        retriable: true,
+      });
     this.#open += 1;
     try {
       return await run();

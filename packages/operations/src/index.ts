@@ -14,7 +14,14 @@ export {
   type ResetTarget,
 } from "./groups/reset-offsets.ts";
 export { problemOf } from "./problems/failure-problems.ts";
-export { foreseenProblem, ProblemError, refuse, withSideEffects } from "./problems/problem-error.ts";
+export {
+  foreseenProblem,
+  ProblemError,
+  refuse,
+  rejectAs,
+  rejectRequest,
+  withSideEffects,
+} from "./problems/problem-error.ts";
 export { Reassignments } from "./reassignments/reassignments.ts";
 export type { ValueDecoder } from "./search/record-texts.ts";
 export type { OffsetRange, SearchOrder } from "./search/search-window.ts";

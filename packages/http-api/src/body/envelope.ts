@@ -312,7 +312,7 @@ export function wrong(pointer: string, detail: string, hint?: string): ProblemEr
       slug: "invalid-envelope",
       title: "Invalid record envelope",
       detail: `${pointer === "" ? "the body" : pointer} ${detail}`,
-      ...(hint === undefined ? {} : { hint }),
+      hint,
       errors: [error],
     }),
   );

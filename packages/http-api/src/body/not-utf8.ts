@@ -1,7 +1,6 @@
 /** Errors for text that is not UTF-8 and declares no encoding: the position of the first invalid byte, and the fix. */
 import { isUtf8 } from "node:buffer";
-import { httpProblem } from "@vitrine/api";
-import { refuse } from "@vitrine/operations";
+import { rejectRequest } from "@vitrine/operations";
 
 export const BYTES_HINT = "send binary data to /values as application/octet-stream";
 export const ENCODING_HINT = `save it as UTF-8, or specify its encoding in the Content-Type, for example charset=windows-1252; ${BYTES_HINT}`;
@@ -45,14 +44,12 @@ export function readAsWindows1252(bytes: Uint8Array, at: number): string {
 export function textLine(line: Uint8Array): Uint8Array {
   const at = firstNotUtf8(line);
   if (at === -1) return line;
-  return refuse(
-    httpProblem({
-      status: 400,
-      slug: "not-utf-8",
-      title: "Not UTF-8",
-      detail: `the line is not UTF-8 at byte ${at}; ${readAsWindows1252(line, at)}`,
-      hint: ENCODING_HINT,
-      extra: { byte: at },
-    }),
-  );
+  return rejectRequest({
+    status: 400,
+    slug: "not-utf-8",
+    title: "Not UTF-8",
+    detail: `the line is not UTF-8 at byte ${at}; ${readAsWindows1252(line, at)}`,
+    hint: ENCODING_HINT,
+    extra: { byte: at },
+  });
 }

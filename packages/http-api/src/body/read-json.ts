@@ -9,7 +9,7 @@ import type { Static, TSchema } from "typebox";
 import { Compile } from "typebox/compile";
 import type { Validator } from "typebox/compile";
 import { closest } from "@vitrine/core";
-import { refuse } from "@vitrine/operations";
+import { refuse, rejectRequest } from "@vitrine/operations";
 import { nameChoices, type SchemaFault } from "../schema-faults.ts";
 import { JsonSyntaxError, lineAndColumn, scanText } from "./json-scanner.ts";
 import { mediaType } from "./media-type.ts";
@@ -38,14 +38,12 @@ export async function readJson<Schema extends TSchema>(
 ): Promise<Static<Schema>> {
   const type = mediaType(request.headers["content-type"]);
   if (!JSON_TYPES.has(type.name))
-    refuse(
-      httpProblem({
-        status: 415,
-        slug: "unsupported-media-type",
-        title: "Unsupported media type",
-        detail: `this endpoint accepts application/json, not ${JSON.stringify(type.name)}`,
-      }),
-    );
+    rejectRequest({
+      status: 415,
+      slug: "unsupported-media-type",
+      title: "Unsupported media type",
+      detail: `this endpoint accepts application/json, not ${JSON.stringify(type.name)}`,
+    });
   const bytes = await readBody(request, { bytesMax: options.bytesMax ?? ADMIN_BODY_BYTES_MAX, idleMs: options.idleMs });
   if (bytes.length === 0 && options.empty !== undefined) return options.empty;
   const value = parseJson(toUtf8(bytes, type.charset));
@@ -86,7 +84,7 @@ export function syntaxProblem(
     slug: "invalid-json",
     title: "Invalid JSON",
     detail: `${message} (byte ${at}, line ${place.line}, column ${place.column})${notUtf8 === -1 ? "" : `; ${readAsWindows1252(bytes, at)}`}`,
-    ...(hint === undefined ? {} : { hint }),
+    hint,
     extra: { byte: at, ...place, ...extra },
   });
 }
@@ -113,7 +111,7 @@ function schemaProblem(schema: object, faults: readonly SchemaFault[]) {
     slug: "invalid-body",
     title: "Invalid body",
     detail: `${first.pointer === "" ? "the body" : first.pointer} ${first.detail}`,
-    ...(first.hint === undefined ? {} : { hint: first.hint }),
+    hint: first.hint,
     errors,
   });
 }

@@ -6,7 +6,7 @@
 import { TextDecoder } from "node:util";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
-import { refuse } from "@vitrine/operations";
+import { refuse, rejectRequest } from "@vitrine/operations";
 import { BYTES_HINT } from "./not-utf8.ts";
 
 /** How a text can begin. `markBytes` of it are the mark. */
@@ -125,17 +125,15 @@ function decoderOf(name: string): TextDecoder {
     return new TextDecoder(name, { fatal: true, ignoreBOM: true });
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    return refuse(
-      httpProblem({
-        status: 415,
-        slug: "unsupported-charset",
-        title: "Unsupported encoding",
-        detail: `the encoding ${JSON.stringify(name.slice(0, 100))} is not supported`,
-        hint:
-          "save it as UTF-8, or use an encoding name from the Encoding standard: windows-1252, iso-8859-2, " +
-          "shift_jis, utf-16le",
-      }),
-    );
+    return rejectRequest({
+      status: 415,
+      slug: "unsupported-charset",
+      title: "Unsupported encoding",
+      detail: `the encoding ${JSON.stringify(name.slice(0, 100))} is not supported`,
+      hint:
+        "save it as UTF-8, or use an encoding name from the Encoding standard: windows-1252, iso-8859-2, " +
+        "shift_jis, utf-16le",
+    });
   }
 }
 
@@ -145,17 +143,15 @@ function decode(decoder: TextDecoder, chunk: Uint8Array | null): Uint8Array {
     return Buffer.from(chunk === null ? decoder.decode() : decoder.decode(chunk, { stream: true }));
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
-    return refuse(
-      httpProblem({
-        status: 400,
-        slug: "wrong-encoding",
-        title: "Encoding mismatch",
-        detail:
-          `the text is not valid ${decoder.encoding}, which its byte-order mark or charset declares: ` +
-          `${chunk === null ? "it ends in the middle of a character" : "it contains invalid bytes"}`,
-        hint: "save it as UTF-8, or specify its actual encoding: Content-Type: ...; charset=...",
-      }),
-    );
+    return rejectRequest({
+      status: 400,
+      slug: "wrong-encoding",
+      title: "Encoding mismatch",
+      detail:
+        `the text is not valid ${decoder.encoding}, which its byte-order mark or charset declares: ` +
+        `${chunk === null ? "it ends in the middle of a character" : "it contains invalid bytes"}`,
+      hint: "save it as UTF-8, or specify its actual encoding: Content-Type: ...; charset=...",
+    });
   }
 }
 

@@ -3,12 +3,12 @@
  * shutdown.
  */
 import { randomBytes } from "node:crypto";
-import { httpProblem, type JoinGroupBody } from "@vitrine/api";
+import type { JoinGroupBody } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
 import { Admin, fail } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { rejectRequest } from "@vitrine/operations";
 import { memberGone, MemberSession } from "./member-session.ts";
 
 /** Members of REST and WebSocket callers in one process; each costs a heartbeat every three seconds. Beyond it 503. */
@@ -22,15 +22,13 @@ export class MemberRoom {
 
   take(): void {
     if (this.#held >= MEMBERS_MAX)
-      refuse(
-        httpProblem({
-          status: 503,
-          slug: "too-many-members",
-          title: "Too many members",
-          detail: `this process already hosts the maximum of ${MEMBERS_MAX} group members; remove some, or use another broker`,
-          retriable: true,
-        }),
-      );
+      rejectRequest({
+        status: 503,
+        slug: "too-many-members",
+        title: "Too many members",
+        detail: `this process already hosts the maximum of ${MEMBERS_MAX} group members; remove some, or use another broker`,
+        retriable: true,
+      });
     this.#held++;
   }
 

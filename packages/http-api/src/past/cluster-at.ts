@@ -1,13 +1,13 @@
 /** `?at=`: serves a past state of the cluster instead of the current one. */
-import { httpProblem, kafkaProblem } from "@vitrine/api";
+import { httpProblem } from "@vitrine/api";
 import type { ClusterHistory, ClusterMoment, Engine, PastCluster, TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { checkName, findTopic } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { refuse, rejectAs, rejectRequest } from "@vitrine/operations";
 import { refuseWhereAttached } from "../attached.ts";
 import type { RequestContext } from "../options.ts";
 import { parseDateMs } from "../parse-date.ts";
-import { durationMs, parameterProblem } from "../query.ts";
+import { durationMs, rejectParameter } from "../query.ts";
 
 export const AtQuery = {
   at: Type.Optional(
@@ -37,12 +37,10 @@ export async function topicAt({ engine }: RequestContext, name: string, at: stri
   const topic = engine.topic(name);
   return (
     topic ??
-    refuse(
-      kafkaProblem("UNKNOWN_TOPIC_OR_PARTITION", `topic ${name} did not exist at that time`, {
-        topic: name,
-        retriable: false,
-      }),
-    )
+    rejectAs("UNKNOWN_TOPIC_OR_PARTITION", `topic ${name} did not exist at that time`, {
+      topic: name,
+      retriable: false,
+    })
   );
 }
 
@@ -52,15 +50,13 @@ export function clusterAt(engine: Engine, at: string): PastCluster {
   const { history } = engine;
   const [first, last] = [history?.first() ?? null, history?.last() ?? null];
   if (history === undefined || first === null || last === null)
-    return refuse(
-      httpProblem({
-        status: 503,
-        slug: "no-history",
-        title: "No history",
-        detail: "cluster history is unavailable because this process has not read the metadata log yet",
-        retriable: true,
-      }),
-    );
+    return rejectRequest({
+      status: 503,
+      slug: "no-history",
+      title: "No history",
+      detail: "cluster history is unavailable because this process has not read the metadata log yet",
+      retriable: true,
+    });
   const found = momentOf(history, at, last);
   return found ?? refuse(beforeHistory(first));
 }
@@ -73,14 +69,10 @@ function momentOf(history: ClusterHistory, at: string, last: ClusterMoment): Pas
   }
   const timestampMs = timeOf(at, Date.now());
   if (timestampMs === null)
-    return refuse(
-      parameterProblem([
-        {
-          pointer: "?at",
-          detail: "is not a valid point in time",
-          hint: "use a time such as 2026-11-20T09:30:00Z, an age such as -10m, or a metadata log offset such as 1042",
-        },
-      ]),
+    return rejectParameter(
+      "?at",
+      "is not a valid point in time",
+      "use a time such as 2026-11-20T09:30:00Z, an age such as -10m, or a metadata log offset such as 1042",
     );
   if (timestampMs > Date.now() + CLOCKS_DIFFER_MS) refuse(notYet("that time is in the future"));
   return history.atTime(timestampMs);

@@ -7,7 +7,7 @@ import type { Problem } from "@vitrine/api";
 import { isInternalTopic } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Admin, checkName, FRESHNESS_MS, hiddenTopic, KafkaError, sleep, untilMetadata } from "@vitrine/kafka-client";
-import { problemOf, refuse } from "@vitrine/operations";
+import { problemOf, refuse, rejectAs } from "@vitrine/operations";
 
 const ASK_MS = 2_000;
 /** How long this process's metadata may take to show a new topic before the controller is asked again. */
@@ -32,11 +32,9 @@ export class TopicMaker {
     const known = engine.topic(name);
     if (known === undefined) checkName(name);
     if (isInternalTopic(name))
-      refuse(
-        kafkaProblem("TOPIC_AUTHORIZATION_FAILED", `${name} is an internal topic; clients cannot produce to it`, {
-          topic: name,
-        }),
-      );
+      rejectAs("TOPIC_AUTHORIZATION_FAILED", `${name} is an internal topic; clients cannot produce to it`, {
+        topic: name,
+      });
     const deadline = performance.now() + timeoutMs;
     for (;;) {
       const topic = engine.topic(name);
@@ -65,16 +63,10 @@ export class TopicMaker {
       // Somebody may have created it by hand a moment ago.
       if (await untilMetadata(engine, () => engine.topic(name) !== undefined, performance.now() + FRESHNESS_MS, [name]))
         return true;
-      refuse(
-        kafkaProblem(
-          "UNKNOWN_TOPIC_OR_PARTITION",
-          `topic ${name} does not exist and is not created automatically because ${setting} is false`,
-          {
-            topic: name,
-            retriable: false,
-            hint: `curl -X PUT .../topics/${name} creates it`,
-          },
-        ),
+      rejectAs(
+        "UNKNOWN_TOPIC_OR_PARTITION",
+        `topic ${name} does not exist and is not created automatically because ${setting} is false`,
+        { topic: name, retriable: false, hint: `curl -X PUT .../topics/${name} creates it` },
       );
     }
     return new Admin(caller).autoCreateTopic(name, timeoutMs).catch((error: unknown) => {

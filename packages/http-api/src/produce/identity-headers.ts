@@ -3,8 +3,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { type Principal, principalText } from "@vitrine/core";
 import Type from "typebox";
 import { producerIdOf, type CallerIdentity } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
-import { parameterProblem } from "../query.ts";
+import { rejectParameter } from "../query.ts";
 
 /** For the schemas of the routes that take them. */
 export const WriteIdentityHeaders = Type.Object({
@@ -41,7 +40,7 @@ export function writeIdentity(headers: IncomingHttpHeaders, principal: Principal
   const sequence = headers["producer-seq"]?.toString();
   const given = [id, epoch, sequence].filter((value) => value !== undefined).length;
   if (key === undefined && given === 0) return null;
-  if (key !== undefined && given > 0) wrong("Producer-Id", "cannot be combined with Idempotency-Key");
+  if (key !== undefined && given > 0) rejectParameter("Producer-Id", "cannot be combined with Idempotency-Key");
   const owner = principalText(principal);
   if (key !== undefined) {
     // The draft has it in quotes; people leave them out.
@@ -49,7 +48,7 @@ export function writeIdentity(headers: IncomingHttpHeaders, principal: Principal
     return { kind: "key", name, producerId: producerIdOf("key", owner, name) };
   }
   if (id === undefined || epoch === undefined || sequence === undefined)
-    wrong("Producer-Id", "must be sent together with Producer-Epoch and Producer-Seq");
+    rejectParameter("Producer-Id", "must be sent together with Producer-Epoch and Producer-Seq");
   const name = nameOf("Producer-Id", id);
   return {
     kind: "producer",
@@ -61,15 +60,12 @@ export function writeIdentity(headers: IncomingHttpHeaders, principal: Principal
 }
 
 function nameOf(header: string, value: string): string {
-  if (value === "" || value.length > NAME_LENGTH_MAX) wrong(header, `must have 1 to ${NAME_LENGTH_MAX} characters`);
+  if (value === "" || value.length > NAME_LENGTH_MAX)
+    rejectParameter(header, `must have 1 to ${NAME_LENGTH_MAX} characters`);
   return value;
 }
 
 function numberOf(header: string, value: string, max: number): number {
-  if (!/^\d{1,10}$/.test(value) || Number(value) > max) wrong(header, `must be a number from 0 to ${max}`);
+  if (!/^\d{1,10}$/.test(value) || Number(value) > max) rejectParameter(header, `must be a number from 0 to ${max}`);
   return Number(value);
-}
-
-function wrong(header: string, detail: string): never {
-  return refuse(parameterProblem([{ pointer: header, detail }]));
 }

@@ -8,9 +8,9 @@ import { partitionOfKey } from "@vitrine/protocol";
 import type { FastifyReply } from "fastify";
 import type { Envelope } from "../body/envelope.ts";
 import { type CallerIdentity, recordCheck } from "@vitrine/kafka-client";
-import { parameterProblem } from "../query.ts";
 import type { Acks, Failure, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
-import { ProblemError, problemOf, refuse } from "@vitrine/operations";
+import { ProblemError, problemOf } from "@vitrine/operations";
+import { rejectParameter } from "../query.ts";
 import { partitionFor } from "./write-options.ts";
 import type { WriteOptions } from "./write-options.ts";
 
@@ -65,23 +65,12 @@ export async function produceWhole(producer: Producer, reply: FastifyReply, writ
 
 function checkIdentity(identity: CallerIdentity, acks: Acks, partitionCount: number): void {
   if (acks === "0")
-    refuse(
-      parameterProblem([
-        {
-          pointer: "?acks",
-          detail: "cannot be 0 for an idempotent write, because the response could not report a duplicate",
-        },
-      ]),
-    );
+    rejectParameter("?acks", "cannot be 0 for an idempotent write, because the response could not report a duplicate");
   if (identity.kind === "producer" && partitionCount > 1)
-    refuse(
-      parameterProblem([
-        {
-          pointer: "Producer-Seq",
-          detail: `applies to one partition, but this body goes to ${partitionCount} partitions`,
-          hint: "specify the partition: POST .../partitions/0/records, or ?partition=0",
-        },
-      ]),
+    rejectParameter(
+      "Producer-Seq",
+      `applies to one partition, but this body goes to ${partitionCount} partitions`,
+      "specify the partition: POST .../partitions/0/records, or ?partition=0",
     );
 }
 

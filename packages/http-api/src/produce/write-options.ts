@@ -1,5 +1,4 @@
 /** Query parameters of the produce routes, and partition selection. */
-import { kafkaProblem } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -7,7 +6,7 @@ import { SEPARATORS } from "../body/csv/csv-head.ts";
 import { fail, noPartition } from "@vitrine/kafka-client";
 import { DURATION, durationMs, querySchema } from "../query.ts";
 import type { Acks, Producer } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { rejectAs } from "@vitrine/operations";
 
 export const WriteQuery = querySchema({
   acks: Type.String({
@@ -108,7 +107,6 @@ export function partitionFor(
     if (topic.partitions[asked] === undefined) fail(noPartition(topic, asked));
     return asked;
   }
-  if (topic.partitions.length === 0)
-    refuse(kafkaProblem("LEADER_NOT_AVAILABLE", `${topic.name} has no partitions yet`));
+  if (topic.partitions.length === 0) rejectAs("LEADER_NOT_AVAILABLE", `${topic.name} has no partitions yet`);
   return producer.partitionFor(topic, record.key);
 }

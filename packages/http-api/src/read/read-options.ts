@@ -1,13 +1,13 @@
 /** Query parameters of the read routes, and their interpretation. */
 import { isInTopic } from "@vitrine/core";
-import { httpProblem, parseCursor } from "@vitrine/api";
+import { parseCursor } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, noPartition } from "@vitrine/kafka-client";
-import { DURATION, durationMs, parameterProblem, querySchema } from "../query.ts";
+import { DURATION, durationMs, querySchema, rejectParameter } from "../query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { rejectRequest } from "@vitrine/operations";
 import { parseDateMs } from "../parse-date.ts";
 import { VALUE_FORMATS } from "./format.ts";
 import type { ValueFormat } from "./format.ts";
@@ -119,10 +119,7 @@ export function readOptions(
 
 function partitionsOf(topic: TopicInfo, partition: number | null, listed: string | undefined): readonly number[] {
   if (partition !== null) {
-    if (listed !== undefined)
-      refuse(
-        parameterProblem([{ pointer: "?partitions", detail: "cannot be used when the path specifies a partition" }]),
-      );
+    if (listed !== undefined) rejectParameter("?partitions", "cannot be used when the path specifies a partition");
     if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
     return [partition];
   }
@@ -146,23 +143,19 @@ function startOf(
   if (context.resume !== undefined && context.resume !== "")
     return cursorStart(context.resume, "Last-Event-ID", context, partitions);
   const given = POSITIONS.filter((name) => query[name] !== undefined);
-  if (given.length > 1)
-    refuse(parameterProblem([{ pointer: `?${given[1]!}`, detail: `cannot be combined with ${given[0]!}` }]));
+  if (given.length > 1) rejectParameter(`?${given[1]!}`, `cannot be combined with ${given[0]!}`);
   if (query.cursor !== undefined) return cursorStart(query.cursor, "?cursor", context, partitions);
   if (query.since !== undefined)
     return { from: "timestamp", timestampMs: Math.max(0, Date.now() - (durationMs(query.since) ?? 0)) };
   if (query.timestamp !== undefined) {
     const ms = /^\d{1,16}$/.test(query.timestamp) ? Number(query.timestamp) : parseDateMs(query.timestamp);
-    if (!Number.isSafeInteger(ms))
-      refuse(
-        parameterProblem([{ pointer: "?timestamp", detail: "must be an ISO 8601 time or milliseconds since 1970" }]),
-      );
+    if (!Number.isSafeInteger(ms)) rejectParameter("?timestamp", "must be an ISO 8601 time or milliseconds since 1970");
     return { from: "timestamp", timestampMs: ms };
   }
   const offset = query.offset ?? context.fallback;
   if (offset === "earliest" || offset === "latest") return { from: offset };
   const number = Number(offset);
-  if (!Number.isSafeInteger(number)) refuse(parameterProblem([{ pointer: "?offset", detail: "exceeds 2^53" }]));
+  if (!Number.isSafeInteger(number)) rejectParameter("?offset", "exceeds 2^53");
   if (offset.startsWith("-")) return { from: "last", count: -number };
   return {
     from: "cursor",
@@ -178,25 +171,17 @@ function cursorStart(
   partitions: readonly number[],
 ): TailStart {
   if (text === TOO_LONG_ID)
-    refuse(
-      parameterProblem([
-        {
-          pointer,
-          detail: "cannot resume this stream because it has too many partitions",
-          hint: "POST your stored cursor to .../records/read, select fewer partitions, or use the WebSocket",
-        },
-      ]),
+    rejectParameter(
+      pointer,
+      "cannot resume this stream because it has too many partitions",
+      "POST your stored cursor to .../records/read, select fewer partitions, or use the WebSocket",
     );
   const cursor = text.startsWith("b:") ? decodeCompactCursor(text) : parseCursor(text);
   if (cursor === null)
-    refuse(
-      parameterProblem([
-        {
-          pointer,
-          detail: "is not a valid cursor",
-          hint: "use `next` from an earlier response, or comma-separated partition:offset pairs",
-        },
-      ]),
+    rejectParameter(
+      pointer,
+      "is not a valid cursor",
+      "use `next` from an earlier response, or comma-separated partition:offset pairs",
     );
   // A topic that was made again may have fewer partitions than the one before.
   for (const [partition, position] of cursor)
@@ -217,12 +202,10 @@ function preferredWait(prefer: string | undefined): number | null {
 export function refuseClosedParameters(query: ReadQuery): void {
   const closed = (["until", "limit", "wait"] as const).filter((name) => query[name] !== undefined);
   if (closed.length > 0)
-    refuse(
-      httpProblem({
-        status: 422,
-        slug: "invalid-parameter",
-        title: "Invalid parameter",
-        detail: `?${closed[0]!} cannot be used on a tail, which has no end`,
-      }),
-    );
+    rejectRequest({
+      status: 422,
+      slug: "invalid-parameter",
+      title: "Invalid parameter",
+      detail: `?${closed[0]!} cannot be used on a tail, which has no end`,
+    });
 }

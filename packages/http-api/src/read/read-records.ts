@@ -2,7 +2,7 @@
  * A bounded read: fetches from the leaders until it reaches the limit or the log end or, in a long poll, until the
  * first record arrives.
  */
-import { kafkaProblem, offsetOutOfRange } from "@vitrine/api";
+import { offsetOutOfRange } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import type { ErrorName, Position } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
@@ -19,7 +19,7 @@ import {
   startPositions,
   unreadable,
 } from "@vitrine/kafka-client";
-import { problemOf, refuse } from "@vitrine/operations";
+import { problemOf, refuse, rejectAs } from "@vitrine/operations";
 import type { ReadOptions } from "./read-options.ts";
 
 /** How long a read waits for leaders to say where it begins: without that there is no answer, and a silent leader has a successor sooner. */
@@ -170,12 +170,10 @@ class ClosedRead {
   async #round(parts: readonly PartRead[], waitMs: number): Promise<void> {
     const topic = this.#engine.topicById(this.#topic.topicId);
     if (topic === undefined)
-      refuse(
-        kafkaProblem("UNKNOWN_TOPIC_OR_PARTITION", `the topic ${this.#topic.name} was deleted`, {
-          topic: this.#topic.name,
-          retriable: false,
-        }),
-      );
+      rejectAs("UNKNOWN_TOPIC_OR_PARTITION", `the topic ${this.#topic.name} was deleted`, {
+        topic: this.#topic.name,
+        retriable: false,
+      });
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, this.#signal]);
     const unwatch = this.#engine.onMetadata(() => {
@@ -262,18 +260,16 @@ class ClosedRead {
       part.next = { offset: at, epoch: -1 };
       return;
     }
-    refuse(
-      kafkaProblem(
-        "OFFSET_OUT_OF_RANGE",
-        `the log of ${this.#topic.name}-${part.partition} was truncated at offset ${at}, below the cursor ` +
-          `${part.next.offset}@${part.next.epoch}: records read from offset ${at} onwards are no longer in the log`,
-        {
-          status: 410,
-          partition: part.partition,
-          truncated_to: at,
-          hint: `discard the records read from offset ${at} onwards and resume there, or add clamp=1`,
-        },
-      ),
+    rejectAs(
+      "OFFSET_OUT_OF_RANGE",
+      `the log of ${this.#topic.name}-${part.partition} was truncated at offset ${at}, below the cursor ` +
+        `${part.next.offset}@${part.next.epoch}: records read from offset ${at} onwards are no longer in the log`,
+      {
+        status: 410,
+        partition: part.partition,
+        truncated_to: at,
+        hint: `discard the records read from offset ${at} onwards and resume there, or add clamp=1`,
+      },
     );
   }
 

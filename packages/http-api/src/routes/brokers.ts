@@ -1,11 +1,11 @@
 /** Broker and cluster state as this process knows it, and routing metadata for leader-aware clients. */
 import type { FastifyInstance } from "fastify";
-import { BrokerList, BrokerSummary, ClusterReply, kafkaProblem } from "@vitrine/api";
+import { BrokerList, BrokerSummary, ClusterReply } from "@vitrine/api";
 import type { ProcessRow } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/engine";
+import { rejectAs } from "@vitrine/operations";
 import Type from "typebox";
-import { refuse } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import { AtQuery, clusterAt, contextAt, contextOf } from "../past/cluster-at.ts";
 import { querySchema } from "../query.ts";
@@ -47,11 +47,9 @@ export function brokerRoutes(app: FastifyInstance): void {
       const rows = brokerRows(contextAt(request.context, request.query.at));
       const row = rows.find((broker) => broker.id === id);
       if (row === undefined)
-        refuse(
-          kafkaProblem(
-            "BROKER_ID_NOT_REGISTERED",
-            `broker ${id} does not exist; known brokers: ${rows.map((broker) => broker.id).join(", ") || "none"}`,
-          ),
+        rejectAs(
+          "BROKER_ID_NOT_REGISTERED",
+          `broker ${id} does not exist; known brokers: ${rows.map((broker) => broker.id).join(", ") || "none"}`,
         );
       return reply.header("cache-control", "no-store").send(row);
     },

@@ -1,12 +1,11 @@
 /**
  * Chart data: per second for the last minutes, per minute for up to a day. Periods that were not observed have no rows.
  */
-import { httpProblem } from "@vitrine/api";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { type ChartRow, CLUSTER_SERIES, GROUP_SERIES, MINUTE_MS, TOPIC_SERIES } from "@vitrine/live";
-import { refuse } from "@vitrine/operations";
+import { rejectRequest } from "@vitrine/operations";
 import { negotiate } from "../negotiation.ts";
 import { DURATION, durationMs, querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
@@ -86,7 +85,7 @@ export function chartRoutes(app: FastifyInstance, prefix: string): void {
 /** The gateway hears of all brokers; a broker beside it knows its own share only. */
 function refuseOnBroker(): never {
   const detail = "chart history is stored by the gateway, not by this broker";
-  return refuse(httpProblem({ status: 501, slug: "kept-elsewhere", title: "Not available on this broker", detail }));
+  return rejectRequest({ status: 501, slug: "kept-elsewhere", title: "Not available on this broker", detail });
 }
 
 function lastOf({ last = LAST_DEFAULT }: Static<typeof ChartQuery>): number {

@@ -2,10 +2,9 @@
 import { type ServedCluster, ServedClusterList } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
+import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
-import { httpProblem } from "@vitrine/api";
-import { refuse } from "@vitrine/operations";
 import { readClusterPath } from "../clusters/cluster-path.ts";
 import type { RouteOptions, HttpContext } from "../options.ts";
 import { querySchema } from "../query.ts";
@@ -33,15 +32,13 @@ export function clusterListRoutes(app: FastifyInstance, context: HttpContext, op
     "/clusters/*",
     { schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) } },
     (request) =>
-      refuse(
-        httpProblem({
-          status: 404,
-          slug: "unknown-cluster",
-          title: "Unknown cluster",
-          detail: `this server has no cluster named ${JSON.stringify(readClusterPath(request.url)?.name.slice(0, 100) ?? "")}`,
-          hint: "GET /clusters lists the available clusters",
-        }),
-      ),
+      rejectRequest({
+        status: 404,
+        slug: "unknown-cluster",
+        title: "Unknown cluster",
+        detail: `this server has no cluster named ${JSON.stringify(readClusterPath(request.url)?.name.slice(0, 100) ?? "")}`,
+        hint: "GET /clusters lists the available clusters",
+      }),
   );
 }
 

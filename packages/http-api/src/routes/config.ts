@@ -3,11 +3,11 @@
  * KIP-339).
  */
 import type { FastifyInstance } from "fastify";
-import { ConfigList, httpProblem, PatchConfigBody, WouldChangeConfig } from "@vitrine/api";
+import { ConfigList, PatchConfigBody, WouldChangeConfig } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { Admin, findTopic } from "@vitrine/kafka-client";
-import { alterTopicConfig, configEntries, refuse, withSideEffects, wouldDelete } from "@vitrine/operations";
+import { alterTopicConfig, configEntries, rejectRequest, withSideEffects, wouldDelete } from "@vitrine/operations";
 import { readJson } from "../body/read-json.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../if-match.ts";
 import type { HttpContext } from "../options.ts";
@@ -90,9 +90,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
         ([name, value]) => [name, value === null ? null : String(value)] as const,
       );
       if (changes.length === 0)
-        refuse(
-          httpProblem({ status: 422, slug: "no-change", title: "No change", detail: "the body contains no settings" }),
-        );
+        rejectRequest({ status: 422, slug: "no-change", title: "No change", detail: "the body contains no settings" });
       const validateOnly = request.query.dry_run === true;
       checkIfMatch(request, configTag(topic), `the settings of topic ${topic.name}`);
       await alterTopicConfig(admin, topic.name, changes, validateOnly);

@@ -2,10 +2,10 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { FastifyInstance, FastifyReply } from "fastify";
-import { httpProblem, problemSlug } from "@vitrine/api";
+import { problemSlug } from "@vitrine/api";
 import { ERRORS } from "@vitrine/core";
+import { rejectRequest } from "@vitrine/operations";
 import Type from "typebox";
-import { refuse } from "@vitrine/operations";
 import { apiPage } from "../docs/api-page.ts";
 import { QUERY_CHARS_MAX } from "../docs/html.ts";
 import type { Manual } from "../docs/manual.ts";
@@ -91,13 +91,11 @@ function manualRoutes(app: FastifyInstance, docsDir: string): void {
 }
 
 function noPage(name: string): never {
-  return refuse(
-    httpProblem({
-      status: 404,
-      slug: "unknown-page",
-      title: "Unknown page",
-      detail: `the manual has no page ${JSON.stringify(name.slice(0, 100))}`,
-      hint: "GET /docs lists the pages",
-    }),
-  );
+  return rejectRequest({
+    status: 404,
+    slug: "unknown-page",
+    title: "Unknown page",
+    detail: `the manual has no page ${JSON.stringify(name.slice(0, 100))}`,
+    hint: "GET /docs lists the pages",
+  });
 }

@@ -8,8 +8,6 @@ import {
   GroupLagReply,
   GroupList,
   GroupOffsetsReply,
-  httpProblem,
-  kafkaProblem,
   type OffsetsByTopic,
   PartitionsByTopic,
   ResetOffsetsBody,
@@ -27,7 +25,8 @@ import {
   groupDetail,
   groupLag,
   groupSummaries,
-  refuse,
+  rejectAs,
+  rejectRequest,
   resetOffsets,
   withSideEffects,
 } from "@vitrine/operations";
@@ -227,28 +226,24 @@ export async function offsetsOf(engine: Engine, body: CommitOffsetsBody): Promis
     for (const [text, value] of Object.entries(partitions)) {
       const partition = Number(text);
       if (topic.partitions[partition] === undefined)
-        refuse(
-          kafkaProblem("UNKNOWN_TOPIC_OR_PARTITION", `${name} has no partition ${text}`, {
-            topic: name,
-            partition,
-            retriable: false,
-            hint: `its partitions are 0 to ${topic.partitions.length - 1}`,
-          }),
-        );
+        rejectAs("UNKNOWN_TOPIC_OR_PARTITION", `${name} has no partition ${text}`, {
+          topic: name,
+          partition,
+          retriable: false,
+          hint: `its partitions are 0 to ${topic.partitions.length - 1}`,
+        });
       const at = typeof value === "number" ? { offset: value } : value;
       const { offset, metadata = "", leader_epoch = -1 } = at;
       offsets.push({ topic: name, partition, offset, leaderEpoch: leader_epoch, metadata });
     }
   }
   if (offsets.length === 0)
-    refuse(
-      httpProblem({
-        status: 422,
-        slug: "invalid-body",
-        title: "Invalid body",
-        detail: 'the body contains no offsets: {"orders":{"0":3}} commits offset 3 for partition 0 of orders',
-      }),
-    );
+    rejectRequest({
+      status: 422,
+      slug: "invalid-body",
+      title: "Invalid body",
+      detail: 'the body contains no offsets: {"orders":{"0":3}} commits offset 3 for partition 0 of orders',
+    });
   return offsets;
 }
 

@@ -15,7 +15,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { closest } from "@vitrine/core";
-import { type Lab, refuse } from "@vitrine/operations";
+import { type Lab, refuse, rejectRequest } from "@vitrine/operations";
 import type { HttpContext, RequestContext, RouteOptions } from "../options.ts";
 import { querySchema } from "../query.ts";
 import { StreamReply } from "../stream-reply.ts";
@@ -148,15 +148,13 @@ function scenarioOf(word: string): LabScenarioName {
   const name = LAB_SCENARIO_NAMES.find((candidate) => candidate === word);
   if (name !== undefined) return name;
   const near = closest(word, LAB_SCENARIO_NAMES);
-  return refuse(
-    httpProblem({
-      status: 404,
-      slug: "unknown-scenario",
-      title: "Unknown scenario",
-      detail: `unknown scenario ${JSON.stringify(word.slice(0, 40))}; the scenarios are ${LAB_SCENARIO_NAMES.join(", ")}`,
-      ...(near === undefined ? {} : { hint: `did you mean ${near}?` }),
-    }),
-  );
+  return rejectRequest({
+    status: 404,
+    slug: "unknown-scenario",
+    title: "Unknown scenario",
+    detail: `unknown scenario ${JSON.stringify(word.slice(0, 40))}; the scenarios are ${LAB_SCENARIO_NAMES.join(", ")}`,
+    hint: near && `did you mean ${near}?`,
+  });
 }
 
 function noLab() {

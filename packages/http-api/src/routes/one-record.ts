@@ -1,10 +1,10 @@
 /** Reads one record by offset, as an envelope or as its original value. */
-import { kafkaProblem, offsetOutOfRange, ReadReply } from "@vitrine/api";
+import { offsetOutOfRange, ReadReply } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import { findTopic, startPositions, type LogRecord } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import Type from "typebox";
-import { refuse } from "@vitrine/operations";
+import { refuse, rejectAs } from "@vitrine/operations";
 import { isJson } from "../body/json-scanner.ts";
 import { attributesOut } from "../cloud-events.ts";
 import { isNotModified } from "../etag.ts";
@@ -94,15 +94,10 @@ async function oneRecord(
     refuse(offsetOutOfRange({ topic: topic.name, partition, offset, logStart, end, highWatermark }));
   }
   if (record.offset !== offset)
-    refuse(
-      kafkaProblem(
-        "OFFSET_OUT_OF_RANGE",
-        `offset ${offset} of ${topic.name}-${partition} has no record: it was compacted or is a transaction marker`,
-        {
-          status: 404,
-          hint: `the next record is at offset ${record.offset}`,
-        },
-      ),
+    rejectAs(
+      "OFFSET_OUT_OF_RANGE",
+      `offset ${offset} of ${topic.name}-${partition} has no record: it was compacted or is a transaction marker`,
+      { status: 404, hint: `the next record is at offset ${record.offset}` },
     );
   return { record, epoch: part.next.epoch };
 }
@@ -119,7 +114,7 @@ function valueOf(topic: TopicInfo, partition: number, { value, offset, headers }
   // An event without data is a record without a value.
   if (attributesOut(headers).size > 0) return new Uint8Array(0);
   const detail = `offset ${offset} of ${topic.name}-${partition} is a tombstone: it has no value`;
-  return refuse(kafkaProblem("INVALID_RECORD", detail, { status: 404 }));
+  return rejectAs("INVALID_RECORD", detail, { status: 404 });
 }
 
 /** Types that a browser shows without running anything; all others are downloads, and every value is sent as one. */

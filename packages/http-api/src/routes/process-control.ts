@@ -11,7 +11,7 @@ import type { Static } from "typebox";
 import { afterCatchingUp } from "../catching-up.ts";
 import { Admin } from "@vitrine/kafka-client";
 import { closest } from "@vitrine/core";
-import { type ProcessControl, type ProcessResult, refuse } from "@vitrine/operations";
+import { type ProcessControl, type ProcessResult, refuse, rejectRequest } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { addRoute } from "./add-route.ts";
 import { DryRunQuery, replies } from "./schemas.ts";
@@ -69,15 +69,13 @@ async function act(
   const verb = actionOf(request.params.verb);
   const control = context.processControl;
   if (control === null)
-    refuse(
-      httpProblem({
-        status: 501,
-        slug: "no-process-control",
-        title: "Process control not available",
-        detail:
-          "this server does not manage the cluster's processes; use the gateway of vitrine up (port 8080 by default)",
-      }),
-    );
+    rejectRequest({
+      status: 501,
+      slug: "no-process-control",
+      title: "Process control not available",
+      detail:
+        "this server does not manage the cluster's processes; use the gateway of vitrine up (port 8080 by default)",
+    });
   const row = control.rows().find((process) => process.kind === kind && process.id === id);
   if (row === undefined) refuse(unknownProcess(control, kind, id));
   if (request.query.dry_run === true)
@@ -101,15 +99,13 @@ function actionOf(word: string): ProcessAction {
   const verb = PROCESS_ACTIONS.find((candidate) => candidate === word);
   if (verb !== undefined) return verb;
   const near = closest(word, PROCESS_ACTIONS);
-  return refuse(
-    httpProblem({
-      status: 404,
-      slug: "unknown-verb",
-      title: "Unknown action",
-      detail: `unknown action ${JSON.stringify(word.slice(0, 40))}; the actions are ${PROCESS_ACTIONS.join(", ")}`,
-      ...(near === undefined ? {} : { hint: `did you mean ${near}?` }),
-    }),
-  );
+  return rejectRequest({
+    status: 404,
+    slug: "unknown-verb",
+    title: "Unknown action",
+    detail: `unknown action ${JSON.stringify(word.slice(0, 40))}; the actions are ${PROCESS_ACTIONS.join(", ")}`,
+    hint: near && `did you mean ${near}?`,
+  });
 }
 
 function unknownProcess(control: ProcessControl, kind: string, id: number) {

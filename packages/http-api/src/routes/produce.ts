@@ -16,7 +16,7 @@ import { type CallerIdentity } from "@vitrine/kafka-client";
 import type { StreamSource } from "../produce/stream-run.ts";
 import { checkQuota } from "../quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { refuse, rejectRequest } from "@vitrine/operations";
 import { produceStream } from "../produce/stream.ts";
 import { produceWhole } from "../produce/whole-body.ts";
 import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.ts";
@@ -101,17 +101,15 @@ async function produceStreamed<Piece>(
   isCsv = false,
 ) {
   if (identityOf(exchange.request) !== null)
-    refuse(
-      httpProblem({
-        status: 422,
-        slug: "invalid-parameter",
-        title: "Invalid parameter",
-        detail:
-          "idempotent writes are not supported for streams: records are written as they arrive, and the receipts " +
-          "show the progress",
-        hint: "send the records as one body: an array of envelopes, as application/json",
-      }),
-    );
+    rejectRequest({
+      status: 422,
+      slug: "invalid-parameter",
+      title: "Invalid parameter",
+      detail:
+        "idempotent writes are not supported for streams: records are written as they arrive, and the receipts " +
+        "show the progress",
+      hint: "send the records as one body: an array of envelopes, as application/json",
+    });
   const { params, query, context, services } = exchange.request;
   const topic = await services.topics.topicFor(params.topic, options.timeoutMs, context.engine);
   const withSchema = await withSchemaOf(context, topic.name, query, isCsv);
@@ -200,17 +198,15 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply) {
   const source = envelopeSource({ type, recordBytes }, withKey);
   if (source !== null) return produceStreamed({ request, reply }, options, source);
   if (!JSON_TYPES.has(type.name))
-    refuse(
-      httpProblem({
-        status: 415,
-        slug: "unsupported-media-type",
-        title: "Unsupported media type",
-        detail:
-          "/records accepts envelopes as application/json, application/x-ndjson or application/json-seq, and rows " +
-          `as text/csv, but not ${JSON.stringify(type.name)}`,
-        hint: "did you mean /values, which accepts any type?",
-      }),
-    );
+    rejectRequest({
+      status: 415,
+      slug: "unsupported-media-type",
+      title: "Unsupported media type",
+      detail:
+        "/records accepts envelopes as application/json, application/x-ndjson or application/json-seq, and rows " +
+        `as text/csv, but not ${JSON.stringify(type.name)}`,
+      hint: "did you mean /values, which accepts any type?",
+    });
   await services.producer.budget.room();
   const body = await readBody(request.raw, {
     bytesMax: context.limits.closedBodyBytes,

@@ -4,7 +4,6 @@ import type { FastifyInstance } from "fastify";
 import {
   CancelledReassignments,
   ElectionReply,
-  kafkaProblem,
   ReassignBody,
   ReassignmentPlan,
   ReassignmentsUnderWay,
@@ -13,7 +12,7 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { readJson } from "../body/read-json.ts";
 import { fail, noPartition, findTopic } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { rejectAs } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { querySchema } from "../query.ts";
 import { addRoute } from "./add-route.ts";
@@ -86,8 +85,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
 /** The topics that are meant. A partition needs its topic. */
 async function scopeOf(engine: Engine, { topic: name, partition }: Static<typeof ScopeQuery>) {
   if (name === undefined) {
-    if (partition !== undefined)
-      refuse(kafkaProblem("INVALID_REQUEST", "the partition parameter requires the topic parameter"));
+    if (partition !== undefined) rejectAs("INVALID_REQUEST", "the partition parameter requires the topic parameter");
     return engine.topics();
   }
   const topic = await findTopic(engine, name);

@@ -5,9 +5,9 @@ import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable } from "@vitrine/kafka-client";
-import { type FoundRecord, refuse, TopicSearch } from "@vitrine/operations";
+import { type FoundRecord, TopicSearch } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
-import { parameterProblem, querySchema } from "../query.ts";
+import { querySchema, rejectParameter } from "../query.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord, wireRecord } from "../read/record-json.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
@@ -53,15 +53,7 @@ export async function recordsOfKey(
   const { until: _until, ...terms } = query;
   const wrong = OF_OTHER_READS.find((name) => query[name] !== undefined);
   if (wrong !== undefined)
-    refuse(
-      parameterProblem([
-        {
-          pointer: `?${wrong}`,
-          detail: "cannot be combined with key",
-          hint: "use /search to stream the records of a key",
-        },
-      ]),
-    );
+    rejectParameter(`?${wrong}`, "cannot be combined with key", "use /search to stream the records of a key");
   const limit = query.limit ?? LIMIT_DEFAULT;
   const partitions = partition === null ? {} : { partitions: String(partition) };
   const search = new TopicSearch(engine, await planOf(context, topic, { ...terms, ...partitions }, limit));

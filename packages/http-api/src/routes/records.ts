@@ -5,7 +5,6 @@ import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { readJson } from "../body/read-json.ts";
 import { earlierPositions, findTopic, refreshTopic } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
 import { isNotModified } from "../etag.ts";
 import { negotiate } from "../negotiation.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
@@ -19,7 +18,7 @@ import { ReadQuery, ValuesReadQuery, readOptions, refuseClosedParameters } from 
 import type { ReadOptions } from "../read/read-options.ts";
 import { readRecords } from "../read/read-records.ts";
 import type { ReadResult } from "../read/read-records.ts";
-import { parameterProblem, querySchema } from "../query.ts";
+import { querySchema, rejectParameter } from "../query.ts";
 import { checkQuota } from "../quota.ts";
 import { followNdjson, followSse, followValues } from "../tail-reply.ts";
 import type { TailGate } from "../tail-gate.ts";
@@ -186,7 +185,7 @@ async function keyed(
   { params, query, headers, context }: FastifyRequest<{ Params: ReadRequest["params"]; Querystring: RecordsQuery }>,
   reply: FastifyReply,
 ) {
-  if (query.key === undefined) refuse(parameterProblem([{ pointer: "?order", detail: "requires the key parameter" }]));
+  if (query.key === undefined) rejectParameter("?order", "requires the key parameter");
   const topic = await findTopic(context.engine, params.topic);
   const type = negotiate(headers.accept, query.accept, ["application/json", "application/x-ndjson"]);
   checkQuota(context.engine, reply, "fetch");

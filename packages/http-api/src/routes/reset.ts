@@ -1,7 +1,6 @@
 /** POST /reset: returns an ephemeral cluster to its initial state in milliseconds, without a restart. */
-import { httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
-import { refuse, resetCluster, withSideEffects } from "@vitrine/operations";
+import { rejectRequest, resetCluster, withSideEffects } from "@vitrine/operations";
 import type { RouteOptions } from "../options.ts";
 import { addRoute } from "./add-route.ts";
 import { NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
@@ -19,28 +18,24 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
     response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
     async handler(request, reply) {
       if (ephemeral !== true)
-        refuse(
-          httpProblem({
-            status: 403,
-            slug: "not-ephemeral",
-            title: "Cluster is not ephemeral",
-            detail:
-              "only a cluster started with --ephemeral can be reset, and only on its gateway; delete topics " +
-              "individually with DELETE /topics/NAME",
-          }),
-        );
+        rejectRequest({
+          status: 403,
+          slug: "not-ephemeral",
+          title: "Cluster is not ephemeral",
+          detail:
+            "only a cluster started with --ephemeral can be reset, and only on its gateway; delete topics " +
+            "individually with DELETE /topics/NAME",
+        });
       const reset = () => withSideEffects("possible", resetCluster(request.admin));
       const detail = await (aroundReset?.(reset) ?? reset().then(() => null));
       if (detail !== null)
-        refuse(
-          httpProblem({
-            status: 503,
-            slug: "init-failed",
-            title: "Declared state was not restored",
-            detail,
-            sideEffects: "applied",
-          }),
-        );
+        rejectRequest({
+          status: 503,
+          slug: "init-failed",
+          title: "Declared state was not restored",
+          detail,
+          sideEffects: "applied",
+        });
       return reply.code(204).send();
     },
   });

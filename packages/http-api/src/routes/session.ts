@@ -1,8 +1,7 @@
 /** Browser session routes: check process control access, issue a single-use ticket for another window, and sign out. */
 import type { FastifyInstance } from "fastify";
-import { httpProblem } from "@vitrine/api";
 import Type from "typebox";
-import { refuse } from "@vitrine/operations";
+import { refuse, rejectRequest } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { addRoute } from "./add-route.ts";
 import { replies } from "./schemas.ts";
@@ -29,14 +28,12 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
       if (!guard.mayControl(request.headers)) refuse(guard.controlProblem());
       const ticket = guard.issueTicket(TICKET_MS);
       if (ticket === null)
-        refuse(
-          httpProblem({
-            status: 501,
-            slug: "no-token",
-            title: "Tickets not available",
-            detail: "this server has no start-up token; use the gateway",
-          }),
-        );
+        rejectRequest({
+          status: 501,
+          slug: "no-token",
+          title: "Tickets not available",
+          detail: "this server has no start-up token; use the gateway",
+        });
       return reply.code(201).header("cache-control", "no-store").send({ ticket, expires_ms: TICKET_MS });
     },
   });

@@ -12,7 +12,7 @@ import type { MediaType } from "../body/media-type.ts";
 import { textLine } from "../body/not-utf8.ts";
 import type { StreamSource } from "../produce/stream-run.ts";
 import type { ValuesQuery, WriteOptions } from "../produce/write-options.ts";
-import { parameterProblem } from "../query.ts";
+import { rejectParameter } from "../query.ts";
 
 const NDJSON = new Set(["application/x-ndjson", "application/jsonl", "application/ndjson", "application/x-jsonlines"]);
 const SEQUENCES = new Set(["application/json-seq"]);
@@ -43,8 +43,7 @@ export function csvSource(
   if (query.split === "rows" && type.name !== "text/csv") refuse(notSplit("rows", "text/csv", type));
   if (type.name !== "text/csv" || split !== "rows") {
     const given = CSV_PARAMETERS.find((name) => query[name] !== undefined);
-    if (given !== undefined)
-      refuse(parameterProblem([{ pointer: `?${given}`, detail: "applies only to text/csv rows" }]));
+    if (given !== undefined) rejectParameter(`?${given}`, "applies only to text/csv rows");
     return null;
   }
   const cutter = new CsvCutter({

@@ -1,12 +1,12 @@
 /** Topic routes: create, list, describe, add partitions and delete. */
 import type { FastifyInstance } from "fastify";
-import { CreateTopicBody, LeaderEpochsList, PatchTopicBody, TopicDetail, TopicList, kafkaProblem } from "@vitrine/api";
+import { CreateTopicBody, LeaderEpochsList, PatchTopicBody, TopicDetail, TopicList } from "@vitrine/api";
 import type { PartitionDetail, TopicSummary } from "@vitrine/api";
 import { isInternalTopic } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { Admin, checkName, fail, findTopic, noPartition, unknownTopic } from "@vitrine/kafka-client";
-import { leaderEpochs, logBounds, putTopic, refuse, withSideEffects } from "@vitrine/operations";
+import { leaderEpochs, logBounds, putTopic, rejectAs, withSideEffects } from "@vitrine/operations";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
@@ -61,11 +61,9 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       checkName(name);
       const body = await readJson(request.raw, CreateTopicBody, { idleMs, empty: {} });
       if (body.assignments !== undefined && (body.partitions !== undefined || body.replication !== undefined))
-        refuse(
-          kafkaProblem(
-            "INVALID_REQUEST",
-            "assignments cannot be combined with partitions or replication, because it determines both",
-          ),
+        rejectAs(
+          "INVALID_REQUEST",
+          "assignments cannot be combined with partitions or replication, because it determines both",
         );
       const dryRun = request.query.dry_run === true;
       const created = await putTopic(request.admin, name, body, dryRun);
@@ -156,11 +154,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       const name = request.params.topic;
       checkName(name);
       if (isInternalTopic(name))
-        refuse(
-          kafkaProblem("TOPIC_AUTHORIZATION_FAILED", `${name} is an internal topic and cannot be deleted`, {
-            topic: name,
-          }),
-        );
+        rejectAs("TOPIC_AUTHORIZATION_FAILED", `${name} is an internal topic and cannot be deleted`, { topic: name });
       const isGone = await request.admin.deleteTopic(name);
       if (!isGone && request.query.missing_ok !== true) unknownTopic(engine, name);
       return reply.code(204).send();

@@ -5,7 +5,7 @@ import type { PartitionInfo, TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable, noPartition, findTopic } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { refuse, rejectRequest } from "@vitrine/operations";
 import { HOP, passToBroker } from "../groups/member-forward.ts";
 import type { RouteOptions, RequestContext } from "../options.ts";
 import { credentialsOf } from "../pass-on.ts";
@@ -138,13 +138,11 @@ function noTrace(topic: string, { partition, leader }: PartitionInfo) {
 }
 
 function tooMany(): never {
-  refuse(
-    httpProblem({
-      status: 503,
-      slug: "too-many-traces",
-      title: "Too many traces",
-      detail: "this broker has reached its trace limit or has just lost the partition's leadership; retry shortly",
-      retriable: true,
-    }),
-  );
+  rejectRequest({
+    status: 503,
+    slug: "too-many-traces",
+    title: "Too many traces",
+    detail: "this broker has reached its trace limit or has just lost the partition's leadership; retry shortly",
+    retriable: true,
+  });
 }

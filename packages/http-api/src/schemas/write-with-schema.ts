@@ -3,12 +3,12 @@ import { isUtf8 } from "node:buffer";
 import { httpProblem, type Problem } from "@vitrine/api";
 import { SCHEMA_ID_HEADERS } from "@vitrine/core";
 import type { NewRecord } from "@vitrine/kafka-client";
-import { ProblemError, refuse } from "@vitrine/operations";
+import { ProblemError, refuse, rejectRequest } from "@vitrine/operations";
 import type { Envelope } from "../body/envelope.ts";
 import type { RequestContext } from "../options.ts";
 import type { StreamSource } from "../produce/stream-run.ts";
 import type { ValuesQuery } from "../produce/write-options.ts";
-import { parameterProblem } from "../query.ts";
+import { rejectParameter } from "../query.ts";
 import type { Encoded, RecordPart, SchemaValues, ValueWriter, WriterOptions } from "./schema-values.ts";
 
 type Given = Pick<Envelope, "record" | "keyJson">;
@@ -27,7 +27,7 @@ export async function withSchemaOf(
     if (selector !== undefined)
       return writerOf(schemas, topic, selector, `?${prefix}schema=${selector}`, { part, message });
     if (message === null) return null;
-    return refuse(parameterProblem([{ pointer: `?${prefix}message`, detail: `requires ${prefix}schema` }]));
+    return rejectParameter(`?${prefix}message`, `requires ${prefix}schema`);
   };
   const keyWriter = await open("key", "key_", query.key_schema, query.key_message ?? null);
   const valueWriter = await open("value", "", query.schema, query.message ?? null);
@@ -130,26 +130,22 @@ export async function writerOf(
     const status = Number(String(writer.code).slice(0, 3));
     const detail = `${label}: ${writer.message}`;
     if (status >= 500)
-      refuse(
-        httpProblem({
-          status: 503,
-          slug: "schemas-away",
-          title: "Schema registry unavailable",
-          detail,
-          retriable: true,
-        }),
-      );
-    refuse(
-      httpProblem({
-        status,
-        slug: "no-schema",
-        title: "Unknown schema",
+      rejectRequest({
+        status: 503,
+        slug: "schemas-away",
+        title: "Schema registry unavailable",
         detail,
-        hint:
-          "register a schema first with POST /subjects/SUBJECT/versions on the schema registry; ?schema accepts " +
-          "latest, an id, or SUBJECT:VERSION",
-      }),
-    );
+        retriable: true,
+      });
+    rejectRequest({
+      status,
+      slug: "no-schema",
+      title: "Unknown schema",
+      detail,
+      hint:
+        "register a schema first with POST /subjects/SUBJECT/versions on the schema registry; ?schema accepts " +
+        "latest, an id, or SUBJECT:VERSION",
+    });
   }
   return writer;
 }
@@ -211,12 +207,10 @@ export function encodeEach<Piece>(source: StreamSource<Piece>, withSchema: WithS
 
 export async function registryOf(schemas: RequestContext["schemas"]): Promise<SchemaValues> {
   if (schemas !== null) return schemas();
-  return refuse(
-    httpProblem({
-      status: 501,
-      slug: "no-schemas",
-      title: "No schema registry",
-      detail: "this server has no schema registry",
-    }),
-  );
+  return rejectRequest({
+    status: 501,
+    slug: "no-schemas",
+    title: "No schema registry",
+    detail: "this server has no schema registry",
+  });
 }

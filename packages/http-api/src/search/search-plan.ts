@@ -12,9 +12,9 @@ import {
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { hashOfKeyText } from "@vitrine/protocol";
 import { fail, startPositions, noPartition } from "@vitrine/kafka-client";
-import { durationMs, parameterProblem } from "../query.ts";
+import { durationMs, rejectParameter } from "../query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
-import { type OffsetRange, refuse, type SearchOrder, type SearchPlan } from "@vitrine/operations";
+import type { OffsetRange, SearchOrder, SearchPlan } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import { parseDateMs } from "../parse-date.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
@@ -70,21 +70,15 @@ export async function planOf(
 
 /** Which keys were seen is known within one answer alone. */
 function refuseWithLatest({ cursor }: SearchTerms, order: SearchOrder): void {
-  if (order === "oldest")
-    refuse(parameterProblem([{ pointer: "?order", detail: "must be newest when latest_by_key is set" }]));
+  if (order === "oldest") rejectParameter("?order", "must be newest when latest_by_key is set");
   if (cursor !== undefined)
-    refuse(
-      parameterProblem([
-        { pointer: "?cursor", detail: "cannot be combined with latest_by_key", hint: "raise limit, or use download" },
-      ]),
-    );
+    rejectParameter("?cursor", "cannot be combined with latest_by_key", "raise limit, or use download");
 }
 
 function filterOf({ filter: text, key }: SearchTerms): RecordFilter {
   if (text === undefined && key === undefined) return () => true;
   const filter = parseRecordFilter(text ?? "");
-  if (!filter.ok)
-    refuse(parameterProblem([{ pointer: "?filter", detail: `${filter.detail}, at character ${filter.at + 1}` }]));
+  if (!filter.ok) rejectParameter("?filter", `${filter.detail}, at character ${filter.at + 1}`);
   if (key === undefined) return filter.matches;
   const wanted = wholeText(key);
   return (record) => record.at("key", []) === wanted && filter.matches(record);
@@ -94,15 +88,7 @@ function placesOf({ records }: SearchTerms): RecordPlaces | null {
   if (records === undefined) return null;
   const places = parseRecordPlaces(records);
   if (places === null)
-    refuse(
-      parameterProblem([
-        {
-          pointer: "?records",
-          detail: "is not a valid record list",
-          hint: "use partition:offset pairs or ranges: 0:17,0:20-24,2:9",
-        },
-      ]),
-    );
+    rejectParameter("?records", "is not a valid record list", "use partition:offset pairs or ranges: 0:17,0:20-24,2:9");
   return places;
 }
 
@@ -185,8 +171,7 @@ function partitionsOf(topic: TopicInfo, listed: string | undefined): readonly nu
 }
 
 function beginOf({ since: ago, timestamp: time }: SearchTerms): TailStart {
-  if (ago !== undefined && time !== undefined)
-    refuse(parameterProblem([{ pointer: "?timestamp", detail: "cannot be combined with since" }]));
+  if (ago !== undefined && time !== undefined) rejectParameter("?timestamp", "cannot be combined with since");
   if (ago !== undefined) return { from: "timestamp", timestampMs: Math.max(0, Date.now() - (durationMs(ago) ?? 0)) };
   return time === undefined ? { from: "earliest" } : { from: "timestamp", timestampMs: timeOf("?timestamp", time) };
 }
@@ -197,8 +182,7 @@ function endOf({ until }: SearchTerms): TailStart {
 
 function timeOf(pointer: string, text: string): number {
   const ms = /^\d{1,16}$/.test(text) ? Number(text) : parseDateMs(text);
-  if (!Number.isSafeInteger(ms))
-    refuse(parameterProblem([{ pointer, detail: "must be an ISO 8601 time or milliseconds since 1970" }]));
+  if (!Number.isSafeInteger(ms)) rejectParameter(pointer, "must be an ISO 8601 time or milliseconds since 1970");
   return ms;
 }
 
@@ -209,13 +193,8 @@ function cursorOf(
 ): ReadonlyMap<number, Position> | null {
   if (text === undefined) return null;
   const cursor = parseCursor(text);
-  if (cursor === null)
-    refuse(parameterProblem([{ pointer, detail: "is not a valid cursor", hint: "use `next` from an earlier search" }]));
+  if (cursor === null) rejectParameter(pointer, "is not a valid cursor", "use `next` from an earlier search");
   if (![...cursor.values()].every((position) => isInTopic(position, topicId)))
-    refuse(
-      parameterProblem([
-        { pointer, detail: `belongs to another topic, or to a deleted topic named ${name}`, hint: "search without it" },
-      ]),
-    );
+    rejectParameter(pointer, `belongs to another topic, or to a deleted topic named ${name}`, "search without it");
   return cursor;
 }

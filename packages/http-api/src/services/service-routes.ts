@@ -3,11 +3,10 @@
  * own server. The guard has already checked the request, so the headers that it checked are not forwarded.
  */
 import { urlToHttpOptions } from "node:url";
-import { httpProblem } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
+import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
-import { refuse } from "@vitrine/operations";
 import { NoAnswer, passOn } from "../pass-on.ts";
 
 /** Name to address; null: its port could not be had. */
@@ -28,17 +27,15 @@ export function serviceRoutes(app: FastifyInstance, addresses: () => ServiceAddr
       const address = ownValue(addresses() as Record<string, string | null>, name);
       if (typeof address === "string") return passToService(request, reply, { name, address });
       const known = Object.keys(addresses()).join(", ");
-      return refuse(
-        httpProblem({
-          status: 404,
-          slug: "unknown-service",
-          title: "Unknown service",
-          detail:
-            address === null
-              ? `${name} is not running for this cluster because its port was in use at start-up`
-              : `this cluster has no service ${JSON.stringify(name.slice(0, 100))}; available services: ${known || "none"}`,
-        }),
-      );
+      return rejectRequest({
+        status: 404,
+        slug: "unknown-service",
+        title: "Unknown service",
+        detail:
+          address === null
+            ? `${name} is not running for this cluster because its port was in use at start-up`
+            : `this cluster has no service ${JSON.stringify(name.slice(0, 100))}; available services: ${known || "none"}`,
+      });
     },
   });
 }
@@ -60,14 +57,12 @@ async function passToService(
     });
   } catch (error) {
     if (!(error instanceof NoAnswer)) throw error;
-    return refuse(
-      httpProblem({
-        status: 503,
-        slug: "service-away",
-        title: "Service not responding",
-        detail: `${name} at ${address} is not responding: ${error.message}`,
-        sideEffects: error.wasConnected && request.method !== "GET" ? "possible" : "none",
-      }),
-    );
+    return rejectRequest({
+      status: 503,
+      slug: "service-away",
+      title: "Service not responding",
+      detail: `${name} at ${address} is not responding: ${error.message}`,
+      sideEffects: error.wasConnected && request.method !== "GET" ? "possible" : "none",
+    });
   }
 }

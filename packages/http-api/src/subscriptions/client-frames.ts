@@ -56,7 +56,7 @@ export function readFrame(value: Record<string, unknown>): ReadFrame {
       slug: "invalid-frame",
       title: "Invalid frame",
       detail: `${String(name)}: ${detail}`,
-      ...(strange === null ? {} : { hint: strange }),
+      hint: strange ?? undefined,
       errors,
     }),
   };

@@ -6,11 +6,10 @@ import {
   type SubRecordsFrame,
   WS_LIMITS,
   formatCursor,
-  httpProblem,
 } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { RecordTail, TailOptions, TailStart } from "@vitrine/kafka-client";
-import { ProblemError, refuse } from "@vitrine/operations";
+import { ProblemError, rejectRequest } from "@vitrine/operations";
 import { CreditWindow } from "./credit-window.ts";
 import { recordFilter } from "./record-filter.ts";
 import type { LogBounds, RecordSource } from "./record-source.ts";
@@ -50,7 +49,7 @@ export class RecordSubscription {
   static from(frame: SubRecordsFrame, socket: RecordSocket): RecordSubscription {
     if (frame.mode === "sample" && frame.max_rate === undefined) {
       const detail = "mode sample requires max_rate, in records per second";
-      refuse(httpProblem({ status: 422, slug: "invalid-frame", title: "Invalid subscription", detail }));
+      rejectRequest({ status: 422, slug: "invalid-frame", title: "Invalid subscription", detail });
     }
     startsOf(frame.topics, frame.from);
     return new RecordSubscription(frame, socket);
@@ -149,7 +148,7 @@ export class RecordSubscription {
     const detail =
       `the subscription covers ${partitions} partitions, but the limit is ${WS_LIMITS.partitions}; select fewer ` +
       "topics or partitions";
-    refuse(httpProblem({ status: 422, slug: "too-many-partitions", title: "Too many partitions", detail }));
+    rejectRequest({ status: 422, slug: "too-many-partitions", title: "Too many partitions", detail });
   }
 
   #host(topic: string, source: RecordSource): PumpHost {

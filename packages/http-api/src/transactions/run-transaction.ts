@@ -2,7 +2,7 @@
  * Atomically writes records to several topics and commits group offsets under one transactional id. If any part is
  * rejected, the transaction is aborted and consumers with `isolation=committed` never see it.
  */
-import { httpProblem, kafkaProblem, type Problem } from "@vitrine/api";
+import { httpProblem, type Problem } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import type { AddressedEnvelope } from "../body/envelope.ts";
 import {
@@ -15,7 +15,7 @@ import {
   type Producer,
   recordCheck,
 } from "@vitrine/kafka-client";
-import { foreseenProblem, ProblemError, problemOf, refuse } from "@vitrine/operations";
+import { foreseenProblem, ProblemError, problemOf, refuse, rejectAs, rejectRequest } from "@vitrine/operations";
 import { type MemberIdentity, notCommitted } from "../groups/member-identity.ts";
 import type { TopicMaker } from "../produce/auto-create.ts";
 import { partitionFor } from "../produce/write-options.ts";
@@ -134,10 +134,10 @@ async function sendOffsets(
     // A Kafka client would refresh its metadata and retry, but here the caller chose the name.
     if (error === "UNKNOWN_TOPIC_OR_PARTITION") {
       const detail = `group ${group} cannot commit an offset for ${topic}-${partition}: the partition does not exist`;
-      refuse(kafkaProblem(error, detail, { retriable: false, group }));
+      rejectAs(error, detail, { retriable: false, group });
     }
     if (member) fail(notCommitted(error, { group, member: member.member }, { topic, partition }));
-    refuse(kafkaProblem(error, message, { group }));
+    rejectAs(error, message, { group });
   }
 }
 
@@ -156,13 +156,11 @@ function aborted(problem: Problem): Problem {
 
 /** Ignoring the header would suggest that the request is safe to repeat. */
 export function refuseIdempotencyKey(): never {
-  return refuse(
-    httpProblem({
-      status: 422,
-      slug: "invalid-parameter",
-      title: "Invalid parameter",
-      detail: "Idempotency-Key is not supported for transactions: a repeated request is a new transaction",
-      hint: "commit your consumed offsets in the same transaction, so that a retry resumes after them",
-    }),
-  );
+  return rejectRequest({
+    status: 422,
+    slug: "invalid-parameter",
+    title: "Invalid parameter",
+    detail: "Idempotency-Key is not supported for transactions: a repeated request is a new transaction",
+    hint: "commit your consumed offsets in the same transaction, so that a retry resumes after them",
+  });
 }

@@ -1,6 +1,6 @@
 /** Rejects a request with a problem document from any call depth, over HTTP, SSE or WebSocket. */
 import type { SideEffects } from "@vitrine/core";
-import type { Problem } from "@vitrine/api";
+import { httpProblem, type HttpProblemOptions, kafkaProblem, type Problem } from "@vitrine/api";
 import { KafkaError } from "@vitrine/kafka-client";
 import { problemOf } from "./failure-problems.ts";
 
@@ -20,6 +20,16 @@ export class ProblemError extends Error {
 /** Shorthand: fails the request with a problem. */
 export function refuse(problem: Problem, headers?: Readonly<Record<string, string>>): never {
   throw new ProblemError(problem, headers);
+}
+
+/** Fails the request with a problem that has no Kafka error code. */
+export function rejectRequest(options: HttpProblemOptions): never {
+  refuse(httpProblem(options));
+}
+
+/** Fails the request with a Kafka error. */
+export function rejectAs(...problem: Parameters<typeof kafkaProblem>): never {
+  refuse(kafkaProblem(...problem));
 }
 
 /** The problem document of an expected error; null for any other error. */

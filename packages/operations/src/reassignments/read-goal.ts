@@ -2,13 +2,12 @@
  * Parses a reassignment request into the selected partitions and their target replicas. Impossible requests are
  * rejected with a reason.
  */
-import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { ReassignablePartition, ReassignBody } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { fail, findTopic, noPartition, type Reassignment } from "@vitrine/kafka-client";
+import { rejectAs, rejectRequest } from "../problems/problem-error.ts";
 import { planReplicas, type PlanBroker, type PlanPartition } from "./plan-replicas.ts";
 import { replicaKey } from "./replica-sizes.ts";
-import { refuse } from "../problems/problem-error.ts";
 
 export interface ClusterPartition extends PlanPartition {
   readonly leader: number;
@@ -86,12 +85,10 @@ function explicitReplicas(
 ): Map<string, readonly number[]> {
   const isMixed = asked.some(({ replicas }) => replicas === undefined);
   if (isMixed || topics !== undefined || empty !== undefined || replication !== undefined || spread === true)
-    refuse(
-      kafkaProblem(
-        "INVALID_REQUEST",
-        "partitions with explicit replicas cannot be combined with topics, empty, replication, spread, or " +
-          "partitions without replicas",
-      ),
+    rejectAs(
+      "INVALID_REQUEST",
+      "partitions with explicit replicas cannot be combined with topics, empty, replication, spread, or " +
+        "partitions without replicas",
     );
   const present = new Map(partitions.map((one) => [replicaKey(one.topic, one.partition), one]));
   const after = new Map<string, readonly number[]>();
@@ -110,7 +107,7 @@ function checkReplicas(
   { now, brokers, isRepeated }: { now: readonly number[]; brokers: readonly PlanBroker[]; isRepeated: boolean },
 ): void {
   const name = `${topic}-${partition}`;
-  const wrong = (detail: string) => refuse(kafkaProblem("INVALID_REPLICA_ASSIGNMENT", detail, { topic, partition }));
+  const wrong = (detail: string) => rejectAs("INVALID_REPLICA_ASSIGNMENT", detail, { topic, partition });
   if (isRepeated) wrong(`${name} is listed twice`);
   if (replicas.length === 0) wrong(`${name} needs at least one broker`);
   const ids = brokers.map(({ id }) => id);
@@ -120,16 +117,14 @@ function checkReplicas(
       wrong(`${name} cannot be assigned to unknown broker ${id}; the brokers are ${ids.join(", ")}`);
   }
   if (before !== undefined && before.join() !== now.join())
-    refuse(
-      httpProblem({
-        status: 409,
-        slug: "plan-outdated",
-        title: "The plan is out of date",
-        detail: `${name} is now on brokers ${now.join(", ")}, but the plan expects ${before.join(", ")}; nothing was moved`,
-        hint: "generate a new plan",
-        extra: { topic, partition, replicas: now },
-      }),
-    );
+    rejectRequest({
+      status: 409,
+      slug: "plan-outdated",
+      title: "The plan is out of date",
+      detail: `${name} is now on brokers ${now.join(", ")}, but the plan expects ${before.join(", ")}; nothing was moved`,
+      hint: "generate a new plan",
+      extra: { topic, partition, replicas: now },
+    });
 }
 
 function plannedReplicas(
@@ -141,11 +136,9 @@ function plannedReplicas(
   const { empty = [], replication = null, fewer_replicas: fewerReplicas = false, spread = false } = body;
   const unknown = empty.find((id) => !brokers.some((broker) => broker.id === id));
   if (unknown !== undefined)
-    refuse(
-      kafkaProblem(
-        "BROKER_ID_NOT_REGISTERED",
-        `broker ${unknown} does not exist; the brokers are ${brokers.map(({ id }) => id).join(", ")}`,
-      ),
+    rejectAs(
+      "BROKER_ID_NOT_REGISTERED",
+      `broker ${unknown} does not exist; the brokers are ${brokers.map(({ id }) => id).join(", ")}`,
     );
   const isChosen = (one: ClusterPartition) => chosen === null || chosen.has(replicaKey(one.topic, one.partition));
   const asked = partitions.filter(isChosen);
@@ -161,21 +154,19 @@ function plannedReplicas(
       available.length === 0
         ? "no broker is available"
         : `only ${available.length === 1 ? "broker" : "brokers"} ${available.join(", ")} can host it`;
-    refuse(
-      kafkaProblem(
-        "INVALID_REPLICATION_FACTOR",
-        `${partition.topic}-${partition.partition} needs ${wanted === 1 ? "1 replica" : `${wanted} replicas`}, but ${left}`,
-        {
-          topic: partition.topic,
-          partition: partition.partition,
-          available,
-          ...(available.length === 0
-            ? {}
-            : {
-                hint: 'set "fewer_replicas": true to reduce the replication factor to the number of available brokers',
-              }),
-        },
-      ),
+    rejectAs(
+      "INVALID_REPLICATION_FACTOR",
+      `${partition.topic}-${partition.partition} needs ${wanted === 1 ? "1 replica" : `${wanted} replicas`}, but ${left}`,
+      {
+        topic: partition.topic,
+        partition: partition.partition,
+        available,
+        ...(available.length === 0
+          ? {}
+          : {
+              hint: 'set "fewer_replicas": true to reduce the replication factor to the number of available brokers',
+            }),
+      },
     );
   }
   return new Map(

@@ -11,7 +11,7 @@ import { hasGoal, readGoal } from "./read-goal.ts";
 import { effectOf } from "./reassignment-effect.ts";
 import { replicaKey, replicaSizes } from "./replica-sizes.ts";
 import { ReplicationThrottle } from "./replication-throttle.ts";
-import { refuse, withSideEffects } from "../problems/problem-error.ts";
+import { refuse, rejectAs, withSideEffects } from "../problems/problem-error.ts";
 
 /** The controller's limit per request. */
 const PARTITIONS_MAX = 10_000;
@@ -39,12 +39,10 @@ export class Reassignments {
     if (!hasGoal(body) && (throttle === undefined || inProgress.length === 0)) refuse(noGoal());
     const plan = await this.#plan(hasGoal(body) ? body : { ...body, partitions: [] }, inProgress);
     if (plan.partitions.length > PARTITIONS_MAX)
-      refuse(
-        kafkaProblem(
-          "POLICY_VIOLATION",
-          `${plan.partitions.length} partitions would change, but the limit per request is ${PARTITIONS_MAX}; ` +
-            "select fewer topics",
-        ),
+      rejectAs(
+        "POLICY_VIOLATION",
+        `${plan.partitions.length} partitions would change, but the limit per request is ${PARTITIONS_MAX}; ` +
+          "select fewer topics",
       );
     const start = () => caller.alterReassignments(plan.partitions);
     if (throttle === null) await this.#throttle.clear();

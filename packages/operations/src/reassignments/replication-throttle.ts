@@ -4,10 +4,9 @@
  * is in progress.
  */
 import { setTimeout } from "node:timers/promises";
-import { kafkaProblem } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import type { Admin, Reassignment } from "@vitrine/kafka-client";
-import { refuse } from "../problems/problem-error.ts";
+import { rejectAs } from "../problems/problem-error.ts";
 
 const RATES = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"] as const;
 const LEADER_REPLICAS = "leader.replication.throttled.replicas";
@@ -73,11 +72,9 @@ export class ReplicationThrottle {
     });
     const unresponsive = await this.#setRates(String(bytesPerSecond));
     if (unresponsive.length > 0)
-      refuse(
-        kafkaProblem(
-          "BROKER_NOT_AVAILABLE",
-          `the throttle cannot be set on broker ${unresponsive.join(", ")}: no response; nothing was moved`,
-        ),
+      rejectAs(
+        "BROKER_NOT_AVAILABLE",
+        `the throttle cannot be set on broker ${unresponsive.join(", ")}: no response; nothing was moved`,
       );
     await admin.alterConfigs(topics);
     // `clear` finds the topics in the metadata.

@@ -1,12 +1,11 @@
 /** Creates a topic, or verifies that the existing one matches. Effective values are compared, not their spelling. */
-import { kafkaProblem } from "@vitrine/api";
 import type { CreateTopicBody } from "@vitrine/api";
 import { objectOf, parseConfigValue } from "@vitrine/core";
 import type { ConfigDef } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import type { Admin } from "@vitrine/kafka-client";
+import { rejectAs } from "../problems/problem-error.ts";
 import { alterTopicConfig } from "./topic-config.ts";
-import { refuse } from "../problems/problem-error.ts";
 
 /** Selects the cluster's default. */
 const DEFAULT = -1;
@@ -18,9 +17,8 @@ export async function putTopic(
   body: CreateTopicBody,
   validateOnly: boolean,
 ): Promise<boolean> {
-  if (body.partitions === 0) refuse(kafkaProblem("INVALID_PARTITIONS", "a topic must have at least one partition"));
-  if (body.replication === 0)
-    refuse(kafkaProblem("INVALID_REPLICATION_FACTOR", "a partition must have at least one replica"));
+  if (body.partitions === 0) rejectAs("INVALID_PARTITIONS", "a topic must have at least one partition");
+  if (body.replication === 0) rejectAs("INVALID_REPLICATION_FACTOR", "a partition must have at least one replica");
   const existing = admin.engine.topic(name);
   if (existing !== undefined) return ensureSame(admin, existing, body);
   const { partitions = DEFAULT, replication = DEFAULT, assignments = {} } = body;
@@ -29,7 +27,7 @@ export async function putTopic(
   if (await admin.createTopic(spec, { validateOnly })) return true;
   const now = admin.engine.topic(name);
   if (now !== undefined) return ensureSame(admin, now, body);
-  return refuse(kafkaProblem("TOPIC_ALREADY_EXISTS", `${name} already exists`, { topic: name }));
+  return rejectAs("TOPIC_ALREADY_EXISTS", `${name} already exists`, { topic: name });
 }
 
 function settingsOf({ config = {} }: CreateTopicBody): (readonly [string, string])[] {
@@ -51,16 +49,10 @@ async function ensureSame(admin: Admin, topic: TopicInfo, body: CreateTopicBody)
   }
   differs.push(...(await settingsThatDiffer(admin, topic, settingsOf(body))));
   if (differs.length > 0)
-    refuse(
-      kafkaProblem(
-        "TOPIC_ALREADY_EXISTS",
-        `${topic.name} already exists with different settings: ${differs.join(", ")}`,
-        {
-          topic: topic.name,
-          hint: "PATCH the topic to add partitions, or PATCH its /config to change settings",
-        },
-      ),
-    );
+    rejectAs("TOPIC_ALREADY_EXISTS", `${topic.name} already exists with different settings: ${differs.join(", ")}`, {
+      topic: topic.name,
+      hint: "PATCH the topic to add partitions, or PATCH its /config to change settings",
+    });
   return false;
 }
 

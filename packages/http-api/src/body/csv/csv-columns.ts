@@ -5,7 +5,7 @@
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
 import { closest } from "@vitrine/core";
-import { refuse } from "@vitrine/operations";
+import { refuse, rejectRequest } from "@vitrine/operations";
 import { ENCODING_HINT, readAsWindows1252 } from "../not-utf8.ts";
 
 export interface CsvRow {
@@ -95,18 +95,16 @@ function checkNames(names: readonly string[], line: number): void {
       before === undefined
         ? `column ${i + 1} of line ${line} has no name`
         : `columns ${before + 1} and ${i + 1} of line ${line} are both named ${shown(name)}`;
-    refuse(
-      httpProblem({
-        status: 422,
-        slug: "column-names",
-        title: "Missing or duplicate column names",
-        detail: fault,
-        hint:
-          "give every column a unique name; if the names are on another line, set header_line=N; if there is no " +
-          "header, send Content-Type: text/csv; header=absent",
-        extra: { line },
-      }),
-    );
+    rejectRequest({
+      status: 422,
+      slug: "column-names",
+      title: "Missing or duplicate column names",
+      detail: fault,
+      hint:
+        "give every column a unique name; if the names are on another line, set header_line=N; if there is no " +
+        "header, send Content-Type: text/csv; header=absent",
+      extra: { line },
+    });
   }
 }
 
@@ -118,15 +116,13 @@ function keyColumn(key: string, names: readonly string[]): number {
     key,
     some.filter((name) => name.length <= SHOWN_LENGTH_MAX),
   );
-  return refuse(
-    httpProblem({
-      status: 422,
-      slug: "unknown-column",
-      title: "Unknown column",
-      detail: `key=${key.slice(0, SHOWN_LENGTH_MAX)} must name a CSV column; the columns are ${some.map(shown).join(", ")}`,
-      ...(near === undefined ? {} : { hint: `did you mean ${near}?` }),
-    }),
-  );
+  return rejectRequest({
+    status: 422,
+    slug: "unknown-column",
+    title: "Unknown column",
+    detail: `key=${key.slice(0, SHOWN_LENGTH_MAX)} must name a CSV column; the columns are ${some.map(shown).join(", ")}`,
+    hint: near && `did you mean ${near}?`,
+  });
 }
 
 /** What a file calls its columns goes into an answer only so far. */
@@ -143,16 +139,14 @@ function cellText(cell: string, line: number): string {
   if (!/[^\0-\x7f]/.test(cell)) return cell;
   const bytes = Buffer.from(cell, "latin1");
   if (isUtf8(bytes)) return bytes.toString("utf8");
-  return refuse(
-    httpProblem({
-      status: 400,
-      slug: "not-utf-8",
-      title: "Not UTF-8",
-      detail: `line ${line} is not UTF-8; ${readAsWindows1252(bytes, 0)}`,
-      hint: ENCODING_HINT,
-      extra: { line },
-    }),
-  );
+  return rejectRequest({
+    status: 400,
+    slug: "not-utf-8",
+    title: "Not UTF-8",
+    detail: `line ${line} is not UTF-8; ${readAsWindows1252(bytes, 0)}`,
+    hint: ENCODING_HINT,
+    extra: { line },
+  });
 }
 
 /** JSON of a cell. A number is one only where its text comes back from it: 007, 1e5, 1.50 and what has too many digits stay text. */
