@@ -4,5 +4,5 @@ export type { HealthCheck, HttpApiOptions } from "./options.ts";
 export type { ServedClusters } from "./clusters/pass-on.ts";
 export { servedCluster } from "./routes/clusters.ts";
 export { liveEndpoints } from "./live-endpoints.ts";
-export type { LiveEndpointsOptions } from "./live-endpoints.ts";
+export type { LiveEndpointsOptions } from "./ws.ts";
 export { asyncApiDocument } from "./asyncapi.ts";

@@ -3,8 +3,7 @@ import { registerLiveRoutes } from "./live-sse.ts";
 import type { LiveSource } from "@vitrine/live";
 import { LiveViews, ViewHub } from "@vitrine/live";
 import type { HttpContext, HttpExtension } from "./options.ts";
-import type { SessionTiming } from "./subscriptions/session.ts";
-import { serveWebSocket } from "./ws.ts";
+import { type LiveEndpointsOptions, serveWebSocket } from "./ws.ts";
 import { PastViews } from "./past/past-views.ts";
 
 declare module "fastify" {
@@ -12,14 +11,6 @@ declare module "fastify" {
     /** The live views, events and charts that the request's principal may see. */
     readonly live: LiveViews;
   }
-}
-
-export interface LiveEndpointsOptions {
-  /** Other gateways, as `ws://host:port/v1/ws`, told to clients when this one closes. */
-  readonly alt?: () => readonly string[];
-  /** Tests pass their own. */
-  readonly timing?: Partial<SessionTiming>;
-  readonly socketsMax?: number;
 }
 
 /** The WebSocket and the SSE twin over one source: `createHttpServer({ ..., live: liveEndpoints(cluster) })`. */

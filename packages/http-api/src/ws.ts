@@ -9,12 +9,11 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { WebSocket } from "ws";
 import { sendProblem } from "./error-reply.ts";
 import type { HttpContext } from "./options.ts";
-import { engineRecordSource } from "./subscriptions/record-source.ts";
 import { GroupMemberships } from "./subscriptions/group-memberships.ts";
 import { Session, type SessionTiming } from "./subscriptions/session.ts";
 import { WS_PATHS } from "./upgrade.ts";
 
-export interface WsOptions {
+export interface LiveEndpointsOptions {
   /** Other gateways to go to when this one closes, as `ws://host:port/v1/ws`. */
   readonly alt?: () => readonly string[];
   readonly timing?: Partial<SessionTiming>;
@@ -27,7 +26,7 @@ const RECONNECT_MS = 2_000;
 const BUFFERED_MAX = 64 * 1024 * 1024;
 
 /** Serves the WebSocket on the instance's server until it closes. */
-export function serveWebSocket(app: FastifyInstance, context: HttpContext, options: WsOptions): void {
+export function serveWebSocket(app: FastifyInstance, context: HttpContext, options: LiveEndpointsOptions): void {
   const sessions = new Set<Session>();
   const overfull = cachedSum(() => {
     let bytes = 0;
@@ -77,7 +76,7 @@ export function serveWebSocket(app: FastifyInstance, context: HttpContext, optio
         sendProblem(reply, upgradeNeeded(), { upgrade: "websocket", connection: "Upgrade" }),
       wsHandler(socket, { engine, principal, live, context: caller }) {
         sayTooLarge(socket);
-        sessions.add(new Session(socket, { ...host, engine, principal, live, records: engineRecordSource(caller) }));
+        sessions.add(new Session(socket, { ...host, engine, principal, live, context: caller }));
       },
     });
 }

@@ -2,81 +2,38 @@
  * A record subscription in a consumer group: one tail per topic over the assigned partitions, reopened as the
  * assignment changes.
  */
-import {
-  type AckFrame,
-  type CreditFrame,
-  formatCursor,
-  httpProblem,
-  parseCursor,
-  type Problem,
-  type SubGroupFrame,
-  type SubId,
-} from "@vitrine/api";
+import { type AckFrame, formatCursor, parseCursor, type Problem, type SubGroupFrame } from "@vitrine/api";
 import { objectOf, ownValue } from "@vitrine/core";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
 import { groupFailure, byTopic } from "@vitrine/kafka-client";
-import type { RecordTail, OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
+import type { OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
 import { problemOf, refuse } from "@vitrine/operations";
-import { CreditWindow } from "./credit-window.ts";
+import type { RequestContext } from "../options.ts";
 import type { GroupListener, GroupMembership } from "./group-membership.ts";
-import { recordFilter } from "./record-filter.ts";
-import { type PumpHost, RecordPump } from "./record-pump.ts";
-import type { RecordSource } from "./record-source.ts";
-import type { RecordSocket } from "./record-subscription.ts";
+
 import { toProblem } from "../to-problem.ts";
+import { RecordFlow, type RecordSocket } from "./record-flow.ts";
+import { invalidFrame } from "./subscription-problems.ts";
 
-const DEFAULT_MAX_WAIT_MS = 20;
 const DEFAULT_GRACE_MS = 10_000;
-/** Small, because each subscription may hold one fetch per leader while it is starved. */
-const FETCH_BYTES = 256 * 1024;
 
-export class GroupSubscription implements GroupListener {
-  readonly id: SubId;
-  readonly #frame: SubGroupFrame;
-  readonly #socket: RecordSocket;
-  readonly #source: RecordSource;
+export class GroupSubscription extends RecordFlow<SubGroupFrame> implements GroupListener {
   readonly #membership: GroupMembership;
-  readonly #window: CreditWindow;
-  readonly #pumps = new Map<string, { readonly pump: RecordPump; readonly partitions: ReadonlySet<number> }>();
-  #paused = false;
+  /** For each topic, the partitions that its pump was opened with. */
+  readonly #partitions = new Map<string, ReadonlySet<number>>();
   #closed = false;
   /** Rises with each change of partitions: tails that were opened for an earlier one are closed. */
   #run = 0;
 
-  constructor(
-    frame: SubGroupFrame,
-    parts: { socket: RecordSocket; source: RecordSource; membership: GroupMembership },
-  ) {
-    this.id = frame.id;
-    this.#frame = frame;
-    this.#socket = parts.socket;
-    this.#source = parts.source;
-    this.#membership = parts.membership;
-    this.#window = new CreditWindow(frame.credit);
+  constructor(frame: SubGroupFrame, socket: RecordSocket, context: RequestContext, membership: GroupMembership) {
+    super(frame, socket, context);
+    this.#membership = membership;
   }
 
   /** Tells that it stands; what it is assigned comes by itself. */
   open(): void {
-    this.#socket.send(JSON.stringify({ t: "subbed", id: this.id }));
+    this.socket.send(JSON.stringify({ t: "subbed", id: this.id }));
     this.#membership.bind(this);
-  }
-
-  credit(frame: CreditFrame): void {
-    this.#window.add(frame);
-    this.wake();
-  }
-
-  pause(): void {
-    this.#paused = true;
-  }
-
-  resume(): void {
-    this.#paused = false;
-    this.wake();
-  }
-
-  wake(): void {
-    for (const { pump } of this.#pumps.values()) pump.wake();
   }
 
   /** `grace`: the socket is gone and may come back; else the member leaves at once. */
@@ -84,7 +41,7 @@ export class GroupSubscription implements GroupListener {
     if (this.#closed) return;
     this.#closed = true;
     this.#closePumps();
-    this.#membership.unbind(this, grace ? (this.#frame.grace_ms ?? DEFAULT_GRACE_MS) : 0);
+    this.#membership.unbind(this, grace ? (this.frame.grace_ms ?? DEFAULT_GRACE_MS) : 0);
   }
 
   /** Throws a ProblemError when `next` is no cursor of its topics. */
@@ -97,25 +54,25 @@ export class GroupSubscription implements GroupListener {
     const result = await this.#membership.ack(next, commit);
     if (this.#closed) return;
     if (Array.isArray(result))
-      this.#socket.send(JSON.stringify({ t: "acked", id: this.id, committed: this.#vectors(result) }));
+      this.socket.send(JSON.stringify({ t: "acked", id: this.id, committed: this.#vectors(result) }));
     else {
       const { sideEffects } = result;
       const outcome = sideEffects === "possible" ? "may or may not have been committed" : "was not committed";
-      const detail = `${result.topic}-${result.partition} ${outcome} for group ${this.#frame.group}`;
+      const detail = `${result.topic}-${result.partition} ${outcome} for group ${this.frame.group}`;
       const failure = groupFailure(
         result.error,
-        this.#frame.group,
+        this.frame.group,
         `${detail}: uncommitted records are redelivered to the partition's owner`,
         { sideEffects },
       );
-      this.#socket.send(JSON.stringify({ t: "error", id: this.id, problem: problemOf(failure) }));
+      this.socket.send(JSON.stringify({ t: "error", id: this.id, problem: problemOf(failure) }));
     }
   }
 
   assigned(positions: readonly TopicPosition[], generation: number): void {
     const start = this.#cursors(positions);
     this.#send("assigned", {
-      group: this.#frame.group,
+      group: this.frame.group,
       member_id: this.#membership.memberId,
       generation,
       partitions: byTopic(positions),
@@ -126,16 +83,14 @@ export class GroupSubscription implements GroupListener {
   }
 
   revoking(partitions: readonly TopicPartition[], generation: number, leftMs: number): void {
-    const going = new Set(partitions.map(partitionId));
     const deadline_ms = Math.round(leftMs);
     // Reading stops first, so that what the subscriber finishes is all there was.
-    void this.#read(this.#membership.positions().filter((at) => !going.has(partitionId(at))));
+    this.#stopReading(partitions);
     this.#send("revoking", { partitions: byTopic(partitions), generation, deadline_ms });
   }
 
   revoked(partitions: readonly TopicPartition[], generation: number, reason: "rebalance" | "lost"): void {
-    const gone = new Set(partitions.map(partitionId));
-    void this.#read(this.#membership.positions().filter((at) => !gone.has(partitionId(at))));
+    this.#stopReading(partitions);
     this.#send("revoked", { partitions: byTopic(partitions), generation, reason });
   }
 
@@ -143,21 +98,27 @@ export class GroupSubscription implements GroupListener {
     if (this.#closed) return;
     this.#closed = true;
     this.#closePumps();
-    this.#socket.ended(this.id, problem);
+    this.socket.ended(this.id, problem);
+  }
+
+  #stopReading(partitions: readonly TopicPartition[]): void {
+    const stopped = new Set(partitions.map(partitionId));
+    void this.#read(this.#membership.positions().filter((at) => !stopped.has(partitionId(at))));
   }
 
   /** Tails over exactly these partitions. One whose partitions stay the same goes on undisturbed. */
   async #read(positions: readonly TopicPosition[]): Promise<void> {
     const run = ++this.#run;
     const wanted = Map.groupBy(positions, (at) => at.topic);
-    for (const [topic, { pump, partitions }] of this.#pumps) {
+    for (const [topic, pump] of this.pumps) {
+      const partitions = this.#partitions.get(topic)!;
       const rows = wanted.get(topic) ?? [];
       if (rows.length === partitions.size && rows.every((at) => partitions.has(at.partition))) continue;
       pump.close();
-      this.#pumps.delete(topic);
+      this.pumps.delete(topic);
     }
     for (const [topic, rows] of wanted) {
-      if (this.#pumps.has(topic)) continue;
+      if (this.pumps.has(topic)) continue;
       try {
         await this.#openPump(topic, rows, run);
       } catch (error) {
@@ -170,48 +131,27 @@ export class GroupSubscription implements GroupListener {
   }
 
   async #openPump(topic: string, rows: readonly TopicPosition[], run: number): Promise<void> {
-    const tail = await this.#source.openTail({
+    const tail = await this.openTail({
       topic,
       partitions: rows.map((at) => at.partition),
       start: {
         from: "cursor",
         positions: new Map(rows.map((at) => [at.partition, at.next])),
-        otherwise: this.#frame.from ?? "earliest",
+        otherwise: this.frame.from ?? "earliest",
       },
-      isolation: this.#frame.isolation ?? "committed",
-      fetchBytes: FETCH_BYTES,
     });
     if (run !== this.#run || this.#closed) {
       tail.close();
       return;
     }
-    const pump = new RecordPump(tail, this.#host(topic, tail));
-    this.#pumps.set(topic, { pump, partitions: new Set(rows.map((at) => at.partition)) });
-    void pump.run();
-  }
-
-  #host(topic: string, tail: RecordTail): PumpHost {
-    const frame = this.#frame;
-    return {
-      id: frame.id,
-      topic: frame.topics.length === 1 ? null : topic,
-      maxWaitMs: frame.max_wait_ms ?? DEFAULT_MAX_WAIT_MS,
-      previewBytes: frame.preview ?? Number.POSITIVE_INFINITY,
-      filter: recordFilter(frame.filter),
-      decoder: frame.value_format === "schema" ? this.#source.decoder(topic) : null,
+    this.#partitions.set(topic, new Set(rows.map((at) => at.partition)));
+    const pump = this.addPump(topic, tail, {
       maxRate: null,
       gen: () => undefined,
-      roomChars: () => this.#window.bytes,
-      room: () => (this.#paused || this.#socket.blocked() ? 0 : this.#window.records),
-      send: (frames, records) => {
-        const text = frames.length === 1 ? frames[0]! : `[${frames.join(",")}]`;
-        this.#window.take(records, text.length);
-        this.#socket.send(text);
-      },
-      sendFree: (text) => this.#socket.send(text),
       moved: (partition, next) => this.#membership.sent({ topic, partition, next: { topic: tail.topicId, ...next } }),
       failed: (problem) => this.#fail(problem),
-    };
+    });
+    void pump.run();
   }
 
   /** It cannot read: it leaves, so that another one may. */
@@ -220,24 +160,26 @@ export class GroupSubscription implements GroupListener {
     this.#closed = true;
     this.#closePumps();
     this.#membership.unbind(this, 0);
-    this.#socket.ended(this.id, problem);
+    this.socket.ended(this.id, problem);
   }
 
   #closePumps(): void {
     this.#run++;
-    for (const { pump } of this.#pumps.values()) pump.close();
-    this.#pumps.clear();
+    for (const pump of this.pumps.values()) pump.close();
+    this.pumps.clear();
   }
 
   #positionsOf(next: NonNullable<AckFrame["next"]>): TopicPosition[] {
-    const { topics } = this.#frame;
+    const { topics } = this.frame;
     if (typeof next === "string" && topics.length > 1)
-      refuse(badAck("next must be an object of cursors by topic when the subscription has several topics"));
+      refuse(invalidFrame("ack: next must be an object of cursors by topic when the subscription has several topics"));
     const pairs = typeof next === "string" ? [[topics[0]!, next] as const] : Object.entries(next);
     return pairs.flatMap(([topic, text]) => {
       const cursor = parseCursor(text);
       if (cursor === null || !topics.includes(topic))
-        return refuse(badAck(`${JSON.stringify(text.slice(0, 100))} is not a valid cursor for ${topic.slice(0, 100)}`));
+        return refuse(
+          invalidFrame(`ack: ${JSON.stringify(text.slice(0, 100))} is not a valid cursor for ${topic.slice(0, 100)}`),
+        );
       return Array.from(cursor, ([partition, at]) => ({ topic, partition, next: at }));
     });
   }
@@ -256,14 +198,10 @@ export class GroupSubscription implements GroupListener {
   #vectors(committed: readonly OffsetToCommit[]): string | Record<string, string> {
     const positions = committed.map((row) => ({ ...row, next: { offset: row.offset, epoch: row.leaderEpoch } }));
     const cursors = this.#cursors(positions);
-    return this.#frame.topics.length === 1 ? (ownValue(cursors, this.#frame.topics[0]!) ?? "") : cursors;
+    return this.frame.topics.length === 1 ? (ownValue(cursors, this.frame.topics[0]!) ?? "") : cursors;
   }
 
   #send(t: string, fields: Record<string, unknown>): void {
-    if (!this.#closed) this.#socket.send(JSON.stringify({ t, id: this.id, ...fields }));
+    if (!this.#closed) this.socket.send(JSON.stringify({ t, id: this.id, ...fields }));
   }
-}
-
-function badAck(detail: string): Problem {
-  return httpProblem({ status: 422, slug: "invalid-frame", title: "Invalid frame", detail: `ack: ${detail}` });
 }

@@ -20,18 +20,19 @@ import type { Engine } from "@vitrine/engine";
 import { toProblem } from "../to-problem.ts";
 import { readOnlyProblem } from "../read-only.ts";
 import type { LiveViews, ViewMessage, ViewSubscription } from "@vitrine/live";
+import type { RequestContext } from "../options.ts";
 import type { GroupMemberships } from "./group-memberships.ts";
 import { GroupSubscription } from "./group-subscription.ts";
-import type { RecordSource } from "./record-source.ts";
-import { type RecordSocket, RecordSubscription } from "./record-subscription.ts";
-import { badEventCursor, tooManySubs, unknownView, wrongKind } from "./subscription-problems.ts";
+import type { RecordSocket } from "./record-flow.ts";
+import { RecordSubscription } from "./record-subscription.ts";
+import { badEventCursor, tooManySubs, unknownView, invalidFrame } from "./subscription-problems.ts";
 
 /** A connection's caller, and what all connections of the process share. */
 export interface SubscriptionHost {
   readonly principal: Principal;
   readonly engine: Engine;
   readonly live: LiveViews;
-  readonly records: RecordSource;
+  readonly context: RequestContext;
   readonly groups: GroupMemberships;
   /** All sockets of the process together hold more than they may. */
   overfull(): boolean;
@@ -135,7 +136,7 @@ export class SessionSubscriptions {
   }
 
   #subscribeRecords(frame: SubRecordsFrame): void {
-    const records = RecordSubscription.from(frame, this.#recordSocket);
+    const records = new RecordSubscription(frame, this.#recordSocket, this.#host.context);
     this.#subs.set(frame.id, { kind: "records", records });
     void this.#openRecords(records);
   }
@@ -146,11 +147,7 @@ export class SessionSubscriptions {
       return;
     }
     const membership = this.#host.groups.take(this.#host, frame, this.#line.id, this.#line.resumed);
-    const records = new GroupSubscription(frame, {
-      source: this.#host.records,
-      membership,
-      socket: this.#recordSocket,
-    });
+    const records = new GroupSubscription(frame, this.#recordSocket, this.#host.context, membership);
     this.#subs.set(frame.id, { kind: "records", records });
     records.open();
   }
@@ -162,7 +159,7 @@ export class SessionSubscriptions {
     else if (records !== undefined)
       this.#line.error(
         frame.id,
-        wrongKind("a group member reads from the committed offsets: reset the group's offsets instead of seeking"),
+        invalidFrame("a group member reads from the committed offsets: reset the group's offsets instead of seeking"),
       );
   }
 
@@ -173,14 +170,14 @@ export class SessionSubscriptions {
     else if (records !== undefined)
       this.#line.error(
         frame.id,
-        wrongKind("ack applies only to group subscriptions; other subscribers track their own cursor"),
+        invalidFrame("ack applies only to group subscriptions; other subscribers track their own cursor"),
       );
   }
 
   /** Rejects never. */
   async #openRecords(records: RecordSubscription): Promise<void> {
     try {
-      const subbed = await records.open(this.#host.records);
+      const subbed = await records.open();
       if (records.closed) return;
       this.#line.send(subbed);
       await records.start();

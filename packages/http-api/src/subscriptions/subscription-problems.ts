@@ -1,8 +1,7 @@
 import { httpProblem, type Problem, WS_LIMITS } from "@vitrine/api";
 
-/** What is asked is for the other kind of record subscription. */
-export function wrongKind(what: string): Problem {
-  return httpProblem({ status: 422, slug: "invalid-frame", title: "Invalid frame", detail: what });
+export function invalidFrame(detail: string): Problem {
+  return httpProblem({ status: 422, slug: "invalid-frame", title: "Invalid frame", detail });
 }
 
 /** The problem for a subscription beyond those that one connection may have. */

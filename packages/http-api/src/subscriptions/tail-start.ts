@@ -1,4 +1,4 @@
-import { formatCursor, httpProblem, parseCursor, type Problem } from "@vitrine/api";
+import { httpProblem, parseCursor, type Problem } from "@vitrine/api";
 import type { TailStart } from "@vitrine/kafka-client";
 import { parseDateMs } from "../parse-date.ts";
 
@@ -30,9 +30,4 @@ export function badFromProblem(text: string): Problem {
       `from ${JSON.stringify(text.slice(0, 100))} is not a valid position; use a cursor such as ` +
       "0:1042@7,1:998@7~dW5kX2, earliest, latest, -10, or a time such as 2026-11-20T09:30:00Z",
   });
-}
-
-/** Bare offsets (high watermarks, log starts) as a cursor without epochs. */
-export function offsetsText(offsets: ReadonlyMap<number, number>): string {
-  return formatCursor(new Map([...offsets].map(([partition, offset]) => [partition, { offset, epoch: -1 }])));
 }

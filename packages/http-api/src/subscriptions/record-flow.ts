@@ -1,0 +1,92 @@
+/** Flow control that record and group subscriptions share: one credit window over a pump for each topic. */
+import type { CreditFrame, Problem, SubGroupFrame, SubId, SubRecordsFrame } from "@vitrine/api";
+import { openRecordTail, type RecordTail, type TailOptions } from "@vitrine/kafka-client";
+import type { RequestContext } from "../options.ts";
+import { RecordDecoder } from "../schemas/decoded-records.ts";
+import { recordFilter } from "./record-filter.ts";
+import { type PumpHost, RecordPump } from "./record-pump.ts";
+
+/** The socket as a record subscription sees it. */
+export interface RecordSocket {
+  send(text: string): void;
+  /** Too much data is buffered in this socket, or in all sockets together. */
+  blocked(): boolean;
+  /** The subscription ended by itself. */
+  ended(id: SubId, problem: Problem): void;
+}
+
+const DEFAULT_CREDIT = { records: 500, bytes: 1_048_576 };
+const DEFAULT_MAX_WAIT_MS = 20;
+/** Small, because each subscription may hold one fetch per leader while it is starved. */
+const FETCH_BYTES = 256 * 1024;
+
+export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> {
+  readonly id: SubId;
+  protected readonly frame: Frame;
+  protected readonly socket: RecordSocket;
+  protected readonly context: RequestContext;
+  /** By topic. */
+  protected readonly pumps = new Map<string, RecordPump>();
+  /** The remaining credit. With `auto` it is unlimited, and only socket backpressure applies. */
+  readonly #credit: { records: number; bytes: number };
+  #paused = false;
+
+  constructor(frame: Frame, socket: RecordSocket, context: RequestContext) {
+    const { id, credit = DEFAULT_CREDIT } = frame;
+    this.id = id;
+    this.frame = frame;
+    this.socket = socket;
+    this.context = context;
+    this.#credit = credit === "auto" ? { records: Infinity, bytes: Infinity } : { ...credit };
+  }
+
+  credit({ records = 0, bytes = 0 }: CreditFrame): void {
+    this.#credit.records += records;
+    this.#credit.bytes += bytes;
+    this.wake();
+  }
+
+  pause(): void {
+    this.#paused = true;
+  }
+
+  resume(): void {
+    this.#paused = false;
+    this.wake();
+  }
+
+  wake(): void {
+    for (const pump of this.pumps.values()) pump.wake();
+  }
+
+  protected openTail(options: Pick<TailOptions, "topic" | "partitions" | "start">): Promise<RecordTail> {
+    const isolation = this.frame.isolation ?? "committed";
+    return openRecordTail(this.context, { ...options, isolation, fetchBytes: FETCH_BYTES });
+  }
+
+  /** Adds the topic's pump, which is not running yet. */
+  protected addPump(topic: string, tail: RecordTail, hooks: Pick<PumpHost, "maxRate" | "gen" | "moved" | "failed">) {
+    const { frame, socket } = this;
+    const credit = this.#credit;
+    const pump = new RecordPump(tail, {
+      ...hooks,
+      id: frame.id,
+      topic: frame.topics.length === 1 ? null : topic,
+      maxWaitMs: frame.max_wait_ms ?? DEFAULT_MAX_WAIT_MS,
+      previewBytes: frame.preview ?? Infinity,
+      filter: recordFilter(frame.filter),
+      decoder: frame.value_format === "schema" ? new RecordDecoder(this.context, topic) : null,
+      roomChars: () => credit.bytes,
+      room: () => (this.#paused || socket.blocked() || credit.bytes <= 0 ? 0 : credit.records),
+      send(frames, records) {
+        const text = frames.length === 1 ? frames[0]! : `[${frames.join(",")}]`;
+        credit.records -= records;
+        credit.bytes -= text.length;
+        socket.send(text);
+      },
+      sendFree: (text) => socket.send(text),
+    });
+    this.pumps.set(topic, pump);
+    return pump;
+  }
+}
