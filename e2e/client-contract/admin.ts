@@ -135,8 +135,10 @@ export function testAdmin(target: () => Target): void {
 
   test.concurrent("describes and changes a broker's configs", async () => {
     const name = "log.cleaner.delete.retention.ms";
-    const config = (await admin.brokerConfigs(["group.min.session.timeout.ms"])).get("group.min.session.timeout.ms");
-    expect(config).toMatchObject({ value: "1000", source: "STATIC_BROKER_CONFIG" });
+    const names = ["group.min.session.timeout.ms"];
+    const expected = { value: "1000", source: "STATIC_BROKER_CONFIG" };
+    expect((await admin.brokerConfigs(names)).get(names[0]!)).toMatchObject(expected);
+    const [config] = await admin.describeConfigs({ type: "broker", name: "1" }, { names, includeSynonyms: true });
     expect(config?.synonyms).toContainEqual({ source: "DEFAULT_CONFIG", value: "6000" });
     const sourceAt = async (node: string) =>
       (await admin.describeConfigs({ type: "broker", name: node }, { names: [name] }))[0]?.source;

@@ -51,7 +51,7 @@ export interface Config {
   readonly isReadOnly: boolean;
   readonly isSensitive: boolean;
   readonly documentation: string | null;
-  /** The value at each source, in order of precedence. Only `brokerConfigs` requests them. */
+  /** The value at each source, in order of precedence. Empty without `includeSynonyms`. */
   readonly synonyms: readonly { readonly source: ConfigSource; readonly value: string | null }[];
 }
 
@@ -67,6 +67,7 @@ export interface DescribeConfigsOptions extends Pick<ChangeOptions, "errorPrefix
   /** By default all configs. */
   readonly names?: readonly string[];
   readonly includeDocumentation?: boolean;
+  readonly includeSynonyms?: boolean;
   /** The broker to try first. Brokers apply a change at different times. */
   readonly node?: NodeId | undefined;
 }
@@ -93,9 +94,9 @@ export async function describeConfigs(
   resource: ConfigResource,
   options: DescribeConfigsOptions,
 ): Promise<Config[]> {
-  const { names = null, includeDocumentation = false, errorPrefix } = options;
+  const { names = null, includeDocumentation = false, includeSynonyms = false, errorPrefix } = options;
   const resources = [{ ...resourceOf(resource), configurationKeys: names }];
-  const request = newDescribeConfigsRequest({ resources, includeDocumentation });
+  const request = newDescribeConfigsRequest({ resources, includeDocumentation, includeSynonyms });
   // Only a broker itself knows its static configs.
   const node = resource.type === "broker" && resource.name !== "" ? Number(resource.name) : options.node;
   const to = node === undefined ? anyBroker(engine) : { node };
@@ -110,7 +111,7 @@ export async function brokerConfigs(engine: Engine, names: readonly string[]): P
   if (to === null) return new Map();
   const name = String(to === "self" ? engine.selfId : to.node);
   const resources = [{ ...resourceOf({ type: "broker", name }), configurationKeys: names }];
-  const request = newDescribeConfigsRequest({ resources, includeSynonyms: true });
+  const request = newDescribeConfigsRequest({ resources });
   const result = await engine.call(ApiKey.DescribeConfigs, request, { to, timeoutMs: BROKER_CONFIGS_MS });
   return new Map(result.ok ? configsOf(result.body).map((config) => [config.name, config]) : []);
 }

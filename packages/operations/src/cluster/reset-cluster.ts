@@ -19,14 +19,21 @@ export async function resetCluster(admin: Admin): Promise<void> {
 }
 
 async function resetConfigs(admin: Admin): Promise<void> {
-  const [resources, configs] = await Promise.all([
+  const [resources, minIsr] = await Promise.all([
     admin.listConfigResources(["broker", "clientMetrics", "group"]),
-    admin.brokerConfigs([MIN_ISR]),
+    initialMinIsr(admin),
   ]);
-  const valueAt = (source: ConfigSource) => configs.get(MIN_ISR)?.synonyms.find((one) => one.source === source)?.value;
-  const initialMinIsr = valueAt("STATIC_BROKER_CONFIG") ?? valueAt("DEFAULT_CONFIG") ?? "1";
   await admin.replaceConfigs([
-    { type: "broker", name: "", configs: { [MIN_ISR]: initialMinIsr } },
+    { type: "broker", name: "", configs: { [MIN_ISR]: minIsr } },
     ...resources.map((resource) => ({ ...resource, configs: {} })),
   ]);
+}
+
+/** The value that the brokers were started with. Fails without a response, because a guess could weaken durability. */
+async function initialMinIsr(admin: Admin): Promise<string> {
+  const node = admin.engine.selfId ?? admin.engine.brokers().find(({ fenced }) => !fenced)?.id;
+  const broker = { type: "broker", name: String(node ?? "") } as const;
+  const [config] = await admin.describeConfigs(broker, { names: [MIN_ISR], includeSynonyms: true });
+  const valueAt = (source: ConfigSource) => config?.synonyms.find((synonym) => synonym.source === source)?.value;
+  return valueAt("STATIC_BROKER_CONFIG") ?? valueAt("DEFAULT_CONFIG") ?? "1";
 }
