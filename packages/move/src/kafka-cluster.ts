@@ -1,5 +1,5 @@
 /** A cluster of Vitrine or Apache Kafka, reached over Kafka's protocol. */
-import { objectOf } from "@vitrine/core";
+import { errorInfo, objectOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
 import {
@@ -169,8 +169,12 @@ export class KafkaCluster implements Cluster {
 
   async deleteRecords(of: Partition, before: number): Promise<void> {
     const errorPrefix = `cannot delete the records of ${nameOf(of)} before offset ${before} at the target`;
-    const current = () => ({ topic: this.#infoOf(of).name, partition: of.partition });
-    await retry(() => this.#admin.deleteRecords(current(), before, { errorPrefix }), this.#retries);
+    const options = { errorPrefix, beforeAttempt: () => void this.#infoOf(of) };
+    await retry(() => this.#admin.deleteRecords(of, before, options), this.#retries).catch((error: unknown) => {
+      if (!(error instanceof KafkaError) || error.message.startsWith(errorPrefix)) throw error;
+      // The client's message for an unavailable leader names neither the operation nor the cluster.
+      fail({ ...error.failure, message: `${errorPrefix}: ${errorInfo(error.failure.error).message}` });
+    });
   }
 
   /** Each broker lists only the groups that it coordinates, so the list is incomplete unless all respond. */

@@ -114,7 +114,7 @@ export class Admin {
   }
 
   /** Deletes the records below `offset`, which may be `LATEST`. Returns the new log start offset. */
-  deleteRecords(partition: TopicPartition, offset: number, options: Pick<ChangeOptions, "errorPrefix"> = {}) {
+  deleteRecords(partition: TopicPartition, offset: number, options: logs.DeleteRecordsOptions = {}) {
     return logs.deleteRecords(this.engine, partition, offset, options);
   }
 

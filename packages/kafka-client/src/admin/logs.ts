@@ -19,7 +19,6 @@ import {
 } from "@vitrine/protocol/types";
 import { ADMIN_MS, type ChangeOptions, check } from "../requests/admin-call.ts";
 import { Attempts } from "../requests/attempts.ts";
-import { fail, failureOf } from "../failure.ts";
 import { byTopic } from "../groups/fetch-offsets.ts";
 import { EARLIEST, LATEST } from "../read/list-offsets.ts";
 import type { ConfigChanges } from "./configs.ts";
@@ -28,11 +27,16 @@ import { leaderCall } from "../requests/leader-call.ts";
 const EPOCHS_MS = 2_000;
 const EXTENSION_MS = 5_000;
 
+export interface DeleteRecordsOptions extends Pick<ChangeOptions, "errorPrefix"> {
+  /** Throws to end the retries. The request names the topic, so a retry would also apply to a recreated one. */
+  readonly beforeAttempt?: () => void;
+}
+
 export async function deleteRecords(
   engine: Engine,
   { topic, partition }: TopicPartition,
   offset: number,
-  { errorPrefix = `records of ${topic}-${partition} cannot be deleted` }: Pick<ChangeOptions, "errorPrefix">,
+  { errorPrefix = `records of ${topic}-${partition} cannot be deleted`, beforeAttempt }: DeleteRecordsOptions,
 ): Promise<number> {
   const topics = [{ name: topic, partitions: [{ partitionIndex: partition, offset }] }];
   const resultOf = (response: DeleteRecordsResponse) => response.topics[0]?.partitions[0];
@@ -43,13 +47,10 @@ export async function deleteRecords(
     errorOf: (response: DeleteRecordsResponse) => resultOf(response)?.errorCode ?? -1,
     retriable: ["NOT_LEADER_OR_FOLLOWER", "LEADER_NOT_AVAILABLE"],
     attempts,
+    beforeAttempt,
   } as const;
   const response = await leaderCall(engine, { topic, partition }, request);
   const { errorCode = -1, lowWatermark = -1 } = resultOf(response) ?? {};
-  if (errorFromCode(errorCode).name === "OFFSET_OUT_OF_RANGE") {
-    const message = `cannot delete records before offset ${offset}: ${topic}-${partition} ends before that offset`;
-    fail(failureOf("OFFSET_OUT_OF_RANGE", message, { topic, partition }));
-  }
   attempts.checkResponse(response, errorPrefix);
   check(errorCode, null, errorPrefix, { topic, partition });
   return lowWatermark;

@@ -20,16 +20,19 @@ interface LeaderRequest<K extends ApiKeyNumber> {
   /** Errors to retry. A request without a response is always retried. */
   readonly retriable: readonly ErrorName[];
   readonly attempts: Attempts;
+  /** Runs before each attempt, and throws to end the retries. */
+  readonly beforeAttempt?: (() => void) | undefined;
 }
 
 /** Sends an idempotent change to the current leader. Returns the first response without a retriable error. */
 export async function leaderCall<K extends ApiKeyNumber>(
   engine: Engine,
   at: TopicPartition,
-  { apiKey, body, errorOf, retriable, attempts }: LeaderRequest<K>,
+  { apiKey, body, errorOf, retriable, attempts, beforeAttempt }: LeaderRequest<K>,
 ): Promise<ResponseOf<K>> {
   const backoff = adminBackoff(engine);
   for (;;) {
+    beforeAttempt?.();
     const node = leaderOf(engine, at);
     // Without a request there is no error response that would make the engine refresh.
     if (node === -1) engine.refreshMetadata?.([at.topic], "retry");

@@ -1,8 +1,8 @@
 /** Deletes records from the start of partitions, and records the new log start offsets in the audit log. */
+import { kafkaProblem } from "@vitrine/api";
 import type { ActionChange } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import { type Admin, EARLIEST, KafkaError } from "@vitrine/kafka-client";
-import { problemOf } from "../problems/failure-problems.ts";
 import { refuse, withSideEffects } from "../problems/problem-error.ts";
 import { knownOffsets } from "./log-bounds.ts";
 
@@ -21,7 +21,7 @@ export async function deleteRecords(
   try {
     for (let at = 0; at < partitions.length; at += CONCURRENT_PARTITIONS) {
       const steps = partitions.slice(at, at + CONCURRENT_PARTITIONS).map(async (partition) => {
-        after.set(partition, await admin.deleteRecords({ topic: topic.name, partition }, offset));
+        after.set(partition, await deleteBefore(admin, topic.name, partition, offset));
       });
       // The first failure says nothing about the partitions that are still in progress.
       const mayBeApplied = (await Promise.allSettled(steps)).some(
@@ -31,11 +31,19 @@ export async function deleteRecords(
       await withSideEffects(after.size > 0 ? "applied" : mayBeApplied ? "possible" : "none", Promise.all(steps));
     }
     return after;
-  } catch (error) {
-    if (!(error instanceof KafkaError) || error.failure.error !== "OFFSET_OUT_OF_RANGE") throw error;
-    return refuse({ ...problemOf(error.failure), hint: "before=latest deletes all committed records" });
   } finally {
     admin.engine.noteAction("delete-records", changedStarts(topic, before, after));
+  }
+}
+
+async function deleteBefore(admin: Admin, topic: string, partition: number, offset: number): Promise<number> {
+  try {
+    return await admin.deleteRecords({ topic, partition }, offset);
+  } catch (error) {
+    if (!(error instanceof KafkaError) || error.failure.error !== "OFFSET_OUT_OF_RANGE") throw error;
+    const detail = `cannot delete records before offset ${offset}: ${topic}-${partition} ends before that offset`;
+    const hint = "before=latest deletes all committed records";
+    return refuse(kafkaProblem("OFFSET_OUT_OF_RANGE", detail, { topic, partition, hint }));
   }
 }
 

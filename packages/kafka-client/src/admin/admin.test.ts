@@ -1,0 +1,27 @@
+import { errorCode } from "@vitrine/core";
+import type { CallResult, Engine } from "@vitrine/engine";
+import { expect, test } from "vitest";
+import { Admin } from "./admin.ts";
+
+/** One broker whose requests end with these results, in order. */
+function scripted(results: CallResult<unknown>[]): Admin {
+  return new Admin({
+    call: async () => results.shift(),
+    brokers: () => [{ id: 1, fenced: false }],
+    topic: () => ({ partitions: [{ leader: 1 }] }),
+    onMetadata: (listener: () => void) => (queueMicrotask(listener), () => {}),
+  } as unknown as Engine);
+}
+
+const response = (body: object): CallResult<unknown> => ({ ok: true, servedBy: 1, body });
+
+test("deleteRecords sends no retry once beforeAttempt throws", async () => {
+  const deleted = response({ topics: [{ partitions: [{ errorCode: errorCode("NONE"), lowWatermark: 5 }] }] });
+  const results: CallResult<unknown>[] = [{ ok: false, reason: "refused" }, deleted];
+  const beforeAttempt = () => {
+    if (results.length === 1) throw new Error("recreated");
+  };
+  const deletion = scripted(results).deleteRecords({ topic: "t", partition: 0 }, 5, { beforeAttempt });
+  await expect(deletion).rejects.toThrow("recreated");
+  expect(results).toEqual([deleted]);
+});
