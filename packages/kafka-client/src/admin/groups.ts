@@ -13,7 +13,7 @@ import {
   newListGroupsRequest,
 } from "@vitrine/protocol/types";
 import { Attempts } from "../requests/attempts.ts";
-import { fail, type Failure } from "../failure.ts";
+import { fail, type Failure, KafkaError } from "../failure.ts";
 import { coordinatorCall, groupFailure } from "../requests/coordinator-call.ts";
 import { byTopic } from "../groups/fetch-offsets.ts";
 import { describeAtCoordinators, LIST_MS, listAtCoordinators } from "./coordinators.ts";
@@ -97,13 +97,19 @@ export async function findGroup(engine: Engine, groupId: string): Promise<GroupD
 }
 
 async function findConsumerGroup(engine: Engine, groupId: string): Promise<GroupDescription | null> {
-  const { body, coordinator } = await coordinatorCall(engine, groupId, {
-    apiKey: ApiKey.ConsumerGroupDescribe,
-    body: newConsumerGroupDescribeRequest({ groupIds: [groupId] }),
-    errorOf: ({ groups }) => groups[0]?.errorCode ?? -1,
-  });
-  const row = body.groups[0]!;
-  return row.errorCode === 0 ? consumerGroup(row, coordinator) : null;
+  try {
+    const { body, coordinator } = await coordinatorCall(engine, groupId, {
+      apiKey: ApiKey.ConsumerGroupDescribe,
+      body: newConsumerGroupDescribeRequest({ groupIds: [groupId] }),
+      errorOf: ({ groups }) => groups[0]?.errorCode ?? -1,
+    });
+    const row = body.groups[0]!;
+    return row.errorCode === 0 ? consumerGroup(row, coordinator) : null;
+  } catch (error) {
+    // Brokers without this request have only classic groups.
+    if (error instanceof KafkaError && error.failure.error === "UNSUPPORTED_VERSION") return null;
+    throw error;
+  }
 }
 
 function classicGroup(
