@@ -141,11 +141,11 @@ function alterRequest(alterations: readonly ConfigAlteration[], validateOnly = f
 export async function alterConfigs(engine: Engine, alterations: readonly ConfigAlteration[]): Promise<void> {
   const request = alterRequest(alterations);
   const { responses } = await controllerCall(engine, ApiKey.IncrementalAlterConfigs, request, firstResult);
-  for (const alteration of alterations) {
-    // Kafka does not return the results in the order of the request.
-    const { resourceType, resourceName } = resourceOf(alteration);
-    const result = responses.find((row) => row.resourceName === resourceName && row.resourceType === resourceType);
-    check(result?.errorCode ?? -1, result?.errorMessage ?? null, alteration.errorPrefix);
+  // Kafka does not return the results in the order of the request.
+  const results = new Map(responses.map((row) => [`${row.resourceType} ${row.resourceName}`, row]));
+  for (const { type, name, errorPrefix } of alterations) {
+    const result = results.get(`${RESOURCE_TYPES[type]} ${name}`);
+    check(result?.errorCode ?? -1, result?.errorMessage ?? null, errorPrefix);
   }
 }
 
