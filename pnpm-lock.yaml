@@ -661,9 +661,6 @@ importers:
       '@date-fns/utc':
         specifier: 'catalog:'
         version: 2.1.1
-      '@vitrine/api':
-        specifier: workspace:*
-        version: link:../api
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core

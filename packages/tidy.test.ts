@@ -54,7 +54,6 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/connect": [
     "core",
     "http-server",
-    "api",
     "engine",
     "group-member",
     "kafka-client",
