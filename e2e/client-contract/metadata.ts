@@ -46,16 +46,15 @@ export function testMetadata(target: () => Target): void {
     const full = tracksCluster ? "Metadata *" : `Metadata ${topic}`;
     const count = (request: string) => requests(topic).filter((sent) => sent === request).length;
     const startedMs = performance.now();
-    // An error, or a slow response on a busy machine, rightly causes an early refresh (MD4).
+    // An error rightly causes an early refresh (MD4).
     let triggers = 0;
     while (count(full) < 2) {
-      const sentMs = performance.now();
       const errorCode = await produce(engine, topic, engine.topic(topic)!.partitions[0]!.leader);
-      if (errorCode !== 0 || performance.now() - sentMs >= 400) triggers++;
+      if (errorCode !== 0) triggers++;
     }
     expect(count(full)).toBeLessThanOrEqual(Math.ceil((performance.now() - startedMs) / 1_000) + triggers);
     const others = new Set(requests(topic)).difference(new Set([full, `Metadata ${topic}`, "DescribeConfigs"]));
-    expect([...others].toSorted()).toEqual(tracksCluster ? ["DescribeCluster", "DescribeQuorum"] : []);
+    expect([...others].toSorted()).toEqual(tracksCluster ? ["DescribeCluster", "DescribeQuorum"] : ["DescribeQuorum"]);
   });
 
   test("MD4: an error from a broker that is not the leader refreshes that topic alone", async () => {

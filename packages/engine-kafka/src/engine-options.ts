@@ -15,7 +15,7 @@ export interface KafkaEngineOptions {
   readonly tls?: TlsChoice;
   /** Sends only requests that change nothing in the cluster. Default false. */
   readonly readOnly?: boolean;
-  /** Tracks all topics, their configs and the controller quorum, for live views. Default: only the topics in use. */
+  /** Tracks all topics and brokers, for live views. Default: only the topics in use. */
   readonly tracksCluster?: boolean;
   /** Default: "vitrine" and its version. */
   readonly software?: Software;

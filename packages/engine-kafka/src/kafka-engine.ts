@@ -230,7 +230,10 @@ class AttachedEngine implements KafkaEngine {
     const node = to === "controller" ? this.#controllerProxy() : to === "self" ? null : to.node;
     if (node === null) return { ok: false, reason: to === "controller" ? "no-controller" : "not-sent" };
     if (signal?.aborted === true) return { ok: false, reason: "timeout" };
-    const sent = this.#metadata.observe(apiKey, body, this.#requests.send<Body>(node, apiKey, body, options));
+    const sent = this.#requests.send<Body>(node, apiKey, body, options).then((result) => {
+      this.#metadata.observe(apiKey, body, result);
+      return result;
+    });
     if (signal === undefined) return sent;
     const aborted = Promise.withResolvers<CallResult<Body>>();
     const onAbort = () => aborted.resolve({ ok: false, reason: "timeout" });

@@ -98,6 +98,7 @@ export class MetadataCache {
       if (isTracked(name)) continue;
       this.#topics.delete(name);
       this.#byId.delete(topicId);
+      this.#configs.delete(name);
     }
   }
 

@@ -1,4 +1,5 @@
 /** Keeps the metadata cache current: reports events to the refresh schedule, and runs the refreshes that it decides. */
+import { isInternalTopic } from "@vitrine/core";
 import type { CallResult, TopicInfo } from "@vitrine/engine";
 import {
   ApiKey,
@@ -16,7 +17,7 @@ import { HiddenTopics } from "./hidden-topics.ts";
 import { MetadataCache } from "./metadata-cache.ts";
 import { readConfigs } from "./read-configs.ts";
 import { type Refresh, RefreshSchedule } from "./refresh-schedule.ts";
-import { changedTopics, isLeaderRequest, overdueAfterMs, requestedTopics, staleTopics } from "./refresh-triggers.ts";
+import { changedTopics, isLeaderRequest, requestedTopics, staleTopics } from "./refresh-triggers.ts";
 
 export interface TimedResponse<K extends ApiKeyNumber> {
   readonly body: ResponseOf<K>;
@@ -64,10 +65,8 @@ export class MetadataRefresher {
   }
 
   topic(name: string): TopicInfo | undefined {
-    const topic = this.cache.topics.get(name);
-    if (topic === undefined) this.request([name], "retry");
     this.#use(name);
-    return topic;
+    return this.cache.topics.get(name);
   }
 
   topics(): Iterable<TopicInfo> {
@@ -87,15 +86,11 @@ export class MetadataRefresher {
     this.#setTimer();
   }
 
-  /** Passes on the result of a caller's request, and requests the refreshes that it calls for (MD4). */
-  async observe<Body>(apiKey: number, body: unknown, sent: Promise<CallResult<Body>>): Promise<CallResult<Body>> {
+  /** Requests the refreshes that the result of a caller's request calls for (MD4). */
+  observe(apiKey: number, body: unknown, result: CallResult<unknown>): void {
     const isToLeader = isLeaderRequest(apiKey);
-    const refreshRequested = () => this.request(isToLeader ? requestedTopics(body) : null, "retry");
-    const overdue = isToLeader ? setTimeout(refreshRequested, overdueAfterMs(body)).unref() : undefined;
-    const result = await sent;
-    clearTimeout(overdue);
     if (!result.ok) {
-      if (result.reason !== "unserved") refreshRequested();
+      if (result.reason !== "unserved") this.request(isToLeader ? requestedTopics(body) : null, "retry");
     } else if (isToLeader) this.request(staleTopics(result.body), "retry");
     else {
       const changed = changedTopics(apiKey, body);
@@ -103,7 +98,6 @@ export class MetadataRefresher {
         for (const key of changed ?? [null]) this.#schedule.configsAltered(key, performance.now());
       this.request(changed, "first");
     }
-    return result;
   }
 
   #use(key: string | null): void {
@@ -115,7 +109,8 @@ export class MetadataRefresher {
     if (this.#isClosed || dueMs >= this.#timerDueMs) return;
     clearTimeout(this.#timer);
     this.#timerDueMs = dueMs;
-    this.#timer = setTimeout(() => void this.#run(), Math.max(0, dueMs - performance.now())).unref();
+    // Not unref'd: in an outage no socket is open, and the process must not exit while a caller awaits `load`.
+    this.#timer = setTimeout(() => void this.#run(), Math.max(0, dueMs - performance.now()));
   }
 
   async #run(): Promise<void> {
@@ -132,14 +127,17 @@ export class MetadataRefresher {
   }
 
   /** Returns false if no broker responded. */
-  async #refresh({ isFull, topics: names, configs }: Refresh): Promise<boolean> {
-    const topics = names?.map((name) => newMetadataRequestMetadataRequestTopic({ name })) ?? null;
-    const response = await this.#send(ApiKey.Metadata, newMetadataRequest({ topics, allowAutoTopicCreation: false }));
+  async #refresh({ isFull, topics, configs }: Refresh): Promise<boolean> {
+    const mayCreate = topics?.some((name) => isInternalTopic(name) && !this.cache.topics.has(name)) === true;
+    const names = mayCreate ? null : topics;
+    const response = await this.#requestMetadata(names);
     if (response === null) return false;
     this.clusterId = response.clusterId ?? this.clusterId;
     const cluster = await this.#describeCluster(response, isFull);
     this.#parts.onBrokers(response.brokers);
-    const isNewController = isFull && (await this.#refreshController(response));
+    const isNewController =
+      isFull &&
+      (await this.controller.refresh(response.controllerId, (body) => this.#send(ApiKey.DescribeQuorum, body)));
     // Before a topic is published, or every new topic would appear to be reconfigured right after its creation.
     const unknown = new Set(this.cache.unknownConfigs(response));
     const hasNewConfigs = await this.#readConfigs([...unknown]);
@@ -148,11 +146,18 @@ export class MetadataRefresher {
     if (hasChanged || hasNewConfigs || isNewController) this.#parts.onChange();
     const old = (configs ?? [...this.cache.topics.keys()]).filter((name) => !unknown.has(name));
     if (await this.#readConfigs(old)) this.#parts.onChange();
-    for (const name of configs ?? []) this.#schedule.request(name, "retry", performance.now());
     for (const { name, partitions } of response.topics)
       if (name !== null && this.#schedule.isTracked(name) && partitions.some(({ leaderId }) => leaderId === -1))
         this.#schedule.request(name, "retry", performance.now());
     return true;
+  }
+
+  /** A listing that only replaces a request by name (MD12) yields just the tracked topics. */
+  async #requestMetadata(names: readonly string[] | null): Promise<MetadataResponse | null> {
+    const topics = names?.map((name) => newMetadataRequestMetadataRequestTopic({ name })) ?? null;
+    const response = await this.#send(ApiKey.Metadata, newMetadataRequest({ topics, allowAutoTopicCreation: false }));
+    if (response === null || this.#schedule.isTracked(null)) return response;
+    return { ...response, topics: response.topics.filter(({ name }) => this.#schedule.isTracked(name)) };
   }
 
   /** Only DescribeCluster lists fenced brokers, which count when a client chooses a replication factor (MD11). */
@@ -165,14 +170,6 @@ export class MetadataRefresher {
     return this.#described.cluster;
   }
 
-  /** Returns true if listeners need to know. For a client they do not: in KRaft mode, each response names another. */
-  async #refreshController({ controllerId }: MetadataResponse): Promise<boolean> {
-    if (this.#parts.tracksCluster)
-      return this.controller.refresh(controllerId, (body) => this.#send(ApiKey.DescribeQuorum, body));
-    await this.controller.refresh(controllerId, () => Promise.resolve(null));
-    return false;
-  }
-
   /** The response to a request by name already has the errors that distinguish hidden topics from deleted ones. */
   #checkHidden(names: readonly string[] | null, response: MetadataResponse): Promise<void> {
     const { topics } = this.cache;
@@ -182,11 +179,10 @@ export class MetadataRefresher {
     return this.hidden.check(cached, response, () => Promise.resolve(response));
   }
 
-  /** Reads the configs of those topics that are tracked. Returns true if a published topic changed. */
+  /** Returns true if a published topic changed. */
   async #readConfigs(topics: readonly string[]): Promise<boolean> {
     let hasChanged = false;
-    const tracked = topics.filter((name) => this.#schedule.isTracked(name));
-    for await (const [name, config] of readConfigs(tracked, (body) => this.#send(ApiKey.DescribeConfigs, body)))
+    for await (const [name, config] of readConfigs(topics, (body) => this.#send(ApiKey.DescribeConfigs, body)))
       hasChanged = this.cache.applyConfig(name, config) || hasChanged;
     return hasChanged;
   }

@@ -5,9 +5,12 @@ const MAX_AGE_MS = 1_000;
 const CONFIG_MAX_AGE_MS = 10_000;
 /** A broker may apply an altered config some time after the controller has confirmed it. */
 const CONFIG_PROPAGATION_MS = 5_000;
-/** The minimum pause between refreshes, and the first backoff. */
-const BACKOFF_MIN_MS = 50;
-const BACKOFF_RESET_MS = 2_000;
+const PAUSE_MIN_MS = 50;
+/** The default of `retry.backoff.ms` in Kafka's clients. */
+const RETRY_BACKOFF_MS = 100;
+/** Retries that last longer than any failover are left to the full refreshes. */
+const FAILOVER_MAX_MS = 30_000;
+const RETRIES_RESET_MS = 2_000;
 /** Refreshing may take at most a tenth of the time. */
 const PAUSE_PER_WORK = 9;
 /** The default of `metadata.max.idle.ms` in Kafka's producer. */
@@ -23,7 +26,7 @@ export interface Refresh {
   readonly isFull: boolean;
   /** null: lists all topics. */
   readonly topics: readonly string[] | null;
-  /** Topics whose known configs are read again; null: all tracked topics. */
+  /** Topics whose known configs are read again; null: all cached topics. */
   readonly configs: readonly string[] | null;
 }
 
@@ -41,7 +44,8 @@ export class RefreshSchedule {
   readonly #unloaded = new Set<Key>();
   /** The due times of early refreshes. */
   readonly #pending = new Map<Key, number>();
-  readonly #backoffs = new Map<Key, { readonly delayMs: number; readonly requestedMs: number }>();
+  /** The first and the last request of each current series of retries. */
+  readonly #retries = new Map<Key, { readonly firstMs: number; readonly lastMs: number }>();
   readonly #alteredMs = new Map<string, number>();
   #configsReadMs = Number.NEGATIVE_INFINITY;
   #full: Cost = { workMs: [0, 0], endedMs: Number.NEGATIVE_INFINITY };
@@ -74,15 +78,15 @@ export class RefreshSchedule {
   /** Requests an early refresh (MD5, MD6). */
   request(key: Key, attempt: "first" | "retry", nowMs: number): void {
     if (!isValid(key)) return;
-    if (key !== null && !this.#backoffs.has(key) && this.#backoffs.size >= NAMES_MAX) return;
+    if (key !== null && !this.#retries.has(key) && this.#retries.size >= NAMES_MAX) return;
     if (key !== null) this.use(key, nowMs);
-    const last = this.#backoffs.get(key);
-    const isRepeated = attempt === "retry" && last !== undefined && nowMs - last.requestedMs < BACKOFF_RESET_MS;
-    const dueMs = this.#pending.get(key);
-    let delayMs = isRepeated ? last.delayMs : 0;
-    if (isRepeated && dueMs === undefined) delayMs = Math.min(MAX_AGE_MS, Math.max(BACKOFF_MIN_MS, 2 * delayMs));
-    this.#backoffs.set(key, { delayMs, requestedMs: nowMs });
-    this.#pending.set(key, Math.min(dueMs ?? Number.POSITIVE_INFINITY, nowMs + delayMs));
+    const series = this.#retries.get(key);
+    const isRepeated = attempt === "retry" && series !== undefined && nowMs - series.lastMs < RETRIES_RESET_MS;
+    const firstMs = isRepeated ? series.firstMs : nowMs;
+    this.#retries.set(key, { firstMs, lastMs: nowMs });
+    const backoffMs = nowMs - firstMs < FAILOVER_MAX_MS ? RETRY_BACKOFF_MS : MAX_AGE_MS;
+    const dueMs = isRepeated ? nowMs + backoffMs : nowMs;
+    this.#pending.set(key, Math.min(this.#pending.get(key) ?? dueMs, dueMs));
   }
 
   /** Records that this engine altered the configs of a topic, or with null of the brokers (MD9). */
@@ -103,8 +107,7 @@ export class RefreshSchedule {
     const keys = isFull ? [...this.#usedMs.keys()] : [...new Set([...this.#pending.keys(), ...loads])];
     const names = keys.filter((key) => key !== null);
     for (const key of this.#pending.keys()) if (isFull || key !== null) this.#pending.delete(key);
-    for (const [key, { requestedMs }] of this.#backoffs)
-      if (nowMs - requestedMs >= BACKOFF_RESET_MS) this.#backoffs.delete(key);
+    for (const [key, { lastMs }] of this.#retries) if (nowMs - lastMs >= RETRIES_RESET_MS) this.#retries.delete(key);
     for (const [name, alteredMs] of this.#alteredMs)
       if (nowMs - alteredMs >= CONFIG_PROPAGATION_MS) this.#alteredMs.delete(name);
     const areConfigsOld = isFull && nowMs - this.#configsReadMs >= CONFIG_MAX_AGE_MS;
@@ -159,7 +162,7 @@ export class RefreshSchedule {
 
   /** One slow refresh means a busy broker; two mean a large cluster (MD7). */
   #earliestMs({ workMs, endedMs }: Cost): number {
-    return Math.max(this.#lastEndedMs() + BACKOFF_MIN_MS, endedMs + Math.min(...workMs) * PAUSE_PER_WORK);
+    return Math.max(this.#lastEndedMs() + PAUSE_MIN_MS, endedMs + Math.min(...workMs) * PAUSE_PER_WORK);
   }
 
   #lastEndedMs(): number {

@@ -3,8 +3,6 @@ import { errorCode } from "@vitrine/core";
 import { ApiKey, type RequestOf, type ResponseOf } from "@vitrine/protocol/types";
 
 const TOPIC_RESOURCE = 2;
-/** How long a leader may take, beyond the request's own wait time, before it is suspected to be frozen. */
-const OVERDUE_MS = 500;
 
 const STALE_METADATA_ERRORS: ReadonlySet<number> = new Set(
   (
@@ -43,11 +41,6 @@ export function isLeaderRequest(apiKey: number): boolean {
 export function requestedTopics(body: unknown): readonly string[] {
   const request = body as RequestOf<LeaderApi>;
   return ("topicData" in request ? request.topicData : request.topics).map(nameOf);
-}
-
-export function overdueAfterMs(body: unknown): number {
-  const request = body as RequestOf<LeaderApi>;
-  return OVERDUE_MS + ("maxWaitMs" in request ? request.maxWaitMs : 0);
 }
 
 /** The topics for which a leader's response has a stale-metadata error. */

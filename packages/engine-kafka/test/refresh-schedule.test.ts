@@ -85,32 +85,27 @@ test("MD5: a flood of names is bounded, and a full refresh can still be requeste
   expect(gateway.timeline(100)).toEqual(["100 *"]);
 });
 
-test("MD6: retries back off until the full refreshes serve them, without delaying other topics or first attempts", () => {
+test("MD6: retries are prompt for 30 s and then left to the full refreshes, without delaying other topics or first attempts", () => {
   const gateway = new Harness(true);
   const { schedule } = gateway;
   const retry = (nowMs: number) => schedule.request("a", "retry", nowMs);
-  expect(gateway.timeline(3_500, retry)).toEqual([
-    "50 a",
-    "110 a",
-    "220 a",
-    "430 a",
-    "840 a",
-    "1000 *",
-    "2000 *",
-    "3000 *",
-  ]);
+  expect(gateway.timeline(400, retry)).toEqual(["50 a", "160 a", "270 a", "380 a"]);
+  gateway.run(28_600, retry);
+  expect(gateway.run(1_000, retry).length).toBeGreaterThanOrEqual(8);
+  gateway.run(1_000, retry);
+  expect(gateway.run(2_500, retry).map(({ isFull }) => isFull)).toEqual([true, true, true]);
   schedule.request("b", "retry", gateway.nowMs);
-  expect(gateway.timeline(100)).toEqual(["3500 a,b"]);
+  expect(gateway.timeline(100)).toEqual(["33500 a,b"]);
   schedule.request("a", "first", gateway.nowMs);
-  expect(gateway.timeline(100)).toEqual(["3600 a"]);
+  expect(gateway.timeline(100)).toEqual(["33600 a"]);
 });
 
 test("MD6: the backoff restarts after two quiet seconds", () => {
   const gateway = new Harness(true);
-  gateway.run(3_500, (nowMs) => gateway.schedule.request("a", "retry", nowMs));
+  gateway.run(33_500, (nowMs) => gateway.schedule.request("a", "retry", nowMs));
   gateway.run(2_000);
   gateway.schedule.request("a", "retry", gateway.nowMs);
-  expect(gateway.timeline(100)).toEqual(["5500 a"]);
+  expect(gateway.timeline(100)).toEqual(["35500 a"]);
 });
 
 test("MD7: two slow full refreshes delay the next, but not a named one", () => {

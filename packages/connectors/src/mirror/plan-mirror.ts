@@ -53,8 +53,6 @@ async function dealOut(
   const isCopied = (setting: string) => config["sync.topic.configs.enabled"] && !isExcluded(setting);
   await source.loadTopics?.(null);
   const wanted = [...source.topics()].flatMap(({ name, internal }) => (!internal && isWanted(name) ? [name] : []));
-  // A listing has no configs.
-  await source.loadTopics?.(wanted);
   await target.loadTopics?.(wanted.map((name) => remoteTopic(name, names)));
   const outage = source.outage?.() ?? null;
   if (outage !== null) throw new RetriableError(`the source cluster: ${outage.reason}`);
