@@ -21,6 +21,9 @@ const MOVED_MS = 15_000;
 
 /** Resolves when it was stopped with its offsets committed; rejects with what failed. */
 export async function runSink(room: TaskRoom): Promise<void> {
+  const { topics, "topics.regex": regex } = room.spec.framework.sink;
+  // Before the consumer subscribes, or it would join its group with only some of the pattern's topics.
+  await room.host.engine.loadTopics?.(regex === "" ? topics : null);
   const loop = new SinkLoop(room);
   try {
     await loop.run();
@@ -74,8 +77,6 @@ class SinkLoop {
 
   async run(): Promise<void> {
     const { thread, start, stopping, isPaused, nextChange, host } = this.#room;
-    await host.engine.loadTopics?.(this.#pattern === null ? this.#topics : null);
-    this.#follow();
     await thread.calls.call("startSink", [start]);
     stopping.addEventListener("abort", () => this.#consumer.interrupt(), { once: true });
     while (!stopping.aborted) {

@@ -1,6 +1,6 @@
-import type { BrokerInfo, TopicInfo } from "@vitrine/engine";
+import type { BrokerInfo, Engine, TopicInfo } from "@vitrine/engine";
 import { expect, test } from "vitest";
-import { unavailableCoordinators } from "./coordinators.ts";
+import { listAtCoordinators, unavailableCoordinators } from "./coordinators.ts";
 
 /** Broker 3 is down. */
 const engineWith = (leaders: readonly number[]) => ({
@@ -13,4 +13,16 @@ test("who is down is missing in a list only while no other coordinates in its pl
   expect(unavailableCoordinators(engineWith([1, 2]), "t", [2])).toEqual([2]);
   expect(unavailableCoordinators(engineWith([1, 3]), "t", [2])).toEqual([2, 3]);
   expect(unavailableCoordinators(engineWith([1, -1]), "t", [])).toEqual([3]);
+});
+
+test("a client's first listing reports a coordinator that is down, although the topic was not tracked yet", async () => {
+  const loaded = engineWith([1, 3]);
+  let isTracked = false;
+  const engine: Pick<Engine, "topic" | "broker" | "brokers" | "loadTopics"> = {
+    ...loaded,
+    brokers: () => [],
+    topic: (name) => (isTracked ? loaded.topic(name) : undefined),
+    loadTopics: async () => (isTracked = true),
+  };
+  expect((await listAtCoordinators(engine as Engine, "t", async () => [])).unavailable).toEqual([3]);
 });

@@ -94,7 +94,8 @@ export class StartOffsets {
   }
 
   async #recordEnds(name: string): Promise<void> {
-    await this.#engine.loadTopics?.([name]);
+    // In an outage the topic may exist, and must not be read from its start like a new one.
+    if ((await this.#engine.loadTopics?.([name])) === false) return;
     const topic = this.#engine.topic(name);
     if (topic === undefined) {
       this.#first.note(name, NO_TOPIC);
