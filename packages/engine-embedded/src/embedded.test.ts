@@ -1,6 +1,7 @@
 import type { PeerNetwork } from "@vitrine/broker";
 import { ANONYMOUS } from "@vitrine/core";
 import { type Caller, sharedCluster, type Target } from "@vitrine/engine";
+import { Controller } from "@vitrine/metadata";
 import { ApiKey, newListPartitionReassignmentsRequest, newMetadataRequest } from "@vitrine/protocol/types";
 import { afterAll, expect, test, vi } from "vitest";
 import { startBroker } from "../../connect/test/one-broker.ts";
@@ -39,12 +40,15 @@ test("a request to this node has the caller's principal", async () => {
 
 test("a request to the controller and an audit log entry have the caller's principal and actor", async () => {
   const call = vi.spyOn(broker, "callController");
+  const decide = vi.spyOn(Controller.prototype, "decide");
   const engine = cluster.engineFor(ALICE);
   const request = newListPartitionReassignmentsRequest({ topics: null });
   await engine.call(ApiKey.ListPartitionReassignments, request, { to: "controller", timeoutMs: 30_000 });
   engine.noteAction("delete-groups", [{ of: "group", name: "g", field: "group", before: "empty", after: null }]);
   expect(call.mock.calls.map((parameters) => parameters[4])).toEqual([ALICE, ALICE]);
   await expect.poll(() => engine.actions().map(({ by }) => by)).toEqual([ALICE.actor]);
+  const commands = decide.mock.calls.flatMap(([{ type, principal }]) => (principal?.name === "alice" ? [type] : []));
+  expect(commands).toEqual(["listPartitionReassignments", "noteAction"]);
 });
 
 test("a request to another broker carries a principal only over the peer listener, which trusts it", async () => {

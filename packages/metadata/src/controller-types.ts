@@ -1,5 +1,5 @@
 /** The types exchanged between the active controller and its driver. */
-import type { ActionChange, ActionType, Actor, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
+import type { ActionChange, ActionType, Actor, NodeId, Offset, PartitionIndex, Principal, Uuid } from "@vitrine/core";
 import type { MetadataRecord } from "./image/records.ts";
 import type * as wire from "@vitrine/protocol/types";
 
@@ -143,8 +143,14 @@ export interface Asked {
   readonly timeMs: number;
 }
 
-/** A command, such as `{ type: "createTopics", request }`. With `asked`, its changes are written to the audit log. */
+/** For whom a command runs; empty for the controller's own. With `asked`, its changes are written to the audit log. */
+export interface CommandSource {
+  readonly principal?: Principal;
+  readonly asked?: Asked;
+}
+
+/** A command, such as `{ type: "createTopics", request }`. */
 export type Command<Type extends CommandType = CommandType> = {
-  [T in CommandType]: { readonly type: T; readonly asked?: Asked } & Readonly<CommandTable[T]["ask"]>;
+  [T in CommandType]: { readonly type: T } & CommandSource & Readonly<CommandTable[T]["ask"]>;
 }[Type];
 export type ReplyOf<Type extends CommandType> = CommandTable[Type]["reply"];

@@ -3,7 +3,7 @@
  * side of these requests.
  */
 import { ANONYMOUS, type Actor, type NodeId, type Principal } from "@vitrine/core";
-import type { Asked, Command, CommandType, ScramKeys } from "@vitrine/metadata";
+import type { Command, CommandSource, CommandType, ScramKeys } from "@vitrine/metadata";
 import { errorCode } from "@vitrine/core";
 import {
   ApiKey,
@@ -45,8 +45,6 @@ export const CONTROLLER_APIS: ReadonlySet<number> = new Set(COMMANDS.keys());
 export interface CommandExtras {
   readonly spend?: (partitions: number) => boolean;
   readonly scramKeys?: ScramKeys | null;
-  /** Whose act it is. */
-  readonly actor?: Actor | null;
 }
 
 /** A client's request on its way through this node: the controller counts it as that client's, and answers in the client's version. */
@@ -109,8 +107,7 @@ export class ControllerChannel {
       // A controller that resigns may already have appended the change, so "no-controller" (not sent) would be wrong.
       const onReply = (reply: object | null) =>
         onResult(reply === null ? { ok: false, reason: "disconnected" } : { ok: true, body: reply });
-      const { actor = null } = asker;
-      if (!this.takeNote(apiKey, body, onReply, actor)) this.answer(apiKey, body, onReply, { actor });
+      if (!this.takeNote(apiKey, body, onReply, asker)) this.answer(apiKey, body, onReply, asker);
       return;
     }
     this.forward(apiKey, body, timeoutMs, onResult, asker);
@@ -146,30 +143,35 @@ export class ControllerChannel {
   }
 
   /** Carries a request out as the active controller; null = this node is not it (any more). */
-  answer(apiKey: number, body: unknown, onReply: (body: object | null) => void, extras: CommandExtras = {}): void {
+  answer(
+    apiKey: number,
+    body: unknown,
+    onReply: (body: object | null) => void,
+    asker: Asker,
+    extras: CommandExtras = {},
+  ): void {
     const active = this.#active;
     if (!active) {
       onReply(null);
       return;
     }
     const type = COMMANDS.get(apiKey);
-    const { actor = null, ...others } = extras;
     if (type === undefined) onReply(null);
-    else active.execute({ type, request: body, ...others, ...this.#asked(actor) } as Command, onReply);
+    else active.execute({ type, request: body, ...extras, ...this.#sourceOf(asker) } as Command, onReply);
   }
 
   /** True where a request of one of our own nodes only tells what was done elsewhere; it is answered like one that alters nothing. */
-  takeNote(apiKey: number, body: unknown, onReply: (body: object | null) => void, actor: Actor | null): boolean {
+  takeNote(apiKey: number, body: unknown, onReply: (body: object | null) => void, asker: Asker): boolean {
     const note = noteOf(apiKey, body);
     if (note === null || !this.#active) return false;
-    this.#active.execute<"noteAction">({ type: "noteAction", ...note, ...this.#asked(actor) }, (reply) =>
+    this.#active.execute<"noteAction">({ type: "noteAction", ...note, ...this.#sourceOf(asker) }, (reply) =>
       onReply(reply && newIncrementalAlterConfigsResponse()),
     );
     return true;
   }
 
-  #asked(actor: Actor | null): { readonly asked?: Asked } {
-    return actor === null ? {} : { asked: { by: actor, timeMs: this.#runtime.clock.wallMs() } };
+  #sourceOf({ principal, actor }: Asker): CommandSource {
+    return actor ? { principal, asked: { by: actor, timeMs: this.#runtime.clock.wallMs() } } : { principal };
   }
 }
 

@@ -80,15 +80,15 @@ function decideHere(
   noController: () => void,
 ): void {
   const budget = mutationBudget(parts, request, from);
-  const actor = actorOf(request, from);
-  const extras = { actor, scramKeys: parts.scramKeys, ...(budget && { spend: (n: number) => budget.spend(n) }) };
+  const asker = { principal: from.principal, actor: actorOf(request, from) };
+  const extras = { scramKeys: parts.scramKeys, ...(budget && { spend: (n: number) => budget.spend(n) }) };
   const onReply = (answer: object | null) => {
     if (answer === null) noController();
     else reply(budget ? { ...answer, throttleTimeMs: budget.throttleTimeMs() } : answer);
   };
   const isOurs = from.listener !== "client" && originOf(request) === undefined;
-  if (isOurs && parts.channel.takeNote(request.apiKey, request.body, onReply, actor)) return;
-  parts.channel.answer(request.apiKey, request.body, onReply, extras);
+  if (isOurs && parts.channel.takeNote(request.apiKey, request.body, onReply, asker)) return;
+  parts.channel.answer(request.apiKey, request.body, onReply, asker, extras);
 }
 
 /** A waiting request is data with a deadline (T2), like every other; the purgatory bounds their number. */
