@@ -114,7 +114,7 @@ export async function openGateway({
     },
     pathPrefix: start.httpAccess.pathPrefix,
     version: VERSION,
-    ...(processControl ? { processControl, lab: new ClusterLab({ engine, processControl }) } : {}),
+    ...(processControl ? { processControl, lab: new ClusterLab(processControl) } : {}),
     topicRates: () => live.topicRates(),
     live: liveEndpoints(live),
     schemas: schemaValuesOnDemand(() => engine),

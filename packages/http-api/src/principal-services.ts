@@ -1,6 +1,6 @@
 /** The stateful services that a principal's requests share. Different principals share none of them. */
 import { type Principal, principalText } from "@vitrine/core";
-import type { Cluster } from "@vitrine/engine";
+import type { Cluster, Engine } from "@vitrine/engine";
 import { Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
 import { CommittedTimes, Reassignments } from "@vitrine/operations";
 import { MemberSessions } from "./groups/member-sessions.ts";
@@ -9,6 +9,8 @@ import { TopicMaker } from "./produce/auto-create.ts";
 import { ProducerPool } from "./transactions/producer-pool.ts";
 
 export interface Services {
+  /** Has no actor, because the services outlive the request that first needs them. */
+  readonly engine: Engine;
   readonly producer: Producer;
   readonly transactionalProducers: ProducerPool;
   readonly topics: TopicMaker;
@@ -67,11 +69,11 @@ export class PrincipalServices {
   #create(principal: Principal): Services {
     const { members, closing } = this.#context;
     const schemas = this.#schemas;
-    // No actor: the services outlive the request that first needs them.
     const engine = this.#cluster.engineFor({ principal });
     // A transient rejection is reported, because the HTTP client decides whether to retry.
     const producerOptions = { budget: this.produceBudget, shouldRetry: () => false };
     return {
+      engine,
       producer: new Producer(engine, producerOptions),
       transactionalProducers: new ProducerPool(
         (transactionalId) => new Producer(engine, { ...producerOptions, transactionalId }),

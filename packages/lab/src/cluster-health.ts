@@ -10,8 +10,8 @@ export interface Cast {
 }
 
 /** What is missing in the cluster, as a sentence; null: nothing. */
-export function sickness(engine: Engine, control: ProcessControl | null): string | null {
-  const row = control?.rows().find(({ state }) => state !== "running");
+export function sickness(engine: Engine, control: ProcessControl): string | null {
+  const row = control.rows().find(({ state }) => state !== "running");
   if (row !== undefined) return `${row.kind} ${row.id} is ${row.state === "exited" ? "down" : row.state}`;
   const fenced = engine.brokers().find((broker) => broker.fenced);
   if (fenced !== undefined) return `broker ${fenced.id} is not active`;

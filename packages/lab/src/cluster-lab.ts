@@ -6,33 +6,27 @@ import { castOf, sickness } from "./cluster-health.ts";
 import { SCRIPTS } from "./scenarios/index.ts";
 import { LabStopped, Stage, type StageParts } from "./stage.ts";
 
-export interface ClusterLabOptions {
-  readonly engine: Engine;
-  readonly processControl: ProcessControl | null;
-}
-
 export class ClusterLab implements Lab {
   readonly topics: ReadonlySet<string> = new Set(Object.values(SCRIPTS).flatMap(({ topics }) => topics));
-  readonly #options: ClusterLabOptions;
+  readonly #processControl: ProcessControl;
   #running: { readonly scenario: LabScenarioName; readonly stop: AbortController } | null = null;
 
-  constructor(options: ClusterLabOptions) {
-    this.#options = options;
+  constructor(processControl: ProcessControl) {
+    this.#processControl = processControl;
   }
 
   get running(): LabScenarioName | null {
     return this.#running?.scenario ?? null;
   }
 
-  prognosis(name: LabScenarioName): LabPrognosis {
-    const { engine } = this.#options;
+  prognosis(name: LabScenarioName, engine: Engine): LabPrognosis {
     const { victim } = castOf(engine);
     const acts = labScenario(name).verbs.map((verb) => ({ verb, node: victim }));
-    return { acts, hindrance: this.#hindrance(name) };
+    return { acts, hindrance: this.#hindrance(name, engine) };
   }
 
-  #hindrance(name: LabScenarioName): string | null {
-    const { engine, processControl } = this.#options;
+  #hindrance(name: LabScenarioName, engine: Engine): string | null {
+    const processControl = this.#processControl;
     const { brokers, verbs } = labScenario(name);
     if (this.#running !== null)
       return `the scenario ${this.#running.scenario} is running; wait for it to finish, or stop it`;
@@ -42,10 +36,10 @@ export class ClusterLab implements Lab {
     const taken = [...engine.topics()].find((topic) => SCRIPTS[name].topics.includes(topic.name));
     if (taken !== undefined) return `topic ${taken.name} already exists, possibly from an earlier run; delete it first`;
     for (const verb of verbs) {
-      const reason = processControl?.rows().find((row) => row.unsupported[verb] !== undefined)?.unsupported[verb];
+      const reason = processControl.rows().find((row) => row.unsupported[verb] !== undefined)?.unsupported[verb];
       if (reason !== undefined) return `the scenario must ${verb} a broker: ${reason}`;
     }
-    if (name === "full-disk" && processControl?.playFullDisk === undefined)
+    if (name === "full-disk" && processControl.playFullDisk === undefined)
       return "this cluster cannot simulate a full disk; start it with `vitrine up`";
     const missing = sickness(engine, processControl);
     return missing === null ? null : `the cluster is not healthy: ${missing}`;
@@ -56,14 +50,15 @@ export class ClusterLab implements Lab {
   }
 
   /** Resolves when the cluster is whole again. Never rejects. */
-  async run(scenario: LabScenarioName, { tell, acted, gone, closing, keepsTopics }: LabRun): Promise<void> {
+  async run(scenario: LabScenarioName, { engine, tell, acted, gone, closing, keepsTopics }: LabRun): Promise<void> {
     const stop = new AbortController();
     this.#running = { scenario, stop };
     try {
       const stopped = AbortSignal.any([stop.signal, gone, closing]);
       await this.#play(scenario, keepsTopics, {
-        ...this.#options,
-        cast: castOf(this.#options.engine),
+        engine,
+        processControl: this.#processControl,
+        cast: castOf(engine),
         tell,
         acted,
         stopped,

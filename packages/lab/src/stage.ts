@@ -16,7 +16,7 @@ export class LabStopped extends Error {}
 
 export interface StageParts {
   readonly engine: Engine;
-  readonly processControl: ProcessControl | null;
+  readonly processControl: ProcessControl;
   /** Who plays which part; decided before, so that it could be told. */
   readonly cast: Cast;
   readonly tell: (line: LabLine) => void;
@@ -122,7 +122,7 @@ export class Stage {
     this.#goOn();
     this.say(text);
     this.#fullDisk = forMs > 0 ? id : null;
-    this.#parts.processControl?.playFullDisk?.(id, forMs);
+    this.#parts.processControl.playFullDisk?.(id, forMs);
   }
 
   async pause(ms: number): Promise<void> {
@@ -159,7 +159,7 @@ export class Stage {
   /** Brings back every broker that was touched, and waits until all replicas are in sync. */
   async heal(): Promise<boolean> {
     if (this.#parts.closing.aborted) return false;
-    if (this.#fullDisk !== null) this.#parts.processControl?.playFullDisk?.(this.#fullDisk, 0);
+    if (this.#fullDisk !== null) this.#parts.processControl.playFullDisk?.(this.#fullDisk, 0);
     for (const id of this.#touched) await this.#bringBack(id);
     this.#touched.clear();
     const isWhole = () => sickness(this.engine, this.#parts.processControl) === null;
@@ -192,7 +192,7 @@ export class Stage {
 
   async #bringBack(id: NodeId): Promise<void> {
     const control = this.#parts.processControl;
-    const state = control?.rows().find((row) => row.kind === "broker" && row.id === id)?.state;
+    const state = control.rows().find((row) => row.kind === "broker" && row.id === id)?.state;
     const verb =
       state === "frozen" ? "unfreeze" : state === "isolated" ? "rejoin" : state === "exited" ? "restart" : null;
     if (verb === null) return;
@@ -203,9 +203,9 @@ export class Stage {
   /** null: done. */
   async #control(verb: ProcessAction, id: NodeId, lent: boolean): Promise<string | null> {
     const { processControl: control, acted } = this.#parts;
-    const before = control?.rows().find((row) => row.kind === "broker" && row.id === id)?.state ?? "running";
-    const result = await control?.run({ verb, kind: "broker", id, lent });
-    if (result?.ok !== true) return result?.detail ?? "process control is not available";
+    const before = control.rows().find((row) => row.kind === "broker" && row.id === id)?.state ?? "running";
+    const result = await control.run({ verb, kind: "broker", id, lent });
+    if (!result.ok) return result.detail;
     acted(id, before, result.reply.process.state);
     return null;
   }

@@ -75,7 +75,7 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
       if (request.query.dry_run === true) return reply.header("cache-control", "no-store").send(outlook);
       if (!context.guard.mayControl(request.headers)) refuse(context.guard.controlProblem());
       // Asked again: something else may have begun meanwhile.
-      const { hindrance } = theLab().prognosis(name);
+      const { hindrance } = theLab().prognosis(name, request.engine);
       if (hindrance !== null) refuse(cannot(name, hindrance));
       if (outlook.under_load.length > 0 && request.query.disturb !== true) refuse(wouldDisturb(outlook));
       return play(context, theLab(), name, request, reply);
@@ -106,6 +106,8 @@ async function play(
   const out = new StreamReply(request, reply, "application/x-ndjson");
   // Lines are few and short, and a run is: what nobody reads needs no bound of its own.
   await lab.run(name, {
+    // A scenario's own topics and groups stay out of the audit log.
+    engine: request.services.engine,
     tell: (line) => void out.write(`${JSON.stringify(line)}\n`),
     acted: (broker, before, after) =>
       request.engine.noteAction("control-process", [
@@ -125,7 +127,7 @@ async function outlookOf(
   scenario: LabScenarioName,
   rates: ReadonlyMap<string, number>,
 ): Promise<LabOutlook> {
-  const { acts, hindrance } = lab.prognosis(scenario);
+  const { acts, hindrance } = lab.prognosis(scenario, context.engine);
   const control = context.processControl;
   const defaults = acts.length === 0 ? null : await topicDefaults(context.engine);
   return {

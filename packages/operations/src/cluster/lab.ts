@@ -1,5 +1,6 @@
 /** The interface between the lab, which runs failure scenarios, and its routes. */
 import type { LabLine, LabScenarioName, ProcessAction } from "@vitrine/api";
+import type { Engine } from "@vitrine/engine";
 
 /** What a scenario of the lab would do, and why it cannot run now; null: it can. */
 export interface LabPrognosis {
@@ -8,6 +9,8 @@ export interface LabPrognosis {
 }
 
 export interface LabRun {
+  /** Bound to the principal that runs the scenario. */
+  readonly engine: Engine;
   readonly tell: (line: LabLine) => void;
   /** Reports a broker process's state change for the audit log. */
   readonly acted: (broker: number, before: string, after: string) => void;
@@ -24,7 +27,7 @@ export interface Lab {
   readonly running: LabScenarioName | null;
   /** Those of its scenarios: whoever writes to them is nobody to be disturbed. */
   readonly topics: ReadonlySet<string>;
-  prognosis(scenario: LabScenarioName): LabPrognosis;
+  prognosis(scenario: LabScenarioName, engine: Engine): LabPrognosis;
   /** Resolves when the cluster is whole again. Never rejects. */
   run(scenario: LabScenarioName, run: LabRun): Promise<void>;
   /** Ends what runs; whoever listens to it hears the end. */
