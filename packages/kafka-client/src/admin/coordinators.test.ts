@@ -21,7 +21,7 @@ test("a client's first listing reports a coordinator that is down, although the 
   const engine: Pick<Engine, "topic" | "broker" | "brokers" | "loadTopics"> = {
     ...loaded,
     brokers: () => [],
-    topic: (name) => (isTracked ? loaded.topic(name) : undefined),
+    topic: () => (isTracked ? loaded.topic() : undefined),
     loadTopics: async () => (isTracked = true),
   };
   expect((await listAtCoordinators(engine as Engine, "t", async () => [])).unavailable).toEqual([3]);
