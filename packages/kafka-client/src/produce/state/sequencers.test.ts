@@ -60,3 +60,11 @@ test("PR10 a cluster that forbids idempotence gets batches without a producer id
   expect(pool.acquire("orders/1").identity).toBeNull();
   expect(sequencer.settle(rejected("CLUSTER_AUTHORIZATION_FAILED"), 1)).toBe("done");
 });
+
+test("PR10 every batch that was in flight is resent when the cluster forbids idempotence", () => {
+  const pool = newPool();
+  for (const sequencer of [pool.acquire("orders/0"), pool.acquire("orders/1")]) {
+    expect(sequencer.settle(rejected("CLUSTER_AUTHORIZATION_FAILED"), 1)).toBe("resend");
+    expect(sequencer.identity).toBeNull();
+  }
+});

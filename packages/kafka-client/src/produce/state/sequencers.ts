@@ -31,14 +31,17 @@ class IdempotentSequencer implements Sequencer {
   readonly #pool: SequencerPool;
   #producerId: number;
   #sequence = 0;
+  /** A copy of the pool's flag, which another partition may clear while this one has a batch in flight. */
+  #isIdempotent: boolean;
 
   constructor(pool: SequencerPool) {
     this.#pool = pool;
+    this.#isIdempotent = pool.isIdempotent;
     this.#producerId = pool.newProducerId();
   }
 
   get identity(): BatchIdentity | null {
-    if (!this.#pool.isIdempotent) return null;
+    if (!this.#isIdempotent) return null;
     return { producerId: this.#producerId, producerEpoch: 0, baseSequence: this.#sequence };
   }
 
@@ -50,11 +53,11 @@ class IdempotentSequencer implements Sequencer {
     const { error, sideEffects } = outcome.failure;
     const isIdentityRejected = error === NOT_ALLOWED || STATE_LOST.has(error);
     if (sideEffects === "none" && !isIdentityRejected) return "done";
-    if (!this.#pool.isIdempotent) return "done";
+    if (!this.#isIdempotent) return "done";
     // The sequence that the leader expects is unknown.
     this.#producerId = this.#pool.newProducerId();
     this.#sequence = 0;
-    if (error === NOT_ALLOWED) this.#pool.isIdempotent = false;
+    if (error === NOT_ALLOWED) this.#isIdempotent = this.#pool.isIdempotent = false;
     // Under a new producer id, a batch that is already in the log would be written twice. Only a sequence error rules
     // that out: the leader knows this producer, and would have recognized its last batch.
     if (sideEffects !== "none" && error !== "OUT_OF_ORDER_SEQUENCE_NUMBER") return "done";
