@@ -4,6 +4,7 @@ import {
   newDeleteTopicsRequest,
   newFindCoordinatorRequest,
   newFindCoordinatorResponse,
+  newInitProducerIdRequest,
   newOffsetFetchRequest,
   newOffsetFetchResponse,
 } from "@vitrine/protocol/types";
@@ -50,5 +51,14 @@ test("a topic is deleted by its name alone before version 6", () => {
   const [sent] = earlierForm(ApiKey.DeleteTopics, 5, body)!.bodies;
   const header = { apiKey: ApiKey.DeleteTopics, apiVersion: 5, correlationId: 1, clientId: null };
   expect(sent).toMatchObject({ topicNames: ["t"] });
+  expect(() => encodeRequest(header, sent)).not.toThrow();
+});
+
+test("InitProducerId omits the current epoch before version 3", () => {
+  const body = newInitProducerIdRequest({ transactionalId: "t", producerId: 7, producerEpoch: 2 });
+  expect(earlierForm(ApiKey.InitProducerId, 3, body)).toBeNull();
+  const [sent] = earlierForm(ApiKey.InitProducerId, 2, body)!.bodies;
+  const header = { apiKey: ApiKey.InitProducerId, apiVersion: 2, correlationId: 1, clientId: null };
+  expect(() => encodeRequest(header, body)).toThrow("producerId");
   expect(() => encodeRequest(header, sent)).not.toThrow();
 });
