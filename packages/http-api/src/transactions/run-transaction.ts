@@ -7,13 +7,14 @@ import type { Engine, TopicInfo } from "@vitrine/engine";
 import type { AddressedEnvelope } from "../body/envelope.ts";
 import {
   Admin,
+  batchCapacity,
   byTopic,
   fail,
-  type Failure,
   KafkaError,
   type NewRecord,
   type Producer,
   recordCheck,
+  splitBySize,
 } from "@vitrine/kafka-client";
 import { foreseenProblem, ProblemError, problemOf, refuse, rejectAs, rejectRequest } from "@vitrine/operations";
 import { type MemberIdentity, notCommitted } from "../groups/member-identity.ts";
@@ -59,7 +60,10 @@ export async function runTransaction(
   const ranges = await producers.lend(async (producer) => {
     let written: readonly WrittenRange[];
     try {
-      written = await writeParts(producer, parts, timeoutMs);
+      const writes = parts.map((part) => writePart(producer, part, timeoutMs));
+      // Also after a failure: on older brokers, a batch that arrives after the abort leaves a hanging transaction.
+      await Promise.allSettled(writes);
+      written = (await Promise.all(writes)).flat();
       for (const [group, of] of Map.groupBy(offsets, (offset) => offset.group))
         await sendOffsets(producer, group, members.get(group), of);
       // A caller that gave up restarts from the committed offsets, so this work must not be committed too.
@@ -104,19 +108,16 @@ async function partsOf(
   return parts;
 }
 
-async function writeParts(producer: Producer, parts: readonly Part[], timeoutMs: number): Promise<WrittenRange[]> {
-  const failures: Failure[] = [];
-  const ranges = parts.map(({ topic, partition, records }) => {
-    const written: WrittenRange[] = [];
-    producer.sendEach({ topic, partition, acks: "all", timeoutMs }, records, (_index, count, outcome) => {
-      if (!outcome.ok) return void failures.push(outcome.failure);
-      const { firstOffset } = outcome;
-      written.push({ topic: topic.name, partition, first_offset: firstOffset, last_offset: firstOffset + count - 1 });
-    });
-    return written;
-  });
-  await producer.flush();
-  return failures.length > 0 ? fail(failures[0]!) : ranges.flat();
+/** The timeout applies to each batch. */
+async function writePart(producer: Producer, { topic, partition, records }: Part, timeoutMs: number) {
+  const written: WrittenRange[] = [];
+  for (const batch of splitBySize(records, batchCapacity(topic))) {
+    const outcome = await producer.send({ topic, partition, acks: "all", timeoutMs }, batch);
+    if (!outcome.ok) fail(outcome.failure);
+    const first = outcome.firstOffset;
+    written.push({ topic: topic.name, partition, first_offset: first, last_offset: first + batch.length - 1 });
+  }
+  return written;
 }
 
 async function sendOffsets(

@@ -102,7 +102,7 @@ export class Producer {
       shouldRetry: (failure) => (transaction?.state.failure ?? null) === null && shouldRetry(failure),
       stopsPartition: (failure) => stopsPartition(failure) || (transaction !== null && !isRecordFailure(failure)),
     });
-    const concurrentCalls = () => (this.#calls.flushCount > 0 ? null : this.#calls.count);
+    const concurrentCalls = () => (transaction !== null || this.#calls.flushCount > 0 ? null : this.#calls.count);
     this.#loop = new SendLoop({ engine, sender: this.#sender, budget: this.budget, transaction, concurrentCalls });
   }
 
