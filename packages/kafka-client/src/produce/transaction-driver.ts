@@ -11,6 +11,7 @@ import {
   newTxnOffsetCommitRequest,
   type TxnOffsetCommitResponse,
 } from "@vitrine/protocol/types";
+import { Attempts } from "../requests/attempts.ts";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
 import {
   coordinatorCall,
@@ -60,7 +61,7 @@ export class TransactionDriver {
 
   async init(): Promise<void> {
     this.state.startInit();
-    await this.#fatalOnFailure(() => this.#newEpoch(null));
+    await this.#newEpoch(null);
   }
 
   /**
@@ -106,49 +107,52 @@ export class TransactionDriver {
     this.#added.clear();
     if (state.failure === null) {
       try {
-        state.onEnded(await this.#endTxn(true));
+        // The commit stands even if there is no new epoch. The next call reports that failure.
+        if (!state.onEnded(await this.#endTxn(true))) await this.#newEpoch(state.epoch).catch(failureIn);
         return;
       } catch (error) {
         if (!state.onCommitFailed(failureIn(error))) throw error;
       }
     }
     const cause = state.failure!;
-    await this.#fatalOnFailure(async () => {
-      if (!state.onEnded(await this.#endTxn(false))) await this.#newEpoch(state.epoch);
-    });
+    const next = await this.#endTxn(false).catch((error: unknown) => this.#fatal(error));
+    if (!state.onEnded(next)) await this.#newEpoch(state.epoch);
     if (intent === "commit") fail(cause);
   }
 
-  async #fatalOnFailure(work: () => Promise<void>): Promise<void> {
-    try {
-      await work();
-    } catch (error) {
-      this.state.onFatal(failureIn(error));
-      throw error;
-    }
+  #fatal(error: unknown): never {
+    this.state.onFatal(failureIn(error));
+    throw error;
   }
 
   /** With the current epoch, the request fails instead of fencing a producer that has taken over (KIP-360). */
   async #newEpoch(current: ProducerEpoch | null): Promise<void> {
     const { transactionalId } = this;
-    const { body } = await transactionCall(this.#engine, transactionalId, {
-      apiKey: ApiKey.InitProducerId,
-      body: newInitProducerIdRequest({ transactionalId, transactionTimeoutMs: this.#timeoutMs, ...current }),
-      errorOf: ({ errorCode }) => errorCode,
-    });
-    check(body.errorCode, "cannot begin a transaction");
-    this.state.onReady(body);
+    try {
+      const { body } = await transactionCall(this.#engine, transactionalId, {
+        apiKey: ApiKey.InitProducerId,
+        body: newInitProducerIdRequest({ transactionalId, transactionTimeoutMs: this.#timeoutMs, ...current }),
+        errorOf: ({ errorCode }) => errorCode,
+      });
+      check(body.errorCode, "cannot begin a transaction");
+      this.state.onReady(body);
+    } catch (error) {
+      this.#fatal(error);
+    }
   }
 
   /** Returns null if no request was needed. */
   async #endTxn(committed: boolean): Promise<ProducerEpoch | null> {
     const { transactionalId, state } = this;
     if (!state.isStarted) return null;
+    const attempts = new Attempts();
     const { body } = await transactionCall(this.#engine, transactionalId, {
       apiKey: ApiKey.EndTxn,
       body: newEndTxnRequest({ transactionalId, ...state.epoch, committed }),
       errorOf: ({ errorCode }) => errorCode,
-    });
+      attempts,
+    }).finally(() => (state.needsNewEpoch ||= attempts.mayBeApplied));
+    attempts.checkResponse(body, `transaction ${transactionalId}`);
     // With transaction version 1, a transaction to which nothing could be added does not exist for the coordinator.
     if (!committed && errorFromCode(body.errorCode).name === "INVALID_TXN_STATE") return null;
     check(body.errorCode, "cannot end the transaction");

@@ -22,10 +22,10 @@ export class TransactionState {
   epoch: ProducerEpoch = { producerId: -1, producerEpoch: -1 };
   /** Whether the coordinator may know of the transaction. An empty transaction ends without a request. */
   isStarted = false;
+  /** A request with an unknown outcome could still arrive, and would then affect the next transaction. */
+  needsNewEpoch = false;
   /** The next sequence by topic id and partition. */
   readonly #sequences = new Map<string, number>();
-  /** A write has failed, so the leaders' sequences are unknown, and a late request could still arrive. */
-  #needsNewEpoch = false;
 
   /** Set while the transaction is being aborted, when nothing more should be sent. */
   get cancellation(): Failure | null {
@@ -65,7 +65,7 @@ export class TransactionState {
 
   /** A record or an offset of the transaction has failed. */
   onFailure(failure: Failure): void {
-    this.#needsNewEpoch = true;
+    this.needsNewEpoch = true;
     this.failure ??= { ...failure, sideEffects: "none" };
   }
 
@@ -84,7 +84,7 @@ export class TransactionState {
    */
   onEnded(next: ProducerEpoch | null): boolean {
     const hasNext = next !== null && next.producerId >= 0;
-    if (!hasNext && this.#needsNewEpoch && this.isStarted) return false;
+    if (!hasNext && this.needsNewEpoch && this.isStarted) return false;
     this.onReady(hasNext ? next : this.epoch);
     return true;
   }
@@ -95,7 +95,7 @@ export class TransactionState {
     this.phase = "ready";
     this.failure = null;
     this.isStarted = false;
-    this.#needsNewEpoch = false;
+    this.needsNewEpoch = false;
   }
 
   /** EndTxn has failed for a commit. Returns true if the transaction can and must be aborted instead. */
