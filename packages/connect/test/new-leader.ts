@@ -21,6 +21,11 @@ export function withNewLeader(engine: Engine, responseCount: number): Engine {
         Object.assign(row, { records: null, highWatermark: 0, lastStableOffset: 0 });
     return result;
   };
+  return withCall(engine, call);
+}
+
+/** The same engine, whose requests go through `call`. */
+export function withCall(engine: Engine, call: (...request: Parameters<Engine["call"]>) => Promise<unknown>): Engine {
   return new Proxy(engine, {
     get(target, name) {
       const value: unknown = name === "call" ? call : Reflect.get(target, name);

@@ -35,12 +35,18 @@ const FENCED: ReadonlySet<string> = new Set([
   "INVALID_PRODUCER_ID_MAPPING",
   "INVALID_TXN_STATE",
 ]);
-/** The leader has lost the producer's state. The epoch that follows the abort starts afresh. */
+/** The leader has lost the producer's state. The next attempt has a new producer id or epoch. */
 const STATE_LOST: ReadonlySet<string> = new Set(["UNKNOWN_PRODUCER_ID", "OUT_OF_ORDER_SEQUENCE_NUMBER"]);
+
+interface PendingRecord extends ProducerRecord {
+  /** Among the records of the write. */
+  readonly index: number;
+}
 
 export class SourceWriter {
   readonly #options: SourceWriterOptions;
   readonly #producer: Producer;
+  #writeCount = 0;
 
   constructor(options: SourceWriterOptions) {
     const { engine, signal, compression, transactionalId, onRetry, onSkip } = options;
@@ -66,56 +72,59 @@ export class SourceWriter {
   /** Resolves when all records are written or skipped. `offsets` are written in the same transaction. */
   async write(records: readonly RawRecord[], offsets: readonly ProducerRecord[] = []): Promise<Places> {
     const { signal, transactionalId } = this.#options;
-    const nowMs = Date.now();
-    let indexes = await this.#prepareTopics(records);
+    const isTransactional = transactionalId !== undefined;
+    const places = {
+      partitions: new Int32Array(records.length).fill(-1),
+      offsets: new Float64Array(records.length).fill(-1),
+    };
+    let pending = await this.#prepare(records);
     while (!signal.aborted) {
-      const batch = indexes.map((index) => {
-        const record = records[index]!;
-        return record.timestampMs < 0 ? { ...record, timestampMs: nowMs } : record;
-      });
-      if (transactionalId !== undefined) {
+      if (isTransactional) {
         if (this.#producer.transactionPhase !== "ready") await this.#producer.initTransactions();
         this.#producer.beginTransaction();
       }
-      const results = await this.#producer.produceAll([...batch, ...offsets]);
-      const failures = [...results.failures].sort(([a], [b]) => a - b);
-      if (transactionalId === undefined) for (const [, failure] of failures) this.#skipOrThrow(failure);
-      else if (failures.length === 0) await this.#commit();
-      else {
-        const skipped = await this.#abort(failures, batch.length);
-        indexes = indexes.filter((_, at) => !skipped.has(at));
-        continue;
-      }
-      const places = {
-        partitions: new Int32Array(records.length).fill(-1),
-        offsets: new Float64Array(records.length).fill(-1),
-      };
-      indexes.forEach((index, at) => {
+      const results = await this.#producer.produceAll([...pending, ...offsets]);
+      pending.forEach(({ index }, at) => {
         places.partitions[index] = results.partitions[at]!;
         places.offsets[index] = results.offsets[at]!;
       });
-      return places;
+      if (results.failures.size === 0) {
+        if (isTransactional) await this.#commit();
+        return places;
+      }
+      if (isTransactional) await this.#abort(results.failures.values());
+      const skipped = await this.#handleFailures(results.failures, pending.length);
+      pending = pending.filter((_, at) => !skipped.has(at) && (isTransactional || results.failures.has(at)));
     }
     throw new Error("the task stopped before its records were written");
   }
 
-  /** Creates missing topics. Returns the indexes of the records whose partition exists. */
-  async #prepareTopics(records: readonly RawRecord[]): Promise<number[]> {
+  /**
+   * Creates missing topics, and returns the records whose partition exists. Records without a key go to one partition
+   * per write, in turn.
+   */
+  async #prepare(records: readonly RawRecord[]): Promise<PendingRecord[]> {
     const { topicOf } = this.#options;
+    const nowMs = Date.now();
+    const turn = this.#writeCount++;
     const counts = new Map<string, number>();
     const refreshed = new Set<string>();
-    const indexes: number[] = [];
-    for (const [index, { topic, partition }] of records.entries()) {
+    const pending: PendingRecord[] = [];
+    for (const [index, record] of records.entries()) {
+      const { topic, key, value, headers } = record;
       if (!counts.has(topic)) counts.set(topic, (await topicOf(topic)).partitions.length);
-      if (partition !== null && partition >= counts.get(topic)! && !refreshed.has(topic)) {
+      if (record.partition !== null && record.partition >= counts.get(topic)! && !refreshed.has(topic)) {
         refreshed.add(topic);
-        counts.set(topic, (await topicOf(topic, partition)).partitions.length);
+        counts.set(topic, (await topicOf(topic, record.partition)).partitions.length);
       }
       const count = counts.get(topic)!;
-      if (partition === null || partition < count) indexes.push(index);
-      else this.#skip(`${topic} has ${count} partitions, but the record specifies partition ${partition}`);
+      const partition = record.partition ?? (key === null ? turn % count : null);
+      const timestampMs = record.timestampMs < 0 ? nowMs : record.timestampMs;
+      if (partition !== null && partition >= count)
+        this.#skip(`${topic} has ${count} partitions, but the record specifies partition ${partition}`);
+      else pending.push({ index, topic, partition, key, value, headers, timestampMs });
     }
-    return indexes;
+    return pending;
   }
 
   #skip(message: string): void {
@@ -124,44 +133,48 @@ export class SourceWriter {
     onSkip(message);
   }
 
-  /** Only a record that caused its failure is skipped. A missing permission would skip every record (CN33). */
-  #skipOrThrow(failure: Failure): void {
-    checkTopicIsThere(failure);
-    if (isRecordFailure(failure)) return this.#skip(failure.message);
-    const error = new KafkaError(failure);
-    if (!isRetriable(error)) throw error;
-    if (!this.#options.signal.aborted) throw new StartOver(failure.message, RETRY_MS);
-    throw new Error(`the task stopped before its records for ${failure.topic}-${failure.partition} were written`);
-  }
-
   async #commit(): Promise<void> {
     await this.#producer.commitTransaction().catch((error: Error) => {
       throw new StartOver(`the outcome of the last transaction is unknown: ${error.message}`, 0);
     });
   }
 
-  /** Aborts, and returns the records to omit from the next attempt. Indexes from `recordCount` on are offsets. */
-  async #abort(failures: readonly (readonly [number, Failure])[], recordCount: number): Promise<Set<number>> {
-    const { onRetry, signal } = this.#options;
-    const checkNotFenced = ({ error, message }: Failure) => {
-      if (FENCED.has(error)) throw new StartOver(`another worker has taken over this task: ${message}`, FENCED_MS);
-    };
+  async #abort(failures: Iterable<Failure>): Promise<void> {
     // If the abort fails for another reason, initializing the producer for the next attempt aborts too.
     await this.#producer.abortTransaction().catch((error: KafkaError) => checkNotFenced(error.failure));
+    for (const failure of failures) checkNotFenced(failure);
+  }
+
+  /**
+   * Returns the records to omit from the next attempt, or throws if there is to be none. Indexes from `recordCount` on
+   * are offsets.
+   */
+  async #handleFailures(failures: ReadonlyMap<number, Failure>, recordCount: number): Promise<Set<number>> {
+    const { onRetry, signal, transactionalId } = this.#options;
     const skipped = new Set<number>();
-    for (const [index, failure] of failures) {
+    for (const [index, failure] of [...failures].sort(([a], [b]) => a - b)) {
       checkTopicIsThere(failure);
-      checkNotFenced(failure);
+      const error = new KafkaError(failure);
       // Failures of AddPartitionsToTxn name no partition.
-      if (failure.partition === undefined || STATE_LOST.has(failure.error) || isRetriable(new KafkaError(failure))) {
+      const isNotAdded = transactionalId !== undefined && failure.partition === undefined;
+      if (isNotAdded || STATE_LOST.has(failure.error) || isRetriable(error)) {
+        if (signal.aborted && transactionalId === undefined)
+          throw new Error(`the task stopped before its records for ${failure.topic}-${failure.partition} were written`);
         onRetry(failure.message);
         await sleep(RETRY_MS, signal);
+        // Later records may have failed only because this one did, so none of them is skipped now.
         break;
       }
       if (index >= recordCount) throw new Error(`the offset cannot be stored: ${failure.message}`);
-      this.#skipOrThrow(failure);
+      // Only a record that caused its failure is skipped. A missing permission would skip every record (CN33).
+      if (!isRecordFailure(failure)) throw error;
+      this.#skip(failure.message);
       skipped.add(index);
     }
     return skipped;
   }
+}
+
+function checkNotFenced({ error, message }: Failure): void {
+  if (FENCED.has(error)) throw new StartOver(`another worker has taken over this task: ${message}`, FENCED_MS);
 }
