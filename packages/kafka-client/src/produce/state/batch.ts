@@ -51,7 +51,8 @@ export class Batch {
     this.#context = context;
     this.delivery = delivery;
     this.jobs = jobs;
-    this.records = jobs.length === 1 ? jobs[0]!.records : jobs.flatMap((job) => job.records);
+    // `concat` copies in bulk, which `flatMap` does not.
+    this.records = jobs[0]!.records.concat(...jobs.slice(1).map((job) => job.records));
     this.identity = identity;
     this.#createdMs = nowMs;
     this.expiresAtMs = this.#expiry(nowMs);
