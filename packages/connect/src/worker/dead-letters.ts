@@ -8,7 +8,7 @@ import type { RawHeader } from "../thread/record-transfer.ts";
 import type { DeadLetter } from "./task-host.ts";
 import { isTransient } from "./transient-errors.ts";
 
-/** A header is no place for more. */
+/** Limits the size of the stack trace header. */
 const TRACE_MAX = 10_000;
 
 interface Sender {
@@ -16,7 +16,7 @@ interface Sender {
   readonly producer: Producer;
 }
 
-/** Resolves when the record is there, or no topic is named. Where it cannot be written the error says whether to try again: it would be lost. */
+/** Does nothing if no topic is configured. Errors say whether to retry, because the record must not be lost. */
 export async function writeDeadLetter(sender: Sender, letter: DeadLetter): Promise<void> {
   try {
     await write(sender, letter);

@@ -12,18 +12,18 @@ import { StartOver } from "./start-over.ts";
 import type { TaskRoom } from "./task-host.ts";
 import { isRetriable } from "./transient-errors.ts";
 
-/** A source that gives nothing and does not wait is asked again after so long. */
+/** The minimum interval between empty polls. */
 const EMPTY_PAUSE_MS = 100;
-/** Until it is asked again how far it came. */
-const AGAIN_MS = 1_000;
+/** The backoff after a failure to read the offsets. */
+const RETRY_MS = 1_000;
 /** How long a partition that was just added may take to appear in this worker's metadata. */
 const NEW_PARTITION_MS = 2_000;
 const WAITING_MAX = 1_000;
-/** So far apart writes begin while there is always more: a small batch costs every replica more than the records in it. */
+/** The minimum interval between writes, because small batches are expensive for every replica. */
 const GATHER_MS = 50;
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Resolves when it was stopped and all it had is written; rejects with what failed. */
+/** Resolves when the task has stopped and its records are written. */
 export async function runSource(room: TaskRoom): Promise<void> {
   const loop = new SourceLoop(room);
   await loop.run();
@@ -32,7 +32,7 @@ export async function runSource(room: TaskRoom): Promise<void> {
 class SourceLoop {
   readonly #room: TaskRoom;
   readonly #writer: SourceWriter;
-  /** Written, and not kept yet. */
+  /** The offsets of written records, not stored yet. */
   #offsets = new Map<string, readonly [Position, Position]>();
   #flushing: Promise<void> = Promise.resolve();
   /** Polled, and not written yet. */
@@ -44,7 +44,7 @@ class SourceLoop {
   #writing: Promise<void> = Promise.resolve();
   #flushedMs = performance.now();
   #failure: Error | null = null;
-  /** The task wants to know where its records are. */
+  /** Whether the task needs the partitions and offsets of its records. */
   #tellsPlaces = false;
 
   constructor(room: TaskRoom) {
@@ -70,9 +70,9 @@ class SourceLoop {
         if (isMissing()) await untilMetadata(engine, () => !isMissing(), performance.now() + NEW_PARTITION_MS, [name]);
         return engine.topic(name) ?? host.topicOf(framework.topicCreation.specOf(name));
       },
-      onRetry(sentence) {
+      onRetry(message) {
         counters.retries++;
-        counters.lastError = sentence;
+        counters.lastError = message;
       },
       onSkip: framework.pipeline.errors.tolerate ? onSkip : null,
       // The suffix must stay, so that a task fences a predecessor that runs an earlier release.
@@ -106,7 +106,7 @@ class SourceLoop {
     if (this.#failure !== null) throw this.#failure;
   }
 
-  /** Whoever had the task before can write nothing more; then what it kept is what counts. */
+  /** Fences the task's predecessor, then reads the offsets that it stored. */
   async #takeOver(): Promise<void> {
     const { host, spec } = this.#room;
     try {
@@ -116,11 +116,11 @@ class SourceLoop {
       const why = `${spec.connector}-${spec.task} could not read its latest offsets yet: ${(error as Error).message}`;
       if (host.transactions === null) host.log("warn", `${why}; some records may be delivered again`);
       else if (error instanceof KafkaError && !isRetriable(error)) throw error;
-      else throw new StartOver(why, AGAIN_MS);
+      else throw new StartOver(why, RETRY_MS);
     }
   }
 
-  /** The thread is told when there is no time to wait any more. */
+  /** Interrupts the poll when the task stops or pauses. */
   async #poll(): Promise<SourceBatch | null> {
     const { thread, stopping, isPaused, onChange } = this.#room;
     const asked = thread.calls.call("poll", []);
@@ -136,7 +136,7 @@ class SourceLoop {
     this.#room.thread.calls.call("interrupt", []).catch(() => undefined);
   }
 
-  /** Waits only while too much does: what comes during a write goes together in the next. */
+  /** Blocks only if the queue is full. Batches that arrive during a write share the next one. */
   async #take(batch: SourceBatch): Promise<void> {
     this.#waiting.push(batch);
     this.#waitingBytes += batch.encoded.bytes.length;
@@ -144,7 +144,7 @@ class SourceLoop {
     if (this.#waitingBytes > WAITING_BYTES_MAX || this.#waiting.length >= WAITING_MAX) await this.#writing;
   }
 
-  /** Rejects never: what failed ends the next poll. */
+  /** Never rejects: a failure ends the poll loop. */
   async #writeAll(): Promise<void> {
     this.#isWriting = true;
     try {
@@ -193,7 +193,7 @@ class SourceLoop {
         await thread.calls.call("committed", [[...offsets.values()]]);
       } catch (error) {
         if (isRetriable(error)) {
-          // The records are written: the next time will do. What came since counts more.
+          // The records are written, so the next flush is soon enough. Newer offsets take precedence.
           this.#offsets = new Map([...offsets, ...this.#offsets]);
           counters.retries++;
           counters.lastError = `offsets could not be stored: ${(error as Error).message}`;

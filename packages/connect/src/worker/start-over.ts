@@ -5,7 +5,7 @@ import type { Failure } from "@vitrine/kafka-client";
 
 export class StartOver extends Error {
   override readonly name = "StartOver";
-  /** So long it waits whether it is to end: another worker may have it by now. */
+  /** The delay before the restart, during which the task may turn out to be reassigned. */
   readonly afterMs: number;
 
   constructor(message: string, afterMs: number) {
@@ -17,7 +17,7 @@ export class StartOver extends Error {
 const GONE: ReadonlySet<string> = new Set(["UNKNOWN_TOPIC_OR_PARTITION", "UNKNOWN_TOPIC_ID"]);
 const GONE_MS = 1_000;
 
-/** Records were dealt out for the partitions of a topic that is no more; the next of its name may have others. */
+/** Restarts the task if its topic was deleted, because a recreated topic may have other partitions. */
 export function checkTopicIsThere({ error, message }: Failure): void {
   if (GONE.has(error)) throw new StartOver(message, GONE_MS);
 }

@@ -16,7 +16,7 @@ const PAUSE_MS = 100;
 
 export class TopicMaker {
   readonly #engine: Engine;
-  /** Topics that the controller is asked for now; bounded by the requests in flight. */
+  /** Creations in progress, bounded by the requests in flight. */
   readonly #asking = new Map<string, Promise<boolean>>();
 
   constructor(engine: Engine) {
@@ -24,8 +24,8 @@ export class TopicMaker {
   }
 
   /**
-   * The topic to write to, made if need be. Fails at once with the controller's reason, with 404 where creation is off, and with 503 after
-   * `timeoutMs` where nobody could create it. `caller` sends the request, so that the audit log names it.
+   * Creates the topic if necessary. Fails with the controller's reason, with 404 if creation is disabled, or with 503
+   * after `timeoutMs`. `caller` sends the request, so that the audit log names it.
    */
   async topicFor(name: string, timeoutMs: number, caller = this.#engine): Promise<TopicInfo> {
     const engine = this.#engine;
@@ -53,14 +53,14 @@ export class TopicMaker {
     }
   }
 
-  /** True: the topic is there; false: it may be the next time. Fails with the reason where asking again would change nothing. */
+  /** Returns whether the topic exists now. Fails if a retry cannot succeed. */
   async #create(name: string, timeoutMs: number, caller: Engine): Promise<boolean> {
     const engine = this.#engine;
     const hidden = await hiddenTopic(engine, name);
     if (hidden !== null) refuse(problemOf(hidden));
     const setting = "auto.create.topics.enable";
     if ((await new Admin(engine).brokerConfigs([setting])).get(setting)?.value === "false") {
-      // Somebody may have created it by hand a moment ago.
+      // Another client may have just created it.
       if (await untilMetadata(engine, () => engine.topic(name) !== undefined, performance.now() + FRESHNESS_MS, [name]))
         return true;
       rejectAs(

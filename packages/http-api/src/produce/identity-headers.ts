@@ -32,7 +32,7 @@ const NAME_LENGTH_MAX = 255;
 const EPOCH_MAX = 32_767;
 const SEQUENCE_MAX = 0x7fff_ffff;
 
-/** What the headers of a request say; null: nothing, and a repeat is written again. Refuses with 422 what is said by half. */
+/** Returns null if the request has no identity. Rejects an incomplete one with 422. */
 export function writeIdentity(headers: IncomingHttpHeaders, principal: Principal): CallerIdentity | null {
   const key = headers["idempotency-key"]?.toString();
   const id = headers["producer-id"]?.toString();
@@ -43,7 +43,7 @@ export function writeIdentity(headers: IncomingHttpHeaders, principal: Principal
   if (key !== undefined && given > 0) rejectParameter("Producer-Id", "cannot be combined with Idempotency-Key");
   const owner = principalText(principal);
   if (key !== undefined) {
-    // The draft has it in quotes; people leave them out.
+    // The IETF draft requires quotes, but clients often omit them.
     const name = nameOf("Idempotency-Key", key.replace(/^"(.*)"$/, "$1"));
     return { kind: "key", name, producerId: producerIdOf("key", owner, name) };
   }

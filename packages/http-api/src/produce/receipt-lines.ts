@@ -8,9 +8,9 @@ import type { StreamReply } from "../stream-reply.ts";
 import { ReceiptSums } from "./receipt-sums.ts";
 import type { Place, ReceiptSink } from "./receipts.ts";
 
-/** Below the shortest time that clients give a write that does not move on (5 s). */
+/** Below the shortest write timeout of common clients (5 s). */
 const RETRY_TIMEOUT_MS = 2_000;
-/** What the socket is given at once: each piece that it takes is a sign of a reader. */
+/** The size of one socket write. Each completed write shows that the client is reading. */
 const PIECE_CHARACTERS = 64 * 1024;
 
 export class ReceiptLines implements ReceiptSink {
@@ -20,11 +20,11 @@ export class ReceiptLines implements ReceiptSink {
   readonly #unreadBytes: number;
   /** Lines that do not fill a piece yet. */
   #text = "";
-  /** Pieces that the socket has not been given. */
+  /** Pieces not yet written to the socket. */
   #pieces: Buffer[] = [];
   /** Bytes of these pieces. */
   #unread = 0;
-  /** Pieces that the socket took. */
+  /** Completed socket writes. */
   #moves = 0;
   #isWriting = false;
   #sums: ReceiptSums | null = null;
@@ -46,12 +46,12 @@ export class ReceiptLines implements ReceiptSink {
     else this.#add(`${JSON.stringify({ n, error: problem })}\n`);
   }
 
-  /** Sends what was told so far. */
+  /** Sends the buffered receipts. */
   flush(): void {
     if (!this.#isWriting) void this.#write();
   }
 
-  /** Resolves when more may be told: at once, or when the caller has read some of what lies here, or is found not to read. */
+  /** Resolves when the buffer has space, or the client turns out not to be reading. */
   async room(): Promise<void> {
     while (this.#sums === null && this.#unread > this.#unreadBytes && !this.#out.ended) {
       const { promise, resolve } = Promise.withResolvers<void>();
@@ -65,7 +65,7 @@ export class ReceiptLines implements ReceiptSink {
     }
   }
 
-  /** Gives the socket all that is left, and a last line. */
+  /** Writes the remaining receipts and a final line. */
   finish(last: string): void {
     this.#addSums();
     this.#add(last);
@@ -83,7 +83,7 @@ export class ReceiptLines implements ReceiptSink {
     this.#add(lines);
   }
 
-  /** As bytes: the many small texts that a piece is made of take several times its room. */
+  /** Stored as bytes, because a piece's many small strings need several times the memory. */
   #cut(): void {
     if (this.#text === "") return;
     const piece = Buffer.from(this.#text);
@@ -103,7 +103,7 @@ export class ReceiptLines implements ReceiptSink {
       if (!this.#out.write(piece)) await this.#out.drained();
       this.#unread -= piece.length;
       this.#moves += 1;
-      // The caller reads again: the sums follow what it has read, and then each record has its line.
+      // The client is reading again: send the summaries, then resume one line per record.
       if (this.#pieces.length === 0) this.#addSums();
       this.#moved?.();
     }

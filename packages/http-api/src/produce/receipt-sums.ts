@@ -28,7 +28,7 @@ interface RefusedRow extends Row {
 export class ReceiptSums implements ReceiptSink {
   readonly #written: WrittenRow[] = [];
   readonly #refused: RefusedRow[] = [];
-  /** What no longer has room above, by partition. */
+  /** The overflow, by partition. */
   readonly #moreWritten = new Map<number, WrittenRow>();
   #moreRefused: RefusedRow | null = null;
 

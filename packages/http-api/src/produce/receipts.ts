@@ -3,7 +3,7 @@ import type { Problem } from "@vitrine/api";
 import type { ProduceOutcome } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
 
-/** Takes what became of each record. `n` is its number in the body, from 0. */
+/** Receives each record's outcome. `n` is the record's index in the body. */
 export interface ReceiptSink {
   written(n: number, place: Place): void;
   refused(n: number, problem: Problem): void;
@@ -12,40 +12,39 @@ export interface ReceiptSink {
 export interface Place {
   readonly partition: number;
   readonly offset: number;
-  /** Set where the topic stamps records itself. */
+  /** Set if the topic uses LogAppendTime. */
   readonly timestamp: number | null;
 }
 
 /** Records of one body that are sent together to one partition. Their outcome may arrive in parts. */
-export class Fate {
+export class Submission {
   readonly partition: number;
-  /** Records in it. */
   count = 0;
   #whole: ProduceOutcome | null = null;
-  /** Set where it came in parts: by index, the outcome and the record's place among those that share it. */
-  #parts: ({ readonly outcome: ProduceOutcome; readonly place: number } | undefined)[] | null = null;
+  /** If outcomes arrive in parts: each record's outcome, and its position among the records that share it. */
+  #parts: ({ readonly outcome: ProduceOutcome; readonly position: number } | undefined)[] | null = null;
 
   constructor(partition: number) {
     this.partition = partition;
   }
 
   /** `count` records from `index` on share this outcome. */
-  tell(index: number, count: number, outcome: ProduceOutcome): void {
+  onOutcome(index: number, count: number, outcome: ProduceOutcome): void {
     if (count === this.count) {
       this.#whole = outcome;
       return;
     }
     this.#parts ??= [];
-    for (let place = 0; place < count; place++) this.#parts[index + place] = { outcome, place };
+    for (let position = 0; position < count; position++) this.#parts[index + position] = { outcome, position };
   }
 
-  /** False while nothing is known of the record. */
+  /** Returns false if the record has no outcome yet. */
   report(n: number, index: number, sink: ReceiptSink): boolean {
     const part = this.#parts?.[index];
     const outcome = part?.outcome ?? this.#whole;
     if (outcome === null) return false;
     if (outcome.ok) {
-      const offset = outcome.firstOffset + (part?.place ?? index);
+      const offset = outcome.firstOffset + (part?.position ?? index);
       sink.written(n, { partition: this.partition, offset, timestamp: outcome.logAppendTimeMs });
     } else sink.refused(n, problemOf(outcome.failure));
     return true;
@@ -53,8 +52,8 @@ export class Fate {
 }
 
 type Entry =
-  /** `count` records that follow each other in the body and in their fate. */
-  | { readonly n: number; readonly fate: Fate; readonly index: number; count: number }
+  /** `count` records that are adjacent both in the body and in their submission. */
+  | { readonly n: number; readonly submission: Submission; readonly index: number; count: number }
   | { readonly n: number; readonly problem: Problem };
 
 /** Preserves body order: a record is reported only after all earlier records. */
@@ -81,22 +80,27 @@ export class ReceiptBook {
     return this.#count - this.#reported;
   }
 
-  /** The next record of the body is the next one of `fate`. */
-  add(fate: Fate): void {
+  /** The next record of the body is the next one of `submission`. */
+  add(submission: Submission): void {
     const n = this.#count++;
-    const index = fate.count++;
+    const index = submission.count++;
     const last = this.#entries.at(-1);
-    if (last !== undefined && "fate" in last && last.fate === fate && last.index + last.count === index)
+    if (
+      last !== undefined &&
+      "submission" in last &&
+      last.submission === submission &&
+      last.index + last.count === index
+    )
       last.count += 1;
-    else this.#entries.push({ n, fate, index, count: 1 });
+    else this.#entries.push({ n, submission, index, count: 1 });
   }
 
-  /** The next record of the body is none that could be sent. */
+  /** The next record of the body is invalid. */
   addFault(problem: Problem): void {
     this.#entries.push({ n: this.#count++, problem });
   }
 
-  /** Reports all records at the head whose fate is known. */
+  /** Reports all records at the head whose outcome is known. */
   report(): void {
     for (; this.#head < this.#entries.length; this.#head++) {
       const entry = this.#entries[this.#head]!;
@@ -107,16 +111,16 @@ export class ReceiptBook {
       }
       for (; this.#headDone < entry.count; this.#headDone++) {
         const done = this.#headDone;
-        if (!entry.fate.report(entry.n + done, entry.index + done, this.#sink)) return this.#forget();
+        if (!entry.submission.report(entry.n + done, entry.index + done, this.#sink)) return this.#dropReported();
         this.#reported += 1;
       }
       this.#headDone = 0;
     }
-    this.#forget();
+    this.#dropReported();
   }
 
-  /** Reported entries are let go in bulk, so that the list stays as long as what is in flight. */
-  #forget(): void {
+  /** Drops reported entries in bulk, which bounds the list by the records in flight. */
+  #dropReported(): void {
     if (this.#head <= 4_096 && this.#head < this.#entries.length) return;
     this.#entries = this.#entries.slice(this.#head);
     this.#head = 0;

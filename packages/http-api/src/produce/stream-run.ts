@@ -10,23 +10,22 @@ import { type NewRecord, type Producer, recordCheck, sizeOf } from "@vitrine/kaf
 import { foreseenProblem, problemOf } from "@vitrine/operations";
 import type { RecordCutter } from "../body/record-cutter.ts";
 import type { RequestContext } from "../options.ts";
-import { Fate, ReceiptBook } from "./receipts.ts";
+import { Submission, ReceiptBook } from "./receipts.ts";
 import type { ReceiptSink } from "./receipts.ts";
 import { partitionFor, type WriteOptions } from "./write-options.ts";
 
 const PENDING_RECORDS_MAX = 200_000;
 
-/** Who takes the receipts. */
 export interface StreamReceipts extends ReceiptSink {
-  /** Called when something was told. */
+  /** Called after receipts were added. */
   flush?(): void;
-  /** Resolves when more may be told. */
+  /** Resolves when more receipts may be added. */
   room?(): Promise<void>;
 }
 
 /** Records of one chunk that go to one partition. */
 interface Run {
-  readonly fate: Fate;
+  readonly submission: Submission;
   readonly records: NewRecord[];
 }
 
@@ -40,7 +39,7 @@ export class StreamRun<Piece> {
   readonly #book: ReceiptBook;
   #inFlightBytes = 0;
   #inFlightRecords = 0;
-  #moved: (() => void) | null = null;
+  #onProgress: (() => void) | null = null;
 
   constructor(context: RequestContext, producer: Producer, write: StreamWrite<Piece>, receipts: StreamReceipts) {
     this.#context = context;
@@ -55,7 +54,7 @@ export class StreamRun<Piece> {
     return this.#book.count;
   }
 
-  /** Resolves when the body has ended and what became of each record is told. */
+  /** Resolves when the body has ended and every record has its receipt. */
   async read(request: FastifyRequest): Promise<void> {
     const { limits } = this.#context;
     const { cutter } = this.#write.source;
@@ -79,27 +78,27 @@ export class StreamRun<Piece> {
     const topic = this.#context.engine.topicById(this.#write.topic.topicId) ?? this.#write.topic;
     const check = recordCheck(topic);
     const nowMs = Date.now();
-    /** Of records that may go anywhere: chosen once, so that those of one chunk share a batch. */
-    let anywhere: number | null = null;
+    /** Chosen once, so that a chunk's records without a key share a batch. */
+    let sticky: number | null = null;
     let run: Run | undefined;
     for (const piece of pieces) {
       try {
         const parsed = source.parse(piece, nowMs);
         if (parsed === null) continue;
         const { record } = parsed;
-        const wrong = check(record);
-        if (wrong !== null) {
-          this.#book.addFault(problemOf(wrong));
+        const failure = check(record);
+        if (failure !== null) {
+          this.#book.addFault(problemOf(failure));
           continue;
         }
-        const asked = parsed.partition ?? options.partition;
+        const requested = parsed.partition ?? options.partition;
         const partition =
-          asked === null && record.key === null
-            ? (anywhere ??= partitionFor(this.#producer, topic, record, null))
-            : partitionFor(this.#producer, topic, record, asked);
-        if (run?.fate.partition !== partition) run = runs.get(partition);
-        if (run === undefined) runs.set(partition, (run = { fate: new Fate(partition), records: [] }));
-        this.#book.add(run.fate);
+          requested === null && record.key === null
+            ? (sticky ??= partitionFor(this.#producer, topic, record, null))
+            : partitionFor(this.#producer, topic, record, requested);
+        if (run?.submission.partition !== partition) run = runs.get(partition);
+        if (run === undefined) runs.set(partition, (run = { submission: new Submission(partition), records: [] }));
+        this.#book.add(run.submission);
         run.records.push(record);
       } catch (error) {
         const problem = foreseenProblem(error);
@@ -108,33 +107,33 @@ export class StreamRun<Piece> {
       }
     }
     for (const one of runs.values()) this.#send(one);
-    this.#tell();
+    this.#reportReceipts();
   }
 
-  #send({ fate, records }: Run): void {
+  #send({ submission, records }: Run): void {
     const bytes = sizeOf(records);
     const { topic, options } = this.#write;
     const { acks, timeoutMs } = options;
     let left = records.length;
     this.#inFlightBytes += bytes;
     this.#inFlightRecords += left;
-    const delivery = { topic, partition: fate.partition, acks, timeoutMs };
+    const delivery = { topic, partition: submission.partition, acks, timeoutMs };
     this.#producer.sendEach(delivery, records, (index, count, outcome) => {
-      fate.tell(index, count, outcome);
+      submission.onOutcome(index, count, outcome);
       left -= count;
       this.#inFlightRecords -= count;
       if (left === 0) this.#inFlightBytes -= bytes;
-      this.#tell();
-      this.#moved?.();
+      this.#reportReceipts();
+      this.#onProgress?.();
     });
   }
 
-  #tell(): void {
+  #reportReceipts(): void {
     this.#book.report();
     this.#receipts.flush?.();
   }
 
-  /** Reads on when the bytes in flight, the queue of the process and the unread receipts are below their bounds. */
+  /** Resolves when the bytes in flight, the produce buffer and the unread receipts are below their limits. */
   async #room(): Promise<void> {
     await this.#producer.budget.room();
     while (this.#inFlightBytes > this.#context.limits.streamInFlightBytes || this.#book.pending > PENDING_RECORDS_MAX)
@@ -144,9 +143,9 @@ export class StreamRun<Piece> {
 
   async #next(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#moved = resolve;
+    this.#onProgress = resolve;
     await promise;
-    this.#moved = null;
+    this.#onProgress = null;
   }
 
   #tooLong(limit: number): Problem {
@@ -165,7 +164,7 @@ export class StreamRun<Piece> {
     throw error;
   }
 
-  /** A fault of the whole body that showed only after some records. */
+  /** An error of the whole body, detected after some of its records. */
   #afterRecords(problem: Problem): Problem {
     if (this.records === 0) return problem;
     const detail = `${problem.detail}; the preceding records were produced as their receipts show`;
@@ -188,6 +187,6 @@ export interface StreamWrite<Piece> {
 /** How one body becomes records. */
 export interface StreamSource<Piece> {
   readonly cutter: RecordCutter<Piece>;
-  /** A record of the body, which came at `nowMs`; null: nothing (a blank line of NDJSON). Throws ProblemError for a faulty one. */
+  /** Returns null for a blank NDJSON line. Throws a `ProblemError` for an invalid record. */
   readonly parse: (piece: Piece, nowMs: number) => { record: NewRecord; partition: number | null } | null;
 }

@@ -69,7 +69,7 @@ function sendTotals(
   });
 }
 
-/** The body was not read to its end: the caller gets the whole reply before the connection ends, if it has to. */
+/** If the body was not read completely, the whole response is sent before the connection closes. */
 async function endEarly(out: StreamReply, body: IncomingMessage): Promise<void> {
   if (out.staysOpen) out.end();
   const whole = await discardRest(body);

@@ -2,9 +2,9 @@
 import type { Problem, ProducedRange } from "@vitrine/api";
 import type { Place, ReceiptSink } from "./receipts.ts";
 
-/** Ranges per partition; other writers cut them. Beyond it the last one is stretched. */
+/** Ranges per partition, which other producers split. Beyond this, the last range is extended. */
 const RANGES_MAX = 1_000;
-/** Failures that are told; the rest is counted. */
+/** Further failures are only counted. */
 const FAILURES_MAX = 20;
 
 type Range = { -readonly [Member in keyof ProducedRange]: ProducedRange[Member] };

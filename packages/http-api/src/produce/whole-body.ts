@@ -18,7 +18,7 @@ export interface WholeWrite {
   readonly topic: TopicInfo;
   readonly options: WriteOptions;
   readonly records: readonly Envelope[];
-  /** Who writes, so that a request that comes again writes nothing; null: nobody said. */
+  /** If set, a repeated request writes nothing. */
   readonly identity: CallerIdentity | null;
 }
 
@@ -106,12 +106,12 @@ function rangeOf(
     partition,
     first_offset: outcome.firstOffset,
     last_offset: outcome.firstOffset + records.length - 1,
-    // Of a request that was taken before its first coming has the times.
+    // The records of a duplicate request have the timestamps of its first attempt.
     timestamp: outcome.duplicate ? null : (outcome.logAppendTimeMs ?? records.at(-1)!.timestampMs),
   };
 }
 
-/** When all failed: the problem with the most doubt about effects, so that nobody repeats by mistake. */
+/** If all partitions failed, an unknown outcome takes precedence, so that clients do not retry by mistake. */
 function worst(failures: readonly (Problem & { records: number })[]): Problem {
   return failures.find((problem) => problem.side_effects !== "none") ?? failures[0]!;
 }

@@ -96,7 +96,7 @@ export function writeOptions(query: Static<typeof WriteQuery>): WriteOptions {
   };
 }
 
-/** Partition of one record: asked for, by key as the Java client does, or the topic's sticky one of this moment. */
+/** The requested partition, else the key's as in the Java client, else the sticky one. */
 export function partitionFor(
   producer: Producer,
   topic: TopicInfo,
