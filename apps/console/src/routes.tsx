@@ -1,4 +1,4 @@
-import { createRootRoute, createRoute, createRouter, Outlet } from "@tanstack/react-router";
+import { createRootRoute, createRoute, createRouter, Outlet, type RouteComponent } from "@tanstack/react-router";
 import { BrokersPage } from "./features/brokers/brokers-page.tsx";
 import { ClientsPage } from "./features/clients/clients-page.tsx";
 import { EventsPage } from "./features/events/events-page.tsx";
@@ -15,6 +15,19 @@ import { root as basepath } from "./url/root.ts";
 import { parseSearch, stringifySearch, textsOf } from "./url/search.ts";
 import type { Search } from "./url/search.ts";
 
+const LiveMapPage = laterPage(() => import("./features/live-map/live-map-page.tsx"), "LiveMapPage");
+const TopicPage = laterPage(() => import("./features/topic/topic-page.tsx"), "TopicPage");
+const MicroscopePage = laterPage(() => import("./features/microscope/microscope-page.tsx"), "MicroscopePage");
+const GroupPage = laterPage(() => import("./features/group/group-page.tsx"), "GroupPage");
+const SchemasPage = laterPage(() => import("./features/schemas/schemas-page.tsx"), "SchemasPage");
+const SubjectPage = laterPage(() => import("./features/schemas/subject-page.tsx"), "SubjectPage");
+const TransactionsPage = laterPage(() => import("./features/transactions/transactions-page.tsx"), "TransactionsPage");
+const ConnectorsPage = laterPage(() => import("./features/connect/connectors-page.tsx"), "ConnectorsPage");
+const ReassignPage = laterPage(() => import("./features/reassign/reassign-page.tsx"), "ReassignPage");
+const LabPage = laterPage(() => import("./features/lab/lab-page.tsx"), "LabPage");
+const ActionsPage = laterPage(() => import("./features/actions/actions-page.tsx"), "ActionsPage");
+const SettingsPage = laterPage(() => import("./features/settings/settings-page.tsx"), "SettingsPage");
+
 /** Everything lives under /c/:id, so that no route ever meets an API collection (/topics, /brokers, ...). */
 const root = createRootRoute({ component: Outlet, notFoundComponent: NotFound });
 const start = createRoute({ getParentRoute: () => root, path: "/", component: ToTheCluster });
@@ -25,99 +38,35 @@ const cluster = createRoute({
   validateSearch: (search: Record<string, unknown>): Search => textsOf(search),
   search: { middlewares: [keepMoment] },
 });
-const overview = createRoute({ getParentRoute: () => cluster, path: "/", component: OverviewPage });
-const liveMap = createRoute({
-  getParentRoute: () => cluster,
-  path: "/live",
-  component: laterPage(() => import("./features/live-map/live-map-page.tsx"), "LiveMapPage"),
-});
-const topics = createRoute({ getParentRoute: () => cluster, path: "/topics", component: TopicsPage });
-const topic = createRoute({
-  getParentRoute: () => cluster,
-  path: "/topics/$topic",
-  component: laterPage(() => import("./features/topic/topic-page.tsx"), "TopicPage"),
-});
-const partition = createRoute({
-  getParentRoute: () => cluster,
-  path: "/topics/$topic/p/$partition",
-  component: laterPage(() => import("./features/microscope/microscope-page.tsx"), "MicroscopePage"),
-});
-const groups = createRoute({ getParentRoute: () => cluster, path: "/groups", component: GroupsPage });
-const group = createRoute({
-  getParentRoute: () => cluster,
-  path: "/groups/$group",
-  component: laterPage(() => import("./features/group/group-page.tsx"), "GroupPage"),
-});
-const schemas = createRoute({
-  getParentRoute: () => cluster,
-  path: "/schemas",
-  component: laterPage(() => import("./features/schemas/schemas-page.tsx"), "SchemasPage"),
-});
-const schemaSubject = createRoute({
-  getParentRoute: () => cluster,
-  path: "/schemas/$subject",
-  component: laterPage(() => import("./features/schemas/subject-page.tsx"), "SubjectPage"),
-});
-const transactions = createRoute({
-  getParentRoute: () => cluster,
-  path: "/transactions",
-  component: laterPage(() => import("./features/transactions/transactions-page.tsx"), "TransactionsPage"),
-});
-const connectors = createRoute({
-  getParentRoute: () => cluster,
-  path: "/connectors",
-  component: laterPage(() => import("./features/connect/connectors-page.tsx"), "ConnectorsPage"),
-});
-const clients = createRoute({ getParentRoute: () => cluster, path: "/clients", component: ClientsPage });
-const brokers = createRoute({ getParentRoute: () => cluster, path: "/brokers", component: BrokersPage });
-const broker = createRoute({ getParentRoute: () => cluster, path: "/brokers/$broker", component: BrokersPage });
-const quorum = createRoute({ getParentRoute: () => cluster, path: "/quorum", component: QuorumPage });
-const reassignments = createRoute({
-  getParentRoute: () => cluster,
-  path: "/reassignments",
-  component: laterPage(() => import("./features/reassign/reassign-page.tsx"), "ReassignPage"),
-});
-const events = createRoute({ getParentRoute: () => cluster, path: "/events", component: EventsPage });
-const lab = createRoute({
-  getParentRoute: () => cluster,
-  path: "/lab",
-  component: laterPage(() => import("./features/lab/lab-page.tsx"), "LabPage"),
-});
-const actions = createRoute({
-  getParentRoute: () => cluster,
-  path: "/actions",
-  component: laterPage(() => import("./features/actions/actions-page.tsx"), "ActionsPage"),
-});
-const settings = createRoute({
-  getParentRoute: () => cluster,
-  path: "/settings",
-  component: laterPage(() => import("./features/settings/settings-page.tsx"), "SettingsPage"),
-});
+
+function page<Path extends string>(path: Path, component: RouteComponent) {
+  return createRoute({ getParentRoute: () => cluster, path, component });
+}
 
 export const router = createRouter({
   routeTree: root.addChildren([
     start,
     cluster.addChildren([
-      overview,
-      liveMap,
-      topics,
-      topic,
-      partition,
-      groups,
-      group,
-      transactions,
-      connectors,
-      schemas,
-      schemaSubject,
-      clients,
-      brokers,
-      broker,
-      quorum,
-      reassignments,
-      events,
-      lab,
-      actions,
-      settings,
+      page("/", OverviewPage),
+      page("/live", LiveMapPage),
+      page("/topics", TopicsPage),
+      page("/topics/$topic", TopicPage),
+      page("/topics/$topic/p/$partition", MicroscopePage),
+      page("/groups", GroupsPage),
+      page("/groups/$group", GroupPage),
+      page("/transactions", TransactionsPage),
+      page("/connectors", ConnectorsPage),
+      page("/schemas", SchemasPage),
+      page("/schemas/$subject", SubjectPage),
+      page("/clients", ClientsPage),
+      page("/brokers", BrokersPage),
+      page("/brokers/$broker", BrokersPage),
+      page("/quorum", QuorumPage),
+      page("/reassignments", ReassignPage),
+      page("/events", EventsPage),
+      page("/lab", LabPage),
+      page("/actions", ActionsPage),
+      page("/settings", SettingsPage),
     ]),
   ]),
   basepath: basepath || "/",
