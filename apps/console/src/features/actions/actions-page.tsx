@@ -9,10 +9,11 @@ import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { Page } from "../../shell/page.tsx";
-import { DataTable, type Column } from "../../ui/table/data-table.tsx";
+import { type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch, FilterSelect } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { MapTable } from "../../ui/table/map-table.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { ActionDrawer } from "./action-drawer.tsx";
 import { actionSentence, actionTitle, actionLabels, softwareInShort } from "./action-labels.ts";
@@ -34,8 +35,6 @@ export function ActionsPage() {
   const type = search["action"] ?? "";
   const shown = useMemo(() => all.filter((row) => passes(row, { type, name, by })), [all, type, name, by]);
   const rows = useMemo(() => new Map(shown.map((row) => [String(row.id), row])), [shown]);
-  const useAction = useMemo(() => (id: string) => rows.get(id), [rows]);
-  const keys = useMemo(() => [...rows.keys()], [rows]);
   const open = all.find((row) => String(row.id) === search["entry"]);
   return (
     <Page
@@ -82,7 +81,7 @@ export function ActionsPage() {
         />
       </FilterBar>
       <Panel flush>
-        {keys.length === 0 ? (
+        {rows.size === 0 ? (
           <EmptyState
             icon={History}
             title={titleOf(log, all.length)}
@@ -94,12 +93,11 @@ export function ActionsPage() {
                 "with the old and new values."}
           </EmptyState>
         ) : (
-          <DataTable
+          <MapTable
             label="Audit log"
             testId="action-table"
             columns={columns}
-            keys={keys}
-            useRow={useAction}
+            rows={rows}
             rowTestId={() => "action-row"}
             selected={search["entry"] ?? null}
             onActivate={(entry) => change({ entry }, { push: true })}

@@ -1,7 +1,8 @@
 import type { LeaderMove, PartitionLoss } from "@vitrine/api";
 import { ArrowRight } from "lucide-react";
 import { useMemo } from "react";
-import { DataTable, type Column } from "../../ui/table/data-table.tsx";
+import { type Column } from "../../ui/table/data-table.tsx";
+import { MapTable } from "../../ui/table/map-table.tsx";
 
 interface Change {
   readonly name: string;
@@ -23,17 +24,14 @@ export function MovesTable({ moves, below }: { moves: readonly LeaderMove[]; bel
     }
     return byName;
   }, [moves, below]);
-  const keys = useMemo(() => [...changes.keys()], [changes]);
-  const useChange = useMemo(() => (key: string) => changes.get(key), [changes]);
-  if (keys.length === 0) return null;
+  if (changes.size === 0) return null;
   return (
     <div className="overflow-hidden rounded-md border border-line">
-      <DataTable
+      <MapTable
         label="Affected partitions"
         testId="preflight-table"
         columns={columns}
-        keys={keys}
-        useRow={useChange}
+        rows={changes}
         rowTestId={(key) => `preflight-${key}`}
         height="15rem"
       />

@@ -1,13 +1,14 @@
 import { Plug, Plus } from "lucide-react";
-import { useMemo, useState } from "react";
+import { useState } from "react";
 import { useReadOnlyReason } from "../../clusters/read-only.tsx";
 import { formatInteger, formatRate, plural, unknown } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
-import { DataTable, type Column } from "../../ui/table/data-table.tsx";
+import { type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { MapTable } from "../../ui/table/map-table.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { connectLine } from "./connect-http.ts";
 import { ConnectorDrawer } from "./connector-drawer.tsx";
@@ -23,8 +24,6 @@ export function ConnectorsPage() {
   const rows = connectors.data;
   const isReadOnly = useReadOnlyReason() !== null;
   const [edited, setEdited] = useState<ConnectorRow | "new" | null>(null);
-  const keys = useMemo(() => [...(rows?.keys() ?? [])], [rows]);
-  const useConnector = useMemo(() => (name: string) => rows?.get(name), [rows]);
   const open = rows?.get(search["connector"] ?? "");
   return (
     <Page
@@ -45,7 +44,7 @@ export function ConnectorsPage() {
       }
     >
       <Panel flush>
-        {keys.length === 0 ? (
+        {rows === undefined || rows.size === 0 ? (
           <EmptyState
             icon={Plug}
             title={isReadOnly ? "Kafka Connect is disabled" : titleOf(connectors)}
@@ -59,12 +58,11 @@ export function ConnectorsPage() {
                 : "Source connectors import records from files, databases and other systems. Sink connectors export them."}
           </EmptyState>
         ) : (
-          <DataTable
+          <MapTable
             label="Connectors"
             testId="connector-table"
             columns={columns}
-            keys={keys}
-            useRow={useConnector}
+            rows={rows}
             rowTestId={(name) => `connector-${name}`}
             selected={search["connector"] ?? null}
             onActivate={(connector) => change({ connector }, { push: true })}

@@ -2,7 +2,7 @@ import type { GroupFields, ResetOffset, ResetOffsetsBody } from "@vitrine/api";
 import { useMutation } from "@tanstack/react-query";
 import { ArrowRight } from "lucide-react";
 import type { FormEvent } from "react";
-import { useMemo, useState } from "react";
+import { useState } from "react";
 import { formatInteger, plural, unknown } from "../../format/numbers.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { usePreference } from "../../prefs/preferences.ts";
@@ -12,10 +12,11 @@ import { explain } from "../../rest/problem-error.ts";
 import { useAct } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { DataTable, type Column } from "../../ui/table/data-table.tsx";
+import { type Column } from "../../ui/table/data-table.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { Status } from "../../ui/status.tsx";
+import { partitionColumn, PartitionTable } from "../../ui/table/partition-table.tsx";
 import { TopicScopeFields } from "../../ui/topic-scope-fields.tsx";
 import { oneOf } from "../../url/search.ts";
 import { blankReset, checkReset, resetBody, resetCommand, resetTargets, understoodReset } from "./reset-request.ts";
@@ -209,22 +210,16 @@ export function occupiedText(group: string, members: number): string {
 }
 
 function PreviewTable({ partitions }: { partitions: readonly ResetOffset[] }) {
-  const byName = useMemo(() => new Map(partitions.map((row) => [`${row.topic}/${row.partition}`, row])), [partitions]);
-  const keys = useMemo(() => [...byName.keys()], [byName]);
-  const useMove = useMemo(() => (key: string) => byName.get(key), [byName]);
   return (
-    <div className="overflow-hidden rounded-md border border-line">
-      <DataTable
-        label="Offset changes"
-        testId="reset-offsets-table"
-        columns={previewColumns}
-        keys={keys}
-        useRow={useMove}
-        rowTestId={(key) => `reset-${key.replace("/", "-")}`}
-        height="15rem"
-        empty="The group has no committed offsets in this selection, so nothing would change."
-      />
-    </div>
+    <PartitionTable
+      label="Offset changes"
+      testId="reset-offsets-table"
+      columns={previewColumns}
+      partitions={partitions}
+      rowPrefix="reset"
+      height="15rem"
+      empty="The group has no committed offsets in this selection, so nothing would change."
+    />
   );
 }
 
@@ -240,13 +235,7 @@ function effectOf({ before, after }: ResetOffset): string {
 }
 
 const previewColumns: readonly Column<ResetOffset>[] = [
-  {
-    id: "name",
-    header: "Partition",
-    min: 80,
-    grow: 1,
-    cell: (move) => <span className="font-medium">{`${move.topic}-${move.partition}`}</span>,
-  },
+  partitionColumn(80),
   {
     id: "move",
     header: "Committed",

@@ -1,20 +1,14 @@
 import type { PlannedPartition, ReassignmentPlan } from "@vitrine/api";
-import { useMemo } from "react";
 import { formatBytes } from "../../format/numbers.ts";
-import { DataTable, type Column } from "../../ui/table/data-table.tsx";
+import { type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
+import { partitionColumn, PartitionTable } from "../../ui/table/partition-table.tsx";
 import { BrokerShares } from "./broker-shares.tsx";
 import { ReplicaChange } from "./replica-change.tsx";
 
 /** A reassignment plan, per broker and per partition. */
 export function PlanView({ plan }: { plan: ReassignmentPlan }) {
   const { text, bytes, brokers, risks } = plan.effect;
-  const byKey = useMemo(
-    () => new Map(plan.partitions.map((row) => [`${row.topic}/${row.partition}`, row])),
-    [plan.partitions],
-  );
-  const keys = useMemo(() => [...byKey.keys()], [byKey]);
-  const usePlanned = useMemo(() => (key: string) => byKey.get(key), [byKey]);
   return (
     <div className="flex flex-col gap-4" data-testid="reassign-plan">
       <p className="text-sm" role="status">
@@ -34,18 +28,15 @@ export function PlanView({ plan }: { plan: ReassignmentPlan }) {
         </ul>
       )}
       <BrokerShares brokers={brokers} />
-      {keys.length > 0 && (
-        <div className="overflow-hidden rounded-md border border-line">
-          <DataTable
-            label="Affected partitions"
-            testId="reassign-table"
-            columns={columns}
-            keys={keys}
-            useRow={usePlanned}
-            rowTestId={(key) => `reassign-${key.replace("/", "-")}`}
-            height="20rem"
-          />
-        </div>
+      {plan.partitions.length > 0 && (
+        <PartitionTable
+          label="Affected partitions"
+          testId="reassign-table"
+          columns={columns}
+          partitions={plan.partitions}
+          rowPrefix="reassign"
+          height="20rem"
+        />
       )}
     </div>
   );
@@ -63,13 +54,7 @@ const riskLabels: Record<ReassignmentPlan["effect"]["risks"][number]["kind"], st
 };
 
 const columns: readonly Column<PlannedPartition>[] = [
-  {
-    id: "name",
-    header: "Partition",
-    min: 100,
-    grow: 1,
-    cell: ({ topic, partition }) => <span className="font-medium">{`${topic}-${partition}`}</span>,
-  },
+  partitionColumn(100),
   {
     id: "replicas",
     header: "Replicas",

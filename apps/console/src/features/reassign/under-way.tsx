@@ -1,7 +1,6 @@
 import type { PartitionUnderWay, ReassignmentsUnderWay } from "@vitrine/api";
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { Undo2 } from "lucide-react";
-import { useMemo } from "react";
 import { formatByteRate, formatBytes, plural, unknown } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
 import { curl } from "../../rest/curl.ts";
@@ -9,8 +8,9 @@ import { http } from "../../rest/http.ts";
 import { useAct } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { DataTable, type Column } from "../../ui/table/data-table.tsx";
+import { type Column } from "../../ui/table/data-table.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { partitionColumn, PartitionTable } from "../../ui/table/partition-table.tsx";
 import { ReplicaChange } from "./replica-change.tsx";
 
 /** Polls the reassignments, every second while any is in progress. No live view has their sizes. */
@@ -26,9 +26,6 @@ export function useUnderWay(): UseQueryResult<ReassignmentsUnderWay> {
 /** What moves, how far it is, and the way back. Nothing where nothing moves. */
 export function UnderWay({ answer }: { answer: UseQueryResult<ReassignmentsUnderWay> }) {
   const { data } = answer;
-  const rows = useMemo(() => new Map(data?.data.map((row) => [`${row.topic}/${row.partition}`, row])), [data]);
-  const keys = useMemo(() => [...rows.keys()], [rows]);
-  const useMoving = useMemo(() => (key: string) => rows.get(key), [rows]);
   const cancel = useAct({
     refresh: ["reassignments"],
     act: () => http.cancelReassignments(),
@@ -63,16 +60,13 @@ export function UnderWay({ answer }: { answer: UseQueryResult<ReassignmentsUnder
             <p className="text-sm num" data-testid="reassign-left">
               {remainingLabel(data)}
             </p>
-            <div className="overflow-hidden rounded-md border border-line">
-              <DataTable
-                label="Reassignments in progress"
-                columns={columns}
-                keys={keys}
-                useRow={useMoving}
-                rowTestId={(key) => `moving-${key.replace("/", "-")}`}
-                height="16rem"
-              />
-            </div>
+            <PartitionTable
+              label="Reassignments in progress"
+              columns={columns}
+              partitions={data.data}
+              rowPrefix="moving"
+              height="16rem"
+            />
           </>
         ) : (
           <p className="text-sm text-ink-2">
@@ -104,13 +98,7 @@ function remainingLabel({
 }
 
 const columns: readonly Column<PartitionUnderWay>[] = [
-  {
-    id: "name",
-    header: "Partition",
-    min: 80,
-    grow: 1,
-    cell: ({ topic, partition }) => <span className="font-medium">{`${topic}-${partition}`}</span>,
-  },
+  partitionColumn(80),
   {
     id: "replicas",
     header: "Replicas",

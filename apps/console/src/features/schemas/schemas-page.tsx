@@ -9,10 +9,11 @@ import { readSubjects, registerPath, type SchemaVersion } from "../../rest/schem
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
-import { type Column, DataTable } from "../../ui/table/data-table.tsx";
+import { type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { MapTable } from "../../ui/table/map-table.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { CompatibilityDialog, useOwnConfig } from "./compatibility-dialog.tsx";
 import { CreateSchemaDialog } from "./create-schema-dialog.tsx";
@@ -39,13 +40,11 @@ export function SchemasPage() {
     () => new Map(all.filter(({ subject }) => subject.includes(wanted)).map((row) => [row.subject, row])),
     [all, wanted],
   );
-  const useSubject = useMemo(() => (subject: string) => rows.get(subject), [rows]);
-  const keys = useMemo(() => [...rows.keys()], [rows]);
   return (
     <Page
       title="Schemas"
       documentTitle="Schemas"
-      meta={<span data-testid="schema-count">{shownOf(keys.length, read.data?.length ?? null, "subject")}</span>}
+      meta={<span data-testid="schema-count">{shownOf(rows.size, read.data?.length ?? null, "subject")}</span>}
       actions={
         <>
           <Button act onClick={() => setDialog("compatibility")} data-testid="schema-default-compatibility">
@@ -74,7 +73,7 @@ export function SchemasPage() {
         />
       </FilterBar>
       <Panel flush>
-        {keys.length === 0 ? (
+        {rows.size === 0 ? (
           <EmptyState
             icon={FileCode2}
             testId="no-schemas"
@@ -98,12 +97,11 @@ export function SchemasPage() {
               : "Serializers register their schemas here automatically. You can also create one."}
           </EmptyState>
         ) : (
-          <DataTable
+          <MapTable
             label="Subjects"
             testId="schema-table"
             columns={columns}
-            keys={keys}
-            useRow={useSubject}
+            rows={rows}
             rowTestId={(subject) => `schema-${subject}`}
             onActivate={(subject) => void navigate({ to: "/c/$id/schemas/$subject", params: { id, subject } })}
           />

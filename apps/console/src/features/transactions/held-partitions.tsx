@@ -1,8 +1,9 @@
 import type { HeldPartition, TransactionFields } from "@vitrine/api";
 import { useMemo } from "react";
 import { formatInteger } from "../../format/numbers.ts";
-import { DataTable, type Column } from "../../ui/table/data-table.tsx";
+import { type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
+import { MapTable } from "../../ui/table/map-table.tsx";
 import { useLasting } from "../../ui/use-lasting.ts";
 import { holdersOf } from "./holders.ts";
 import type { Holder } from "./holders.ts";
@@ -32,15 +33,12 @@ export function HeldPartitions({
       ]),
     );
   }, [held, transactions]);
-  const keys = useMemo(() => [...cells.keys()], [cells]);
-  const useCell = useMemo(() => (key: string) => cells.get(key), [cells]);
   return (
-    <DataTable
+    <MapTable
       label="Blocked partitions"
       testId="held-table"
       columns={columns}
-      keys={keys}
-      useRow={useCell}
+      rows={cells}
       rowTestId={(key) => `held-${key.replace("/", "-")}`}
       onActivate={onActivate}
       height="20rem"

@@ -29,7 +29,7 @@ export interface Column<T> {
   cell(row: T): ReactNode;
 }
 
-interface DataTableProps<T> {
+export interface DataTableProps<T> {
   label: string;
   columns: readonly Column<T>[];
   /** Keys of the rows in order; one is rendered by `useRow`. */

@@ -12,11 +12,12 @@ import { http } from "../../../rest/http.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { useClusterId } from "../../../shell/cluster-id.ts";
 import { Button } from "../../../ui/button.tsx";
-import { DataTable, type Column } from "../../../ui/table/data-table.tsx";
+import { type Column } from "../../../ui/table/data-table.tsx";
 import { EmptyState } from "../../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch, FilterSwitch } from "../../../ui/filter-bar.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { Tag } from "../../../ui/status.tsx";
+import { MapTable } from "../../../ui/table/map-table.tsx";
 import { useViewState } from "../../../url/use-search.ts";
 import { EditConfigDialog } from "./edit-config-dialog.tsx";
 import { CommonSettings } from "./common-settings.tsx";
@@ -50,8 +51,6 @@ export function ConfigTab({ topic }: { topic: string }) {
     [config.data, text, own],
   );
   const byName = useMemo(() => new Map(shown.map((entry) => [entry.name, entry])), [shown]);
-  const keys = useMemo(() => [...byName.keys()], [byName]);
-  const useEntry = useMemo(() => (name: string) => byName.get(name), [byName]);
   const columns = useMemo(() => columnsFor(setEditing), []);
   if (config.isError)
     return (
@@ -85,18 +84,17 @@ export function ConfigTab({ topic }: { topic: string }) {
           onChange={(only) => change({ own: only ? "1" : undefined })}
           testId="config-own"
         />
-        <span className="text-xs text-ink-3">{plural(keys.length, "setting")}</span>
+        <span className="text-xs text-ink-3">{plural(byName.size, "setting")}</span>
         <Link to="/c/$id/actions" params={{ id }} search={{ name: topic }} className="link ml-auto text-sm">
           Change history
         </Link>
       </FilterBar>
       <Panel flush>
-        <DataTable
+        <MapTable
           label={`Configuration of ${topic}`}
           testId="config-table"
           columns={columns}
-          keys={keys}
-          useRow={useEntry}
+          rows={byName}
           rowTestId={(name) => `config-${name}`}
           empty={
             config.isPending

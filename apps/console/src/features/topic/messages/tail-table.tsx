@@ -4,8 +4,9 @@ import { formatBytes, formatInteger } from "../../../format/numbers.ts";
 import { formatTime } from "../../../format/time.ts";
 import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
-import { DataTable, type Column } from "../../../ui/table/data-table.tsx";
+import { type Column } from "../../../ui/table/data-table.tsx";
 import { Tag } from "../../../ui/status.tsx";
+import { MapTable } from "../../../ui/table/map-table.tsx";
 import { useAttention } from "../../../ui/table/use-attention.ts";
 import { useViewState } from "../../../url/use-search.ts";
 import { fieldCell, parseFieldColumns } from "./field-columns.ts";
@@ -35,8 +36,6 @@ export function TailTable({
   onAttended: (isAttended: boolean) => void;
 }) {
   const byKey = useMemo(() => new Map(records.map((record) => [recordKey(record), record])), [records]);
-  const keys = useMemo(() => [...byKey.keys()], [byKey]);
-  const useRecord = useMemo(() => (key: string) => byKey.get(key), [byKey]);
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
   /** `jumps` when the last was picked: who goes to the newest record afterwards lets the list move again. */
   const [pickedAt, setPickedAt] = useState(0);
@@ -82,16 +81,15 @@ export function TailTable({
   useEffect(() => {
     const table = boxRef.current?.querySelector<HTMLElement>("[role=table]");
     if (table && follow && atBottom.current) table.scrollTop = table.scrollHeight;
-  }, [keys, follow]);
+  }, [byKey, follow]);
   return (
     <>
       <div ref={boxRef} {...handlers}>
-        <DataTable
+        <MapTable
           label="Records"
           testId="tail-table"
           columns={shown}
-          keys={keys}
-          useRow={useRecord}
+          rows={byKey}
           rowTestId={() => "tail-row"}
           selected={selected}
           onActivate={onOpen}

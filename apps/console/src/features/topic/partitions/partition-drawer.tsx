@@ -10,8 +10,9 @@ import { useLiveView, usePartitionInfo, useRow } from "../../../live/selectors.t
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { useClusterId } from "../../../shell/cluster-id.ts";
 import { CommandLine } from "../../../ui/command-line.tsx";
-import { DataTable, type Column } from "../../../ui/table/data-table.tsx";
+import { type Column } from "../../../ui/table/data-table.tsx";
 import { Drawer } from "../../../ui/dialog.tsx";
+import { MapTable } from "../../../ui/table/map-table.tsx";
 import { wholeNumber } from "../../../url/search.ts";
 
 /** A partition's offsets and the idempotent producers that its leader tracks. */
@@ -109,8 +110,6 @@ export function Producers({
   partition: number;
 }) {
   const byId = useMemo(() => new Map((producers ?? []).map((row) => [String(row.producer_id), row])), [producers]);
-  const keys = useMemo(() => [...byId.keys()], [byId]);
-  const useProducer = useMemo(() => (key: string) => byId.get(key), [byId]);
   if (producers === undefined)
     return <p className="text-sm text-ink-3">The partition leader has not reported its producers.</p>;
   if (producers.length === 0)
@@ -122,12 +121,11 @@ export function Producers({
     );
   return (
     <div className="overflow-hidden rounded-md border border-line">
-      <DataTable
+      <MapTable
         label={`Producers of partition ${partition}`}
         testId="producer-table"
         columns={columns}
-        keys={keys}
-        useRow={useProducer}
+        rows={byId}
         rowTestId={(key) => `producer-${key}`}
         height="20rem"
       />

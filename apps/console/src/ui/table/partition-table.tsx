@@ -1,0 +1,29 @@
+import { useMemo } from "react";
+import type { Column, DataTableProps } from "./data-table.tsx";
+import { MapTable } from "./map-table.tsx";
+
+interface TopicPartition {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+interface PartitionTableProps<T> extends Omit<DataTableProps<T>, "keys" | "useRow" | "rowTestId"> {
+  partitions: readonly T[];
+  /** Test ids of the rows are `PREFIX-orders-3`. */
+  rowPrefix: string;
+}
+
+/** A framed table of the partitions that an operation affects. */
+export function PartitionTable<T extends TopicPartition>({ partitions, rowPrefix, ...table }: PartitionTableProps<T>) {
+  const rows = useMemo(() => new Map(partitions.map((row) => [`${row.topic}/${row.partition}`, row])), [partitions]);
+  return (
+    <div className="overflow-hidden rounded-md border border-line">
+      <MapTable {...table} rows={rows} rowTestId={(key) => `${rowPrefix}-${key.replace("/", "-")}`} />
+    </div>
+  );
+}
+
+export function partitionColumn(min: number): Column<TopicPartition> {
+  const cell = ({ topic, partition }: TopicPartition) => <span className="font-medium">{`${topic}-${partition}`}</span>;
+  return { id: "name", header: "Partition", min, grow: 1, cell };
+}
