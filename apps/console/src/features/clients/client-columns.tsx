@@ -20,7 +20,6 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     header: "Client ID",
     min: 100,
     grow: 1,
-    sortable: true,
     cell: (client) => (
       <span className="font-medium" title={client.client_id} data-testid={`${clientTestId(client.id)}-client`}>
         {client.client_id === "" ? "(none)" : client.client_id}
@@ -33,7 +32,6 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     min: 120,
     grow: 1,
     priority: 1,
-    sortable: true,
     hint: "Reported by the client in ApiVersions (KIP-511)",
     cell: (client) => (
       <span
@@ -51,7 +49,6 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     min: 124,
     grow: 0.4,
     priority: 3,
-    sortable: true,
     cell: (client) => <span className="num">{client.remote}</span>,
   },
   {
@@ -60,7 +57,6 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     min: 50,
     align: "end",
     priority: 2,
-    sortable: true,
     cell: (client) => client.broker,
   },
   {
@@ -69,7 +65,6 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     min: 92,
     align: "end",
     priority: 4,
-    sortable: true,
     cell: (client) => formatDuration(serverNow() - client.since),
   },
   {
@@ -78,7 +73,6 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     min: 82,
     align: "end",
     priority: 3,
-    sortable: true,
     cell: (client) => <span data-testid={`${clientTestId(client.id)}-rate`}>{formatRate(client.request_rate)}</span>,
   },
   {
@@ -87,7 +81,6 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     min: 68,
     align: "end",
     priority: 6,
-    sortable: true,
     hint: "Bytes per second received from the client",
     cell: (client) => formatByteRate(client.in_bytes),
   },
@@ -97,7 +90,6 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     min: 68,
     align: "end",
     priority: 6,
-    sortable: true,
     hint: "Bytes per second sent to the client",
     cell: (client) => formatByteRate(client.out_bytes),
   },
@@ -107,7 +99,6 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     min: 178,
     grow: 0.6,
     priority: 2,
-    sortable: true,
     cell: (client) => (
       <span data-testid={`${clientTestId(client.id)}-last`}>
         {client.last_request === null
@@ -120,7 +111,6 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     id: "refusal",
     header: "Rejected",
     min: 84,
-    sortable: true,
     hint: "Why the client's last request or connection was rejected",
     cell: (client) =>
       client.refusal === null ? (

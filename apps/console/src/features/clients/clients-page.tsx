@@ -10,14 +10,11 @@ import { DataTable } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch, FilterSelect, FilterSwitch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { parseSorting, stringifySorting, wholeNumber } from "../../url/search.ts";
-import type { Sorting } from "../../url/search.ts";
+import { wholeNumber } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { ClientDrawer } from "./client-drawer.tsx";
 import { clientTableColumns, clientTestId, softwareText } from "./client-columns.tsx";
-import { sortableClientColumns, useClientOrder } from "./use-client-order.ts";
-
-const byClient: Sorting = { id: "client", desc: false };
+import { useClientOrder } from "./use-client-order.ts";
 
 /** The Clients page: every Kafka connection with its software, rates and last rejection. */
 export function ClientsPage() {
@@ -29,8 +26,7 @@ export function ClientsPage() {
   const text = search["q"] ?? "";
   const broker = wholeNumber(search["broker"], { min: 0, max: 2_147_483_647 });
   const refused = search["refused"] === "1";
-  const sorting = parseSorting(search["sort"], sortableClientColumns) ?? byClient;
-  const { ids, total } = useClientOrder({ text: useDeferredValue(text), broker, refused }, sorting);
+  const { keys: ids, sort, total } = useClientOrder({ text: useDeferredValue(text), broker, refused });
   const selected = search["client"] ?? null;
   return (
     <Page
@@ -92,9 +88,8 @@ export function ClientsPage() {
             keys={ids}
             useRow={useClientRow}
             rowTestId={clientTestId}
-            sorting={sorting}
+            sort={sort}
             selected={selected}
-            onSort={(next) => change({ sort: stringifySorting(next) })}
             onActivate={(client) => change({ client }, { push: true })}
           />
         )}

@@ -2,8 +2,8 @@ import { clientColumns } from "@vitrine/api";
 import type { ClientFields, Row } from "@vitrine/api";
 import { useMemo } from "react";
 import { useRows } from "../../live/selectors.ts";
-import { useRowOrder, type SortableColumn } from "../../ui/table/use-row-order.ts";
-import type { Sorting } from "../../url/search.ts";
+import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
+import type { SortedRows } from "../../ui/table/use-sorted-rows.ts";
 
 const get = (name: keyof ClientFields) => (row: Row) => clientColumns.get(row, name);
 
@@ -20,8 +20,6 @@ const columns: readonly SortableColumn<Row>[] = [
   { id: "refusal", value: (row) => clientColumns.get(row, "refusal") !== null },
 ];
 
-export const sortableClientColumns: readonly string[] = columns.map(({ id }) => id);
-
 export interface ClientFilter {
   readonly text: string;
   readonly broker: number | null;
@@ -31,10 +29,7 @@ export interface ClientFilter {
 const idOf = get("id") as (row: Row) => string;
 
 /** The connections that match the filter, sorted. */
-export function useClientOrder(
-  { text, broker, refused }: ClientFilter,
-  sorting: Sorting,
-): { ids: readonly string[]; total: number } {
+export function useClientOrder({ text, broker, refused }: ClientFilter): SortedRows & { total: number } {
   const rows = useRows("clients");
   const passing = useMemo(() => {
     const wanted = text.trim().toLowerCase();
@@ -46,7 +41,7 @@ export function useClientOrder(
       );
     });
   }, [rows, text, broker, refused]);
-  return { ids: useRowOrder({ rows: passing, columns, sorting, keyOf: idOf }), total: rows.length };
+  return { ...useSortedRows(passing, columns, idOf, { id: "client", desc: false }), total: rows.length };
 }
 
 const searched = ["client_id", "software", "software_version", "remote"] as const;

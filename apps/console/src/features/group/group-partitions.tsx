@@ -10,10 +10,7 @@ import { useRow, useRows } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
-import { useRowOrder, type SortableColumn } from "../../ui/table/use-row-order.ts";
-import { parseSorting, stringifySorting } from "../../url/search.ts";
-import type { Sorting } from "../../url/search.ts";
-import { useViewState } from "../../url/use-search.ts";
+import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
 import { verdictTones, verdictLabels } from "../groups/group-state.tsx";
 import { behindOf, lagShare } from "./lag-share.ts";
 import { MemberMark } from "./member-mark.tsx";
@@ -43,8 +40,6 @@ const sortable: readonly SortableColumn<Row>[] = [
   { id: "owner", value: get("client_id"), text: true },
   { id: "commit", value: get("commit_ts") },
 ];
-const sortableIds = sortable.map(({ id }) => id);
-const byTopic: Sorting = { id: "topic", desc: false };
 
 /** Offsets, lag and consumer of every partition that the group has committed or been assigned. */
 export function GroupPartitions({
@@ -59,9 +54,7 @@ export function GroupPartitions({
 }) {
   const view = `group:${group}`;
   const rows = useRows(view);
-  const [search, change] = useViewState();
-  const sorting = parseSorting(search["sort"], sortableIds) ?? byTopic;
-  const keys = useRowOrder({ rows, columns: sortable, sorting, keyOf: nameOf });
+  const { keys, sort } = useSortedRows(rows, sortable, nameOf, { id: "topic", desc: false });
   const mostBehind = rows.reduce((most, row) => Math.max(most, behindOf(groupPartitionColumns.fields(row))), 0);
   const usePartition = useMemo(() => rowHook({ view, next, numbers, mostBehind }), [view, next, numbers, mostBehind]);
   return (
@@ -72,8 +65,7 @@ export function GroupPartitions({
       keys={keys}
       useRow={usePartition}
       rowTestId={(key) => `group-partition-${key.replace("/", "-")}`}
-      sorting={sorting}
-      onSort={(next) => change({ sort: stringifySorting(next) })}
+      sort={sort}
       height="32rem"
       empty="The group has no committed offsets and no assigned partitions."
     />
@@ -166,7 +158,6 @@ const columns: readonly Column<PartitionCell>[] = [
     header: "Topic",
     min: 90,
     grow: 1,
-    sortable: true,
     cell: (partition) => <TopicCell partition={partition} />,
   },
   { id: "p", header: "#", min: 28, align: "end", cell: ({ p }) => <span className="font-medium">{p}</span> },
@@ -177,7 +168,6 @@ const columns: readonly Column<PartitionCell>[] = [
     grow: 0.3,
     align: "end",
     priority: 3,
-    sortable: true,
     hint: "Committed offset: the next offset to consume",
     cell: (partition) => (
       <span data-testid={`${idOf(partition)}-committed`}>{formatInteger(known(partition.committed))}</span>
@@ -190,7 +180,6 @@ const columns: readonly Column<PartitionCell>[] = [
     grow: 0.3,
     align: "end",
     priority: 3,
-    sortable: true,
     hint: "High watermark: consumers can read up to this offset",
     cell: (partition) => <span data-testid={`${idOf(partition)}-end`}>{formatInteger(known(partition.end))}</span>,
   },
@@ -200,7 +189,6 @@ const columns: readonly Column<PartitionCell>[] = [
     min: 70,
     grow: 0.3,
     align: "end",
-    sortable: true,
     hint: "Uncommitted records that are still in the log",
     cell: (partition) => (
       <span className="font-medium" data-testid={`${idOf(partition)}-lag`} data-lag={partition.lag ?? ""}>
@@ -223,7 +211,6 @@ const columns: readonly Column<PartitionCell>[] = [
     grow: 0.3,
     align: "end",
     priority: 1,
-    sortable: true,
     hint: "Age of the oldest uncommitted record",
     cell: (partition) => (
       <span data-testid={`${idOf(partition)}-lag-seconds`} data-seconds={partition.lag_s ?? ""}>
@@ -238,7 +225,6 @@ const columns: readonly Column<PartitionCell>[] = [
     grow: 0.3,
     align: "end",
     priority: 6,
-    sortable: true,
     hint: "Records committed per second over the last minute",
     cell: (partition) => formatRate(partition.rate),
   },
@@ -248,7 +234,6 @@ const columns: readonly Column<PartitionCell>[] = [
     min: 110,
     grow: 1,
     priority: 2,
-    sortable: true,
     cell: (partition) => <Owner partition={partition} />,
   },
   {
@@ -258,7 +243,6 @@ const columns: readonly Column<PartitionCell>[] = [
     grow: 0.3,
     align: "end",
     priority: 4,
-    sortable: true,
     cell: (partition) => (
       <span data-testid={`${idOf(partition)}-commit`}>
         {partition.commit_ts === null ? "never" : `${formatAge(serverNow() - partition.commit_ts)} ago`}

@@ -59,7 +59,6 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     min: 100,
     preferred: 124,
     grow: 0.6,
-    sortable: true,
     cell: (group) => <NameCell group={group} />,
   },
   {
@@ -67,7 +66,6 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     header: "State",
     min: 104,
     priority: 2,
-    sortable: true,
     cell: (group) => <GroupStateBadge state={group.state} testId={`group-${group.id}-state`} />,
   },
   {
@@ -75,7 +73,6 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     header: "Type",
     min: 58,
     priority: 8,
-    sortable: true,
     hint: "Group protocol. classic: all members rejoin for a rebalance; consumer: incremental rebalances (KIP-848)",
     cell: (group) => <span data-testid={`group-${group.id}-type`}>{group.type}</span>,
   },
@@ -85,7 +82,6 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     min: 58,
     align: "end",
     priority: 3,
-    sortable: true,
     cell: (group) => <span data-testid={`group-${group.id}-members`}>{formatInteger(group.members)}</span>,
   },
   {
@@ -94,7 +90,6 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     min: 84,
     grow: 0.3,
     priority: 5,
-    sortable: true,
     cell: (group) => (
       <span title={topicsOf(group)} data-testid={`group-${group.id}-topics`}>
         {topicsOf(group)}
@@ -106,7 +101,6 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     header: "Coordinator",
     min: 76,
     priority: 4,
-    sortable: true,
     hint: "The broker that manages the group's membership and offsets",
     cell: (group) =>
       group.coordinator < 0 ? (
@@ -124,7 +118,6 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     grow: 0.2,
     align: "end",
     priority: 1,
-    sortable: true,
     hint: "Consumer lag in records, summed over all partitions",
     cell: (group) => (
       <span data-testid={`group-${group.id}-lag`} className="font-medium">
@@ -138,7 +131,6 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     min: 78,
     align: "end",
     priority: 2,
-    sortable: true,
     hint: "Age of the oldest uncommitted record",
     cell: (group) => (
       <span data-testid={`group-${group.id}-lag-seconds`} data-seconds={group.lag_s ?? ""}>
@@ -153,7 +145,6 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     grow: 0.2,
     align: "end",
     priority: 6,
-    sortable: true,
     cell: (group) => (
       <span data-testid={`group-${group.id}-worst`} title={group.worst ?? undefined}>
         {group.worst_lag === null ? (
@@ -181,7 +172,6 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     min: 140,
     preferred: 300,
     grow: 3,
-    sortable: true,
     cell: (group) => <Verdict group={group} />,
   },
 ];

@@ -9,15 +9,11 @@ import { Page } from "../../shell/page.tsx";
 import { DataTable } from "../../ui/table/data-table.tsx";
 import { FilterBar, FilterSearch, FilterSelect } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { parseSorting, stringifySorting } from "../../url/search.ts";
-import type { Sorting } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { groupTableColumns } from "./group-columns.tsx";
 import { stateLooks } from "./group-state.tsx";
 import { NoGroups } from "./no-groups.tsx";
-import { sortableGroupColumns, useGroupOrder } from "./use-group-order.ts";
-
-const troubleFirst: Sorting = { id: "verdict", desc: true };
+import { useGroupOrder } from "./use-group-order.ts";
 
 /** The Consumer groups page. The filter and sort order are in the URL. */
 export function GroupsPage() {
@@ -27,8 +23,7 @@ export function GroupsPage() {
   const [search, change] = useViewState();
   const text = search["q"] ?? "";
   const state = GROUP_STATES.find((known) => known === search["state"]) ?? null;
-  const sorting = parseSorting(search["sort"], sortableGroupColumns) ?? troubleFirst;
-  const { ids, total } = useGroupOrder({ text: useDeferredValue(text), state }, sorting);
+  const { keys: ids, sort, total } = useGroupOrder({ text: useDeferredValue(text), state });
   return (
     <Page
       title="Consumer groups"
@@ -70,8 +65,7 @@ export function GroupsPage() {
             keys={ids}
             useRow={useGroupRow}
             rowTestId={(group) => `group-${group}`}
-            sorting={sorting}
-            onSort={(next) => change({ sort: stringifySorting(next) })}
+            sort={sort}
             onActivate={(group) => void navigate({ to: "/c/$id/groups/$group", params: { id, group } })}
           />
         )}

@@ -2,7 +2,8 @@ import { groupColumns } from "@vitrine/api";
 import type { GroupFields, GroupState, Row, VerdictLevel } from "@vitrine/api";
 import { useMemo } from "react";
 import { useRows } from "../../live/selectors.ts";
-import { useRowOrder, type SortableColumn } from "../../ui/table/use-row-order.ts";
+import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
+import type { SortedRows } from "../../ui/table/use-sorted-rows.ts";
 import type { Sorting } from "../../url/search.ts";
 
 const get = (name: Exclude<keyof GroupFields, "topics">) => (row: Row) => groupColumns.get(row, name);
@@ -28,15 +29,17 @@ const columns: readonly SortableColumn<Row>[] = [
   { id: "verdict", value: (row) => troubleOf(groupColumns.fields(row)) },
 ];
 
-export const sortableGroupColumns: readonly string[] = columns.map(({ id }) => id);
-
+const troubleFirst: Sorting = { id: "verdict", desc: true };
 const idOf = get("id") as (row: Row) => string;
 
 /** Ids of the groups that pass the filter, in the order asked for. */
-export function useGroupOrder(
-  { text, state }: { readonly text: string; readonly state: GroupState | null },
-  sorting: Sorting,
-): { ids: readonly string[]; total: number } {
+export function useGroupOrder({
+  text,
+  state,
+}: {
+  readonly text: string;
+  readonly state: GroupState | null;
+}): SortedRows & { total: number } {
   const rows = useRows("groups");
   const passing = useMemo(() => {
     const wanted = text.trim().toLowerCase();
@@ -48,5 +51,5 @@ export function useGroupOrder(
           groupColumns.get(row, "topics").some((topic) => topic.toLowerCase().includes(wanted))),
     );
   }, [rows, text, state]);
-  return { ids: useRowOrder({ rows: passing, columns, sorting, keyOf: idOf }), total: rows.length };
+  return { ...useSortedRows(passing, columns, idOf, troubleFirst), total: rows.length };
 }

@@ -16,19 +16,15 @@ import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch, FilterSwitch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { parseSorting, stringifySorting } from "../../url/search.ts";
-import type { Sorting } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { IsrState } from "./isr-state.tsx";
 import { PickedTopics } from "./picked-topics.tsx";
-import { sortableTopicColumns, useTopicOrder } from "./use-topic-order.ts";
+import { useTopicOrder } from "./use-topic-order.ts";
 
 const CreateTopicDialog = lazy(async () => {
   const { CreateTopicDialog: dialog } = await import("./create-topic-dialog.tsx");
   return { default: dialog };
 });
-
-const byName: Sorting = { id: "name", desc: false };
 
 /** The Topics page. The filter, sort order and create dialog are in the URL. */
 export function TopicsPage() {
@@ -39,8 +35,7 @@ export function TopicsPage() {
   const info = useClusterInfo();
   const text = search["q"] ?? "";
   const internal = search["internal"] === "1";
-  const sorting = parseSorting(search["sort"], sortableTopicColumns);
-  const { names, total } = useTopicOrder({ text: useDeferredValue(text), internal }, sorting ?? byName);
+  const { keys: names, sort, total } = useTopicOrder({ text: useDeferredValue(text), internal });
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
   // What the filter hides is not acted on.
   const pickedNames = useMemo(() => names.filter((name) => picked.has(name)), [names, picked]);
@@ -94,8 +89,7 @@ export function TopicsPage() {
             keys={names}
             useRow={useTopicRow}
             rowTestId={(name) => `topic-${name}`}
-            sorting={sorting ?? byName}
-            onSort={(next) => change({ sort: stringifySorting(next) })}
+            sort={sort}
             onActivate={(topic) => void navigate({ to: "/c/$id/topics/$topic", params: { id, topic } })}
             picking={{ picked, onPick: setPicked, noun: "topic", canPick }}
           />
@@ -142,13 +136,12 @@ function NameCell({ topic }: { topic: TopicFields }) {
 }
 
 const columns: readonly Column<TopicFields>[] = [
-  { id: "name", header: "Name", min: 120, grow: 2, sortable: true, cell: (topic) => <NameCell topic={topic} /> },
+  { id: "name", header: "Name", min: 120, grow: 2, cell: (topic) => <NameCell topic={topic} /> },
   {
     id: "partitions",
     header: "Partitions",
     min: 76,
     align: "end",
-    sortable: true,
     priority: 3,
     cell: (topic) => <span data-testid={`topic-${topic.name}-partitions`}>{formatInteger(topic.partitions)}</span>,
   },
@@ -157,7 +150,6 @@ const columns: readonly Column<TopicFields>[] = [
     header: "RF",
     min: 40,
     align: "end",
-    sortable: true,
     priority: 5,
     hint: "Replication factor",
     cell: (topic) => <span data-testid={`topic-${topic.name}-rf`}>{topic.rf}</span>,
@@ -167,7 +159,6 @@ const columns: readonly Column<TopicFields>[] = [
     header: "Replicas",
     min: 152,
     grow: 1,
-    sortable: true,
     priority: 0,
     cell: (topic) => <IsrState topic={topic} testId={`topic-${topic.name}-isr`} />,
   },
@@ -177,7 +168,6 @@ const columns: readonly Column<TopicFields>[] = [
     min: 84,
     grow: 0.5,
     align: "end",
-    sortable: true,
     priority: 2,
     cell: (topic) => <span data-testid={`topic-${topic.name}-in-msgs`}>{formatRate(topic.in_msgs)}</span>,
   },
@@ -187,7 +177,6 @@ const columns: readonly Column<TopicFields>[] = [
     min: 84,
     grow: 0.5,
     align: "end",
-    sortable: true,
     priority: 6,
     cell: (topic) => formatByteRate(topic.in_bytes),
   },
@@ -197,7 +186,6 @@ const columns: readonly Column<TopicFields>[] = [
     min: 90,
     grow: 0.5,
     align: "end",
-    sortable: true,
     priority: 4,
     hint: "Offsets between log start and high watermark",
     cell: (topic) => <span data-testid={`topic-${topic.name}-records`}>{formatInteger(topic.records)}</span>,
@@ -208,7 +196,6 @@ const columns: readonly Column<TopicFields>[] = [
     min: 76,
     grow: 0.5,
     align: "end",
-    sortable: true,
     priority: 3,
     hint: "Bytes on the leaders' disks",
     cell: (topic) => <span data-testid={`topic-${topic.name}-size`}>{formatBytes(topic.size)}</span>,
@@ -218,7 +205,6 @@ const columns: readonly Column<TopicFields>[] = [
     header: "Groups",
     min: 58,
     align: "end",
-    sortable: true,
     priority: 5,
     hint: "Consumer groups that consume this topic or have committed offsets for it",
     cell: (topic) => <span data-testid={`topic-${topic.name}-groups`}>{formatInteger(topic.groups)}</span>,
@@ -229,7 +215,6 @@ const columns: readonly Column<TopicFields>[] = [
     min: 70,
     grow: 0.3,
     align: "end",
-    sortable: true,
     priority: 4,
     hint: "Highest consumer lag of any group on any partition, in records",
     cell: (topic) => <span data-testid={`topic-${topic.name}-group-lag`}>{formatInteger(topic.group_lag)}</span>,
@@ -240,7 +225,6 @@ const columns: readonly Column<TopicFields>[] = [
     min: 90,
     grow: 0.5,
     align: "end",
-    sortable: true,
     priority: 7,
     cell: (topic) => <Retention topic={topic} />,
   },

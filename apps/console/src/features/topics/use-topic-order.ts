@@ -1,10 +1,10 @@
 import { topicColumns } from "@vitrine/api";
+import type { SortedRows } from "../../ui/table/use-sorted-rows.ts";
 import { isBookkeeping } from "./bookkeeping.ts";
 import type { Row, TopicFields } from "@vitrine/api";
 import { useMemo } from "react";
 import { useRows } from "../../live/selectors.ts";
-import { useRowOrder, type SortableColumn } from "../../ui/table/use-row-order.ts";
-import type { Sorting } from "../../url/search.ts";
+import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
 
 const get = (name: Exclude<keyof TopicFields, "topic_id" | "cleanup">) => (row: Row) => topicColumns.get(row, name);
 
@@ -31,8 +31,6 @@ const columns: readonly SortableColumn<Row>[] = [
   { id: "retention", value: (row) => retentionRank(topicColumns.get(row, "retention_ms")) },
 ];
 
-export const sortableTopicColumns: readonly string[] = columns.map(({ id }) => id);
-
 /** For ever is longer than anything; the default is shown as what it is elsewhere, here it counts as shortest. */
 function retentionRank(retentionMs: number | null): number {
   return retentionMs === null ? -1 : retentionMs < 0 ? Number.POSITIVE_INFINITY : retentionMs;
@@ -46,9 +44,8 @@ export interface TopicFilter {
 const nameOf = get("name") as (row: Row) => string;
 
 /** Names of the topics that pass the filter, in the order asked for. Recomputed when the topics view moves (1 Hz). */
-export function useTopicOrder(filter: TopicFilter, sorting: Sorting): { names: readonly string[]; total: number } {
+export function useTopicOrder({ text, internal }: TopicFilter): SortedRows & { total: number } {
   const rows = useRows("topics");
-  const { text, internal } = filter;
   const passing = useMemo(() => {
     const wanted = text.trim().toLowerCase();
     return rows.filter(
@@ -57,6 +54,5 @@ export function useTopicOrder(filter: TopicFilter, sorting: Sorting): { names: r
         (wanted === "" || topicColumns.get(row, "name").toLowerCase().includes(wanted)),
     );
   }, [rows, text, internal]);
-  const names = useRowOrder({ rows: passing, columns, sorting, keyOf: nameOf });
-  return { names, total: rows.length };
+  return { ...useSortedRows(passing, columns, nameOf, { id: "name", desc: false }), total: rows.length };
 }

@@ -23,7 +23,6 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       header: "Transactional ID",
       min: 100,
       grow: 1,
-      sortable: true,
       cell: ({ id }) => (
         <span className="font-medium" title={id}>
           {id}
@@ -35,7 +34,6 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       header: "Open for",
       min: 64,
       align: "end",
-      sortable: true,
       hint: "Time since the transaction began; the coordinator aborts it after transaction.timeout.ms",
       cell: (transaction) => {
         const age = openMs(transaction, transaction.nowMs);
@@ -66,7 +64,6 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       header: "State",
       min: 100,
       priority: 4,
-      sortable: true,
       cell: ({ id, state }) => <TransactionState state={state} testId={`transaction-${id}-state`} />,
     },
     {
@@ -75,7 +72,6 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       min: 76,
       align: "end",
       priority: 1,
-      sortable: true,
       hint: "Records hidden from read_committed consumers until the transaction ends, summed over its partitions",
       cell: (transaction) => (
         <span className="font-medium" data-testid={`transaction-${transaction.id}-held`}>
@@ -89,7 +85,6 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       min: 90,
       grow: 1,
       priority: 5,
-      sortable: true,
       cell: ({ id, partitions, partitions_count: count }) => (
         <span title={partitions.map(partitionText).join(", ")} data-testid={`transaction-${id}-partitions`}>
           {count === 0 ? (
@@ -116,7 +111,6 @@ export function transactionTableColumns(onAbort: (id: string) => void): readonly
       header: "Coordinator",
       min: 84,
       priority: 7,
-      sortable: true,
       cell: ({ id, coordinator }) =>
         coordinator < 0 ? (
           <Status tone="warn" testId={`transaction-${id}-coordinator`}>

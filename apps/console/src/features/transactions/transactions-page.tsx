@@ -12,8 +12,6 @@ import { DataTable } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
-import { parseSorting, stringifySorting } from "../../url/search.ts";
-import type { Sorting } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { AbortDialog } from "./abort-dialog.tsx";
 import type { Abortable } from "./abort-dialog.tsx";
@@ -22,9 +20,7 @@ import { openMs } from "./holders.ts";
 import { HoldersDrawer } from "./holders-drawer.tsx";
 import { transactionTableColumns } from "./transaction-columns.tsx";
 import type { TransactionCell } from "./transaction-columns.tsx";
-import { sortableTransactionColumns, useTransactionOrder } from "./use-transaction-order.ts";
-
-const oldestFirst: Sorting = { id: "open", desc: true };
+import { useTransactionOrder } from "./use-transaction-order.ts";
 
 /** The Transactions page: open transactions and the partitions that they block. */
 export function TransactionsPage() {
@@ -34,8 +30,7 @@ export function TransactionsPage() {
   const transactions = useMemo(() => rows.map((row) => transactionColumns.fields(row)), [rows]);
   const [search, change] = useViewState();
   const [act, setAct] = useState<Abortable | null>(null);
-  const sorting = parseSorting(search["sort"], sortableTransactionColumns) ?? oldestFirst;
-  const ids = useTransactionOrder(rows, sorting);
+  const { keys: ids, sort } = useTransactionOrder(rows);
   const columns = useMemo(() => transactionTableColumns((id) => setAct({ kind: "transaction", id })), []);
   const scaleMs = useScale(transactions);
   const useTransaction = useMemo(() => rowHook(scaleMs), [scaleMs]);
@@ -93,8 +88,7 @@ export function TransactionsPage() {
             keys={ids}
             useRow={useTransaction}
             rowTestId={(id) => `transaction-${id}`}
-            sorting={sorting}
-            onSort={(next) => change({ sort: stringifySorting(next) })}
+            sort={sort}
             height="32rem"
           />
         )}

@@ -1,7 +1,7 @@
 import { transactionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
-import { useRowOrder, type SortableColumn } from "../../ui/table/use-row-order.ts";
-import type { Sorting } from "../../url/search.ts";
+import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
+import type { SortedRows } from "../../ui/table/use-sorted-rows.ts";
 import { heldBackBy } from "./holders.ts";
 
 const columns: readonly SortableColumn<Row>[] = [
@@ -17,11 +17,9 @@ const columns: readonly SortableColumn<Row>[] = [
   { id: "coordinator", value: (row) => transactionColumns.get(row, "coordinator") },
 ];
 
-export const sortableTransactionColumns: readonly string[] = columns.map(({ id }) => id);
-
 const idOf = (row: Row) => transactionColumns.get(row, "id");
 
-/** Ids of the transactions in the order asked for. */
-export function useTransactionOrder(rows: readonly Row[], sorting: Sorting): readonly string[] {
-  return useRowOrder({ rows, columns, sorting, keyOf: idOf });
+/** Ids of the transactions in the requested order, by default the oldest first. */
+export function useTransactionOrder(rows: readonly Row[]): SortedRows {
+  return useSortedRows(rows, columns, idOf, { id: "open", desc: true });
 }

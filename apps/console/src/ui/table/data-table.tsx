@@ -9,6 +9,7 @@ import { PickBox } from "./pick-box.tsx";
 import { pickAll, pickRow } from "./picking.ts";
 import type { Picking } from "./picking.ts";
 import { tableLayout } from "./table-layout.ts";
+import type { Sort } from "./use-sorted-rows.ts";
 import { useTextWidths } from "./use-text-widths.ts";
 import { visibleColumns } from "./visible-columns.ts";
 
@@ -24,7 +25,6 @@ export interface Column<T> {
   readonly align?: "end";
   /** 0 stays for ever; higher numbers leave first when the table gets narrow. */
   readonly priority?: number;
-  readonly sortable?: boolean;
   readonly hint?: string;
   cell(row: T): ReactNode;
 }
@@ -36,8 +36,7 @@ export interface DataTableProps<T> {
   keys: readonly string[];
   /** A hook with stable identity that subscribes one row and gives its present value. */
   useRow: (key: string) => T | undefined;
-  sorting?: Sorting | null;
-  onSort?: (sorting: Sorting | null) => void;
+  sort?: Sort;
   onActivate?: (key: string) => void;
   selected?: string | null;
   /** Rows can be picked: by their boxes, with Shift from one to another, by keyboard with Space, Shift and the arrows, Ctrl A. */
@@ -139,7 +138,7 @@ export function DataTable<T>(props: DataTableProps<T>) {
             </div>
           )}
           {shown.map((column) => (
-            <HeaderCell key={column.id} column={column} sorting={props.sorting ?? null} onSort={props.onSort} />
+            <HeaderCell key={column.id} column={column} sort={props.sort} />
           ))}
         </div>
       </div>
@@ -156,16 +155,8 @@ export function DataTable<T>(props: DataTableProps<T>) {
   );
 }
 
-function HeaderCell<T>({
-  column,
-  sorting,
-  onSort,
-}: {
-  column: Column<T>;
-  sorting: Sorting | null;
-  onSort: ((sorting: Sorting | null) => void) | undefined;
-}) {
-  const sorted = sorting?.id === column.id ? sorting : null;
+function HeaderCell<T>({ column, sort }: { column: Column<T>; sort: Sort | undefined }) {
+  const sorted = sort?.sorting.id === column.id ? sort.sorting : null;
   const label = column.header;
   return (
     <div
@@ -175,11 +166,11 @@ function HeaderCell<T>({
       aria-sort={sorted ? (sorted.desc ? "descending" : "ascending") : undefined}
       className={classNames("flex items-center", column.align === "end" && "cell-num")}
     >
-      {column.sortable && onSort ? (
+      {sort?.columnIds.includes(column.id) ? (
         <button
           type="button"
           className="inline-flex h-6 items-center gap-1 rounded hover:text-ink"
-          onClick={() => onSort(nextSorting(sorted, column))}
+          onClick={() => sort.onChange(nextSorting(sorted, column))}
         >
           {label}
           {sorted && (sorted.desc ? <ArrowDown aria-hidden size={12} /> : <ArrowUp aria-hidden size={12} />)}

@@ -9,6 +9,8 @@ import {
 import type { ColumnDef } from "@tanstack/react-table";
 import { useMemo, useRef } from "react";
 import type { Sorting } from "../../url/search.ts";
+import { parseSorting, stringifySorting } from "../../url/search.ts";
+import { useViewState } from "../../url/use-search.ts";
 
 /** Something that rows can be sorted by. */
 export interface SortableColumn<T> {
@@ -30,18 +32,29 @@ const features = tableFeatures({
   sortFns: { alphanumeric: sortFn_alphanumeric, basic: sortFn_basic },
 });
 
-/** Keys of the rows in the order asked for; the same array while the order is the same. `columns` and `keyOf` must keep their identity. */
-export function useRowOrder<T>({
-  rows,
-  columns,
-  sorting,
-  keyOf,
-}: {
-  rows: readonly T[];
-  columns: readonly SortableColumn<T>[];
-  sorting: Sorting;
-  keyOf: (row: T) => string;
-}): readonly string[] {
+/** The order of a table, and the columns whose headers change it. */
+export interface Sort {
+  readonly sorting: Sorting;
+  readonly columnIds: readonly string[];
+  readonly onChange: (sorting: Sorting | null) => void;
+}
+
+export interface SortedRows {
+  /** The same array while the order is the same. */
+  readonly keys: readonly string[];
+  readonly sort: Sort;
+}
+
+/** Sorts rows by the URL's `sort` parameter, or else by `initial`. `columns` and `keyOf` must keep their identity. */
+export function useSortedRows<T>(
+  rows: readonly T[],
+  columns: readonly SortableColumn<T>[],
+  keyOf: (row: T) => string,
+  initial: Sorting,
+): SortedRows {
+  const [search, change] = useViewState();
+  const columnIds = columns.map(({ id }) => id);
+  const sorting = parseSorting(search["sort"], columnIds) ?? initial;
   const data = useMemo(() => rows.map((row): Keyed<T> => ({ key: keyOf(row), row })), [rows, keyOf]);
   const defs = useMemo(
     () =>
@@ -54,7 +67,8 @@ export function useRowOrder<T>({
   );
   const state = useMemo(() => ({ sorting: [{ id: sorting.id, desc: sorting.desc }] }), [sorting.id, sorting.desc]);
   const table = useTable({ features, columns: defs, data, state, getRowId: ({ key }: Keyed<T>) => key });
-  return useStableList(table.getRowModel().rows.map(({ id }) => id));
+  const keys = useStableList(table.getRowModel().rows.map(({ id }) => id));
+  return { keys, sort: { sorting, columnIds, onChange: (next) => change({ sort: stringifySorting(next) }) } };
 }
 
 /** The array of the last render while its items are the same, so that rows below do not render again for nothing. */
