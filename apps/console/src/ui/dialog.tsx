@@ -1,13 +1,12 @@
 import { X } from "lucide-react";
 import { Dialog as Radix } from "radix-ui";
-import type { ReactNode } from "react";
+import type { FormEvent, ReactNode } from "react";
 import { InCluster } from "../shell/cluster-name.tsx";
 import { Button, type ButtonProps } from "./button.tsx";
 import { classNames } from "./class-names.ts";
 import { ModalContent } from "./modal-content.tsx";
 
 interface DialogProps {
-  open: boolean;
   onClose: () => void;
   title: ReactNode;
   /** One sentence under the title. */
@@ -19,9 +18,9 @@ interface DialogProps {
 }
 
 /** A modal dialog for changes, which names the cluster. Escape or a click outside closes it and restores the focus. */
-export function Dialog({ open, onClose, title, description, children, footer, width = "normal", testId }: DialogProps) {
+export function Dialog({ onClose, title, description, children, footer, width = "normal", testId }: DialogProps) {
   return (
-    <Radix.Root open={open} onOpenChange={(next) => !next && onClose()}>
+    <Radix.Root open onOpenChange={(next) => !next && onClose()}>
       <Radix.Portal>
         <Radix.Overlay data-testid="scrim" className="fixed inset-0 z-40 bg-[var(--scrim)]" />
         <ModalContent
@@ -57,9 +56,9 @@ export function Dialog({ open, onClose, title, description, children, footer, wi
 }
 
 /** A panel from the right for the detail of one thing; the page behind stays readable. */
-export function Drawer({ open, onClose, title, description, children, testId }: Omit<DialogProps, "footer" | "width">) {
+export function Drawer({ onClose, title, description, children, testId }: Omit<DialogProps, "footer" | "width">) {
   return (
-    <Radix.Root open={open} onOpenChange={(next) => !next && onClose()}>
+    <Radix.Root open onOpenChange={(next) => !next && onClose()}>
       <Radix.Portal>
         <Radix.Overlay className="fixed inset-0 z-40 bg-[var(--scrim)] sm:bg-transparent" />
         <ModalContent
@@ -90,6 +89,29 @@ export function CancelOrConfirm({ onCancel, ...confirm }: ButtonProps & { onCanc
       <Button onClick={onCancel}>Cancel</Button>
       <Button tone="primary" {...confirm} />
     </>
+  );
+}
+
+interface FormDialogProps extends Omit<DialogProps, "footer"> {
+  formId: string;
+  /** The submit button. While it has a `disabledReason`, Enter does not submit the form either. */
+  submit: ButtonProps;
+  onSubmit: () => void;
+  noValidate?: boolean;
+}
+
+/** A dialog whose content is one form. */
+export function FormDialog({ formId, submit, onSubmit, noValidate, children, ...dialog }: FormDialogProps) {
+  const handleSubmit = (event: FormEvent) => {
+    event.preventDefault();
+    if (!submit.disabledReason) onSubmit();
+  };
+  return (
+    <Dialog {...dialog} footer={<CancelOrConfirm onCancel={dialog.onClose} type="submit" form={formId} {...submit} />}>
+      <form id={formId} onSubmit={handleSubmit} className="flex flex-col gap-4" noValidate={noValidate}>
+        {children}
+      </form>
+    </Dialog>
   );
 }
 

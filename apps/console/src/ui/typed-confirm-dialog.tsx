@@ -1,6 +1,6 @@
-import type { FormEvent, ReactNode } from "react";
+import type { ReactNode } from "react";
 import { useState } from "react";
-import { CancelOrConfirm, Dialog } from "./dialog.tsx";
+import { FormDialog } from "./dialog.tsx";
 import { InputField } from "./field.tsx";
 import { ShellLines } from "./shell-lines.tsx";
 
@@ -31,47 +31,30 @@ interface TypedConfirmDialogProps {
 export function TypedConfirmDialog(props: TypedConfirmDialogProps) {
   const { name, noun, title, description, confirm, blocked = null, act, command, testId, children, onClose } = props;
   const [typed, setTyped] = useState("");
-  const formId = `${testId}-form`;
   const reason =
     blocked ??
     (typed !== name ? `Type the name of the ${noun} first.` : act.isPending ? "The request is in progress." : null);
-  const submit = (event: FormEvent) => {
-    event.preventDefault();
-    if (reason === null) act.mutate();
-  };
   return (
-    <Dialog
-      open
+    <FormDialog
       onClose={onClose}
       title={title}
       description={description}
       testId={`${testId}-dialog`}
-      footer={
-        <CancelOrConfirm
-          onCancel={onClose}
-          tone="danger"
-          type="submit"
-          form={formId}
-          disabledReason={reason}
-          data-testid={`${testId}-confirm`}
-        >
-          {confirm}
-        </CancelOrConfirm>
-      }
+      formId={`${testId}-form`}
+      submit={{ children: confirm, tone: "danger", disabledReason: reason, "data-testid": `${testId}-confirm` }}
+      onSubmit={() => act.mutate()}
     >
-      <form id={formId} onSubmit={submit} className="flex flex-col gap-4">
-        {children}
-        <InputField
-          label={`Type ${name} to confirm`}
-          autoFocus={props.autoFocus ?? true}
-          autoComplete="off"
-          spellCheck={false}
-          value={typed}
-          onChange={(event) => setTyped(event.target.value)}
-          data-testid={`${testId}-typed`}
-        />
-        <ShellLines curl={command} kafka={props.kafka} />
-      </form>
-    </Dialog>
+      {children}
+      <InputField
+        label={`Type ${name} to confirm`}
+        autoFocus={props.autoFocus ?? true}
+        autoComplete="off"
+        spellCheck={false}
+        value={typed}
+        onChange={(event) => setTyped(event.target.value)}
+        data-testid={`${testId}-typed`}
+      />
+      <ShellLines curl={command} kafka={props.kafka} />
+    </FormDialog>
   );
 }

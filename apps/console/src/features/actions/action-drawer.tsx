@@ -24,7 +24,7 @@ export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: 
     ["Software", action.software ?? "not reported"],
   ] as const;
   return (
-    <Drawer open onClose={onClose} title={actionTitle(action)} testId="action-drawer">
+    <Drawer onClose={onClose} title={actionTitle(action)} testId="action-drawer">
       <dl className="grid grid-cols-[6rem_1fr] gap-x-3 gap-y-1.5 text-sm">
         {facts.map(([label, text]) => (
           <div key={label} className="contents">

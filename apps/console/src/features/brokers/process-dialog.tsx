@@ -59,7 +59,6 @@ export function ProcessDialog({ act, onClose }: { act: ProcessAct; onClose: () =
 
   return (
     <Dialog
-      open
       onClose={onClose}
       width="wide"
       testId="process-dialog"

@@ -19,7 +19,6 @@ export function ClientDrawer({ wanted, onClose }: { wanted: string | null; onClo
   const client = row === undefined ? null : clientColumns.fields(row);
   return (
     <Drawer
-      open
       onClose={onClose}
       testId="client-drawer"
       title={client === null ? "Connection closed" : client.client_id || "(no client ID)"}

@@ -46,7 +46,6 @@ export function ActDialog({ act, row, onClose }: { act: Act; row: ConnectorRow; 
   });
   return (
     <Dialog
-      open
       onClose={onClose}
       title={`${verb} ${row.name}?`}
       description={what}

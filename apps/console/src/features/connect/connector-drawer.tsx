@@ -33,7 +33,6 @@ export function ConnectorDrawer({
   const idle = aim === "PAUSED" || aim === "STOPPED";
   return (
     <Drawer
-      open
       onClose={onClose}
       title={row.name}
       description={`${row.className.split(".").at(-1)}, ${plural(row.tasks, "task")}, ${formatInteger(row.written)} records since start`}

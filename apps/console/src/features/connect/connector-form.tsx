@@ -1,10 +1,9 @@
 import { useQuery } from "@tanstack/react-query";
-import type { FormEvent } from "react";
 import { useDeferredValue, useMemo, useState } from "react";
 import { useAct } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
+import { FormDialog } from "../../ui/dialog.tsx";
 import { Field, InputField, SelectField } from "../../ui/field.tsx";
 import { askConnect, connectLine, type ConnectorPlugin, pathOf, type ValidatedSetting } from "./connect-http.ts";
 import { isSecret } from "./connector-row.ts";
@@ -81,94 +80,80 @@ export function ConnectorForm({
             : null;
   const set = (setting: string, value: string) => setValues(changed(values, setting, value));
   return (
-    <Dialog
-      open
+    <FormDialog
       onClose={onClose}
       width="wide"
       title={before === null ? "Create connector" : `Edit ${before.name}`}
       testId="connector-form"
-      footer={
-        <CancelOrConfirm
-          onCancel={onClose}
-          type="submit"
-          form="connector-form"
-          disabledReason={reason}
-          data-testid="connector-save"
-        >
-          {before === null ? "Create" : "Save"}
-        </CancelOrConfirm>
-      }
+      formId="connector-form"
+      submit={{
+        children: before === null ? "Create" : "Save",
+        disabledReason: reason,
+        "data-testid": "connector-save",
+      }}
+      onSubmit={() => save.mutate()}
     >
-      <form
-        id="connector-form"
-        className="flex flex-col gap-4"
-        onSubmit={(event: FormEvent) => {
-          event.preventDefault();
-          if (reason === null) save.mutate();
-        }}
-      >
-        <div className="grid gap-4 sm:grid-cols-2">
-          <InputField
-            label="Name"
-            autoFocus={before === null}
-            autoComplete="off"
-            spellCheck={false}
-            readOnly={before !== null}
-            value={name}
-            onChange={(event) => setName(event.target.value)}
-            data-testid="connector-name"
-          />
-          <SelectField
-            label="Connector class"
-            value={className}
-            onChange={(event) => set("connector.class", event.target.value)}
-            data-testid="connector-class"
-          >
-            <option value="">Select</option>
-            {className !== "" && plugins.data?.some((plugin) => plugin.class === className) !== true && (
-              <option value={className}>{className}</option>
-            )}
-            {["source", "sink"].map((type) => (
-              <optgroup key={type} label={type === "source" ? "Source connectors" : "Sink connectors"}>
-                {plugins.data
-                  ?.filter((plugin) => plugin.type === type)
-                  .map((plugin) => (
-                    <option key={plugin.class} value={plugin.class}>
-                      {plugin.class}
-                    </option>
-                  ))}
-              </optgroup>
-            ))}
-          </SelectField>
-        </div>
-        <div className="grid gap-4 sm:grid-cols-2">
-          {shown.map((setting) => (
-            <SettingField
-              key={setting.definition.name}
-              setting={setting}
-              value={values.get(setting.definition.name) ?? ""}
-              onChange={(value) => set(setting.definition.name, value)}
-            />
+      <div className="grid gap-4 sm:grid-cols-2">
+        <InputField
+          label="Name"
+          autoFocus={before === null}
+          autoComplete="off"
+          spellCheck={false}
+          readOnly={before !== null}
+          value={name}
+          onChange={(event) => setName(event.target.value)}
+          data-testid="connector-name"
+        />
+        <SelectField
+          label="Connector class"
+          value={className}
+          onChange={(event) => set("connector.class", event.target.value)}
+          data-testid="connector-class"
+        >
+          <option value="">Select</option>
+          {className !== "" && plugins.data?.some((plugin) => plugin.class === className) !== true && (
+            <option value={className}>{className}</option>
+          )}
+          {["source", "sink"].map((type) => (
+            <optgroup key={type} label={type === "source" ? "Source connectors" : "Sink connectors"}>
+              {plugins.data
+                ?.filter((plugin) => plugin.type === type)
+                .map((plugin) => (
+                  <option key={plugin.class} value={plugin.class}>
+                    {plugin.class}
+                  </option>
+                ))}
+            </optgroup>
           ))}
-        </div>
-        {settings.length > 0 && (
-          <Button
-            size="small"
-            className="self-start"
-            onClick={() => setShowsAll(!showsAll)}
-            data-testid="connector-all-settings"
-          >
-            {showsAll ? "Show main settings only" : `Show all ${settings.length} settings`}
-          </Button>
-        )}
-        {className !== "" && (
-          <CommandLine
-            command={connectLine("PUT", `${pathOf(name || "NAME")}/config`, hidden(given, settings))}
-            testId="connector-curl"
+        </SelectField>
+      </div>
+      <div className="grid gap-4 sm:grid-cols-2">
+        {shown.map((setting) => (
+          <SettingField
+            key={setting.definition.name}
+            setting={setting}
+            value={values.get(setting.definition.name) ?? ""}
+            onChange={(value) => set(setting.definition.name, value)}
           />
-        )}
-      </form>
-    </Dialog>
+        ))}
+      </div>
+      {settings.length > 0 && (
+        <Button
+          size="small"
+          className="self-start"
+          onClick={() => setShowsAll(!showsAll)}
+          data-testid="connector-all-settings"
+        >
+          {showsAll ? "Show main settings only" : `Show all ${settings.length} settings`}
+        </Button>
+      )}
+      {className !== "" && (
+        <CommandLine
+          command={connectLine("PUT", `${pathOf(name || "NAME")}/config`, hidden(given, settings))}
+          testId="connector-curl"
+        />
+      )}
+    </FormDialog>
   );
 }
 

@@ -24,7 +24,7 @@ export function EventDrawer({
   if (wanted === null) return null;
   if (event === null)
     return (
-      <Drawer open onClose={onClose} title="This event is no longer loaded">
+      <Drawer onClose={onClose} title="This event is no longer loaded">
         <p className="text-sm text-ink-2">
           The console holds the last 5,000 events. The cluster's event stream goes back further:
         </p>
@@ -43,7 +43,6 @@ export function EventDrawer({
   const moment = parseEventCursor(event.next)?.offset ?? null;
   return (
     <Drawer
-      open
       onClose={onClose}
       title={typeLabels[event.e.type]}
       description={describeEvent(event.e)}

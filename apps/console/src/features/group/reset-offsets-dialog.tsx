@@ -101,7 +101,6 @@ export function ResetOffsetsDialog({
   const value = targetLabels[form.target];
   return (
     <Dialog
-      open
       onClose={onClose}
       width="wide"
       title={`Reset offsets of ${group}`}

@@ -65,7 +65,6 @@ export default function ImportDialog({
     );
   return (
     <Dialog
-      open
       // Closing would hide the report, so it only stops a running import.
       onClose={isRunning ? stop : onClose}
       width="wide"

@@ -41,7 +41,6 @@ export function ElectLeadersDialog({ topic, onClose }: { topic?: string; onClose
         : null;
   return (
     <Dialog
-      open
       onClose={onClose}
       width="wide"
       title={topic === undefined ? "Elect preferred leaders" : `Elect preferred leaders of ${topic}`}

@@ -48,7 +48,6 @@ export function CompatibilityDialog({ subject, onClose }: { subject: string | nu
       : `The subject follows the registry's default. This also removes its own ${otherSettings.join(", ")}.`;
   return (
     <Dialog
-      open
       onClose={onClose}
       title={subject === null ? "Default compatibility" : `Compatibility of ${subject}`}
       description={

@@ -1,5 +1,5 @@
 import { useNavigate } from "@tanstack/react-router";
-import { type FormEvent, useState } from "react";
+import { useState } from "react";
 import { curl } from "../../rest/curl.ts";
 import { explain } from "../../rest/problem-error.ts";
 import {
@@ -12,7 +12,7 @@ import {
 import { useAct } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
-import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
+import { FormDialog } from "../../ui/dialog.tsx";
 import { Field, InputField, SelectField } from "../../ui/field.tsx";
 import { ReferenceFields } from "./reference-fields.tsx";
 import { typeLabels } from "./schema-labels.ts";
@@ -28,8 +28,6 @@ const formats: Readonly<Record<SchemaType, { readonly example: string; readonly 
   },
   PROTOBUF: { example: 'syntax = "proto3";\n\nmessage Order {\n  string id = 1;\n}', referenceName: "Import path" },
 };
-
-const formId = "create-schema-form";
 
 /** Registers the first version of a new subject. `subjects` are the existing ones, each with its latest version. */
 export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly SchemaVersion[]; onClose: () => void }) {
@@ -52,88 +50,73 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
   });
   const subjectError = subjectProblem(subject, subjects);
   const blocked = subject === "" ? "Enter a subject." : (subjectError ?? (create.isPending ? "Registering." : null));
-  const submit = (event: FormEvent) => {
-    event.preventDefault();
-    if (blocked === null) create.mutate();
-  };
   return (
-    <Dialog
-      open
+    <FormDialog
       onClose={onClose}
       title="Create schema"
       width="wide"
       testId="schema-create-dialog"
-      footer={
-        <CancelOrConfirm
-          onCancel={onClose}
-          type="submit"
-          form={formId}
-          disabledReason={blocked}
-          data-testid="schema-create-confirm"
-        >
-          Create
-        </CancelOrConfirm>
-      }
+      formId="create-schema-form"
+      submit={{ children: "Create", disabledReason: blocked, "data-testid": "schema-create-confirm" }}
+      onSubmit={() => create.mutate()}
     >
-      <form id={formId} onSubmit={submit} className="flex flex-col gap-4">
-        <div className="grid gap-4 sm:grid-cols-[1fr_12rem]">
-          <InputField
-            label="Subject"
-            help="Serializers look for TOPIC-value and TOPIC-key by default."
-            error={subjectError}
-            autoFocus
-            autoComplete="off"
-            spellCheck={false}
-            placeholder="orders-value"
-            value={typedSubject}
-            onChange={(event) => setTypedSubject(event.target.value)}
-            data-testid="schema-create-subject"
-          />
-          <SelectField
-            label="Format"
-            value={schemaType}
-            onChange={(event) => {
-              setSchemaType(event.target.value as SchemaType);
-              setReferences([]);
-              create.reset();
-            }}
-            data-testid="schema-create-type"
-          >
-            {Object.entries(typeLabels).map(([type, label]) => (
-              <option key={type} value={type}>
-                {label}
-              </option>
-            ))}
-          </SelectField>
-        </div>
-        <Field label="Schema" error={create.isError ? explain(create.error).text : null}>
-          {(aria) => (
-            <textarea
-              {...aria}
-              spellCheck={false}
-              rows={12}
-              className="field mono h-auto w-full py-2 text-xs leading-5"
-              value={schema}
-              onChange={(event) => {
-                setDraft(event.target.value);
-                create.reset();
-              }}
-              data-testid="schema-create-text"
-            />
-          )}
-        </Field>
-        <ReferenceFields
-          references={references}
-          subjects={subjects.filter((one) => (one.schemaType ?? "AVRO") === schemaType)}
-          nameLabel={formats[schemaType].referenceName}
-          onChange={(changed) => {
-            setReferences(changed);
+      <div className="grid gap-4 sm:grid-cols-[1fr_12rem]">
+        <InputField
+          label="Subject"
+          help="Serializers look for TOPIC-value and TOPIC-key by default."
+          error={subjectError}
+          autoFocus
+          autoComplete="off"
+          spellCheck={false}
+          placeholder="orders-value"
+          value={typedSubject}
+          onChange={(event) => setTypedSubject(event.target.value)}
+          data-testid="schema-create-subject"
+        />
+        <SelectField
+          label="Format"
+          value={schemaType}
+          onChange={(event) => {
+            setSchemaType(event.target.value as SchemaType);
+            setReferences([]);
             create.reset();
           }}
-        />
-        <CommandLine command={curl({ method: "POST", path: registerPath(subject || "SUBJECT"), json: body })} />
-      </form>
-    </Dialog>
+          data-testid="schema-create-type"
+        >
+          {Object.entries(typeLabels).map(([type, label]) => (
+            <option key={type} value={type}>
+              {label}
+            </option>
+          ))}
+        </SelectField>
+      </div>
+      <Field label="Schema" error={create.isError ? explain(create.error).text : null}>
+        {(aria) => (
+          <textarea
+            {...aria}
+            spellCheck={false}
+            rows={12}
+            className="field mono h-auto w-full py-2 text-xs leading-5"
+            value={schema}
+            onChange={(event) => {
+              setDraft(event.target.value);
+              create.reset();
+            }}
+            data-testid="schema-create-text"
+          />
+        )}
+      </Field>
+      <ReferenceFields
+        references={references}
+        subjects={subjects.filter((one) => (one.schemaType ?? "AVRO") === schemaType)}
+        nameLabel={formats[schemaType].referenceName}
+        onChange={(changed) => {
+          setReferences(changed);
+          create.reset();
+        }}
+      />
+      <CommandLine command={curl({ method: "POST", path: registerPath(subject || "SUBJECT"), json: body })} />
+    </FormDialog>
   );
 }
 

@@ -1,6 +1,5 @@
 import { useMutation } from "@tanstack/react-query";
 import { useNavigate } from "@tanstack/react-router";
-import type { FormEvent } from "react";
 import { useMemo, useState } from "react";
 import { toast } from "sonner";
 import { useClusterInfo, useRowKeys } from "../../live/selectors.ts";
@@ -11,7 +10,7 @@ import { http } from "../../rest/http.ts";
 import { kafkaCreateTopic } from "../../rest/kafka-tools.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
-import { CancelOrConfirm, Dialog } from "../../ui/dialog.tsx";
+import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { ShellLines } from "../../ui/shell-lines.tsx";
 import { blankTopic, checkNewTopic, describeNewSetting, newTopicBody } from "./new-topic.ts";
@@ -51,125 +50,114 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
   });
   const set = (name: keyof NewTopic) => (event: { target: { value: string } }) =>
     setForm({ ...form, [name]: event.target.value });
-  const submit = (event: FormEvent) => {
-    event.preventDefault();
+  const submit = () => {
     setTouched(true);
-    if (Object.keys(errors).length === 0 && !create.isPending) create.mutate();
+    if (Object.keys(errors).length === 0) create.mutate();
   };
   return (
-    <Dialog
-      open
+    <FormDialog
       onClose={onClose}
       title="Create topic"
       description="Empty fields use the cluster defaults."
       testId="create-topic-dialog"
-      footer={
-        <CancelOrConfirm
-          onCancel={onClose}
-          act
-          type="submit"
-          form="create-topic-form"
-          disabledReason={create.isPending ? "The topic is being created." : null}
-          data-testid="create-topic-submit"
-        >
-          {create.isPending ? "Creating" : "Create"}
-        </CancelOrConfirm>
-      }
+      formId="create-topic-form"
+      noValidate
+      submit={{
+        children: create.isPending ? "Creating" : "Create",
+        act: true,
+        disabledReason: create.isPending ? "The topic is being created." : null,
+        "data-testid": "create-topic-submit",
+      }}
+      onSubmit={submit}
     >
-      <form id="create-topic-form" onSubmit={submit} className="flex flex-col gap-4" noValidate>
+      <InputField
+        label="Name"
+        error={shown.name}
+        autoFocus
+        autoComplete="off"
+        spellCheck={false}
+        value={form.name}
+        onChange={set("name")}
+        placeholder="orders"
+        data-testid="create-topic-name"
+      />
+      <div className="grid gap-4 sm:grid-cols-2">
         <InputField
-          label="Name"
-          error={shown.name}
-          autoFocus
-          autoComplete="off"
-          spellCheck={false}
-          value={form.name}
-          onChange={set("name")}
-          placeholder="orders"
-          data-testid="create-topic-name"
+          label="Partitions"
+          error={shown.partitions}
+          help="Can be increased later, but not reduced."
+          inputMode="numeric"
+          value={form.partitions}
+          onChange={set("partitions")}
+          placeholder={defaults.get("partitions") ?? "1"}
+          data-testid="create-topic-partitions"
         />
-        <div className="grid gap-4 sm:grid-cols-2">
-          <InputField
-            label="Partitions"
-            error={shown.partitions}
-            help="Can be increased later, but not reduced."
-            inputMode="numeric"
-            value={form.partitions}
-            onChange={set("partitions")}
-            placeholder={defaults.get("partitions") ?? "1"}
-            data-testid="create-topic-partitions"
-          />
-          <InputField
-            label="Replication factor"
-            error={shown.replication}
-            help="Copies of each partition, each on a different broker."
-            inputMode="numeric"
-            value={form.replication}
-            onChange={set("replication")}
-            placeholder={defaults.get("replication") ?? String(Math.min(3, Math.max(1, known.brokers)))}
-            data-testid="create-topic-replication"
-          />
-          <InputField
-            label="Retention time"
-            error={shown.retention}
-            help={words("retention.ms", form.retention)}
-            value={form.retention}
-            onChange={set("retention")}
-            placeholder="7d, 12 h, forever"
-            data-testid="create-topic-retention"
-          />
-          <SelectField
-            label="Cleanup policy"
-            help={words("cleanup.policy", form.cleanup)}
-            value={form.cleanup}
-            onChange={set("cleanup")}
-            data-testid="create-topic-cleanup"
-          >
-            <option value="">Cluster default</option>
-            <option value="delete">delete</option>
-            <option value="compact">compact</option>
-            <option value="compact,delete">compact,delete</option>
-          </SelectField>
-          <InputField
-            label="Min in-sync replicas"
-            error={shown.minIsr}
-            help={words("min.insync.replicas", form.minIsr)}
-            inputMode="numeric"
-            value={form.minIsr}
-            onChange={set("minIsr")}
-            placeholder={defaults.get("min.insync.replicas") ?? "min.insync.replicas"}
-            data-testid="create-topic-min-isr"
-          />
-          <InputField
-            label="Max message size"
-            error={shown.maxMessage}
-            help={words("max.message.bytes", form.maxMessage)}
-            value={form.maxMessage}
-            onChange={set("maxMessage")}
-            placeholder="1MB"
-            data-testid="create-topic-max-message"
-          />
-          <SelectField
-            label="Compression"
-            help={words("compression.type", form.compression)}
-            value={form.compression}
-            onChange={set("compression")}
-            data-testid="create-topic-compression"
-          >
-            <option value="">Cluster default</option>
-            {leadingSetting("compression.type")?.choices?.map(([value, text]) => (
-              <option key={value} value={value}>
-                {text}
-              </option>
-            ))}
-          </SelectField>
-        </div>
-        <ShellLines
-          curl={line}
-          kafka={kafkaCreateTopic(servers, form.name || "NAME", body)}
-          testId="create-topic-curl"
+        <InputField
+          label="Replication factor"
+          error={shown.replication}
+          help="Copies of each partition, each on a different broker."
+          inputMode="numeric"
+          value={form.replication}
+          onChange={set("replication")}
+          placeholder={defaults.get("replication") ?? String(Math.min(3, Math.max(1, known.brokers)))}
+          data-testid="create-topic-replication"
         />
-      </form>
-    </Dialog>
+        <InputField
+          label="Retention time"
+          error={shown.retention}
+          help={words("retention.ms", form.retention)}
+          value={form.retention}
+          onChange={set("retention")}
+          placeholder="7d, 12 h, forever"
+          data-testid="create-topic-retention"
+        />
+        <SelectField
+          label="Cleanup policy"
+          help={words("cleanup.policy", form.cleanup)}
+          value={form.cleanup}
+          onChange={set("cleanup")}
+          data-testid="create-topic-cleanup"
+        >
+          <option value="">Cluster default</option>
+          <option value="delete">delete</option>
+          <option value="compact">compact</option>
+          <option value="compact,delete">compact,delete</option>
+        </SelectField>
+        <InputField
+          label="Min in-sync replicas"
+          error={shown.minIsr}
+          help={words("min.insync.replicas", form.minIsr)}
+          inputMode="numeric"
+          value={form.minIsr}
+          onChange={set("minIsr")}
+          placeholder={defaults.get("min.insync.replicas") ?? "min.insync.replicas"}
+          data-testid="create-topic-min-isr"
+        />
+        <InputField
+          label="Max message size"
+          error={shown.maxMessage}
+          help={words("max.message.bytes", form.maxMessage)}
+          value={form.maxMessage}
+          onChange={set("maxMessage")}
+          placeholder="1MB"
+          data-testid="create-topic-max-message"
+        />
+        <SelectField
+          label="Compression"
+          help={words("compression.type", form.compression)}
+          value={form.compression}
+          onChange={set("compression")}
+          data-testid="create-topic-compression"
+        >
+          <option value="">Cluster default</option>
+          {leadingSetting("compression.type")?.choices?.map(([value, text]) => (
+            <option key={value} value={value}>
+              {text}
+            </option>
+          ))}
+        </SelectField>
+      </div>
+      <ShellLines curl={line} kafka={kafkaCreateTopic(servers, form.name || "NAME", body)} testId="create-topic-curl" />
+    </FormDialog>
   );
 }

@@ -30,7 +30,6 @@ export function HoldersDrawer({
   if (slash <= 0 || partition === null) return null;
   return (
     <Drawer
-      open
       onClose={onClose}
       testId="holders-drawer"
       title={`${topic}-${partition}`}

@@ -1,5 +1,4 @@
 import type { ConfigEntry } from "@vitrine/api";
-import type { FormEvent } from "react";
 import { useState } from "react";
 import { plural } from "../../../format/numbers.ts";
 import { settingFault, settingValue, type TopicFacts } from "../../../format/setting-labels.ts";
@@ -8,7 +7,7 @@ import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { kafkaConfigs } from "../../../rest/kafka-tools.ts";
 import { useAct } from "../../../rest/use-act.ts";
-import { CancelOrConfirm, Dialog } from "../../../ui/dialog.tsx";
+import { FormDialog } from "../../../ui/dialog.tsx";
 import { SettingInput } from "../../../ui/setting-input.tsx";
 import { ShellLines } from "../../../ui/shell-lines.tsx";
 import { RetentionLossNote, useRetentionLoss } from "./retention-loss.tsx";
@@ -53,53 +52,42 @@ export function EditConfigDialog({
         : loss.state === "asking"
           ? "Still counting the records that this change would delete."
           : null;
-  const submit = (event: FormEvent) => {
-    event.preventDefault();
-    if (reason === null) act.mutate();
-  };
   const does = reset ? "Reset to default" : "Save";
   return (
-    <Dialog
-      open
+    <FormDialog
       onClose={onClose}
       title={<span className="mono">{name}</span>}
       description={entry.doc ?? (reset ? "Resets the setting to its default." : `Type: ${entry.type}`)}
       testId="config-dialog"
-      footer={
-        <CancelOrConfirm
-          onCancel={onClose}
-          tone={lost > 0 ? "danger" : "primary"}
-          type="submit"
-          form="config-form"
-          disabledReason={reason}
-          data-testid="config-save"
-        >
-          {lost > 0 ? `${does} and delete ${plural(lost, "record")}` : does}
-        </CancelOrConfirm>
-      }
+      formId="config-form"
+      submit={{
+        children: lost > 0 ? `${does} and delete ${plural(lost, "record")}` : does,
+        tone: lost > 0 ? "danger" : "primary",
+        disabledReason: reason,
+        "data-testid": "config-save",
+      }}
+      onSubmit={() => act.mutate()}
     >
-      <form id="config-form" onSubmit={submit} className="flex flex-col gap-4">
-        {reset ? (
-          <p className="text-sm text-ink-2">
-            The topic override <code className="mono text-ink">{entry.value}</code> is removed, and the cluster default
-            applies again.
-          </p>
-        ) : (
-          <SettingInput
-            name={name}
-            type={entry.type}
-            value={typed}
-            topic={facts}
-            onChange={setTyped}
-            testId="config-value"
-          />
-        )}
-        <RetentionLossNote found={loss} />
-        <ShellLines
-          curl={curl({ method: "PATCH", path: `/topics/${topic}/config`, json: change })}
-          kafka={kafkaConfigs(servers, { type: "topics", name: topic }, change)}
+      {reset ? (
+        <p className="text-sm text-ink-2">
+          The topic override <code className="mono text-ink">{entry.value}</code> is removed, and the cluster default
+          applies again.
+        </p>
+      ) : (
+        <SettingInput
+          name={name}
+          type={entry.type}
+          value={typed}
+          topic={facts}
+          onChange={setTyped}
+          testId="config-value"
         />
-      </form>
-    </Dialog>
+      )}
+      <RetentionLossNote found={loss} />
+      <ShellLines
+        curl={curl({ method: "PATCH", path: `/topics/${topic}/config`, json: change })}
+        kafka={kafkaConfigs(servers, { type: "topics", name: topic }, change)}
+      />
+    </FormDialog>
   );
 }

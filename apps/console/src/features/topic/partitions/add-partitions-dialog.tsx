@@ -1,11 +1,10 @@
-import type { FormEvent } from "react";
 import { useState } from "react";
 import { plural } from "../../../format/numbers.ts";
 import { useBootstrapServers } from "../../../nodes/bootstrap-servers.ts";
 import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { kafkaAddPartitions } from "../../../rest/kafka-tools.ts";
-import { CancelOrConfirm, Dialog } from "../../../ui/dialog.tsx";
+import { FormDialog } from "../../../ui/dialog.tsx";
 import { InputField } from "../../../ui/field.tsx";
 import { ShellLines } from "../../../ui/shell-lines.tsx";
 import { wholeNumber } from "../../../url/search.ts";
@@ -38,45 +37,31 @@ export function AddPartitionsDialog({
     done: () => `Topic ${topic} now has ${plural(count ?? 0, "partition")}`,
     onDone: onClose,
   });
-  const submit = (event: FormEvent) => {
-    event.preventDefault();
-    if (error === null && !act.isPending) act.mutate();
-  };
+  const added = count !== null && count > present ? plural(count - present, "partition") : "";
   return (
-    <Dialog
-      open
+    <FormDialog
       onClose={onClose}
       title={`Add partitions to ${topic}`}
       description="New records may go to a different partition than existing records with the same key."
       testId="add-partitions-dialog"
-      footer={
-        <CancelOrConfirm
-          onCancel={onClose}
-          type="submit"
-          form="add-partitions-form"
-          disabledReason={error}
-          data-testid="add-partitions-submit"
-        >
-          Add {count !== null && count > present ? plural(count - present, "partition") : ""}
-        </CancelOrConfirm>
-      }
+      formId="add-partitions-form"
+      submit={{ children: `Add ${added}`, disabledReason: error, "data-testid": "add-partitions-submit" }}
+      onSubmit={() => !act.isPending && act.mutate()}
     >
-      <form id="add-partitions-form" onSubmit={submit} className="flex flex-col gap-4">
-        <InputField
-          label="New partition count"
-          error={error}
-          autoFocus
-          inputMode="numeric"
-          className="field w-32"
-          value={text}
-          onChange={(event) => setText(event.target.value)}
-          data-testid="add-partitions-count"
-        />
-        <ShellLines
-          curl={curl({ method: "PATCH", path: `/topics/${topic}`, json: { partitions: count ?? present + 1 } })}
-          kafka={kafkaAddPartitions(servers, [topic], count ?? present + 1)}
-        />
-      </form>
-    </Dialog>
+      <InputField
+        label="New partition count"
+        error={error}
+        autoFocus
+        inputMode="numeric"
+        className="field w-32"
+        value={text}
+        onChange={(event) => setText(event.target.value)}
+        data-testid="add-partitions-count"
+      />
+      <ShellLines
+        curl={curl({ method: "PATCH", path: `/topics/${topic}`, json: { partitions: count ?? present + 1 } })}
+        kafka={kafkaAddPartitions(servers, [topic], count ?? present + 1)}
+      />
+    </FormDialog>
   );
 }

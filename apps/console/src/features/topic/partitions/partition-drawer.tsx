@@ -38,7 +38,6 @@ function OpenDrawer({ topic, partition, onClose }: { topic: string; partition: n
   const servers = useBootstrapServers() || "127.0.0.1:9092";
   return (
     <Drawer
-      open
       onClose={onClose}
       testId="partition-drawer"
       title={

@@ -90,7 +90,6 @@ export function SendRecordsDialog({
   };
   return (
     <Dialog
-      open
       onClose={onClose}
       title={title}
       description="Produces a copy of each record, oldest first, with its key, headers and value. The originals are not changed."

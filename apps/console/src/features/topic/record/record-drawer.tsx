@@ -50,7 +50,6 @@ export function RecordDrawer({
   const shown = record ?? read.data?.find((found) => found.offset === offset) ?? null;
   return (
     <Drawer
-      open
       onClose={onClose}
       testId="record-drawer"
       title={

@@ -87,7 +87,6 @@ export function ManyTopicsDialog({
   const button = buttonText(kind, able.length, lost.records);
   return (
     <Dialog
-      open
       onClose={close}
       width="wide"
       title={`${actTitles[kind]} ${plural(topics.length, "topic")}`}
