@@ -12,6 +12,7 @@ import type { Theme } from "../prefs/preferences.ts";
 import { Button } from "../ui/button.tsx";
 import { classNames } from "../ui/class-names.ts";
 import { Hint } from "../ui/hint.tsx";
+import { Options } from "../ui/options.tsx";
 import { useClusterId } from "./cluster-id.ts";
 import { clusterIcon, useClusterMark, useMarkedTab } from "./cluster-mark.ts";
 import { TrafficChip } from "./traffic-chip.tsx";
@@ -172,11 +173,7 @@ function ZoneSwitch() {
       onChange={(event) => setPreferences({ zone: event.target.value })}
       className="field hidden h-8 w-auto pr-1 text-xs md:block"
     >
-      {zones.map((value) => (
-        <option key={value} value={value}>
-          {value === "local" ? "Local time" : "UTC"}
-        </option>
-      ))}
+      <Options of={zones.map((value) => [value, value === "local" ? "Local time" : "UTC"])} />
       {other !== null && <option value={other}>{other}</option>}
     </select>
   );

@@ -1,6 +1,7 @@
 import { Search } from "lucide-react";
 import type { ReactNode } from "react";
 import { Button } from "./button.tsx";
+import { Options } from "./options.tsx";
 
 /** The filters of a list. Pass `onClear` while a filter is active. */
 export function FilterBar({ children, onClear }: { children: ReactNode; onClear?: (() => void) | null }) {
@@ -66,11 +67,7 @@ export function FilterSelect({
       data-testid={testId}
     >
       <option value="">{all}</option>
-      {options.map(([option, text]) => (
-        <option key={option} value={option}>
-          {text}
-        </option>
-      ))}
+      <Options of={options} />
     </select>
   );
 }

@@ -2,6 +2,7 @@ import { leadingSetting, settingFault, settingValue } from "../format/setting-la
 import type { TopicFacts } from "../format/setting-labels.ts";
 import { readableSetting } from "../format/settings.ts";
 import { Field } from "./field.tsx";
+import { Options } from "./options.tsx";
 
 /** The input for a setting's value: a select for enumerations, otherwise a text field that accepts units. */
 export function SettingInput({
@@ -43,11 +44,7 @@ export function SettingInput({
             data-testid={testId}
           >
             {!choices.some(([one]) => one === value) && <option value={value}>{value}</option>}
-            {choices.map(([one, text]) => (
-              <option key={one} value={one}>
-                {text === one ? one : `${one}: ${text}`}
-              </option>
-            ))}
+            <Options of={choices.map(([one, text]) => [one, text === one ? one : `${one}: ${text}`])} />
           </select>
         ) : (
           <input

@@ -1,4 +1,5 @@
 import { InputField, SelectField } from "./field.tsx";
+import { Options } from "./options.tsx";
 
 /** Form fields that select a topic and some of its partitions. */
 export function TopicScopeFields({
@@ -31,11 +32,7 @@ export function TopicScopeFields({
       >
         <option value="">{all}</option>
         {/* One from an address stays, also where it is not known yet. */}
-        {[...new Set(topic === "" ? topics : [topic, ...topics])].map((name) => (
-          <option key={name} value={name}>
-            {name}
-          </option>
-        ))}
+        <Options of={new Set(topic === "" ? topics : [topic, ...topics])} />
       </SelectField>
       {topic !== "" && (
         <InputField

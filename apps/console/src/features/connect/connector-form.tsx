@@ -5,6 +5,7 @@ import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { Field, InputField, SelectField } from "../../ui/field.tsx";
+import { Options } from "../../ui/options.tsx";
 import { askConnect, connectLine, type ConnectorPlugin, pathOf, type ValidatedSetting } from "./connect-http.ts";
 import { isSecret } from "./connector-row.ts";
 import { connectorsKey } from "./use-connectors.ts";
@@ -116,13 +117,9 @@ export function ConnectorForm({
           )}
           {["source", "sink"].map((type) => (
             <optgroup key={type} label={type === "source" ? "Source connectors" : "Sink connectors"}>
-              {plugins.data
-                ?.filter((plugin) => plugin.type === type)
-                .map((plugin) => (
-                  <option key={plugin.class} value={plugin.class}>
-                    {plugin.class}
-                  </option>
-                ))}
+              <Options
+                of={(plugins.data ?? []).filter((plugin) => plugin.type === type).map((plugin) => plugin.class)}
+              />
             </optgroup>
           ))}
         </SelectField>
@@ -185,13 +182,7 @@ function SettingField({
             data-testid={testId}
           >
             <option value="">{definition.default_value ?? "Select"}</option>
-            {value.recommended_values
-              .filter((word) => word !== definition.default_value)
-              .map((word) => (
-                <option key={word} value={word}>
-                  {word}
-                </option>
-              ))}
+            <Options of={value.recommended_values.filter((word) => word !== definition.default_value)} />
           </select>
         ) : (
           <input

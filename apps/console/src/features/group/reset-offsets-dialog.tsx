@@ -12,6 +12,7 @@ import { explain } from "../../rest/problem-error.ts";
 import { useAct } from "../../rest/use-act.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
+import { Options } from "../../ui/options.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
@@ -142,11 +143,7 @@ export function ResetOffsetsDialog({
             onChange={(event) => set({ target: oneOf(event.target.value, resetTargets), value: "" })}
             data-testid="reset-offsets-to"
           >
-            {resetTargets.map((target) => (
-              <option key={target} value={target}>
-                {targetLabels[target].option}
-              </option>
-            ))}
+            <Options of={resetTargets.map((target) => [target, targetLabels[target].option])} />
           </SelectField>
           {value.label === "" ? (
             <span className="hidden sm:block" />

@@ -2,27 +2,28 @@ import { explain } from "../../rest/problem-error.ts";
 import type { SchemaVersion } from "../../rest/schemas.ts";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { FilterSwitch } from "../../ui/filter-bar.tsx";
+import { Options } from "../../ui/options.tsx";
 import { oneOf } from "../../url/search.ts";
 import { typeLabels } from "../schemas/schema-labels.ts";
 import { FILE_FORMATS } from "./read-items.ts";
 import type { ImportForm } from "./use-import-form.ts";
 
-type Options = readonly (readonly [value: string, label: string])[];
+type Choices = readonly (readonly [value: string, label: string])[];
 
-const formats: Options = [
+const formats: Choices = [
   ["ndjson", "NDJSON"],
   ["json", "JSON array"],
   ["csv", "CSV with a header"],
   ["lines", "Plain lines"],
 ];
-const delimiters: Options = [
+const delimiters: Choices = [
   ["", "Detect"],
   [",", "Comma"],
   [";", "Semicolon"],
   ["\t", "Tab"],
   ["|", "Pipe"],
 ];
-const encodings: Options = [
+const encodings: Choices = [
   ["utf-8", "UTF-8 or UTF-16"],
   ...["Windows-1252", "Windows-1250", "Windows-1251", "Macintosh", "Shift_JIS", "GBK", "Big5", "EUC-KR"].map(
     (name) => [name.toLowerCase(), name] as const,
@@ -147,16 +148,12 @@ function Select({
 }: {
   label: string;
   value: string;
-  options: Options;
+  options: Choices;
   onChange: (value: string) => void;
 }) {
   return (
     <SelectField label={label} value={value} onChange={(event) => onChange(event.target.value)}>
-      {options.map(([option, text]) => (
-        <option key={option} value={option}>
-          {text}
-        </option>
-      ))}
+      <Options of={options} />
     </SelectField>
   );
 }

@@ -2,6 +2,7 @@ import { useMemo } from "react";
 import { useLiveView, useRowKeys } from "../../live/selectors.ts";
 import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { InputField, SelectField } from "../../ui/field.tsx";
+import { Options } from "../../ui/options.tsx";
 import { TopicScopeFields } from "../../ui/topic-scope-fields.tsx";
 import { understoodThrottle, type Goal, type GoalErrors, type GoalForm } from "./goal.ts";
 
@@ -33,11 +34,7 @@ export function GoalFields({
         onChange={(event) => onChange({ goal: event.target.value, fewer: undefined })}
         data-testid="reassign-goal"
       >
-        {goalLabels.map(([goal, words]) => (
-          <option key={goal} value={goal}>
-            {words}
-          </option>
-        ))}
+        <Options of={goalLabels} />
       </SelectField>
       {form.goal === "empty" && (
         <SelectField
@@ -48,11 +45,7 @@ export function GoalFields({
           data-testid="reassign-broker"
         >
           <option value="">Select</option>
-          {brokers.map((id) => (
-            <option key={id} value={id}>
-              Broker {id}
-            </option>
-          ))}
+          <Options of={brokers.map((id) => [id, `Broker ${id}`])} />
         </SelectField>
       )}
       {form.goal === "replication" && (
@@ -64,11 +57,7 @@ export function GoalFields({
           data-testid="reassign-factor"
         >
           {/* One from an address stays, also where there are fewer brokers. */}
-          {[...new Set([...brokers.map((_, at) => String(at + 1)), form.factor])].map((factor) => (
-            <option key={factor} value={factor}>
-              {factor}
-            </option>
-          ))}
+          <Options of={new Set([...brokers.map((_, at) => String(at + 1)), form.factor])} />
         </SelectField>
       )}
       <TopicScopeFields

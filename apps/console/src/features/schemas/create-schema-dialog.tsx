@@ -14,6 +14,7 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { Field, InputField, SelectField } from "../../ui/field.tsx";
+import { Options } from "../../ui/options.tsx";
 import { ReferenceFields } from "./reference-fields.tsx";
 import { typeLabels } from "./schema-labels.ts";
 
@@ -83,11 +84,7 @@ export function CreateSchemaDialog({ subjects, onClose }: { subjects: readonly S
           }}
           data-testid="schema-create-type"
         >
-          {Object.entries(typeLabels).map(([type, label]) => (
-            <option key={type} value={type}>
-              {label}
-            </option>
-          ))}
+          <Options of={Object.entries(typeLabels)} />
         </SelectField>
       </div>
       <Field label="Schema" error={create.isError ? explain(create.error).text : null}>

@@ -5,6 +5,7 @@ import { deletionRequests, sendInOrder } from "../../rest/subject-admin.ts";
 import { useAct } from "../../rest/use-act.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { SelectField } from "../../ui/field.tsx";
+import { Options } from "../../ui/options.tsx";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 
 const allVersions = "all";
@@ -56,11 +57,7 @@ export function DeleteSchemaDialog({ subject, versions, onClose }: DeleteSchemaD
         data-testid="schema-delete-version"
       >
         <option value={allVersions}>All versions</option>
-        {versions.map((one) => (
-          <option key={one} value={one}>
-            Version {one}
-          </option>
-        ))}
+        <Options of={versions.map((one) => [one, `Version ${one}`])} />
       </SelectField>
       <label className="flex min-h-6 items-center gap-2 text-sm">
         <input

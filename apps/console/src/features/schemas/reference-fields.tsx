@@ -2,6 +2,7 @@ import { Plus, X } from "lucide-react";
 import type { SchemaReference, SchemaVersion } from "../../rest/schemas.ts";
 import { Button } from "../../ui/button.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
+import { Options } from "../../ui/options.tsx";
 
 interface ReferenceFieldsProps {
   references: readonly SchemaReference[];
@@ -35,11 +36,7 @@ export function ReferenceFields({ references, subjects, nameLabel, onChange }: R
             onChange={({ target: { value } }) => edit(at, { subject: value, version: latestVersion(value) })}
             data-testid={`schema-reference-${at}-subject`}
           >
-            {subjects.map((one) => (
-              <option key={one.subject} value={one.subject}>
-                {one.subject}
-              </option>
-            ))}
+            <Options of={subjects.map((one) => one.subject)} />
           </SelectField>
           <InputField
             label="Version"

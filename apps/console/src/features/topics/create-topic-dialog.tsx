@@ -12,6 +12,7 @@ import { explain } from "../../rest/problem-error.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
+import { Options } from "../../ui/options.tsx";
 import { ShellLines } from "../../ui/shell-lines.tsx";
 import { blankTopic, checkNewTopic, describeNewSetting, newTopicBody } from "./new-topic.ts";
 import type { NewTopic } from "./new-topic.ts";
@@ -150,11 +151,7 @@ export function CreateTopicDialog({ onClose }: { onClose: () => void }) {
           data-testid="create-topic-compression"
         >
           <option value="">Cluster default</option>
-          {leadingSetting("compression.type")?.choices?.map(([value, text]) => (
-            <option key={value} value={value}>
-              {text}
-            </option>
-          ))}
+          <Options of={leadingSetting("compression.type")?.choices ?? []} />
         </SelectField>
       </div>
       <ShellLines curl={line} kafka={kafkaCreateTopic(servers, form.name || "NAME", body)} testId="create-topic-curl" />

@@ -8,6 +8,7 @@ import { http } from "../../../rest/http.ts";
 import { kafkaDeleteRecords } from "../../../rest/kafka-tools.ts";
 import { useAct } from "../../../rest/use-act.ts";
 import { InputField, SelectField } from "../../../ui/field.tsx";
+import { Options } from "../../../ui/options.tsx";
 import { TypedConfirmDialog } from "../../../ui/typed-confirm-dialog.tsx";
 import { wholeNumber } from "../../../url/search.ts";
 
@@ -90,11 +91,7 @@ export function DeleteRecordsDialog({ topic, onClose }: { topic: string; onClose
           data-testid="delete-records-partition"
         >
           {partitions.length > 1 && <option value={ALL}>All partitions (empty the topic)</option>}
-          {partitions.map((p) => (
-            <option key={p} value={p}>
-              {p}
-            </option>
-          ))}
+          <Options of={partitions} />
         </SelectField>
         {!isAll && (
           <InputField

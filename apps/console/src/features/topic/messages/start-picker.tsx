@@ -3,6 +3,7 @@ import { MOMENT_EXAMPLES, describeMoment, parseMoment, type TypedAt } from "../.
 import { usePreference } from "../../../prefs/preferences.ts";
 import type { SearchRange } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";
+import { Options } from "../../../ui/options.tsx";
 import { wholeNumber } from "../../../url/search.ts";
 import { lastCount, startText } from "./start-choice.ts";
 import type { Start } from "./start-choice.ts";
@@ -87,11 +88,7 @@ export function StartPicker({
         className="field"
         data-testid="tail-start"
       >
-        {kinds.map(({ id, label }) => (
-          <option key={id} value={id}>
-            {label}
-          </option>
-        ))}
+        <Options of={kinds.map(({ id, label }) => [id, label])} />
       </select>
       {typed && (
         <>
@@ -135,11 +132,7 @@ export function StartPicker({
         data-testid="tail-partition"
       >
         {start.kind !== "offset" && <option value="">All partitions</option>}
-        {Array.from({ length: Math.min(partitions, 1_000) }, (_, at) => (
-          <option key={at} value={String(at)}>
-            Partition {at}
-          </option>
-        ))}
+        <Options of={Array.from({ length: Math.min(partitions, 1_000) }, (_, at) => [at, `Partition ${at}`])} />
       </select>
     </form>
   );

@@ -5,6 +5,7 @@ import { explain } from "../../../rest/problem-error.ts";
 import { readSubjects } from "../../../rest/schemas.ts";
 import { classNames } from "../../../ui/class-names.ts";
 import { InputField, SelectField } from "../../../ui/field.tsx";
+import { Options } from "../../../ui/options.tsx";
 import { type Part, type PartFormat, type SchemaChoice, shownText, withFormat, withTyped } from "./draft-part.ts";
 
 interface PartProps {
@@ -30,11 +31,7 @@ export function FormatSelect({
       onChange={(event) => onChange(withFormat(part, formats[event.target.selectedIndex] ?? part.format))}
       data-testid={testId}
     >
-      {formats.map((format) => (
-        <option key={format} value={format}>
-          {formatLabels[format]}
-        </option>
-      ))}
+      <Options of={formats.map((format) => [format, formatLabels[format]])} />
     </select>
   );
 }
@@ -103,9 +100,7 @@ export function SchemaSelect({
         data-testid={testId}
       >
         {schema === null && <option value="">Select a schema</option>}
-        {Array.from(choices, ([name, { type, id }]) => (
-          <option key={name} value={name}>{`${name} (${type}, ID ${id})`}</option>
-        ))}
+        <Options of={Array.from(choices, ([name, { type, id }]) => [name, `${name} (${type}, ID ${id})`])} />
       </SelectField>
       {schema?.type === "PROTOBUF" && (
         <InputField

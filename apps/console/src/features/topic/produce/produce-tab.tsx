@@ -9,6 +9,7 @@ import { explain } from "../../../rest/problem-error.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
 import { Field, SelectField } from "../../../ui/field.tsx";
+import { Options } from "../../../ui/options.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { isUntouched, newPart, type Part, type PartFormat, withFormat } from "./draft-part.ts";
 import { blankDraft, checkDraft, envelopeText } from "./envelope.ts";
@@ -143,11 +144,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
               data-testid="produce-partition"
             >
               <option value="">By key</option>
-              {[...new Set([...offered, draft.partition || "0"])].map((p) => (
-                <option key={p} value={p}>
-                  {p}
-                </option>
-              ))}
+              <Options of={new Set([...offered, draft.partition || "0"])} />
             </SelectField>
             <SelectField
               label="Acks"

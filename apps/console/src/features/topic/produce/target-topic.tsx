@@ -1,5 +1,6 @@
 import { useLiveView, useRowKeys } from "../../../live/selectors.ts";
 import { classNames } from "../../../ui/class-names.ts";
+import { Options } from "../../../ui/options.tsx";
 
 const topicsMax = 1_000;
 
@@ -33,11 +34,7 @@ export function TargetTopic({
       data-testid={testId}
     >
       {value === "" && <option value="">Select a topic</option>}
-      {[...new Set([here, ...topics.slice(0, topicsMax)])].sort().map((name) => (
-        <option key={name} value={name}>
-          {name}
-        </option>
-      ))}
+      <Options of={[...new Set([here, ...topics.slice(0, topicsMax)])].sort()} />
     </select>
   );
 }

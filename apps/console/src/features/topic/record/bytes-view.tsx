@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useState } from "react";
 import { bytesOf, type BytesReading, type BytesText, likelyReading, readBytes } from "../../../format/read-bytes.ts";
+import { Options } from "../../../ui/options.tsx";
 
 const readings: readonly (readonly [BytesReading, string])[] = [
   ["hex", "Hex"],
@@ -34,11 +35,7 @@ export default function BytesView({ base64, isCut }: { base64: string; isCut: bo
         className="field mb-2 h-6 w-auto py-0 text-xs"
         data-testid="record-reading"
       >
-        {readings.map(([id, name]) => (
-          <option key={id} value={id}>
-            {name}
-          </option>
-        ))}
+        <Options of={readings} />
       </select>
       {read !== null && read.text !== "" && (
         <pre

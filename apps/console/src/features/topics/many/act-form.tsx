@@ -1,6 +1,7 @@
 import type { TopicFields } from "@vitrine/api";
 import { leadingSettings, settingFault, settingValue } from "../../../format/setting-labels.ts";
 import { Field, InputField } from "../../../ui/field.tsx";
+import { Options } from "../../../ui/options.tsx";
 import { SettingInput } from "../../../ui/setting-input.tsx";
 import { wholeNumber } from "../../../url/search.ts";
 import type { TopicAct, TopicActKind } from "./topic-act.ts";
@@ -74,11 +75,7 @@ export function ActForm({ draft, onChange }: { draft: ActDraft; onChange: (draft
               data-testid="many-topics-setting"
             />
             <datalist id="topic-settings">
-              {leadingSettings.map(({ name, label }) => (
-                <option key={name} value={name}>
-                  {label}
-                </option>
-              ))}
+              <Options of={leadingSettings.map(({ name, label }) => [name, label])} />
             </datalist>
           </>
         )}
