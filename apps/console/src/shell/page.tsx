@@ -2,20 +2,23 @@ import type { ReactNode } from "react";
 import { useEffect } from "react";
 import { useClusterMark } from "./cluster-mark.ts";
 
-/** The head of a page: title, one line of facts, actions on the right. Sets the document's title. */
-export function Page({
-  title,
-  documentTitle,
-  meta,
-  actions,
-  children,
-}: {
+interface PageProps {
   title: ReactNode;
-  documentTitle: string;
+  /** Needed only if `title` is not plain text. */
+  documentTitle?: string;
   meta?: ReactNode;
   actions?: ReactNode;
   children: ReactNode;
-}) {
+}
+
+/** The head of a page: title, one line of facts, actions on the right. Sets the document's title. */
+export function Page({
+  title,
+  documentTitle = typeof title === "string" ? title : "",
+  meta,
+  actions,
+  children,
+}: PageProps) {
   const { name } = useClusterMark();
   useEffect(() => {
     document.title = [documentTitle, ...(name === null ? [] : [name]), "Vitrine"].join(" \u00b7 ");

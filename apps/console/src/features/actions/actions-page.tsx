@@ -39,7 +39,6 @@ export function ActionsPage() {
   return (
     <Page
       title="Audit log"
-      documentTitle="Audit log"
       meta={
         <span data-testid="action-count">
           {log.data === undefined

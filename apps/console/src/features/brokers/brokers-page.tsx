@@ -25,7 +25,6 @@ export function BrokersPage() {
   return (
     <Page
       title="Brokers"
-      documentTitle="Brokers"
       meta={
         info && (
           <span>

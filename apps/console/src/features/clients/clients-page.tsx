@@ -31,7 +31,6 @@ export function ClientsPage() {
   return (
     <Page
       title="Clients"
-      documentTitle="Clients"
       meta={
         <span data-testid="client-count">
           {shownOf(ids.length, ready ? total : null, "connection")}

@@ -28,7 +28,6 @@ export function ConnectorsPage() {
   return (
     <Page
       title="Connectors"
-      documentTitle="Connectors"
       meta={<span data-testid="connector-count">{summary(rows)}</span>}
       actions={
         <Button

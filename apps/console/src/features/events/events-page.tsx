@@ -59,7 +59,6 @@ export function EventsPage() {
   return (
     <Page
       title="Events"
-      documentTitle="Events"
       meta={
         <span data-testid="event-count">
           {plural(found.length, "event")}

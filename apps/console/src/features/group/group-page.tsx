@@ -1,15 +1,14 @@
 import type { GroupFields, GroupMemberInfo } from "@vitrine/api";
-import { Link, useParams } from "@tanstack/react-router";
-import { ChevronRight, RotateCcw, Trash2 } from "lucide-react";
+import { useParams } from "@tanstack/react-router";
+import { RotateCcw, Trash2 } from "lucide-react";
 import { lazy, Suspense, useMemo, useState } from "react";
 import { formatInteger, plural, unknown } from "../../format/numbers.ts";
 import { formatAge, formatDuration, formatLagSeconds } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
 import { useGroupInfo, useLiveView, useRows } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { Breadcrumb } from "../../shell/breadcrumb.tsx";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
-import { CopyButton } from "../../ui/command-line.tsx";
 import { Fact, Panel } from "../../ui/panel.tsx";
 import { useLasting } from "../../ui/use-lasting.ts";
 import { VerdictFrame, VerdictPending } from "../../ui/verdict-frame.tsx";
@@ -46,9 +45,12 @@ export function GroupPage() {
   const numbers = useMemberNumbers(group, members);
   const next = useMemo(() => nextOwners(members), [members]);
   const absent = useLasting(ready && summary === null, absentAfterMs);
+  const title = (
+    <Breadcrumb to="/c/$id/groups" list="Consumer groups" name={group} copyLabel="Copy group ID" testId="group-name" />
+  );
   if (absent)
     return (
-      <Page documentTitle={group} title={<Crumbs group={group} />}>
+      <Page documentTitle={group} title={title}>
         <Panel testId="no-group">
           <NoGroups group={group} title={`Group ${group} does not exist`} />
         </Panel>
@@ -58,7 +60,7 @@ export function GroupPage() {
   return (
     <Page
       documentTitle={group}
-      title={<Crumbs group={group} />}
+      title={title}
       actions={
         <>
           <Button
@@ -133,23 +135,6 @@ export function GroupPage() {
       )}
       {act === "delete" && <DeleteGroupDialog group={group} summary={summary} onClose={() => setAct(null)} />}
     </Page>
-  );
-}
-
-/** The way back to the list, and the id. */
-function Crumbs({ group }: { group: string }) {
-  const id = useClusterId();
-  return (
-    <span className="flex min-w-0 items-center gap-1">
-      <Link to="/c/$id/groups" params={{ id }} className="link font-medium">
-        Consumer groups
-      </Link>
-      <ChevronRight aria-hidden size={16} className="shrink-0 text-ink-3" />
-      <span className="truncate" data-testid="group-name">
-        {group}
-      </span>
-      <CopyButton text={group} label="Copy group ID" />
-    </span>
   );
 }
 

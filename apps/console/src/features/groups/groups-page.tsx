@@ -27,7 +27,6 @@ export function GroupsPage() {
   return (
     <Page
       title="Consumer groups"
-      documentTitle="Consumer groups"
       meta={<span data-testid="group-count">{shownOf(ids.length, ready ? total : null, "group")}</span>}
     >
       <FilterBar onClear={text !== "" || state !== null ? () => change({ q: undefined, state: undefined }) : null}>

@@ -18,7 +18,6 @@ export function LabPage() {
   const running = isPlaying(play) ? play?.scenario : undefined;
   return (
     <Page
-      documentTitle="Lab"
       title="Lab"
       meta="Inject failures into this cluster to see what Kafka's settings do. The cluster recovers automatically."
     >

@@ -13,7 +13,6 @@ export function LiveMapPage() {
   return (
     <Page
       title="Live map"
-      documentTitle="Live map"
       actions={<TableSwitch asTable={asTable} onChange={(on) => change({ as: on ? "table" : undefined })} />}
     >
       <FilterBar>

@@ -23,7 +23,6 @@ export function OverviewPage() {
   return (
     <Page
       title="Overview"
-      documentTitle="Overview"
       meta={
         info && (
           <span>

@@ -36,7 +36,6 @@ export function QuorumPage() {
   return (
     <Page
       title="Quorum"
-      documentTitle="Quorum"
       meta="The KRaft controllers replicate the metadata log (topics, leaders, ISRs, configs). A majority of voters commits each record."
     >
       {ready && members.length === 0 ? (

@@ -61,7 +61,6 @@ export function ReassignPage() {
   return (
     <Page
       title="Reassign partitions"
-      documentTitle="Reassign partitions"
       meta="Clients keep producing and consuming while replicas move. Old replicas are removed once the new ones are in sync."
     >
       <UnderWay answer={underWay} />

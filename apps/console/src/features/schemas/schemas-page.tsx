@@ -43,7 +43,6 @@ export function SchemasPage() {
   return (
     <Page
       title="Schemas"
-      documentTitle="Schemas"
       meta={<span data-testid="schema-count">{shownOf(rows.size, read.data?.length ?? null, "subject")}</span>}
       actions={
         <>

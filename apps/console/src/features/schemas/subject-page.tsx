@@ -1,9 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link, useParams } from "@tanstack/react-router";
-import { ChevronRight, FileCode2, Trash2 } from "lucide-react";
+import { FileCode2, Trash2 } from "lucide-react";
 import { useState } from "react";
 import { explain } from "../../rest/problem-error.ts";
 import { readLevel, readVersions, type SchemaVersion } from "../../rest/schemas.ts";
+import { Breadcrumb } from "../../shell/breadcrumb.tsx";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
@@ -46,8 +47,9 @@ export function SubjectPage() {
       </Button>
     </>
   );
+  const title = <Breadcrumb to="/c/$id/schemas" list="Schemas" name={subject} />;
   return (
-    <Page documentTitle={subject} title={<Crumbs subject={subject} />} actions={latest && actions}>
+    <Page documentTitle={subject} title={title} actions={latest && actions}>
       {dialog === "compatibility" && <CompatibilityDialog subject={subject} onClose={closeDialog} />}
       {dialog === "delete" && (
         <DeleteSchemaDialog
@@ -166,18 +168,5 @@ function TopicLink({ subject }: { subject: string }) {
     <Link to="/c/$id/topics/$topic" params={{ id, topic }} className="text-accent hover:underline">
       {topic}
     </Link>
-  );
-}
-
-function Crumbs({ subject }: { subject: string }) {
-  const id = useClusterId();
-  return (
-    <span className="flex min-w-0 items-center gap-1">
-      <Link to="/c/$id/schemas" params={{ id }} className="link font-medium">
-        Schemas
-      </Link>
-      <ChevronRight aria-hidden size={16} className="shrink-0 text-ink-3" />
-      <span className="truncate">{subject}</span>
-    </span>
   );
 }

@@ -25,7 +25,6 @@ export function SettingsPage() {
   return (
     <Page
       title="Settings"
-      documentTitle="Settings"
       meta="The cluster name and colour are shared by all users; other settings are stored in this browser. The session is an HttpOnly cookie."
     >
       <div className="grid items-start gap-4 lg:grid-cols-2">

@@ -1,7 +1,8 @@
 import { topicColumns } from "@vitrine/api";
 import { Link, useNavigate, useParams } from "@tanstack/react-router";
-import { Boxes, ChevronRight, Eraser, FileUp, Plus, Shuffle, Trash2 } from "lucide-react";
+import { Boxes, Eraser, FileUp, Plus, Shuffle, Trash2 } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
+import { Breadcrumb } from "../../shell/breadcrumb.tsx";
 import { useLasting } from "../../ui/use-lasting.ts";
 import { formatByteRate, formatBytes, formatInteger, formatRate, plural } from "../../format/numbers.ts";
 import { useClusterInfo, useLiveView, useRow } from "../../live/selectors.ts";
@@ -11,7 +12,6 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { classNames } from "../../ui/class-names.ts";
-import { CopyButton } from "../../ui/command-line.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Fact, Panel } from "../../ui/panel.tsx";
 import { TabBar } from "../../ui/tab-bar.tsx";
@@ -98,16 +98,7 @@ export function TopicPage() {
     <Page
       documentTitle={topic}
       title={
-        <span className="flex min-w-0 items-center gap-1">
-          <Link to="/c/$id/topics" params={{ id }} className="link font-medium">
-            Topics
-          </Link>
-          <ChevronRight aria-hidden size={16} className="shrink-0 text-ink-3" />
-          <span className="truncate" data-testid="topic-name">
-            {topic}
-          </span>
-          <CopyButton text={topic} label="Copy topic name" />
-        </span>
+        <Breadcrumb to="/c/$id/topics" list="Topics" name={topic} copyLabel="Copy topic name" testId="topic-name" />
       }
       actions={
         <>

@@ -58,7 +58,6 @@ export function TopicsPage() {
   return (
     <Page
       title="Topics"
-      documentTitle="Topics"
       meta={<span data-testid="topic-count">{shownOf(names.length, ready ? total : null, "topic")}</span>}
       actions={create}
     >

@@ -35,7 +35,7 @@ export function TransactionsPage() {
   const scaleMs = useScale(transactions);
   const useTransaction = useMemo(() => rowHook(scaleMs), [scaleMs]);
   return (
-    <Page title="Transactions" documentTitle="Transactions" meta={<Summary info={info} transactions={transactions} />}>
+    <Page title="Transactions" meta={<Summary info={info} transactions={transactions} />}>
       {info !== null && info.unavailable.length > 0 && (
         <p role="status" className="panel px-4 py-2.5 text-sm" data-testid="transactions-unavailable">
           <Status tone="warn">{`${info.unavailable.length === 1 ? "Broker" : "Brokers"} ${info.unavailable.join(", ")} ${info.unavailable.length === 1 ? "is" : "are"} not responding`}</Status>{" "}

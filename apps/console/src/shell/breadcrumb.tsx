@@ -1,0 +1,31 @@
+import { Link } from "@tanstack/react-router";
+import { ChevronRight } from "lucide-react";
+import { CopyButton } from "../ui/command-line.tsx";
+import { useClusterId } from "./cluster-id.ts";
+
+interface BreadcrumbProps {
+  /** The route and title of the list that the resource belongs to. */
+  to: "/c/$id/topics" | "/c/$id/groups" | "/c/$id/schemas";
+  list: string;
+  name: string;
+  /** Adds a button that copies the name. */
+  copyLabel?: string;
+  testId?: string;
+}
+
+/** The title of one resource's page: a link back to its list, and its name. */
+export function Breadcrumb({ to, list, name, copyLabel, testId }: BreadcrumbProps) {
+  const id = useClusterId();
+  return (
+    <span className="flex min-w-0 items-center gap-1">
+      <Link to={to} params={{ id }} className="link font-medium">
+        {list}
+      </Link>
+      <ChevronRight aria-hidden size={16} className="shrink-0 text-ink-3" />
+      <span className="truncate" data-testid={testId}>
+        {name}
+      </span>
+      {copyLabel !== undefined && <CopyButton text={name} label={copyLabel} />}
+    </span>
+  );
+}
