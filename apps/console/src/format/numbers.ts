@@ -61,3 +61,8 @@ export function shownOf(shown: number, total: number | null, one: string): strin
   if (total === null) return "Loading";
   return shown === total ? plural(total, one) : `${formatInteger(shown)} of ${plural(total, one)}`;
 }
+
+/** Kafka reports an unknown offset, epoch or size as a negative number. */
+export function known(value: number): number | null {
+  return value < 0 ? null : value;
+}

@@ -1,6 +1,7 @@
 import { memberSlices } from "@vitrine/live-client";
 import { foundEnvelopes } from "../../rest/found-envelopes.ts";
 import { http } from "../../rest/http.ts";
+import type { Header } from "../topic/record/stored-headers.ts";
 
 /** A record that a connector skipped. */
 export interface DeadLetter {
@@ -13,8 +14,6 @@ export interface DeadLetter {
   /** For people, shortened. */
   readonly value: string;
 }
-
-type Header = readonly [name: string, value: string | null, encoding?: "base64"];
 
 const shownMax = 50;
 const valueShownMax = 300;

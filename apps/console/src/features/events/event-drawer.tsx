@@ -34,7 +34,8 @@ export function EventDrawer({
               method: "GET",
               path: "/cluster/events?from=earliest",
               headers: { Accept: "text/event-stream" },
-            }).replace("curl", "curl -N")}
+              streams: true,
+            })}
           />
         </div>
       </Drawer>

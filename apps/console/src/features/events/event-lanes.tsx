@@ -1,10 +1,11 @@
 import type { ViewEvent } from "@vitrine/api";
 import { describeEvent } from "@vitrine/api";
-import { useLayoutEffect, useMemo, useRef, useState } from "react";
+import { useMemo, useRef } from "react";
 import { formatDuration, formatTime } from "../../format/time.ts";
 import { eventKey } from "../../live/event-log.ts";
 import { useRowKeys } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
+import { useWidth } from "../../ui/use-width.ts";
 import { clusterMarks } from "./cluster-marks.ts";
 import { toneOf } from "./event-facts.ts";
 import type { EventTone } from "./event-facts.ts";
@@ -39,7 +40,7 @@ export function EventLanes({
   const zone = usePreference("zone");
   const nodes = useRowKeys("cluster");
   const boxRef = useRef<HTMLDivElement>(null);
-  const width = useBoxWidth(boxRef);
+  const width = useWidth(boxRef, 800);
   const drawn = useMemo(() => events.slice(-drawnMax), [events]);
   const lanes = useMemo(() => ["cluster", ...nodes.toSorted((a, b) => Number(a) - Number(b))], [nodes]);
   const last = drawn.at(-1)?.ts ?? 1;
@@ -152,17 +153,4 @@ function Mark({ event, lane, selected }: { event: ViewEvent; lane: string; selec
       <circle r={4} fill={fill} />
     </>
   );
-}
-
-function useBoxWidth(ref: React.RefObject<HTMLElement | null>): number {
-  const [width, setWidth] = useState(800);
-  useLayoutEffect(() => {
-    const element = ref.current;
-    if (!element) return undefined;
-    const observer = new ResizeObserver(() => setWidth(element.clientWidth));
-    observer.observe(element);
-    setWidth(element.clientWidth);
-    return () => observer.disconnect();
-  }, [ref]);
-  return width;
 }

@@ -121,10 +121,12 @@ export function EventsPage() {
           <EmptyState
             icon={Activity}
             title={events.length === 0 ? "No events recorded yet" : "No events match this filter"}
-            command={curl({ method: "GET", path: "/cluster/events", headers: { Accept: "text/event-stream" } }).replace(
-              "curl",
-              "curl -N",
-            )}
+            command={curl({
+              method: "GET",
+              path: "/cluster/events",
+              headers: { Accept: "text/event-stream" },
+              streams: true,
+            })}
           >
             {events.length === 0
               ? "Leader elections and changes to ISRs, brokers, controllers and configs appear here."

@@ -3,7 +3,7 @@ import type { GroupPartitionFields, Row } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { MoveRight } from "lucide-react";
 import { useMemo } from "react";
-import { formatInteger, formatRate } from "../../format/numbers.ts";
+import { formatInteger, formatRate, known } from "../../format/numbers.ts";
 import { formatAge, formatLagSeconds } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
 import { useRow, useRows } from "../../live/selectors.ts";
@@ -93,7 +93,6 @@ function rowHook({
 }
 
 const idOf = ({ topic, p }: PartitionCell) => `group-partition-${topic}-${p}`;
-const known = (offset: number): number | null => (offset < 0 ? null : offset);
 
 function TopicCell({ partition }: { partition: PartitionCell }) {
   const id = useClusterId();

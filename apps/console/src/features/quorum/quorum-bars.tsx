@@ -1,5 +1,5 @@
 import type { QuorumFields } from "@vitrine/api";
-import { formatInteger } from "../../format/numbers.ts";
+import { formatInteger, known } from "../../format/numbers.ts";
 import { useRowKeys } from "../../live/selectors.ts";
 import { memberName } from "./member-name.ts";
 import { laneWindow, laneX } from "../../lanes/lane-window.ts";
@@ -32,13 +32,13 @@ export function QuorumBars({ members }: { members: readonly QuorumFields[] }) {
                 <span className="absolute -inset-y-1 w-0.5 bg-ink" style={{ left: `${laneX(hw, window) * 100}%` }} />
               )}
             </span>
-            <span className="text-right num">{formatInteger(member.leo < 0 ? null : member.leo)}</span>
+            <span className="text-right num">{formatInteger(known(member.leo))}</span>
           </li>
         ))}
       </ul>
       <p className="mt-3 flex justify-between text-2xs text-ink-3 num">
         <span>{formatInteger(window.from)}</span>
-        <span>Vertical line: high watermark, {formatInteger(hw < 0 ? null : hw)}</span>
+        <span>Vertical line: high watermark, {formatInteger(known(hw))}</span>
         <span>{formatInteger(window.to)}</span>
       </p>
     </div>

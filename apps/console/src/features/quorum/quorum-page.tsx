@@ -2,7 +2,7 @@ import { quorumColumns } from "@vitrine/api";
 import type { QuorumFields, QuorumRole } from "@vitrine/api";
 import { Crown, Vote } from "lucide-react";
 import { useMemo } from "react";
-import { formatInteger } from "../../format/numbers.ts";
+import { formatInteger, known } from "../../format/numbers.ts";
 import { formatAge } from "../../format/time.ts";
 import { useClusterInfo, useLiveView, useRow, useRowKeys, useRows } from "../../live/selectors.ts";
 import { curl } from "../../rest/curl.ts";
@@ -172,9 +172,7 @@ const columns: readonly Column<QuorumFields>[] = [
     min: 60,
     align: "end",
     priority: 1,
-    cell: (member) => (
-      <span data-testid={`quorum-${member.node}-epoch`}>{formatInteger(member.epoch < 0 ? null : member.epoch)}</span>
-    ),
+    cell: (member) => <span data-testid={`quorum-${member.node}-epoch`}>{formatInteger(known(member.epoch))}</span>,
   },
   {
     id: "voted",
@@ -191,9 +189,7 @@ const columns: readonly Column<QuorumFields>[] = [
     align: "end",
     priority: 2,
     grow: 0.4,
-    cell: (member) => (
-      <span data-testid={`quorum-${member.node}-log-end`}>{formatInteger(member.leo < 0 ? null : member.leo)}</span>
-    ),
+    cell: (member) => <span data-testid={`quorum-${member.node}-log-end`}>{formatInteger(known(member.leo))}</span>,
   },
   {
     id: "durable",
@@ -203,7 +199,7 @@ const columns: readonly Column<QuorumFields>[] = [
     priority: 6,
     grow: 0.4,
     hint: "End offset of the log on disk",
-    cell: (member) => formatInteger(member.durable < 0 ? null : member.durable),
+    cell: (member) => formatInteger(known(member.durable)),
   },
   {
     id: "hw",
@@ -212,7 +208,7 @@ const columns: readonly Column<QuorumFields>[] = [
     align: "end",
     priority: 3,
     grow: 0.4,
-    cell: (member) => formatInteger(member.hw < 0 ? null : member.hw),
+    cell: (member) => formatInteger(known(member.hw)),
   },
   {
     id: "lag",
@@ -250,6 +246,6 @@ const columns: readonly Column<QuorumFields>[] = [
     priority: 5,
     grow: 0.4,
     hint: "End offset of the latest snapshot",
-    cell: (member) => formatInteger(member.snapshot < 0 ? null : member.snapshot),
+    cell: (member) => formatInteger(known(member.snapshot)),
   },
 ];

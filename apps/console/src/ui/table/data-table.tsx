@@ -5,6 +5,7 @@ import { memo, useCallback, useLayoutEffect, useMemo, useRef, useState } from "r
 import type { Sorting } from "../../url/search.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { classNames } from "../class-names.ts";
+import { useWidth } from "../use-width.ts";
 import { PickBox } from "./pick-box.tsx";
 import { pickAll, pickRow } from "./picking.ts";
 import type { Picking } from "./picking.ts";
@@ -60,7 +61,7 @@ export function DataTable<T>(props: DataTableProps<T>) {
   const { columns, keys, label, picking, height = "calc(100dvh - 15rem)" } = props;
   const density = usePreference("density");
   const scrollRef = useRef<HTMLDivElement>(null);
-  const width = useWidth(scrollRef);
+  const width = useWidth(scrollRef, 1200);
   const canPick = picking !== undefined;
   const shown = useMemo(() => visibleColumns(columns, canPick ? width - boxWidth : width), [columns, width, canPick]);
   const textPx = useTextWidths(scrollRef, shown, keys);
@@ -360,18 +361,4 @@ function useRowFocus({
   };
   const present = tabbable !== null && keys.includes(tabbable) ? tabbable : null;
   return { tabbable: present, onKeyDown, onFocus };
-}
-
-function useWidth(ref: React.RefObject<HTMLElement | null>): number {
-  const [width, setWidth] = useState(1200);
-  useLayoutEffect(() => {
-    const element = ref.current;
-    if (!element) return undefined;
-    const measure = () => setWidth(element.clientWidth);
-    measure();
-    const observer = new ResizeObserver(measure);
-    observer.observe(element);
-    return () => observer.disconnect();
-  }, [ref]);
-  return width;
 }

@@ -84,7 +84,8 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
         ? `/topics/${topic}/partitions/${partition ?? 0}/records?offset=${start.offset}`
         : `/topics/${topic}/records?follow=1${start.kind === "earliest" ? "&offset=earliest" : start.kind === "last" ? "&offset=-50" : ""}`,
     headers: { Accept: "application/x-ndjson" },
-  }).replace("curl", "curl -N");
+    streams: true,
+  });
 
   return (
     <div className="flex flex-col gap-3">

@@ -1,7 +1,7 @@
 import { isBelowMinIsr, partitionColumns, replicasOf } from "@vitrine/api";
 import type { PartitionFields, Row } from "@vitrine/api";
 import { Crown } from "lucide-react";
-import { formatBytes, formatCompact, formatInteger, formatRate } from "../../../format/numbers.ts";
+import { formatBytes, formatCompact, formatInteger, formatRate, known } from "../../../format/numbers.ts";
 import { useOfflineNodes } from "../../../nodes/offline-nodes.ts";
 import { ReplicaChip } from "../../../lanes/replica-chip.tsx";
 import { ReplicaLanes, type LaneReplica } from "../../../lanes/replica-lanes.tsx";
@@ -21,8 +21,6 @@ export interface PartitionRow {
 
 const get = <K extends keyof PartitionFields>({ row }: PartitionRow, name: K): PartitionFields[K] =>
   partitionColumns.get(row, name);
-
-const known = (offset: number): number | null => (offset < 0 ? null : offset);
 
 function Replicas({ partition }: { partition: PartitionRow }) {
   const offline = useOfflineNodes();

@@ -3,7 +3,7 @@ import type { PartitionFields, ProducerFields } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { Microscope } from "lucide-react";
 import { useMemo } from "react";
-import { formatBytes, formatInteger, formatRate } from "../../../format/numbers.ts";
+import { formatBytes, formatInteger, formatRate, known } from "../../../format/numbers.ts";
 import { formatAge } from "../../../format/time.ts";
 import { serverNow } from "../../../live/clock.ts";
 import { useLiveView, usePartitionInfo, useRow } from "../../../live/selectors.ts";
@@ -74,8 +74,6 @@ function OpenDrawer({ topic, partition, onClose }: { topic: string; partition: n
     </Drawer>
   );
 }
-
-const known = (value: number): number | null => (value < 0 ? null : value);
 
 export function PartitionFacts({ fields }: { fields: PartitionFields }) {
   const facts: readonly (readonly [label: string, value: string])[] = [

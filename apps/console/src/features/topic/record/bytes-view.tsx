@@ -1,6 +1,7 @@
 import { useEffect, useMemo, useState } from "react";
 import { bytesOf, type BytesReading, type BytesText, likelyReading, readBytes } from "../../../format/read-bytes.ts";
 import { Options } from "../../../ui/options.tsx";
+import { ValueText } from "./value-text.tsx";
 
 const readings: readonly (readonly [BytesReading, string])[] = [
   ["hex", "Hex"],
@@ -37,15 +38,7 @@ export default function BytesView({ base64, isCut }: { base64: string; isCut: bo
       >
         <Options of={readings} />
       </select>
-      {read !== null && read.text !== "" && (
-        <pre
-          tabIndex={0}
-          data-testid="record-value"
-          className="max-h-[50vh] overflow-auto rounded-md border border-line bg-ground p-3 text-xs leading-5 break-words whitespace-pre-wrap"
-        >
-          {read.text}
-        </pre>
-      )}
+      {read !== null && read.text !== "" && <ValueText>{read.text}</ValueText>}
       {read?.fault != null && (
         <p className="mt-1 text-xs text-warn" role="status" data-testid="record-reading-fault">
           {read.fault}

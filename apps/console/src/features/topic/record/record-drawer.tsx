@@ -19,6 +19,7 @@ import { Tag } from "../../../ui/status.tsx";
 import { RecordActions } from "./record-actions.tsx";
 import { RecordKey } from "./record-key.tsx";
 import { SchemaValue, mayHaveSchema } from "./schema-value.tsx";
+import { ValueText } from "./value-text.tsx";
 
 const BytesView = lazy(() => import("./bytes-view.tsx"));
 
@@ -105,13 +106,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
         <BytesView base64={text ?? ""} isCut={isCut} />
       </Suspense>
     ) : (
-      <pre
-        tabIndex={0}
-        data-testid="record-value"
-        className="max-h-[50vh] overflow-auto rounded-md border border-line bg-ground p-3 text-xs leading-5 break-words whitespace-pre-wrap"
-      >
-        {looksJson && pretty ? <JsonView text={written} /> : written}
-      </pre>
+      <ValueText>{looksJson && pretty ? <JsonView text={written} /> : written}</ValueText>
     );
   return (
     <div className="flex flex-col gap-4">

@@ -8,6 +8,7 @@ import { type DecodedPart, readDecoded, type RecordPart, schemaHeaderName } from
 import { useClusterId } from "../../../shell/cluster-id.ts";
 import { CopyButton } from "../../../ui/command-line.tsx";
 import { JsonView } from "../../../ui/json-view.tsx";
+import { ValueText } from "./value-text.tsx";
 
 /** Whether a header names its schema, or it begins with the 0 or 1 of a prefix. Small ids make that look like text. */
 export function mayHaveSchema({ key, keyBase64, value, encoding, headers }: TailRecord, part: RecordPart): boolean {
@@ -54,13 +55,9 @@ export function SchemaValue({ topic, record, children }: { topic: string; record
         </p>
         <CopyButton text={text} label="Copy as JSON" />
       </div>
-      <pre
-        tabIndex={0}
-        data-testid="record-value"
-        className="max-h-[50vh] overflow-auto rounded-md border border-line bg-ground p-3 text-xs leading-5 break-words whitespace-pre-wrap"
-      >
+      <ValueText>
         <JsonView text={prettyJson(text)} />
-      </pre>
+      </ValueText>
     </>
   );
 }

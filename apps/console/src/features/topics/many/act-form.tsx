@@ -1,6 +1,7 @@
 import type { TopicFields } from "@vitrine/api";
 import { leadingSettings, settingFault, settingValue } from "../../../format/setting-labels.ts";
 import { Field, InputField } from "../../../ui/field.tsx";
+import { FilterSwitch } from "../../../ui/filter-bar.tsx";
 import { Options } from "../../../ui/options.tsx";
 import { SettingInput } from "../../../ui/setting-input.tsx";
 import { wholeNumber } from "../../../url/search.ts";
@@ -91,16 +92,12 @@ export function ActForm({ draft, onChange }: { draft: ActDraft; onChange: (draft
             testId="many-topics-value"
           />
         )}
-        <label className="flex min-h-6 items-center gap-2 text-sm text-ink-2">
-          <input
-            type="checkbox"
-            className="size-4 accent-(--accent)"
-            checked={draft.isReset}
-            onChange={(event) => onChange({ ...draft, isReset: event.target.checked })}
-            data-testid="many-topics-reset"
-          />
-          Reset to the cluster default
-        </label>
+        <FilterSwitch
+          label="Reset to the cluster default"
+          value={draft.isReset}
+          onChange={(isReset) => onChange({ ...draft, isReset })}
+          testId="many-topics-reset"
+        />
       </div>
     </div>
   );
