@@ -60,7 +60,7 @@ export function NodeStateBadge({ state, testId, soft = true }: { state: NodeStat
   const { tone, icon, label, means } = looks[state];
   return (
     <span title={means} className="inline-flex min-w-0">
-      <Status tone={tone} icon={icon} soft={soft} {...(testId === undefined ? {} : { testId })}>
+      <Status tone={tone} icon={icon} soft={soft} testId={testId}>
         {label}
       </Status>
     </span>

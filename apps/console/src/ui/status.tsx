@@ -44,9 +44,9 @@ export function Status({
 }: {
   tone: Tone;
   children: ReactNode;
-  icon?: LucideIcon;
+  icon?: LucideIcon | undefined;
   soft?: boolean;
-  testId?: string;
+  testId?: string | undefined;
   className?: string;
 }) {
   const Icon = icon ?? toneIcons[tone];

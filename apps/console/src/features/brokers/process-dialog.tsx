@@ -12,7 +12,7 @@ import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Dialog } from "../../ui/dialog.tsx";
 import { Field } from "../../ui/field.tsx";
-import { Status, toneIcons } from "../../ui/status.tsx";
+import { Status, toneIcons, toneText } from "../../ui/status.tsx";
 import type { Tone } from "../../ui/status.tsx";
 import { MovesTable } from "./moves-table.tsx";
 import { actionButtons } from "./process-actions.ts";
@@ -138,12 +138,6 @@ const severityGround: Record<PreflightSeverity, string> = {
   warning: "bg-warn-soft",
   danger: "bg-bad-soft",
 };
-const severityInk: Record<PreflightSeverity, string> = {
-  none: "text-good",
-  notice: "text-accent",
-  warning: "text-warn",
-  danger: "text-bad",
-};
 
 function Preflight({ report }: { report: PreflightReport }) {
   const Icon = toneIcons[severityTone[report.severity]];
@@ -151,7 +145,7 @@ function Preflight({ report }: { report: PreflightReport }) {
   return (
     <div className="flex flex-col gap-4" data-testid="preflight" data-severity={report.severity}>
       <div className={`flex items-start gap-2.5 rounded-md px-3 py-2.5 ${severityGround[report.severity]}`}>
-        <Icon aria-hidden size={18} className={`mt-px shrink-0 ${severityInk[report.severity]}`} />
+        <Icon aria-hidden size={18} className={`mt-px shrink-0 ${toneText[severityTone[report.severity]]}`} />
         <div className="min-w-0 text-sm">
           <p className="font-semibold" data-testid="preflight-verdict">
             {report.verdict}

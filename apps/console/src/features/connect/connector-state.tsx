@@ -6,7 +6,7 @@ import { stateLabels } from "./connector-row.ts";
 export function ConnectorState({ state, soft = false, testId }: { state: UnitState; soft?: boolean; testId?: string }) {
   const [word, tone] = ownValue(stateLabels, state) ?? [state, "quiet"];
   return (
-    <Status tone={tone} soft={soft} {...(testId === undefined ? {} : { testId })}>
+    <Status tone={tone} soft={soft} testId={testId}>
       {word}
     </Status>
   );

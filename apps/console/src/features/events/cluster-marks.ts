@@ -1,8 +1,8 @@
 import type { ViewEvent } from "@vitrine/api";
+import type { Tone } from "../../ui/status.tsx";
 import { nodesOf, toneOf } from "./event-facts.ts";
-import type { EventTone } from "./event-facts.ts";
 
-const weight: Record<EventTone, number> = { bad: 5, note: 4, warn: 3, accent: 2, good: 1, quiet: 0 };
+const weight: Record<Tone, number> = { bad: 5, note: 4, warn: 3, accent: 2, good: 1, quiet: 0 };
 
 /** A mark of the lane picture: an event, or several that lie too close to be told apart. */
 export interface LaneMark {

@@ -1,8 +1,7 @@
 import { topicOf } from "@vitrine/api";
 import type { LiveEvent, LiveEventType } from "@vitrine/api";
+import type { Tone } from "../../ui/status.tsx";
 import { isBookkeeping } from "../topics/bookkeeping.ts";
-
-export type EventTone = "good" | "warn" | "bad" | "note" | "quiet" | "accent";
 
 /** The nodes that an event concerns, for the timeline's rows and the node filter. */
 export function nodesOf(e: LiveEvent): readonly number[] {
@@ -27,7 +26,7 @@ export function nodesOf(e: LiveEvent): readonly number[] {
 }
 
 /** How serious an event is, for its icon and its mark. */
-export function toneOf(e: LiveEvent): EventTone {
+export function toneOf(e: LiveEvent): Tone {
   switch (e.type) {
     case "leader":
       return e.leader < 0 ? "bad" : "accent";

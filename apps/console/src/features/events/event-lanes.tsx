@@ -5,10 +5,10 @@ import { formatDuration, formatTime } from "../../format/time.ts";
 import { eventKey } from "../../live/event-log.ts";
 import { useRowKeys } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
+import type { Tone } from "../../ui/status.tsx";
 import { useWidth } from "../../ui/use-width.ts";
 import { clusterMarks } from "./cluster-marks.ts";
 import { toneOf } from "./event-facts.ts";
-import type { EventTone } from "./event-facts.ts";
 
 const laneHeight = 26;
 const labelWidth = 76;
@@ -18,7 +18,7 @@ const leastSpanMs = 60_000;
 const spanLabelPx = 220; // below that the times at both ends have all the room
 const clusterPx = 26; // marks closer than this become one with a count, which stands beside it
 
-const toneColour: Record<EventTone, string> = {
+const toneColour: Record<Tone, string> = {
   good: "var(--g-green)",
   warn: "var(--g-orange)",
   bad: "var(--g-red)",
@@ -76,7 +76,8 @@ export function EventLanes({
             >
               <title>{`${formatTime(event.ts, zone)}  ${describeEvent(event.e)}${count > 1 ? `, and ${count - 1} more` : ""}`}</title>
               <rect x={-7} y={-12} width={14} height={24} fill="transparent" />
-              <Mark event={event} lane={lane} selected={id === selected} />
+              {id === selected && <circle r={9} fill="none" stroke="var(--ink)" strokeWidth={1.5} />}
+              <Mark event={event} lane={lane} />
               {count > 1 && (
                 <text y={3.5} x={8} fontSize={10} fontWeight={600} fill="var(--ink-2)">
                   {count}
@@ -104,53 +105,25 @@ export function EventLanes({
 }
 
 /** Shapes say the type: crown-like triangle = leader gained, hollow = lost; up and down = joined and left the ISR; square = process; disc = the rest. */
-function Mark({ event, lane, selected }: { event: ViewEvent; lane: string; selected: boolean }) {
-  const { e } = event;
+function Mark({ event: { e }, lane }: { event: ViewEvent; lane: string }) {
   const fill = toneColour[toneOf(e)];
-  const ring = selected ? <circle r={9} fill="none" stroke="var(--ink)" strokeWidth={1.5} /> : null;
   if (e.type === "leader") {
     const gained = String(e.leader) === lane;
     return (
-      <>
-        {ring}
-        <path
-          d="M-5 4V-4L-2.2 -0.5L0 -5L2.2 -0.5L5 -4V4Z"
-          fill={gained ? fill : "var(--surface)"}
-          stroke={gained ? fill : "var(--g-muted)"}
-        />
-      </>
+      <path
+        d="M-5 4V-4L-2.2 -0.5L0 -5L2.2 -0.5L5 -4V4Z"
+        fill={gained ? fill : "var(--surface)"}
+        stroke={gained ? fill : "var(--g-muted)"}
+      />
     );
   }
   if (e.type === "isr") {
     const joined = e.added.map(String).includes(lane);
     return (
-      <>
-        {ring}
-        <path
-          d={joined ? "M-5 4L0 -5L5 4Z" : "M-5 -4L0 5L5 -4Z"}
-          fill={joined ? "var(--g-green)" : "var(--g-orange)"}
-        />
-      </>
+      <path d={joined ? "M-5 4L0 -5L5 4Z" : "M-5 -4L0 5L5 -4Z"} fill={joined ? "var(--g-green)" : "var(--g-orange)"} />
     );
   }
-  if (e.type === "process")
-    return (
-      <>
-        {ring}
-        <rect x={-4} y={-4} width={8} height={8} fill={fill} />
-      </>
-    );
-  if (e.type === "controller")
-    return (
-      <>
-        {ring}
-        <path d="M0 -6L6 0L0 6L-6 0Z" fill={fill} />
-      </>
-    );
-  return (
-    <>
-      {ring}
-      <circle r={4} fill={fill} />
-    </>
-  );
+  if (e.type === "process") return <rect x={-4} y={-4} width={8} height={8} fill={fill} />;
+  if (e.type === "controller") return <path d="M0 -6L6 0L0 6L-6 0Z" fill={fill} />;
+  return <circle r={4} fill={fill} />;
 }

@@ -61,7 +61,7 @@ export function GroupStateBadge({
   const { tone, icon, label, means } = stateLooks[state];
   return (
     <span title={means} className="inline-flex max-w-full min-w-0 align-middle">
-      <Status tone={tone} icon={icon} soft={soft} {...(testId === undefined ? {} : { testId })}>
+      <Status tone={tone} icon={icon} soft={soft} testId={testId}>
         {label}
       </Status>
     </span>

@@ -46,11 +46,7 @@ export function TransactionState({ state, testId }: { state: string; testId?: st
   const look = looks.get(state);
   return (
     <span title={look?.means ?? state} className="inline-flex max-w-full min-w-0 align-middle">
-      <Status
-        tone={look?.tone ?? "quiet"}
-        {...(look === undefined ? {} : { icon: look.icon })}
-        {...(testId === undefined ? {} : { testId })}
-      >
+      <Status tone={look?.tone ?? "quiet"} icon={look?.icon} testId={testId}>
         {look?.label ?? state}
       </Status>
     </span>

@@ -1,7 +1,7 @@
 import { FilteredRecord, parseRecordFilter } from "@vitrine/api";
 import { upperFirst } from "@vitrine/core";
 import { ArrowDownToLine, CircleX, Inbox, Pause, Play, Search } from "lucide-react";
-import { useDeferredValue, useEffect, useMemo, useRef, useState, useSyncExternalStore } from "react";
+import { useDeferredValue, useEffect, useMemo, useState, useSyncExternalStore } from "react";
 import { formatInteger, plural } from "../../../format/numbers.ts";
 import { useFreshness } from "../../../live/selectors.ts";
 import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
@@ -12,6 +12,7 @@ import { Button } from "../../../ui/button.tsx";
 import { EmptyState } from "../../../ui/empty-state.tsx";
 import { Panel } from "../../../ui/panel.tsx";
 import { Status } from "../../../ui/status.tsx";
+import type { Tone } from "../../../ui/status.tsx";
 import { wholeNumber } from "../../../url/search.ts";
 import { useViewState } from "../../../url/use-search.ts";
 import { BlockingTransactions, useHeldPartitions } from "../partitions/blocking-transactions.tsx";
@@ -145,7 +146,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
             >
               {isHeld ? (fresh > 0 ? `Resume (${formatInteger(fresh)} new)` : "Resume") : "Pause list"}
             </Button>
-            <TailStatus state={state} held={isHeld ? "held" : isPaused ? "paused" : null} />
+            <TailStatus status={isHeld || isPaused ? "paused" : state.status} />
             {isWatched && !isHeld && !isPaused && fresh > 0 && (
               <Button
                 tone="primary"
@@ -264,15 +265,10 @@ function subscribeNothing(): () => void {
 /** One session per request; a new request closes the old session. */
 function useTail({ topic, range, from, isMerged, previewBytes }: TailRequest): TailSession | null {
   const [session, setSession] = useState<TailSession | null>(null);
-  const latest = useRef<TailSession | null>(null);
   useEffect(() => {
     const opened = new TailSession({ topic, range, from, isMerged, previewBytes });
-    latest.current = opened;
     setSession(opened);
-    return () => {
-      opened.close();
-      if (latest.current === opened) latest.current = null;
-    };
+    return () => opened.close();
   }, [topic, range, from, isMerged, previewBytes]);
   return session;
 }
@@ -289,43 +285,19 @@ function filtered({ partition, offset, key, keyJson, value, headers, schema }: T
   });
 }
 
-function TailStatus({ state, held }: { state: TailState; held: "held" | "paused" | null }) {
-  if (held !== null)
-    return (
-      <Status tone="note" soft testId="tail-status">
-        paused
-      </Status>
-    );
-  switch (state.status) {
-    case "live":
-      return (
-        <Status tone="good" soft testId="tail-status">
-          live
-        </Status>
-      );
-    case "full":
-      return (
-        <Status tone="quiet" soft testId="tail-status">
-          page loaded
-        </Status>
-      );
-    case "ended":
-      return (
-        <Status tone="quiet" soft testId="tail-status">
-          end of range
-        </Status>
-      );
-    case "failed":
-      return (
-        <Status tone="bad" soft testId="tail-status">
-          failed
-        </Status>
-      );
-    default:
-      return (
-        <Status tone="accent" soft testId="tail-status">
-          loading
-        </Status>
-      );
-  }
+const statusLooks: Partial<Record<TailState["status"] | "paused", readonly [Tone, string]>> = {
+  paused: ["note", "paused"],
+  live: ["good", "live"],
+  full: ["quiet", "page loaded"],
+  ended: ["quiet", "end of range"],
+  failed: ["bad", "failed"],
+};
+
+function TailStatus({ status }: { status: TailState["status"] | "paused" }) {
+  const [tone, text] = statusLooks[status] ?? ["accent", "loading"];
+  return (
+    <Status tone={tone} soft testId="tail-status">
+      {text}
+    </Status>
+  );
 }
