@@ -52,15 +52,9 @@ function Seen({ end: { clients, seen, healthy, outcome, problem } }: { end: NonN
       title="Results"
       testId="lab-result"
       aside={
-        healthy ? (
-          <Status tone="good" testId="lab-healthy">
-            Cluster recovered
-          </Status>
-        ) : (
-          <Status tone="bad" testId="lab-healthy">
-            Cluster not recovered yet
-          </Status>
-        )
+        <Status tone={healthy ? "good" : "bad"} testId="lab-healthy">
+          {healthy ? "Cluster recovered" : "Cluster not recovered yet"}
+        </Status>
       }
     >
       <div className="flex flex-col gap-4">

@@ -14,7 +14,6 @@ const lastTwoMinutes = 120;
 /** The overview's key figures, with two-minute sparklines. */
 export function IndicatorBand() {
   const info = useClusterInfo();
-  const id = useClusterId();
   const rows = useRows("metrics");
   const samples = useMemo(() => samplesOf(rows).slice(-lastTwoMinutes), [rows]);
   const now = samples.at(-1);
@@ -22,6 +21,8 @@ export function IndicatorBand() {
   const brokersAway = counts ? counts.brokers - counts.brokers_online : 0;
   // Without a quorum no in-sync set shrinks and no leader is replaced, so a count of 0 does not mean that all is well.
   const isCurrent = info?.quorum.has === true && info.health_unknown !== true;
+  const healthy = isCurrent ? "good" : undefined;
+  const toneOf = (problems: number | undefined, tone: "bad" | "warn") => ((problems ?? 0) > 0 ? tone : healthy);
   return (
     <section
       aria-label="Indicators"
@@ -31,9 +32,7 @@ export function IndicatorBand() {
         testId="indicator-brokers"
         label="Brokers online"
         to="/c/$id/brokers"
-        id={id}
-        bad={brokersAway > 0}
-        good={isCurrent && brokersAway === 0}
+        tone={toneOf(brokersAway, "bad")}
       >
         {counts ? `${counts.brokers_online} of ${counts.brokers}` : "\u2013"}
       </Indicator>
@@ -41,29 +40,18 @@ export function IndicatorBand() {
         testId="indicator-controller"
         label="Active controller"
         to="/c/$id/quorum"
-        id={id}
-        bad={info ? !info.quorum.has : false}
-        good={isCurrent}
+        tone={info?.quorum.has === false ? "bad" : healthy}
       >
         {info ? (info.quorum.has && info.controller >= 0 ? `node ${info.controller}` : "none") : "\u2013"}
       </Indicator>
-      <Indicator
-        testId="indicator-urp"
-        label="Under-replicated"
-        to="/c/$id/topics"
-        id={id}
-        warn={(counts?.urp ?? 0) > 0}
-        good={isCurrent && counts?.urp === 0}
-      >
+      <Indicator testId="indicator-urp" label="Under-replicated" to="/c/$id/topics" tone={toneOf(counts?.urp, "warn")}>
         {formatInteger(counts?.urp)}
       </Indicator>
       <Indicator
         testId="indicator-below-min-isr"
         label="Under min ISR"
         to="/c/$id/topics"
-        id={id}
-        bad={(counts?.below_min_isr ?? 0) > 0}
-        good={isCurrent && counts?.below_min_isr === 0}
+        tone={toneOf(counts?.below_min_isr, "bad")}
       >
         {formatInteger(counts?.below_min_isr)}
       </Indicator>
@@ -71,22 +59,19 @@ export function IndicatorBand() {
         testId="indicator-offline"
         label="Offline partitions"
         to="/c/$id/topics"
-        id={id}
-        bad={(counts?.offline ?? 0) > 0}
-        good={isCurrent && counts?.offline === 0}
+        tone={toneOf(counts?.offline, "bad")}
       >
         {formatInteger(counts?.offline)}
       </Indicator>
-      <Indicator testId="indicator-in-msgs" label="Records in / s" id={id} spark={seriesOf(samples, "in_msgs")}>
+      <Indicator testId="indicator-in-msgs" label="Records in / s" spark={seriesOf(samples, "in_msgs")}>
         {formatRate(now?.in_msgs)}
       </Indicator>
-      <Indicator testId="indicator-in-bytes" label="Bytes in" id={id} spark={seriesOf(samples, "in_bytes")}>
+      <Indicator testId="indicator-in-bytes" label="Bytes in" spark={seriesOf(samples, "in_bytes")}>
         {formatByteRate(now?.in_bytes)}
       </Indicator>
       <Indicator
         testId="indicator-worst-lag"
         label="Max replica lag"
-        id={id}
         spark={seriesOf(samples, "worst_lag")}
         colour="var(--g-purple)"
       >
@@ -100,29 +85,15 @@ interface IndicatorProps {
   label: string;
   children: ReactNode;
   testId: string;
-  id: string;
   to?: "/c/$id/brokers" | "/c/$id/quorum" | "/c/$id/topics";
-  bad?: boolean;
-  warn?: boolean;
-  good?: boolean;
+  tone?: "bad" | "warn" | "good" | undefined;
   spark?: readonly number[];
   colour?: string;
 }
 
-function Indicator({
-  label,
-  children,
-  testId,
-  id,
-  to,
-  bad = false,
-  warn = false,
-  good = false,
-  spark,
-  colour,
-}: IndicatorProps) {
-  const tone = bad ? "bad" : warn ? "warn" : good ? "good" : null;
-  const Icon = tone === null ? null : toneIcons[tone];
+function Indicator({ label, children, testId, to, tone, spark, colour }: IndicatorProps) {
+  const id = useClusterId();
+  const Icon = tone && toneIcons[tone];
   const body = (
     <>
       <span className="block truncate text-xs text-ink-3">{label}</span>
@@ -131,7 +102,7 @@ function Indicator({
           data-testid={testId}
           className={classNames(
             "live-value flex items-center gap-1.5 text-lg leading-6 font-semibold whitespace-nowrap num",
-            bad ? "text-bad" : warn ? "text-warn" : "text-ink",
+            tone === "bad" ? "text-bad" : tone === "warn" ? "text-warn" : "text-ink",
           )}
         >
           {Icon && <Icon aria-hidden size={16} strokeWidth={2.25} className={tone === "good" ? "text-good" : ""} />}
