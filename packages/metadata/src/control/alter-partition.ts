@@ -3,9 +3,8 @@ import type { ErrorName, NodeId } from "@vitrine/core";
 import { errorCode } from "@vitrine/core";
 import { changedPartition } from "../image/apply.ts";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import { type MetadataImage, type TopicImage, elrEnabled, isActive } from "../image/image.ts";
+import { type MetadataImage, type TopicImage, isActive } from "../image/image.ts";
 import type { PartitionImage } from "../image/partition-map.ts";
-import { changePartition } from "../partitions/leader-election.ts";
 import { NO_LEADER_CHANGE } from "../image/records.ts";
 import type {
   AlterPartitionRequest,
@@ -13,8 +12,8 @@ import type {
   AlterPartitionResponsePartitionData,
 } from "@vitrine/protocol/types";
 import type { Control, Draft } from "./draft.ts";
-import { clusterConfigs, checkBrokerEpoch, uncleanElectionOf } from "./draft.ts";
-import { minIsrOf } from "../configs/effective-configs.ts";
+import { checkBrokerEpoch, uncleanElectionOf } from "./draft.ts";
+import { proposeChange } from "./partition-updates.ts";
 
 export function alterPartition(
   control: Control,
@@ -49,14 +48,9 @@ function alterOne(
   if (!partition) return refused(wanted, "UNKNOWN_TOPIC_OR_PARTITION");
   const error = checkProposal(draft.image, request.brokerId, partition, wanted);
   if (error) return refused(wanted, error);
-  const outcome = changePartition({
-    topicId: topic.id,
-    partitionId,
-    partition,
+  const ref = { topic, partitionId, partition };
+  const outcome = proposeChange(control, draft, ref, {
     election: uncleanElectionOf(draft.image, topic.name, control.settings) ? "unclean" : "any",
-    mayLead: (id) => isActive(draft.image, id),
-    minIsr: minIsrOf(draft.image, topic.name, clusterConfigs(control.settings)),
-    elr: elrEnabled(draft.image),
     isr: proposedIsr(wanted).map((member) => member.brokerId),
     recoveryState: wanted.leaderRecoveryState === 1 ? "RECOVERING" : "RECOVERED",
   });

@@ -6,13 +6,11 @@ import type {
   ElectLeadersResponseReplicaElectionResult,
 } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import { type TopicImage, elrEnabled, isActive } from "../image/image.ts";
-import type { PartitionImage } from "../image/partition-map.ts";
-import { type PartitionOutcome, changePartition } from "../partitions/leader-election.ts";
+import { isActive } from "../image/image.ts";
 import { type MetadataRecord, NO_LEADER } from "../image/records.ts";
 import type { Control, Draft, Refusal } from "./draft.ts";
-import { clusterConfigs, errorFields, refuse, uncleanElectionOf } from "./draft.ts";
-import { minIsrOf } from "../configs/effective-configs.ts";
+import { errorFields, refuse, uncleanElectionOf } from "./draft.ts";
+import { noteUncleanElection, proposeChange } from "./partition-updates.ts";
 
 /** Elections of one automatic round; the rest waits for the next. Bounds the batch and the movement. */
 const REBALANCE_MAX = 1_000;
@@ -57,36 +55,15 @@ function electOne(control: Control, draft: Draft, topicName: string, partitionId
     return refuse("UNKNOWN_TOPIC_OR_PARTITION", `No such partition as ${topicName}-${partitionId}`);
   if (kind === "preferred" ? partition.leader === partition.replicas[0] : partition.leader !== NO_LEADER)
     return refuse("ELECTION_NOT_NEEDED", "Leader election not needed for topic partition.");
-  const outcome = attempt(control, draft, topic, partitionId, partition, kind);
+  const outcome = proposeChange(control, draft, { topic, partitionId, partition }, { election: kind });
   const leader = outcome?.record.leader ?? NO_LEADER;
   if (!outcome || leader < 0 || (kind === "preferred" && leader !== partition.replicas[0]))
     return kind === "preferred"
       ? refuse("PREFERRED_LEADER_NOT_AVAILABLE", "The preferred leader was not available.")
       : refuse("ELIGIBLE_LEADERS_NOT_AVAILABLE", "No replica of the partition is alive.");
   draft.add([outcome.record]);
-  if (outcome.unclean)
-    draft.note({ type: "unclean-election", topicName, topicId: topic.id, partition: partitionId, leader });
+  if (outcome.unclean) noteUncleanElection(draft, topic, partitionId, leader);
   return null;
-}
-
-function attempt(
-  control: Control,
-  draft: Draft,
-  topic: TopicImage,
-  partitionId: number,
-  partition: PartitionImage,
-  election: Kind,
-): PartitionOutcome | null {
-  const { image } = draft;
-  return changePartition({
-    topicId: topic.id,
-    partitionId,
-    partition,
-    election,
-    mayLead: (id) => isActive(image, id),
-    minIsr: minIsrOf(image, topic.name, clusterConfigs(control.settings)),
-    elr: elrEnabled(image),
-  });
 }
 
 /** Unclean election was allowed: what nobody leads is led by whoever is alive, at once. As many as one batch may hold; the rest by ElectLeaders. */
@@ -110,7 +87,7 @@ export function rebalanceLeaders(control: Control, draft: Draft): void {
       const preferred = partition.replicas[0];
       if (records.length === REBALANCE_MAX || preferred === undefined) break;
       if (!unbalanced.has(preferred) || partition.leader === preferred) continue;
-      const outcome = attempt(control, draft, topic, partitionId, partition, "preferred");
+      const outcome = proposeChange(control, draft, { topic, partitionId, partition }, { election: "preferred" });
       if (outcome && outcome.record.leader === preferred) records.push(outcome.record);
     }
   if (records.length === 0) return;

@@ -1,8 +1,8 @@
 /** Updates many partitions at once when brokers join or leave. */
 import type { NodeId } from "@vitrine/core";
-import { elrEnabled, isActive } from "../image/image.ts";
+import { type TopicImage, elrEnabled, isActive } from "../image/image.ts";
 import type { PartitionImage } from "../image/partition-map.ts";
-import { type PartitionChange, changePartition } from "../partitions/leader-election.ts";
+import { type PartitionChange, type PartitionOutcome, changePartition } from "../partitions/leader-election.ts";
 import { type MetadataRecord, NO_LEADER } from "../image/records.ts";
 import type { Control, Draft } from "./draft.ts";
 import { clusterConfigs, uncleanElectionOf } from "./draft.ts";
@@ -17,7 +17,37 @@ export interface BrokerMoves {
   readonly coming?: NodeId;
 }
 
+/** A partition of the working image, with its topic. */
+export interface PartitionRef {
+  readonly topic: TopicImage;
+  readonly partitionId: number;
+  readonly partition: PartitionImage;
+}
+
 const NONE: ReadonlySet<NodeId> = new Set();
+
+/** Decides a change of one partition, in which any active broker may lead. The caller adds the record. */
+export function proposeChange(
+  control: Control,
+  { image }: Draft,
+  { topic, partitionId, partition }: PartitionRef,
+  wanted: Partial<PartitionChange>,
+): PartitionOutcome | null {
+  return changePartition({
+    topicId: topic.id,
+    partitionId,
+    partition,
+    election: "any",
+    mayLead: (id) => isActive(image, id),
+    minIsr: minIsrOf(image, topic.name, clusterConfigs(control.settings)),
+    elr: elrEnabled(image),
+    ...wanted,
+  });
+}
+
+export function noteUncleanElection(draft: Draft, topic: TopicImage, partition: number, leader: NodeId): void {
+  draft.note({ type: "unclean-election", topicName: topic.name, topicId: topic.id, partition, leader });
+}
 
 /** Adds the records for every partition the moves touch, and nothing for the others. */
 export function updatePartitions(control: Control, draft: Draft, moves: BrokerMoves): void {
@@ -52,14 +82,7 @@ export function updatePartitions(control: Control, draft: Draft, moves: BrokerMo
       });
       if (!outcome) continue;
       records.push(outcome.record);
-      if (outcome.unclean)
-        draft.note({
-          type: "unclean-election",
-          topicName: topic.name,
-          topicId: topic.id,
-          partition: partitionId,
-          leader: outcome.record.leader,
-        });
+      if (outcome.unclean) noteUncleanElection(draft, topic, partitionId, outcome.record.leader);
     }
   }
   draft.add(records);

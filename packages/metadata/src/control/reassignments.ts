@@ -10,13 +10,14 @@ import type {
   ListPartitionReassignmentsResponseOngoingPartitionReassignment,
 } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
-import { type TopicImage, elrEnabled, isActive } from "../image/image.ts";
+import { isActive } from "../image/image.ts";
 import type { PartitionImage } from "../image/partition-map.ts";
-import { type PartitionChange, changePartition } from "../partitions/leader-election.ts";
+import type { PartitionChange } from "../partitions/leader-election.ts";
 import { checkAssignment } from "./assignments.ts";
 import type { Control, Draft, Refusal } from "./draft.ts";
-import { clusterConfigs, errorFields, refuse, uncleanElectionOf } from "./draft.ts";
-import { minIsrOf } from "../configs/effective-configs.ts";
+import { errorFields, refuse, uncleanElectionOf } from "./draft.ts";
+import type { PartitionRef } from "./partition-updates.ts";
+import { noteUncleanElection, proposeChange } from "./partition-updates.ts";
 
 /** Partitions of one request: they are one batch of the metadata log. Beyond it the whole request is refused. */
 const PARTITIONS_MAX = 10_000;
@@ -58,21 +59,21 @@ function alterOne(
   const partition = topic.partitions.get(target.partitionIndex);
   if (!partition)
     return refuse("UNKNOWN_TOPIC_OR_PARTITION", `Unable to find partition ${topicName}:${target.partitionIndex}.`);
+  const ref = { topic, partitionId: target.partitionIndex, partition };
   return target.replicas === null
-    ? cancel(control, draft, topic, target.partitionIndex, partition)
-    : move(control, draft, topic, target.partitionIndex, partition, target.replicas, allowFactorChange);
+    ? cancel(control, draft, ref)
+    : move(control, draft, ref, target.replicas, allowFactorChange);
 }
 
 /** Begins a move, or gives one that is under way another target. What need not wait for a new replica is done at once. */
 function move(
   control: Control,
   draft: Draft,
-  topic: TopicImage,
-  partitionId: number,
-  partition: PartitionImage,
+  ref: PartitionRef,
   wanted: readonly NodeId[],
   allowFactorChange: boolean,
 ): Refusal | null {
+  const { partition } = ref;
   const refusal = checkAssignment(draft.image, wanted, null);
   if (refusal) return refusal;
   const present = partition.replicas.length - partition.removingReplicas.length;
@@ -87,7 +88,7 @@ function move(
   const removing = partition.replicas.filter((id) => !wanted.includes(id) && counts(id)).toSorted((a, b) => a - b);
   const original = partition.replicas.filter((id) => !partition.addingReplicas.includes(id));
   const adding = wanted.filter((id) => !original.includes(id)).toSorted((a, b) => a - b);
-  change(control, draft, topic, partitionId, partition, {
+  change(control, draft, ref, {
     replicas: [...wanted, ...removing],
     addingReplicas: adding,
     removingReplicas: removing,
@@ -96,13 +97,8 @@ function move(
 }
 
 /** Goes back to the replicas that were there before. */
-function cancel(
-  control: Control,
-  draft: Draft,
-  topic: TopicImage,
-  partitionId: number,
-  partition: PartitionImage,
-): Refusal | null {
+function cancel(control: Control, draft: Draft, ref: PartitionRef): Refusal | null {
+  const { topic, partitionId, partition } = ref;
   if (!isMoving(partition)) return refuse("NO_REASSIGNMENT_IN_PROGRESS", "No partition reassignment is in progress.");
   const replicas = partition.replicas.filter((id) => !partition.addingReplicas.includes(id));
   const isr = partition.isr.filter((id) => replicas.includes(id));
@@ -112,7 +108,7 @@ function cancel(
   const isClean =
     isr.length > 0 || partition.isr.length === 0 || partition.elr.some((id) => replicas.includes(id) && active(id));
   if (isClean) {
-    change(control, draft, topic, partitionId, partition, { ...back, isr });
+    change(control, draft, ref, { ...back, isr });
     return null;
   }
   const first = replicas.find(active);
@@ -121,35 +117,13 @@ function cancel(
       "INVALID_REPLICA_ASSIGNMENT",
       `Unable to revert partition assignment for ${topic.name}:${partitionId} because it would require an unclean leader election.`,
     );
-  change(control, draft, topic, partitionId, partition, { ...back, isr: [first], recoveryState: "RECOVERING" });
-  draft.note({
-    type: "unclean-election",
-    topicName: topic.name,
-    topicId: topic.id,
-    partition: partitionId,
-    leader: first,
-  });
+  change(control, draft, ref, { ...back, isr: [first], recoveryState: "RECOVERING" });
+  noteUncleanElection(draft, topic, partitionId, first);
   return null;
 }
 
-function change(
-  control: Control,
-  draft: Draft,
-  topic: TopicImage,
-  partitionId: number,
-  partition: PartitionImage,
-  wanted: Pick<PartitionChange, "replicas" | "addingReplicas" | "removingReplicas" | "isr" | "recoveryState">,
-): void {
-  const outcome = changePartition({
-    topicId: topic.id,
-    partitionId,
-    partition,
-    election: "any",
-    mayLead: (id) => isActive(draft.image, id),
-    minIsr: minIsrOf(draft.image, topic.name, clusterConfigs(control.settings)),
-    elr: elrEnabled(draft.image),
-    ...wanted,
-  });
+function change(control: Control, draft: Draft, ref: PartitionRef, wanted: Partial<PartitionChange>): void {
+  const outcome = proposeChange(control, draft, ref, wanted);
   if (outcome) draft.add([outcome.record]);
 }
 
