@@ -1,6 +1,6 @@
 /** Builds the requests of simulated clients and extracts the relevant fields of the responses. */
 import type { ApiRequest } from "@vitrine/broker";
-import { errorFromCode, type ErrorName } from "@vitrine/core";
+import { errorFromCode, ZERO_UUID, type ErrorName } from "@vitrine/core";
 import {
   ApiKey,
   buildBatch,
@@ -96,12 +96,10 @@ export function produce(
   const body = newProduceRequest({
     acks: batch.acks,
     timeoutMs: batch.timeoutMs,
-    topicData: [{ name: to.topic, topicId: NO_TOPIC_ID, partitionData }],
+    topicData: [{ name: to.topic, topicId: ZERO_UUID, partitionData }],
   });
   return request(ApiKey.Produce, body);
 }
-
-const NO_TOPIC_ID = newFetchRequestFetchTopic().topicId;
 
 export function produceOutcome(body: unknown): { error: ErrorName; baseOffset: number } {
   const partition = (body as ProduceResponse).responses[0]?.partitionResponses[0];
@@ -142,16 +140,17 @@ export function coordinatorOutcome(body: unknown): number {
 /** A commit of a consumer that is in no group, for partition 0. */
 export function commitOffset(groupId: string, topic: string, committedOffset: number): ApiRequest {
   const partition = newOffsetCommitRequestOffsetCommitRequestPartition({ partitionIndex: 0, committedOffset });
-  const topics = [{ name: topic, topicId: NO_TOPIC_ID, partitions: [partition] }];
+  const topics = [{ name: topic, topicId: ZERO_UUID, partitions: [partition] }];
   return request(ApiKey.OffsetCommit, newOffsetCommitRequest({ groupId, topics }));
 }
 
+/** Of OffsetCommit or TxnOffsetCommit. */
 export function commitOutcome(body: unknown): ErrorName {
   return errorFromCode((body as OffsetCommitResponse).topics[0]?.partitions[0]?.errorCode ?? -1).name;
 }
 
 export function committedOffset(groupId: string, topic: string, requireStable: boolean): ApiRequest {
-  const topics = [{ name: topic, topicId: NO_TOPIC_ID, partitionIndexes: [0] }];
+  const topics = [{ name: topic, topicId: ZERO_UUID, partitionIndexes: [0] }];
   const groups = [newOffsetFetchRequestOffsetFetchRequestGroup({ groupId, topics })];
   return request(ApiKey.OffsetFetch, newOffsetFetchRequest({ groups, requireStable }));
 }

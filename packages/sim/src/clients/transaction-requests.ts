@@ -21,10 +21,8 @@ import {
   readRecords,
   splitBatches,
   type AddPartitionsToTxnResponse,
-  type EndTxnResponse,
   type FetchResponse,
   type InitProducerIdResponse,
-  type TxnOffsetCommitResponse,
 } from "@vitrine/protocol";
 import type { ReadRecord } from "./client-requests.ts";
 
@@ -58,7 +56,8 @@ export function initProducer(transactionalId: string, transactionTimeoutMs: numb
   return request(ApiKey.InitProducerId, 5, newInitProducerIdRequest({ transactionalId, transactionTimeoutMs }));
 }
 
-export function initOutcome(body: unknown) {
+/** Of InitProducerId or EndTxn. AddOffsetsToTxn has only the error. */
+export function producerOutcome(body: unknown) {
   const { errorCode, producerId, producerEpoch } = body as InitProducerIdResponse;
   return { error: name(errorCode), producerId, producerEpoch };
 }
@@ -112,17 +111,8 @@ export function commitInTransaction(
   return request(ApiKey.TxnOffsetCommit, flow === "new" ? 5 : 4, body);
 }
 
-export function transactionCommitOutcome(body: unknown): ErrorName {
-  return name((body as TxnOffsetCommitResponse).topics[0]?.partitions[0]?.errorCode ?? -1);
-}
-
 export function endTransaction(identity: Identity, flow: Flow, committed: boolean): ApiRequest {
   return request(ApiKey.EndTxn, flow === "new" ? 5 : 4, newEndTxnRequest({ ...identity, committed }));
-}
-
-export function endOutcome(body: unknown) {
-  const { errorCode, producerId, producerEpoch } = body as EndTxnResponse;
-  return { error: name(errorCode), producerId, producerEpoch };
 }
 
 export function fetchCommitted(

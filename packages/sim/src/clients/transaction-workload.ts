@@ -4,7 +4,8 @@
  * protocol from before transactions v2.
  */
 import { invariant } from "@vitrine/core";
-import { createTopic, createTopicError } from "./client-requests.ts";
+import { countDown, ensureTopic } from "./client-calls.ts";
+import { createTopic } from "./client-requests.ts";
 import { committedRead, fetchCommitted } from "./transaction-requests.ts";
 import {
   PARTITIONS,
@@ -41,11 +42,7 @@ export class TransactionWorkload {
 
   start(): void {
     if (this.#all.length === 0) return;
-    const { cluster, chance, time, replicationFactor } = this.#ports;
-    const request = createTopic(TOPIC, PARTITIONS.length, replicationFactor);
-    cluster.call(chance.pick(cluster.brokers).id, request, 1_500, (result) => {
-      const error = result.ok ? createTopicError(result.body) : result.reason;
-      if (error !== "NONE" && error !== "TOPIC_ALREADY_EXISTS") return void time.after(60, () => this.start());
+    ensureTopic(this.#ports, createTopic(TOPIC, PARTITIONS.length, this.#ports.replicationFactor), () => {
       for (const transactor of this.#all) transactor.next();
       for (const partition of PARTITIONS) this.#follow(partition, 0);
     });
@@ -71,10 +68,7 @@ export class TransactionWorkload {
   readBack(onDone: () => void): void {
     const values = new Map<number, string[]>();
     const offsets = new Map<string, number>();
-    let left = PARTITIONS.length + this.#all.length;
-    const through = () => {
-      left -= 1;
-      if (left > 0) return;
+    const through = countDown(PARTITIONS.length + this.#all.length, () => {
       try {
         const fenced = [...values.values()].flat().find((value) => value.startsWith(REPLACED));
         invariant(fenced === undefined, `S54 ${fenced} was read although its producer was fenced`);
@@ -83,7 +77,7 @@ export class TransactionWorkload {
       } catch (error) {
         this.#ports.broken(error);
       }
-    };
+    });
     if (this.#all.length === 0) return onDone();
     for (const partition of PARTITIONS) {
       values.set(partition, []);

@@ -6,6 +6,7 @@ import { invariant, type ErrorName } from "@vitrine/core";
 import type { ApiRequest } from "@vitrine/broker";
 import type { Chance } from "../seeded-random.ts";
 import {
+  commitOutcome,
   committedOffset,
   committedOutcome,
   coordinatorOutcome,
@@ -19,13 +20,11 @@ import {
   addOutcome,
   addPartition,
   commitInTransaction,
-  endOutcome,
   endTransaction,
   findTransactionCoordinator,
-  initOutcome,
+  producerOutcome,
   initProducer,
   produceInTransaction,
-  transactionCommitOutcome,
   type Flow,
   type Identity,
 } from "./transaction-requests.ts";
@@ -149,17 +148,13 @@ export class TransactionalProducer {
   #init(): void {
     const replaced = this.#identity;
     this.#identity = null;
-    this.#ask(
-      initProducer(this.id, TRANSACTION_TIMEOUT_MS),
-      (body) => initOutcome(body).error,
-      (error, body) => {
-        if (error === "NONE") {
-          if (replaced) this.#writeAs(replaced);
-          this.#become(initOutcome(body));
-        }
-        this.next();
-      },
-    );
+    this.#ask(initProducer(this.id, TRANSACTION_TIMEOUT_MS), producerError, (error, body) => {
+      if (error === "NONE") {
+        if (replaced) this.#writeAs(replaced);
+        this.#become(producerOutcome(body));
+      }
+      this.next();
+    });
   }
 
   /** Whoever was replaced may not know it, and go on (S54). */
@@ -213,18 +208,14 @@ export class TransactionalProducer {
   }
 
   #giveUp(identity: Identity): void {
-    this.#ask(
-      endTransaction(identity, this.#flow, false),
-      (body) => endOutcome(body).error,
-      (error, body) => {
-        // Nobody else has the transactional id.
-        if (error === "PRODUCER_FENCED")
-          return this.#ports.broken(new Error(`S55 ${this.id} was fenced although no producer replaced it`));
-        if (error !== "NONE") return this.#init();
-        this.#become(endOutcome(body));
-        this.next();
-      },
-    );
+    this.#ask(endTransaction(identity, this.#flow, false), producerError, (error, body) => {
+      // Nobody else has the transactional id.
+      if (error === "PRODUCER_FENCED")
+        return this.#ports.broken(new Error(`S55 ${this.id} was fenced although no producer replaced it`));
+      if (error !== "NONE") return this.#init();
+      this.#become(producerOutcome(body));
+      this.next();
+    });
   }
 
   #steps(identity: Identity, partition: number, values: readonly string[]): Step[] {
@@ -246,25 +237,18 @@ export class TransactionalProducer {
       this.#askGroup(request, onError);
     };
     if (this.#flow === "new") return [commit];
-    return [
-      (onError) => this.#ask(addOffsets(identity, this.#groupId), (body) => endOutcome(body).error, onError),
-      commit,
-    ];
+    return [(onError) => this.#ask(addOffsets(identity, this.#groupId), producerError, onError), commit];
   }
 
   #end(identity: Identity, transaction: Transaction, commits: boolean): void {
     // From here on somebody may know more than this producer.
     if (commits) transaction.outcome = "unknown";
-    this.#ask(
-      endTransaction(identity, this.#flow, commits),
-      (body) => endOutcome(body).error,
-      (error, body) => {
-        if (error !== "NONE") return this.#init();
-        transaction.outcome = commits ? "committed" : "aborted";
-        if (this.#flow === "new") this.#become(endOutcome(body));
-        this.next();
-      },
-    );
+    this.#ask(endTransaction(identity, this.#flow, commits), producerError, (error, body) => {
+      if (error !== "NONE") return this.#init();
+      transaction.outcome = commits ? "committed" : "aborted";
+      if (this.#flow === "new") this.#become(producerOutcome(body));
+      this.next();
+    });
   }
 
   #askGroup(request: ApiRequest, onError: (error: string) => void): void {
@@ -272,7 +256,7 @@ export class TransactionalProducer {
     cluster.call(chance.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
       const coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
       let isFirst = true;
-      this.#ask(request, transactionCommitOutcome, onError, () => {
+      this.#ask(request, commitOutcome, onError, () => {
         const at = isFirst && coordinator >= 0 ? coordinator : chance.pick(cluster.brokers).id;
         isFirst = false;
         return at;
@@ -312,4 +296,8 @@ type Step = (onError: (error: string) => void) => void;
 
 function produceError(body: unknown): string {
   return produceOutcome(body).error;
+}
+
+function producerError(body: unknown): string {
+  return producerOutcome(body).error;
 }

@@ -4,7 +4,8 @@
  */
 import type { Checkers } from "../checkers/index.ts";
 import type { Chance } from "../seeded-random.ts";
-import { createTopic, createTopicError } from "./client-requests.ts";
+import { countDown, ensureTopic } from "./client-calls.ts";
+import { createTopic } from "./client-requests.ts";
 import type { ClientOptions, ClientPorts, Target } from "./client-ports.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { Committer } from "../groups/committers.ts";
@@ -126,20 +127,12 @@ export class Workload {
 
   #makeTopic(name: string): void {
     const { partitions, replicationFactor } = this.#options;
-    const node = this.#chance.pick(this.#cluster.brokers);
-    this.#cluster.call(
-      node.id,
-      createTopic(name, partitions, replicationFactor, this.#options.compacts ? COMPACTED : {}),
-      1500,
-      (result) => {
-        const error = result.ok ? createTopicError(result.body) : result.reason;
-        if (error !== "NONE" && error !== "TOPIC_ALREADY_EXISTS")
-          return void this.#time.after(60, () => this.#makeTopic(name));
-        this.#topicsMade += 1;
-        for (let partition = 0; partition < partitions; partition++) this.targets.push({ topic: name, partition });
-        if (this.#topicsMade === this.#options.topics) this.#startClients();
-      },
-    );
+    const request = createTopic(name, partitions, replicationFactor, this.#options.compacts ? COMPACTED : {});
+    ensureTopic(this.#ports(), request, () => {
+      this.#topicsMade += 1;
+      for (let partition = 0; partition < partitions; partition++) this.targets.push({ topic: name, partition });
+      if (this.#topicsMade === this.#options.topics) this.#startClients();
+    });
   }
 
   #startClients(): void {
@@ -153,11 +146,7 @@ export class Workload {
 
   /** Reads every partition from its start to its end with a process of its own, and every committed offset; calls back when all are through. */
   readEverything(onDone: () => void): void {
-    let left = this.targets.length + this.#committers.length + 2;
-    const through = () => {
-      left -= 1;
-      if (left === 0) onDone();
-    };
+    const through = countDown(this.targets.length + this.#committers.length + 2, onDone);
     for (const target of this.targets)
       new Reader(this.#ports(), `final-${target.topic}-${target.partition}`, target, through).next();
     for (const committer of this.#committers) committer.readBack(through);

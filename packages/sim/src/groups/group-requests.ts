@@ -1,6 +1,6 @@
 /** Builds the requests of simulated group members and extracts the relevant fields of the responses. */
 import type { ApiRequest } from "@vitrine/broker";
-import { errorFromCode, type ErrorName } from "@vitrine/core";
+import { errorFromCode, ZERO_UUID, type ErrorName } from "@vitrine/core";
 import {
   ApiKey,
   newConsumerGroupHeartbeatRequest,
@@ -10,11 +10,9 @@ import {
   newOffsetCommitRequestOffsetCommitRequestPartition,
   newOffsetFetchRequest,
   newOffsetFetchRequestOffsetFetchRequestGroup,
-  newOffsetFetchRequestOffsetFetchRequestTopics,
   type ApiKeyNumber,
   type ConsumerGroupHeartbeatRequest,
   type ConsumerGroupHeartbeatResponse,
-  type OffsetCommitResponse,
 } from "@vitrine/protocol";
 
 /** Who a member is for its coordinator, at a moment. */
@@ -61,15 +59,9 @@ export function commitAsMember(
     memberId,
     generationIdOrMemberEpoch: epoch,
     groupInstanceId: instanceId,
-    topics: [{ name: at.topic, topicId: NO_TOPIC_ID, partitions: [partition] }],
+    topics: [{ name: at.topic, topicId: ZERO_UUID, partitions: [partition] }],
   });
   return memberRequest(ApiKey.OffsetCommit, WITH_MEMBER_EPOCHS, body);
-}
-
-const NO_TOPIC_ID = newOffsetFetchRequestOffsetFetchRequestTopics().topicId;
-
-export function memberCommitOutcome(body: unknown): ErrorName {
-  return errorFromCode((body as OffsetCommitResponse).topics[0]?.partitions[0]?.errorCode ?? -1).name;
 }
 
 /** What a partition's owner goes on from: the newest commit, once it is committed. Without a member: as an admin tool asks. */
@@ -78,7 +70,7 @@ export function fetchAsMember(
   member: MemberIdentity | null,
   at: { readonly topic: string; readonly partition: number },
 ): ApiRequest {
-  const topics = [{ name: at.topic, topicId: NO_TOPIC_ID, partitionIndexes: [at.partition] }];
+  const topics = [{ name: at.topic, topicId: ZERO_UUID, partitionIndexes: [at.partition] }];
   const asked = { groupId, topics, ...(member && { memberId: member.memberId, memberEpoch: member.epoch }) };
   const groups = [newOffsetFetchRequestOffsetFetchRequestGroup(asked)];
   return memberRequest(ApiKey.OffsetFetch, WITH_MEMBER_EPOCHS, newOffsetFetchRequest({ groups, requireStable: true }));

@@ -5,11 +5,12 @@
  */
 import { invariant } from "@vitrine/core";
 import { ApiKey, newConsumerGroupDescribeRequest, type ConsumerGroupDescribeResponse } from "@vitrine/protocol";
+import { countDown, ensureTopic } from "../clients/client-calls.ts";
 import {
+  commitOutcome,
   committedOutcome,
   coordinatorOutcome,
   createTopic,
-  createTopicError,
   findCoordinator,
 } from "../clients/client-requests.ts";
 import { ClientLife } from "./client-member.ts";
@@ -18,7 +19,6 @@ import {
   commitAsMember,
   createPartitions,
   fetchAsMember,
-  memberCommitOutcome,
   memberRequest,
   type MemberIdentity,
 } from "./group-requests.ts";
@@ -60,10 +60,7 @@ export class Sharers {
 
   start(): void {
     if (this.#groups.length === 0) return;
-    const { cluster, chance, time, replicationFactor } = this.#ports;
-    cluster.call(chance.pick(cluster.brokers).id, createTopic(TOPIC, 3, replicationFactor), 1_500, (result) => {
-      const error = result.ok ? createTopicError(result.body) : result.reason;
-      if (error !== "NONE" && error !== "TOPIC_ALREADY_EXISTS") return void time.after(60, () => this.start());
+    ensureTopic(this.#ports, createTopic(TOPIC, 3, this.#ports.replicationFactor), () => {
       for (const group of this.#groups) group.start();
       this.#grow();
     });
@@ -89,13 +86,9 @@ export class Sharers {
 
   /** Compares what is committed with what members were told. */
   readBack(onDone: () => void): void {
-    let left = this.#groups.length;
-    if (left === 0) return onDone();
-    for (const group of this.#groups)
-      group.readBack(() => {
-        left -= 1;
-        if (left === 0) onDone();
-      });
+    if (this.#groups.length === 0) return onDone();
+    const through = countDown(this.#groups.length, onDone);
+    for (const group of this.#groups) group.readBack(through);
   }
 }
 
@@ -175,7 +168,7 @@ class SharingGroup {
     const { cluster, chance } = this.#ports;
     const request = commitAsMember(this.#groupId, identity, { topic: TOPIC, partition }, 0);
     cluster.call(chance.pick(cluster.brokers).id, request, REQUEST_TIMEOUT_MS, (result) => {
-      if (result.ok && memberCommitOutcome(result.body) === "NONE")
+      if (result.ok && commitOutcome(result.body) === "NONE")
         this.#ports.broken(
           new Error(
             `S62 ${this.#groupId}: a commit from dead member ${identity.memberId} was accepted for partition ${partition}, ` +
@@ -216,12 +209,9 @@ class SharingGroup {
   }
 
   readBack(onDone: () => void): void {
-    let left = partitionCount(this.#ports.world);
-    for (let partition = left - 1; partition >= 0; partition--)
-      this.#check(partition, () => {
-        left -= 1;
-        if (left === 0) onDone();
-      });
+    const count = partitionCount(this.#ports.world);
+    const through = countDown(count, onDone);
+    for (let partition = count - 1; partition >= 0; partition--) this.#check(partition, through);
   }
 
   /** S63: every partition belongs to one of the members that are there. */

@@ -5,9 +5,9 @@
 import { invariant } from "@vitrine/core";
 import type { Chance } from "../seeded-random.ts";
 import type { World } from "../checkers/world.ts";
-import { committedOutcome } from "../clients/client-requests.ts";
+import { commitOutcome, committedOutcome } from "../clients/client-requests.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { commitAsMember, fetchAsMember, memberCommitOutcome, type MemberIdentity } from "./group-requests.ts";
+import { commitAsMember, fetchAsMember, type MemberIdentity } from "./group-requests.ts";
 import { officeOf } from "./current-coordinator.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
 
@@ -149,7 +149,7 @@ export class MemberWork {
     this.#ports.cluster.call(coordinator, request, REQUEST_TIMEOUT_MS, (result) => {
       // Nobody heard the answer.
       if (this.#isOver) return;
-      const isAcknowledged = result.ok && memberCommitOutcome(result.body) === "NONE";
+      const isAcknowledged = result.ok && commitOutcome(result.body) === "NONE";
       try {
         if (isAcknowledged) numbers.acknowledged(partition, number, identity.memberId);
       } catch (error) {
