@@ -98,36 +98,12 @@ export function raftResponseFromWire(apiKey: number, body: unknown): RaftRespons
   switch (apiKey) {
     case ApiKey.Vote: {
       const wire = body as VoteResponse;
-      const partition = wire.topics[0]?.partitions[0];
-      if (!partition)
-        return {
-          type: "vote",
-          error: errorFromCode(wire.errorCode).name,
-          leaderEpoch: -1,
-          leaderId: -1,
-          voteGranted: false,
-        };
-      return {
-        type: "vote",
-        error: errorFromCode(partition.errorCode).name,
-        leaderEpoch: partition.leaderEpoch,
-        leaderId: partition.leaderId,
-        voteGranted: partition.voteGranted,
-      };
+      return { type: "vote", ...epochFromWire(wire), voteGranted: wire.topics[0]?.partitions[0]?.voteGranted ?? false };
     }
     case ApiKey.BeginQuorumEpoch:
-    case ApiKey.EndQuorumEpoch: {
-      const wire = body as BeginQuorumEpochResponse | EndQuorumEpochResponse;
-      const partition = wire.topics[0]?.partitions[0];
-      const type = apiKey === ApiKey.BeginQuorumEpoch ? "beginQuorumEpoch" : "endQuorumEpoch";
-      if (!partition) return { type, error: errorFromCode(wire.errorCode).name, leaderEpoch: -1, leaderId: -1 };
-      return {
-        type,
-        error: errorFromCode(partition.errorCode).name,
-        leaderEpoch: partition.leaderEpoch,
-        leaderId: partition.leaderId,
-      };
-    }
+      return { type: "beginQuorumEpoch", ...epochFromWire(body as BeginQuorumEpochResponse) };
+    case ApiKey.EndQuorumEpoch:
+      return { type: "endQuorumEpoch", ...epochFromWire(body as EndQuorumEpochResponse) };
     case ApiKey.Fetch: {
       const partition = (body as FetchResponse).responses[0]?.partitions[0];
       if (!partition) return null;
@@ -170,6 +146,13 @@ export function raftResponseFromWire(apiKey: number, body: unknown): RaftRespons
     default:
       return null;
   }
+}
+
+/** A response without the partition has only its top-level error. */
+function epochFromWire(wire: VoteResponse | BeginQuorumEpochResponse | EndQuorumEpochResponse) {
+  const partition = wire.topics[0]?.partitions[0];
+  const { leaderEpoch = -1, leaderId = -1 } = partition ?? {};
+  return { error: errorFromCode((partition ?? wire).errorCode).name, leaderEpoch, leaderId };
 }
 
 /** Cuts and checks the batches of an answer; null when one of them is damaged. */
