@@ -1,18 +1,11 @@
 import { laneWindow, laneX } from "./lane-window.ts";
 import type { ReplicaLook } from "./replica-chip.tsx";
-import { replicaState } from "./replica-state.ts";
+import { replicaColours, replicaState } from "./replica-state.ts";
 
 export interface LaneReplica extends ReplicaLook {
   readonly logEnd: number | null;
   readonly durableEnd: number | null;
 }
-
-const fills = {
-  leader: "var(--g-blue)",
-  "in-sync": "var(--g-green)",
-  "catching-up": "var(--g-orange)",
-  offline: "var(--g-muted)",
-} as const;
 
 /**
  * A partition's replicas as stacked bars: log end, the part on disk (solid) and the high watermark. It is hidden from
@@ -45,11 +38,11 @@ export function ReplicaLanes({ replicas, highWatermark }: { replicas: readonly L
           >
             <span
               className="absolute inset-y-0 left-0 origin-left opacity-45 lane-moving"
-              style={{ width: "100%", transform: `scaleX(${end})`, background: fills[state] }}
+              style={{ width: "100%", transform: `scaleX(${end})`, background: replicaColours[state] }}
             />
             <span
               className="absolute inset-y-0 left-0 origin-left lane-moving"
-              style={{ width: "100%", transform: `scaleX(${durable})`, background: fills[state] }}
+              style={{ width: "100%", transform: `scaleX(${durable})`, background: replicaColours[state] }}
             />
           </span>
         );

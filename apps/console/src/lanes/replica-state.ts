@@ -17,3 +17,10 @@ export function replicaState({
   if (isLeader) return "leader";
   return inIsr ? "in-sync" : "catching-up";
 }
+
+export const replicaColours: Readonly<Record<ReplicaState, string>> = {
+  leader: "var(--g-blue)",
+  "in-sync": "var(--g-green)",
+  "catching-up": "var(--g-orange)",
+  offline: "var(--g-muted)",
+};

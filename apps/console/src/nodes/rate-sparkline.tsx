@@ -11,24 +11,13 @@ export function RateSparkline({
   node,
   series,
   colour,
-  width = 96,
-  height = 22,
 }: {
   node: number;
   series: NodeSeries;
-  colour?: string;
-  width?: number;
-  height?: number;
+  colour: string | undefined;
 }) {
   useStore(liveStore, ({ views }) => views.get("cluster")?.version ?? 0);
   // What was drawn is of today.
   if (useMoment() !== null) return null;
-  return (
-    <Sparkline
-      values={history.tail(nodeSeriesName(node, series), 120)}
-      width={width}
-      height={height}
-      {...(colour === undefined ? {} : { colour })}
-    />
-  );
+  return <Sparkline values={history.tail(nodeSeriesName(node, series), 120)} width={72} height={22} colour={colour} />;
 }

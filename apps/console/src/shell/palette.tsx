@@ -214,22 +214,9 @@ function usePlaces(): Command[] {
         run: () => (trafficStore.getState().running ? trafficMaker.stop() : void trafficMaker.start()),
       },
       { id: "pause", label: "Pause or resume live updates", group: "Space", run: () => connection.togglePause() },
-      { id: "theme-light", label: "Theme: light", group: "command", run: () => setPreferences({ theme: "light" }) },
-      { id: "theme-dark", label: "Theme: dark", group: "command", run: () => setPreferences({ theme: "dark" }) },
-      {
-        id: "theme-system",
-        label: "Theme: system",
-        group: "command",
-        run: () => setPreferences({ theme: "system" }),
-      },
-      { id: "zone-utc", label: "Show times in UTC", group: "command", run: () => setPreferences({ zone: "UTC" }) },
-      {
-        id: "zone-local",
-        label: "Show times in local time",
-        group: "command",
-        run: () => setPreferences({ zone: "local" }),
-      },
     );
+    for (const [key, label, change] of preferenceCommands)
+      commands.push({ id: key, label, group: "command", run: () => setPreferences(change) });
     for (const cluster of clusters)
       if (!isHere(cluster))
         commands.push({
@@ -285,6 +272,14 @@ function usePlaces(): Command[] {
 
 /** The IDs of the commands that change the cluster. */
 const writeCommand = /^(?:create-topic$|elect-leaders$|traffic$|empty-|Produce to |Import a file into )/;
+
+const preferenceCommands = [
+  ["theme-light", "Theme: light", { theme: "light" }],
+  ["theme-dark", "Theme: dark", { theme: "dark" }],
+  ["theme-system", "Theme: system", { theme: "system" }],
+  ["zone-utc", "Show times in UTC", { zone: "UTC" }],
+  ["zone-local", "Show times in local time", { zone: "local" }],
+] as const;
 
 const topicCommands: readonly { action: string; keywords: readonly string[]; search: Search }[] = [
   { action: "Produce to", keywords: ["produce", "send", "publish"], search: { tab: "produce" } },

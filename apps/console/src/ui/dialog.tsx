@@ -31,15 +31,7 @@ export function Dialog({ onClose, title, description, children, footer, width = 
             width === "wide" ? "max-w-3xl" : "max-w-xl",
           )}
         >
-          <header className="flex items-start gap-3 border-b border-line px-5 pt-4 pb-3">
-            <div className="min-w-0 flex-1">
-              <Radix.Title className="text-base font-semibold text-ink">{title}</Radix.Title>
-              {description !== undefined && (
-                <Radix.Description className="mt-0.5 text-sm text-ink-2">{description}</Radix.Description>
-              )}
-            </div>
-            <CloseButton />
-          </header>
+          <Header title={title} titleClass="text-base font-semibold text-ink" description={description} />
           <div className="flex min-h-0 flex-1 flex-col gap-4 overflow-y-auto px-5 py-4">
             <InCluster />
             {children}
@@ -66,15 +58,7 @@ export function Drawer({ onClose, title, description, children, testId }: Omit<D
           {...(description === undefined ? { "aria-describedby": undefined } : {})}
           className="fixed inset-y-0 right-0 z-40 flex w-full max-w-xl flex-col border-l border-line bg-surface shadow-[var(--shadow-lg)] motion-safe:animate-[slide-in_160ms_ease-out]"
         >
-          <header className="flex items-start gap-3 border-b border-line px-5 pt-4 pb-3">
-            <div className="min-w-0 flex-1">
-              <Radix.Title className="truncate text-base font-semibold">{title}</Radix.Title>
-              {description !== undefined && (
-                <Radix.Description className="mt-0.5 text-sm text-ink-2">{description}</Radix.Description>
-              )}
-            </div>
-            <CloseButton />
-          </header>
+          <Header title={title} titleClass="truncate text-base font-semibold" description={description} />
           <div className="min-h-0 flex-1 overflow-y-auto px-5 py-4">{children}</div>
         </ModalContent>
       </Radix.Portal>
@@ -115,10 +99,19 @@ export function FormDialog({ formId, submit, onSubmit, noValidate, children, ...
   );
 }
 
-function CloseButton() {
+function Header({ title, titleClass, description }: { title: ReactNode; titleClass: string; description: ReactNode }) {
   return (
-    <Radix.Close asChild>
-      <Button tone="ghost" aria-label="Close" icon={<X aria-hidden size={16} />} data-testid="dialog-close" />
-    </Radix.Close>
+    <header className="flex items-start gap-3 border-b border-line px-5 pt-4 pb-3">
+      <div className="min-w-0 flex-1">
+        <Radix.Title className={titleClass}>{title}</Radix.Title>
+        {description !== undefined && (
+          <Radix.Description className="mt-0.5 text-sm text-ink-2">{description}</Radix.Description>
+        )}
+      </div>
+
+      <Radix.Close asChild>
+        <Button tone="ghost" aria-label="Close" icon={<X aria-hidden size={16} />} data-testid="dialog-close" />
+      </Radix.Close>
+    </header>
   );
 }

@@ -1,11 +1,10 @@
 import { nodeColumns } from "@vitrine/api";
-import type { NodeFields } from "@vitrine/api";
 import { Link, useParams } from "@tanstack/react-router";
 import { Server } from "lucide-react";
-import { useMemo, useState } from "react";
+import { useState } from "react";
 import { plural } from "../../format/numbers.ts";
 import { useClusterInfo, useRowKeys, useRows } from "../../live/selectors.ts";
-import { liveStore } from "../../live/store.ts";
+import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { curl } from "../../rest/curl.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
@@ -21,7 +20,8 @@ export function BrokersPage() {
   const info = useClusterInfo();
   const { broker } = useParams({ strict: false });
   const [act, setAct] = useState<ProcessAct | null>(null);
-  const { brokers, controllers } = useMemo(() => splitByRole(keys), [keys]);
+  const brokers = useBrokerIds();
+  const controllers = keys.filter((key) => !brokers.includes(key)).toSorted((a, b) => Number(a) - Number(b));
   return (
     <Page
       title="Brokers"
@@ -103,18 +103,4 @@ function NodeList({
       ))}
     </ul>
   );
-}
-
-/** Roles do not change while a process lives, so reading them when the list changes is enough. */
-function splitByRole(keys: readonly string[]): { brokers: string[]; controllers: string[] } {
-  const rows = liveStore.getState().views.get("cluster")?.rows;
-  const roleOf = (key: string): NodeFields["roles"] => {
-    const row = rows?.get(key)?.row;
-    return row ? nodeColumns.get(row, "roles") : [];
-  };
-  const sorted = keys.toSorted((a, b) => Number(a) - Number(b));
-  return {
-    brokers: sorted.filter((key) => roleOf(key).includes("broker")),
-    controllers: sorted.filter((key) => !roleOf(key).includes("broker")),
-  };
 }

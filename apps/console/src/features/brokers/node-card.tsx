@@ -232,7 +232,7 @@ function Rate({
         <span data-testid={testId} className="live-value text-sm font-medium whitespace-nowrap num">
           {value}
         </span>
-        <RateSparkline node={node.id} series={series} width={72} {...(colour === undefined ? {} : { colour })} />
+        <RateSparkline node={node.id} series={series} colour={colour} />
       </p>
     </div>
   );

@@ -10,19 +10,10 @@ import { Drawer } from "../../ui/dialog.tsx";
 import { typeLabels } from "./event-facts.ts";
 
 /** Details of one event, with its cursor and link. */
-export function EventDrawer({
-  event,
-  wanted,
-  onClose,
-}: {
-  event: ViewEvent | null;
-  wanted: string | null;
-  onClose: () => void;
-}) {
+export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; onClose: () => void }) {
   const zone = usePreference("zone");
   const id = useClusterId();
-  if (wanted === null) return null;
-  if (event === null)
+  if (event === undefined)
     return (
       <Drawer onClose={onClose} title="This event is no longer loaded">
         <p className="text-sm text-ink-2">

@@ -152,11 +152,12 @@ export function EventsPage() {
           </div>
         )}
       </Panel>
-      <EventDrawer
-        event={selected === null ? null : (findEvent(selected) ?? null)}
-        wanted={selected}
-        onClose={() => change({ event: undefined, ...(isMoment(search["at"]) ? {} : { at: undefined }) })}
-      />
+      {selected !== null && (
+        <EventDrawer
+          event={findEvent(selected)}
+          onClose={() => change({ event: undefined, ...(isMoment(search["at"]) ? {} : { at: undefined }) })}
+        />
+      )}
     </Page>
   );
 }

@@ -2,17 +2,10 @@ import type { Row } from "@vitrine/api";
 import { useEffect, useRef, useState } from "react";
 import { formatInteger } from "../../format/numbers.ts";
 import { ReplicaChip } from "../../lanes/replica-chip.tsx";
-import { replicaState } from "../../lanes/replica-state.ts";
+import { replicaColours, replicaState } from "../../lanes/replica-state.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { offsetPicture } from "./offset-cells.ts";
 import type { OffsetCell } from "./offset-cells.ts";
-
-const colours = {
-  leader: "var(--g-blue)",
-  "in-sync": "var(--g-green)",
-  "catching-up": "var(--g-orange)",
-  offline: "var(--g-muted)",
-} as const;
 
 function fillOf(cell: OffsetCell, colour: string): React.CSSProperties {
   if (cell === "disk") return { background: colour };
@@ -47,7 +40,7 @@ export function ReplicaCellLanes({ row }: { row: Row }) {
                 <span
                   key={from + at}
                   className="h-5 rounded-[2px] bg-hover"
-                  style={fillOf(cell, colours[replicaState(look)])}
+                  style={fillOf(cell, replicaColours[replicaState(look)])}
                 />
               ))}
               {highWatermark !== null && (

@@ -108,7 +108,7 @@ function Indicator({ label, children, testId, to, tone, spark, colour }: Indicat
           {Icon && <Icon aria-hidden size={16} strokeWidth={2.25} className={tone === "good" ? "text-good" : ""} />}
           {children}
         </span>
-        {spark && <Sparkline values={spark} width={84} height={24} {...(colour === undefined ? {} : { colour })} />}
+        {spark && <Sparkline values={spark} width={84} height={24} colour={colour} />}
       </span>
     </>
   );

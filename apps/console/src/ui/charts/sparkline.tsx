@@ -12,7 +12,7 @@ export const Sparkline = memo(function Sparkline({
   values: readonly number[] | Float64Array;
   width?: number;
   height?: number;
-  colour?: string;
+  colour?: string | undefined;
   floor?: number;
 }) {
   const line = sparklinePath(values, { width, height, floor });

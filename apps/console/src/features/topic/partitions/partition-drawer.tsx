@@ -13,23 +13,17 @@ import { CommandLine } from "../../../ui/command-line.tsx";
 import { type Column } from "../../../ui/table/data-table.tsx";
 import { Drawer } from "../../../ui/dialog.tsx";
 import { MapTable } from "../../../ui/table/map-table.tsx";
-import { wholeNumber } from "../../../url/search.ts";
 
 /** A partition's offsets and the idempotent producers that its leader tracks. */
 export function PartitionDrawer({
   topic,
-  wanted,
+  partition,
   onClose,
 }: {
   topic: string;
-  wanted: string | undefined;
+  partition: number;
   onClose: () => void;
 }) {
-  const partition = wholeNumber(wanted, { min: 0, max: 999_999_999 });
-  return partition === null ? null : <OpenDrawer topic={topic} partition={partition} onClose={onClose} />;
-}
-
-function OpenDrawer({ topic, partition, onClose }: { topic: string; partition: number; onClose: () => void }) {
   const id = useClusterId();
   const view = `partition:${topic}/${partition}`;
   const ready = useLiveView(view);

@@ -2,6 +2,7 @@ import { useMemo } from "react";
 import { useLiveView, useRow, useRowKeys } from "../../../live/selectors.ts";
 import { DataTable } from "../../../ui/table/data-table.tsx";
 import { Panel } from "../../../ui/panel.tsx";
+import { wholeNumber } from "../../../url/search.ts";
 import { useViewState } from "../../../url/use-search.ts";
 import { PartitionDrawer } from "./partition-drawer.tsx";
 import { partitionTableColumns } from "./partition-columns.tsx";
@@ -17,6 +18,7 @@ export function PartitionsTab({ topic }: { topic: string }) {
   const keys = useMemo(() => unsorted.toSorted((a, b) => Number(a) - Number(b)), [unsorted]);
   const [search, change] = useViewState();
   const selected = search["partition"];
+  const partition = wholeNumber(selected, { min: 0, max: 999_999_999 });
   const useRowOfView = useMemo(() => rowHook(view), [view]);
   return (
     <Panel flush {...(keys.length <= smoothMax ? { className: "lanes-smooth" } : {})}>
@@ -28,11 +30,13 @@ export function PartitionsTab({ topic }: { topic: string }) {
         useRow={useRowOfView}
         rowTestId={(key) => `partition-${key}`}
         selected={selected ?? null}
-        onActivate={(partition) => change({ partition }, { push: true })}
+        onActivate={(key) => change({ partition: key }, { push: true })}
         empty={ready ? "No partitions." : "Loading partitions."}
       />
       <Legend />
-      <PartitionDrawer topic={topic} wanted={selected} onClose={() => change({ partition: undefined })} />
+      {partition !== null && (
+        <PartitionDrawer topic={topic} partition={partition} onClose={() => change({ partition: undefined })} />
+      )}
     </Panel>
   );
 }
