@@ -28,6 +28,14 @@ export function useRow(view: string, key: string): Row | undefined {
   return liveStore.getState().views.get(view)?.rows.get(key)?.row;
 }
 
+/** A table's `useRow` hook for the rows of a view. */
+export function fieldsHook<Fields>(view: string, columns: { fields(row: Row): Fields }) {
+  return function useFields(key: string): Fields | undefined {
+    const row = useRow(view, key);
+    return row === undefined ? undefined : columns.fields(row);
+  };
+}
+
 const noKeys: readonly string[] = [];
 
 /** The keys of a view, a new array only when a row came or went. */

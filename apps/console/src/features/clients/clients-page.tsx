@@ -1,9 +1,8 @@
 import { clientColumns } from "@vitrine/api";
-import type { ClientFields } from "@vitrine/api";
 import { Cable } from "lucide-react";
 import { useDeferredValue, useMemo } from "react";
 import { formatInteger, plural, shownOf } from "../../format/numbers.ts";
-import { useClientsInfo, useLiveView, useRow, useRowKeys, useRows } from "../../live/selectors.ts";
+import { fieldsHook, useClientsInfo, useLiveView, useRowKeys, useRows } from "../../live/selectors.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { Page } from "../../shell/page.tsx";
 import { DataTable } from "../../ui/table/data-table.tsx";
@@ -98,10 +97,7 @@ export function ClientsPage() {
   );
 }
 
-function useClientRow(key: string): ClientFields | undefined {
-  const row = useRow("clients", key);
-  return row === undefined ? undefined : clientColumns.fields(row);
-}
+const useClientRow = fieldsHook("clients", clientColumns);
 
 const refusalsShown = 5;
 

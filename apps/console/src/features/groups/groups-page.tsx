@@ -1,9 +1,8 @@
 import { GROUP_STATES, groupColumns } from "@vitrine/api";
-import type { GroupFields } from "@vitrine/api";
 import { useNavigate } from "@tanstack/react-router";
 import { useDeferredValue } from "react";
 import { shownOf } from "../../format/numbers.ts";
-import { useLiveView, useRow } from "../../live/selectors.ts";
+import { fieldsHook, useLiveView } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { DataTable } from "../../ui/table/data-table.tsx";
@@ -73,7 +72,4 @@ export function GroupsPage() {
   );
 }
 
-function useGroupRow(key: string): GroupFields | undefined {
-  const row = useRow("groups", key);
-  return row === undefined ? undefined : groupColumns.fields(row);
-}
+const useGroupRow = fieldsHook("groups", groupColumns);

@@ -4,7 +4,7 @@ import { Crown, Vote } from "lucide-react";
 import { useMemo } from "react";
 import { formatInteger, known } from "../../format/numbers.ts";
 import { formatAge } from "../../format/time.ts";
-import { useClusterInfo, useLiveView, useRow, useRowKeys, useRows } from "../../live/selectors.ts";
+import { fieldsHook, useClusterInfo, useLiveView, useRowKeys, useRows } from "../../live/selectors.ts";
 import { curl } from "../../rest/curl.ts";
 import { Page } from "../../shell/page.tsx";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
@@ -115,10 +115,7 @@ function MemberName({ member }: { member: QuorumFields }) {
   return <span title={`Node ${member.node}`}>{memberName(member, nodes)}</span>;
 }
 
-function useQuorumRow(key: string): QuorumFields | undefined {
-  const row = useRow("quorum", key);
-  return row === undefined ? undefined : quorumColumns.fields(row);
-}
+const useQuorumRow = fieldsHook("quorum", quorumColumns);
 
 const roleTones: Record<QuorumRole, Tone> = {
   leader: "accent",

@@ -6,7 +6,7 @@ import { isInternalTopic } from "@vitrine/core";
 import { lazy, Suspense, useDeferredValue, useMemo, useState } from "react";
 import { formatByteRate, formatBytes, formatInteger, formatRate, shownOf } from "../../format/numbers.ts";
 import { formatRetention } from "../../format/time.ts";
-import { useClusterInfo, useLiveView, useRow } from "../../live/selectors.ts";
+import { fieldsHook, useClusterInfo, useLiveView } from "../../live/selectors.ts";
 import { curl } from "../../rest/curl.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
@@ -109,10 +109,7 @@ function canPick(topic: string): boolean {
   return !isInternalTopic(topic);
 }
 
-function useTopicRow(name: string): TopicFields | undefined {
-  const row = useRow("topics", name);
-  return row === undefined ? undefined : topicColumns.fields(row);
-}
+const useTopicRow = fieldsHook("topics", topicColumns);
 
 function NameCell({ topic }: { topic: TopicFields }) {
   const id = useClusterId();
