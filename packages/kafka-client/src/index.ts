@@ -36,6 +36,7 @@ export { isRetriable, pollUntil, retry } from "./retry.ts";
 
 // Topics in the cached metadata
 export { untilMetadata } from "./metadata/metadata-wait.ts";
+export { leaderOf } from "./requests/leader-call.ts";
 export { hiddenTopic } from "./metadata/authorization.ts";
 export { storableTopicId } from "./metadata/topic-ids.ts";
 export {

@@ -2,7 +2,7 @@
 export type { Lab, LabPrognosis, LabRun } from "./cluster/lab.ts";
 export type { ProcessCommand, ProcessControl, ProcessResult } from "./cluster/process-control.ts";
 export { resetCluster } from "./cluster/reset-cluster.ts";
-export { CommittedTimes, type TimeQuestion } from "./groups/committed-times.ts";
+export { CommittedTimes, type TimeQuery } from "./groups/committed-times.ts";
 export { asOffsets, groupDetail, groupSummaries, revokingOf } from "./groups/group-details.ts";
 export { endsOf, groupLag, secondsSince } from "./groups/group-lag.ts";
 export { LAG_SURVEY_LIMITS, surveyLag, type LagSurvey } from "./groups/lag-survey.ts";

@@ -9,8 +9,8 @@ import { awaitMetadata, type ChangeOptions } from "../requests/admin-call.ts";
 import { fail } from "../failure.ts";
 import type { OffsetToCommit } from "../groups/commit-offsets.ts";
 import { committedOffsets, stableOffsets, type StableOffsetsQuery } from "../groups/fetch-offsets.ts";
-import { listOffsets, type OffsetsQuestion } from "../read/list-offsets.ts";
-import { type LeaderQuestion, offsetsOfLeader } from "../read/offsets-of-leader.ts";
+import { listOffsets, type OffsetsQuery } from "../read/list-offsets.ts";
+import { type LeaderQuery, offsetsOfLeader } from "../read/offsets-of-leader.ts";
 import * as clients from "./clients.ts";
 import * as configs from "./configs.ts";
 import * as groupOffsets from "./group-offsets.ts";
@@ -104,12 +104,12 @@ export class Admin {
   }
 
   /** The offset or the error of each requested partition, by number. Never retries. */
-  listOffsets(topic: TopicInfo, query: OffsetsQuestion) {
+  listOffsets(topic: TopicInfo, query: OffsetsQuery) {
     return listOffsets(this.engine, topic, query);
   }
 
   /** The same for partitions of any topics that one broker leads, by `partitionKey`. */
-  listLeaderOffsets(query: LeaderQuestion) {
+  listLeaderOffsets(query: LeaderQuery) {
     return offsetsOfLeader(this.engine, query);
   }
 

@@ -1,28 +1,28 @@
 /** Looks up offsets by name or timestamp, querying the leaders in parallel. */
 import { partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { type LeaderQuestion, type ListedOffset, offsetsOfLeader } from "./offsets-of-leader.ts";
+import { type LeaderQuery, type ListedOffset, offsetsOfLeader } from "./offsets-of-leader.ts";
 
 /** Kafka's special timestamps. */
 export const LATEST = -1;
 export const EARLIEST = -2;
 
-export interface OffsetsQuestion extends Pick<LeaderQuestion, "timestamp" | "isolation" | "timeoutMs" | "signal"> {
+export interface OffsetsQuery extends Pick<LeaderQuery, "timestamp" | "isolation" | "timeoutMs" | "signal"> {
   readonly partitions: readonly number[];
 }
 
-/** Partition to offset; every partition asked for has an entry. Never repeats; who can wait decides. */
+/** Has an entry for every requested partition. Never retries. */
 export async function listOffsets(
   engine: Engine,
   { name: topic, partitions: known }: TopicInfo,
-  ask: OffsetsQuestion,
+  query: OffsetsQuery,
 ): Promise<Map<number, ListedOffset>> {
   const found = new Map<number, ListedOffset>();
-  const byLeader = Map.groupBy(ask.partitions, (partition) => known[partition]?.leader ?? -1);
+  const byLeader = Map.groupBy(query.partitions, (partition) => known[partition]?.leader ?? -1);
   await Promise.all(
     [...byLeader].map(async ([node, numbers]) => {
       const partitions = numbers.map((partition) => ({ topic, partition }));
-      const listed = node === -1 ? null : await offsetsOfLeader(engine, { ...ask, node, partitions });
+      const listed = node === -1 ? null : await offsetsOfLeader(engine, { ...query, node, partitions });
       for (const partition of numbers)
         found.set(
           partition,

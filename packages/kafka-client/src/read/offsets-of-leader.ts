@@ -10,20 +10,20 @@ export interface ListedOffset {
   readonly error: ErrorName | CallFailure;
 }
 
-/** One question to one broker about partitions that it leads, of any topics. */
-export interface LeaderQuestion {
+/** Partitions of any topics that one broker leads. */
+export interface LeaderQuery {
   readonly node: NodeId;
   readonly partitions: readonly TopicPartition[];
-  /** Kafka's special ones, or a time. */
+  /** `EARLIEST`, `LATEST` or a time. */
   readonly timestamp: number;
   readonly isolation: "committed" | "uncommitted";
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
 }
 
-/** By partition key; every partition asked for has an entry. Never repeats; who can wait decides. */
-export async function offsetsOfLeader(engine: Engine, question: LeaderQuestion): Promise<Map<string, ListedOffset>> {
-  const { node, partitions, timestamp, isolation, timeoutMs, signal } = question;
+/** By partition key; every requested partition has an entry. Never retries. */
+export async function offsetsOfLeader(engine: Engine, query: LeaderQuery): Promise<Map<string, ListedOffset>> {
+  const { node, partitions, timestamp, isolation, timeoutMs, signal } = query;
   const topics = Map.groupBy(partitions, ({ topic }) => topic);
   const request = newListOffsetsRequest({
     replicaId: -1,
@@ -35,12 +35,12 @@ export async function offsetsOfLeader(engine: Engine, question: LeaderQuestion):
     })),
   });
   const options = { to: { node }, timeoutMs, ...(signal && { signal }) };
-  const reply = await engine.call(ApiKey.ListOffsets, request, options);
-  const silent = { offset: -1, leaderEpoch: -1, error: reply.ok ? "UNKNOWN_SERVER_ERROR" : reply.reason } as const;
+  const result = await engine.call(ApiKey.ListOffsets, request, options);
+  const missing = { offset: -1, leaderEpoch: -1, error: result.ok ? "UNKNOWN_SERVER_ERROR" : result.reason } as const;
   const found = new Map<string, ListedOffset>(
-    partitions.map(({ topic, partition }) => [partitionKey(topic, partition), silent]),
+    partitions.map(({ topic, partition }) => [partitionKey(topic, partition), missing]),
   );
-  for (const { name, partitions: rows } of reply.ok ? reply.body.topics : [])
+  for (const { name, partitions: rows } of result.ok ? result.body.topics : [])
     for (const { partitionIndex, errorCode, offset, leaderEpoch } of rows)
       found.set(partitionKey(name, partitionIndex), { offset, leaderEpoch, error: errorFromCode(errorCode).name });
   return found;

@@ -6,7 +6,7 @@
 import { type Ends, partitionKey } from "@vitrine/core";
 import { partitionColumns, type LiveTables } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
-import { CommittedTimes, type TimeQuestion, endsOf } from "@vitrine/operations";
+import { CommittedTimes, type TimeQuery, endsOf } from "@vitrine/operations";
 import { Admin } from "@vitrine/kafka-client";
 
 /** Times read per round; the others are unknown until their turn comes. */
@@ -35,22 +35,22 @@ export class GroupEnds {
   }
 
   /** The lag of a committed offset; transaction markers alone are no lag. */
-  lagOf(at: Omit<TimeQuestion, "offset">, committed: number | null, ends: Ends): number | null {
+  lagOf(at: Omit<TimeQuery, "offset">, committed: number | null, ends: Ends): number | null {
     return this.#times.lagOf(at, committed, ends);
   }
 
   /** Reads at the offsets whose time is not known yet. Never rejects. */
-  readTimes(times: readonly TimeQuestion[]): Promise<void> {
+  readTimes(times: readonly TimeQuery[]): Promise<void> {
     return this.#times.read(times.filter((question) => this.#times.known(question) === undefined).slice(0, TIMES_MAX));
   }
 
   /** Time of a record; undefined: not read (yet). */
-  timeAt(question: TimeQuestion): number | null | undefined {
+  timeAt(question: TimeQuery): number | null | undefined {
     return this.#times.known(question);
   }
 
   /** Asks for what is missing; resolves when it is there, at once when an earlier round still runs. Rejects never. */
-  async ask(unknown: ReadonlyMap<string, ReadonlySet<number>>, times: readonly TimeQuestion[]): Promise<void> {
+  async ask(unknown: ReadonlyMap<string, ReadonlySet<number>>, times: readonly TimeQuery[]): Promise<void> {
     if (this.#isAsking) return;
     this.#isAsking = true;
     try {

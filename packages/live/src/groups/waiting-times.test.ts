@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
-import type { TimeQuestion } from "@vitrine/operations";
+import type { TimeQuery } from "@vitrine/operations";
 import { WaitingTimes } from "./waiting-times.ts";
 
 /** Times that are there once they were asked for, as of a leader. */
 function times() {
   const read = new Map<number, number>();
   const ends = {
-    timeAt: ({ offset }: TimeQuestion) => read.get(offset),
-    ask: (_ends: unknown, questions: readonly TimeQuestion[]) => {
+    timeAt: ({ offset }: TimeQuery) => read.get(offset),
+    ask: (_ends: unknown, questions: readonly TimeQuery[]) => {
       for (const { offset } of questions) read.set(offset, 1_000 + offset);
       return Promise.resolve();
     },

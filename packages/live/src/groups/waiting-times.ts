@@ -3,11 +3,11 @@
  * timestamps can be read from the leader, so the last one read is used briefly until the newest is known. It belongs to
  * an older record, so the time lag may be overstated, by at most the age of that reading.
  */
-import type { TimeQuestion } from "@vitrine/operations";
+import type { TimeQuery } from "@vitrine/operations";
 import type { GroupEnds } from "./group-ends.ts";
 
 /** A question with the key of the row that it is for. */
-export interface RowQuestion extends TimeQuestion {
+export interface RowQuestion extends TimeQuery {
   readonly key: string;
 }
 

@@ -2,7 +2,7 @@
 import type { LabLine, LabScenarioName, ProcessAction } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 
-/** What a scenario of the lab would do, and why it cannot run now; null: it can. */
+/** What a scenario would do, and what prevents it from running now, if anything. */
 export interface LabPrognosis {
   readonly acts: readonly { readonly verb: ProcessAction; readonly node: number }[];
   readonly hindrance: string | null;
@@ -14,22 +14,22 @@ export interface LabRun {
   readonly tell: (line: LabLine) => void;
   /** Reports a broker process's state change for the audit log. */
   readonly acted: (broker: number, before: string, after: string) => void;
-  /** The caller does not listen any more: the scenario ends, and the cluster is made whole all the same. */
+  /** The caller has disconnected. The scenario ends, and the cluster is still restored. */
   readonly gone: AbortSignal;
-  /** This server ends. */
+  /** This server is shutting down. */
   readonly closing: AbortSignal;
-  /** The scenario's topics and groups stay, to be looked at. */
+  /** Keeps the scenario's topics and groups for inspection. */
   readonly keepsTopics: boolean;
 }
 
-/** Plays scenarios on this cluster, one at a time. Only the gateway has one. */
+/** Runs scenarios on this cluster, one at a time. Only the gateway has one. */
 export interface Lab {
   readonly running: LabScenarioName | null;
-  /** Those of its scenarios: whoever writes to them is nobody to be disturbed. */
+  /** The scenarios' own topics. Their clients do not count as users that a scenario would disturb. */
   readonly topics: ReadonlySet<string>;
   prognosis(scenario: LabScenarioName, engine: Engine): LabPrognosis;
-  /** Resolves when the cluster is whole again. Never rejects. */
+  /** Resolves when the cluster is restored. Never rejects. */
   run(scenario: LabScenarioName, run: LabRun): Promise<void>;
-  /** Ends what runs; whoever listens to it hears the end. */
+  /** Stops the running scenario. Its caller still receives the final line. */
   stop(): void;
 }

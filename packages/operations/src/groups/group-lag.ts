@@ -5,10 +5,10 @@ import type { Admin, GroupDescription } from "@vitrine/kafka-client";
 import type { CommittedTimes } from "./committed-times.ts";
 import { logBounds } from "../topics/log-bounds.ts";
 
-/** Leaders get this long; partitions of those that do not answer have no end. */
+/** A partition has no end offset if its leader does not respond in this time. */
 const OFFSETS_MS = 2_000;
 
-/** Asks the leaders for the ends of partitions, topic by topic in parallel. Topics that do not exist have none. */
+/** Fetches the log bounds of all topics in parallel. Topics that do not exist are omitted. */
 export async function endsOf(
   admin: Admin,
   wanted: ReadonlyMap<string, ReadonlySet<number>>,
@@ -25,12 +25,12 @@ export async function endsOf(
   return found;
 }
 
-/** Seconds since a time, to the millisecond; clocks of producers may be ahead. */
+/** Seconds since a time, to the millisecond; a producer's clock may be ahead. */
 export function secondsSince(timeMs: number, nowMs: number): number {
   return Math.max(0, nowMs - timeMs) / 1_000;
 }
 
-/** The lag of a group, over what it has committed and what its members are assigned. */
+/** The lag of a group, in its committed and its assigned partitions. */
 export async function groupLag(
   admin: Admin,
   group: GroupDescription,

@@ -177,7 +177,7 @@ function requested(
   }
 }
 
-/** The first offset at or after the time, per partition; those without one are left out (the end is meant). */
+/** The first offset at or after the time, per partition; partitions without one are omitted. */
 async function offsetsByTime(
   admin: Admin,
   scope: ReadonlyMap<string, ReadonlySet<number>>,

@@ -14,12 +14,12 @@ export function problemOf(failure: Failure): Problem {
   return kafkaProblem(error, message, hint === undefined ? extra : { ...extra, hint });
 }
 
-/** Only clusters that are attached to have users. */
-const MORE_RIGHTS =
+/** Only attached clusters have users. */
+const AUTHORIZATION_HINT =
   "all requests run as the user in --command-config; a cluster administrator can grant it access with " +
   "kafka-acls.sh --add";
 
-/** What to do about errors that mean one thing, whoever asked. */
+/** Hints for errors that have the same meaning on every route. */
 const HINTS: Partial<Record<ErrorName, string>> = {
   NON_EMPTY_GROUP:
     "stop the group's members first (GET /groups/{group} lists them), or leave with " +
@@ -30,18 +30,18 @@ const HINTS: Partial<Record<ErrorName, string>> = {
   GROUP_SUBSCRIBED_TO_TOPIC: "a member is still subscribed to the topic: stop it first",
   UNSTABLE_OFFSET_COMMIT: "retry after the transaction ends; GET /transactions?open=1 lists it",
   TRANSACTIONAL_ID_NOT_FOUND: "GET /transactions lists the existing transactional ids",
-  TOPIC_AUTHORIZATION_FAILED: MORE_RIGHTS,
-  GROUP_AUTHORIZATION_FAILED: MORE_RIGHTS,
-  CLUSTER_AUTHORIZATION_FAILED: MORE_RIGHTS,
-  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: MORE_RIGHTS,
+  TOPIC_AUTHORIZATION_FAILED: AUTHORIZATION_HINT,
+  GROUP_AUTHORIZATION_FAILED: AUTHORIZATION_HINT,
+  CLUSTER_AUTHORIZATION_FAILED: AUTHORIZATION_HINT,
+  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: AUTHORIZATION_HINT,
 };
 
 function problemOfReason(reason: FailureReason, failure: Failure, extra: ProblemExtra): Problem {
   const { error, message, group = "", member = "", topic = "", partition = -1 } = failure;
-  const say = (hint: string, more: ProblemExtra = {}) => kafkaProblem(error, message, { ...extra, hint, ...more });
+  const withHint = (hint: string, more: ProblemExtra = {}) => kafkaProblem(error, message, { ...extra, hint, ...more });
   switch (reason.kind) {
     case "unknown-topic":
-      return say(
+      return withHint(
         reason.near === null
           ? `curl -X PUT .../topics/${topic} creates it; producing to it does too`
           : `did you mean ${reason.near}?`,
@@ -51,9 +51,9 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
       return offsetOutOfRange({ topic, partition, offset, logStart, end });
     }
     case "no-key":
-      return say('compaction retains the latest record per key: set "key" in the envelope, or use ?key=');
+      return withHint('compaction retains the latest record per key: set "key" in the envelope, or use ?key=');
     case "batch-too-large":
-      return say(
+      return withHint(
         "send many records as application/x-ndjson, which the server splits into batches; for one large record, " +
           "raise max.message.bytes",
       );
@@ -63,19 +63,19 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
       const { leader = -1, isr = [] } = failure;
       const others = isr.filter((id) => id !== leader);
       if (others.length === 0)
-        return say(
+        return withHint(
           `no other replica is in sync: restore the files of broker ${leader} from a backup, or resume reading after ` +
             "the batch",
           { status: 500 },
         );
-      return say(
+      return withHint(
         `other in-sync replicas: ${others.join(", ")}; stop broker ${leader} so that one of them becomes the ` +
           "leader, then retry",
         { status: 503 },
       );
     }
     case "unreadable-batch":
-      return say("resume reading after the batch", { status: 500 });
+      return withHint("resume reading after the batch", { status: 500 });
     case "identity-reused":
       return httpProblem({
         status: 422,
@@ -87,20 +87,20 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
         hint: "use a new key for each distinct request",
       });
     case "newer-run":
-      return say(
+      return withHint(
         "a newer instance of this producer has taken over; to take over again, raise Producer-Epoch and restart " +
           "at Producer-Seq 0",
         { status: 409 },
       );
     case "records-missing":
-      return say("send the missing records first", { status: 409 });
+      return withHint("send the missing records first", { status: 409 });
     case "member-not-committed":
-      return say(
+      return withHint(
         "GET .../records shows the member's current assignment; uncommitted records are redelivered to the " +
           "partition's owner",
       );
     case "member-gone":
-      return say(
+      return withHint(
         `join again: curl -d '{"topics":["..."],"member":${JSON.stringify(member)}}' .../groups/${encodeURIComponent(group)}/members ; consumption resumes at the committed offsets`,
         { status: 404 },
       );
@@ -113,7 +113,7 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
         hint: "GET .../producers lists the partition's known producers",
       });
     case "coordinated-transaction":
-      return say(
+      return withHint(
         `POST /transactions/${encodeURIComponent(failure.transactionalId ?? "")}/abort aborts the whole transaction`,
       );
   }

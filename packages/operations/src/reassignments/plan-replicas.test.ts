@@ -26,8 +26,8 @@ const clusters = fc.array(fc.constantFrom("a", "b", "c", null), { minLength: 2, 
   });
 });
 
-function plan(question: Omit<Parameters<typeof planReplicas>[0], "others">): readonly (readonly number[])[] {
-  const planned = planReplicas({ ...question, others: [] });
+function plan(input: Omit<Parameters<typeof planReplicas>[0], "others">): readonly (readonly number[])[] {
+  const planned = planReplicas({ ...input, others: [] });
   if (!planned.ok) throw new Error(`${planned.wanted} replicas on ${planned.available.join()}`);
   return planned.replicas;
 }

@@ -4,14 +4,14 @@
  * balances the brokers.
  */
 import type { NodeId } from "@vitrine/core";
-import { leastOf, ReplicaBoard } from "./replica-board.ts";
-import type { PlacedPartition } from "./replica-board.ts";
+import { leastOf, BrokerLoad } from "./broker-load.ts";
+import type { PlacedPartition } from "./broker-load.ts";
 import { spreadPreferred, spreadReplicas } from "./spread-replicas.ts";
 
 export interface PlanBroker {
   readonly id: NodeId;
   readonly rack: string | null;
-  /** Serves: a broker that is fenced or shuts down gets no new replica. */
+  /** False while it is fenced or shutting down; it then gets no new replica. */
   readonly active: boolean;
 }
 
@@ -20,27 +20,27 @@ export interface PlanPartition extends PlacedPartition {
 }
 
 export interface ReplicaGoal {
-  /** Brokers that hold nothing of these partitions afterwards. */
+  /** Brokers to remove from these partitions. */
   readonly empty: ReadonlySet<NodeId>;
-  /** null: as many as each partition has. */
+  /** Null keeps each partition's replication factor. */
   readonly replication: number | null;
-  /** Where too few brokers are left, a partition has fewer replicas rather than being refused. */
+  /** If too few brokers remain, reduces the replication factor instead of failing. */
   readonly fewerReplicas: boolean;
-  /** Every broker carries as much as the others, and leads as much. */
+  /** Balances replicas and preferred leaders across the brokers. */
   readonly spread: boolean;
 }
 
-export interface PlanQuestion {
+export interface PlanInput {
   /** Every broker that is registered. */
   readonly brokers: readonly PlanBroker[];
   readonly partitions: readonly PlanPartition[];
-  /** Partitions that stay as they are; they count where brokers are compared. */
+  /** Partitions that do not change, but count towards the brokers' load. */
   readonly others: readonly PlacedPartition[];
   readonly goal: ReplicaGoal;
 }
 
 export type ReplicaPlan =
-  /** One list per partition, in the order of the question; the same array where nothing changes. */
+  /** One list per partition, in input order; the same array if nothing changes. */
   | { readonly ok: true; readonly replicas: readonly (readonly NodeId[])[] }
   | {
       readonly ok: false;
@@ -50,30 +50,30 @@ export type ReplicaPlan =
       readonly available: readonly NodeId[];
     };
 
-export function planReplicas({ brokers, partitions, others, goal }: PlanQuestion): ReplicaPlan {
+export function planReplicas({ brokers, partitions, others, goal }: PlanInput): ReplicaPlan {
   const racks = new Map(brokers.map((broker) => [broker.id, broker.rack]));
   const targets = brokers.filter((broker) => broker.active && !goal.empty.has(broker.id)).map((broker) => broker.id);
-  const board = new ReplicaBoard([...partitions, ...others]);
+  const load = new BrokerLoad([...partitions, ...others]);
   const planned: (readonly NodeId[])[] = [];
   for (const partition of partitions) {
     const staying = partition.replicas.filter((id) => racks.has(id) && !goal.empty.has(id));
     const available = [...new Set([...staying, ...targets])];
-    const asked = goal.replication ?? partition.replicas.length;
-    const wanted = goal.fewerReplicas ? Math.min(asked, available.length) : asked;
+    const requested = goal.replication ?? partition.replicas.length;
+    const wanted = goal.fewerReplicas ? Math.min(requested, available.length) : requested;
     if (wanted > available.length || wanted === 0)
-      return { ok: false, partition, wanted: asked, available: available.toSorted((a, b) => a - b) };
-    const place = { board, racks, partition };
-    const kept = withFewer(place, staying, wanted);
-    const added = newcomers(place, kept, targets, wanted - kept.length);
+      return { ok: false, partition, wanted: requested, available: available.toSorted((a, b) => a - b) };
+    const context = { load, racks, partition };
+    const kept = withFewer(context, staying, wanted);
+    const added = replicasToAdd(context, kept, targets, wanted - kept.length);
     const replicas = inPlace(partition.replicas, kept, added);
     const isFirstGone = replicas[0] !== partition.replicas[0];
-    const settled = isFirstGone ? leastPreferredFirst(board, replicas) : replicas;
+    const settled = isFirstGone ? leastPreferredFirst(load, replicas) : replicas;
     const after = isSame(settled, partition.replicas) ? partition.replicas : settled;
-    if (after !== partition.replicas) board.replace(partition.topic, partition.replicas, after);
+    if (after !== partition.replicas) load.replace(partition.topic, partition.replicas, after);
     planned.push(after);
   }
   if (!goal.spread) return { ok: true, replicas: planned };
-  const spread = spreadReplicas({ partitions, planned, targets, racks, board });
+  const spread = spreadReplicas({ partitions, planned, targets, racks, load });
   const ordered = spreadPreferred(spread, new Set(targets));
   return {
     ok: true,
@@ -81,30 +81,30 @@ export function planReplicas({ brokers, partitions, others, goal }: PlanQuestion
   };
 }
 
-interface Place {
-  readonly board: ReplicaBoard;
+interface PartitionContext {
+  readonly load: BrokerLoad;
   readonly racks: ReadonlyMap<NodeId, string | null>;
   readonly partition: PlanPartition;
 }
 
-/** Takes replicas away until there are `wanted`: first those out of sync, then those that share a rack, last the preferred leader. */
-function withFewer({ board, racks, partition }: Place, staying: readonly NodeId[], wanted: number): NodeId[] {
+/** Removes out-of-sync replicas first, then those that share a rack, and the preferred leader last. */
+function withFewer({ load, racks, partition }: PartitionContext, staying: readonly NodeId[], wanted: number): NodeId[] {
   const kept = [...staying];
   while (kept.length > wanted) {
     const sharesRack = (id: NodeId) => kept.some((other) => other !== id && racks.get(other) === racks.get(id));
-    const victim = leastOf(kept, (id) => [
+    const removed = leastOf(kept, (id) => [
       partition.isr.includes(id) ? 1 : 0,
       sharesRack(id) ? 0 : 1,
       id === partition.replicas[0] ? 1 : 0,
-      -board.replicasOn(id),
+      -load.replicasOn(id),
     ]);
-    kept.splice(kept.indexOf(victim!), 1);
+    kept.splice(kept.indexOf(removed!), 1);
   }
   return kept;
 }
 
-function newcomers(
-  { board, racks, partition: { topic } }: Place,
+function replicasToAdd(
+  { load, racks, partition: { topic } }: PartitionContext,
   kept: readonly NodeId[],
   targets: readonly NodeId[],
   count: number,
@@ -116,8 +116,8 @@ function newcomers(
     const candidates = targets.filter((id) => !present.includes(id));
     const next = leastOf(candidates, (id) => [
       usedRacks.has(racks.get(id)) ? 1 : 0,
-      board.replicasOfTopicOn(topic, id),
-      board.replicasOn(id),
+      load.replicasOfTopicOn(topic, id),
+      load.replicasOn(id),
       id,
     ]);
     if (next === undefined) break;
@@ -126,15 +126,15 @@ function newcomers(
   return added;
 }
 
-/** Who is new stands where the one stood whom he replaces, so the order of the others stays. */
+/** A new replica takes the position of the one it replaces, so the others keep their order. */
 function inPlace(before: readonly NodeId[], kept: readonly NodeId[], added: readonly NodeId[]): NodeId[] {
   const rest = [...added];
   const replicas = before.flatMap((id) => (kept.includes(id) ? [id] : rest.splice(0, 1)));
   return [...replicas, ...rest];
 }
 
-function leastPreferredFirst(board: ReplicaBoard, replicas: readonly NodeId[]): readonly NodeId[] {
-  const first = leastOf(replicas, (id) => [board.preferredOn(id)])!;
+function leastPreferredFirst(load: BrokerLoad, replicas: readonly NodeId[]): readonly NodeId[] {
+  const first = leastOf(replicas, (id) => [load.preferredOn(id)])!;
   return [first, ...replicas.filter((id) => id !== first)];
 }
 

@@ -1,9 +1,10 @@
 /** Reassignment progress: the bytes that new replicas still lack relative to their leader, and the copy rate. */
 import type { PartitionUnderWay, ReassignmentsUnderWay } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { Admin, Reassignment } from "@vitrine/kafka-client";
+import { type Admin, leaderOf, type Reassignment } from "@vitrine/kafka-client";
 import type { CopyRates } from "./copy-rates.ts";
-import { replicaKey, replicaSizes, type BrokerSizes } from "./replica-sizes.ts";
+import { replicaSizes, type BrokerSizes } from "./replica-sizes.ts";
 import { throttledTopics } from "./replication-throttle.ts";
 
 const SHOWN_MAX = 1_000;
@@ -35,23 +36,19 @@ export async function progressOf(admin: Admin, rates: CopyRates, nowMs: () => nu
 interface Measured {
   readonly key: string;
   readonly move: Reassignment;
-  /** null: not known; then nothing is known of what is left either. */
+  /** Null if unknown, and `left` is then null too. */
   readonly bytes: number | null;
   readonly left: number | null;
 }
 
 function measure(engine: Engine, move: Reassignment, sizes: ReadonlyMap<number, BrokerSizes>): Measured {
-  const key = replicaKey(move.topic, move.partition);
+  const key = partitionKey(move.topic, move.partition);
   const whole = sizes.get(leaderOf(engine, move))?.replicas.get(key);
   const isKnown = whole !== undefined && move.adding.every((id) => sizes.has(id));
   if (!isKnown) return { key, move, bytes: whole === undefined ? null : whole * move.adding.length, left: null };
-  // A broker that has not begun yet does not name the replica.
+  // A broker that has not started to copy does not list the replica.
   const left = move.adding.map((id) => Math.max(0, whole - (sizes.get(id)!.replicas.get(key) ?? 0)));
   return { key, move, bytes: whole * move.adding.length, left: sum(left) };
-}
-
-function leaderOf(engine: Engine, { topic, partition }: Reassignment): number {
-  return engine.topic(topic)?.partitions[partition]?.leader ?? -1;
 }
 
 function leftOf(bytesLeft: number | null, bytesPerSecond: number | null) {

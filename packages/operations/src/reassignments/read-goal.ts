@@ -3,11 +3,11 @@
  * rejected with a reason.
  */
 import type { ReassignablePartition, ReassignBody } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { fail, findTopic, noPartition, type Reassignment } from "@vitrine/kafka-client";
 import { rejectAs, rejectRequest } from "../problems/problem-error.ts";
 import { planReplicas, type PlanBroker, type PlanPartition } from "./plan-replicas.ts";
-import { replicaKey } from "./replica-sizes.ts";
 
 export interface ClusterPartition extends PlanPartition {
   readonly leader: number;
@@ -15,13 +15,13 @@ export interface ClusterPartition extends PlanPartition {
 
 export interface ReadGoal {
   readonly brokers: readonly PlanBroker[];
-  /** Every partition of the cluster; of one that is under way the replicas that it will have. */
+  /** Every partition of the cluster; one that is being reassigned has its target replicas. */
   readonly partitions: readonly ClusterPartition[];
-  /** Replicas by `replicaKey` of the partitions that change. */
+  /** Replicas by `partitionKey` of the partitions that change. */
   readonly after: ReadonlyMap<string, readonly number[]>;
 }
 
-/** Whether the body says anything of replicas; `throttle` alone is about what is under way. */
+/** Whether the body specifies replicas. `throttle` alone applies to the reassignments in progress. */
 export function hasGoal({ partitions, empty, replication, spread }: ReassignBody): boolean {
   return (
     empty !== undefined ||
@@ -34,11 +34,11 @@ export function hasGoal({ partitions, empty, replication, spread }: ReassignBody
 export async function readGoal(
   engine: Engine,
   body: ReassignBody,
-  underWay: readonly Reassignment[],
+  inProgress: readonly Reassignment[],
 ): Promise<ReadGoal> {
   const explicit = body.partitions?.filter(({ replicas }) => replicas !== undefined) ?? [];
   const chosen = await chosenPartitions(engine, body);
-  const targets = new Map(underWay.map((move) => [replicaKey(move.topic, move.partition), move.replicas]));
+  const targets = new Map(inProgress.map((move) => [partitionKey(move.topic, move.partition), move.replicas]));
   const partitions = [...engine.topics()].flatMap((topic) => partitionsOf(topic, targets));
   const brokers = engine.brokers().map(({ id, rack, fenced, inControlledShutdown }): PlanBroker => ({
     id,
@@ -52,18 +52,18 @@ export async function readGoal(
   return { brokers, partitions, after };
 }
 
-/** Keys of the partitions that the body names; null: it names none, and means all. */
+/** The keys of the partitions that the body selects; null for all. */
 async function chosenPartitions(engine: Engine, { topics, partitions }: ReassignBody): Promise<Set<string> | null> {
   if (topics === undefined && partitions === undefined) return null;
   const chosen = new Set<string>();
   for (const name of topics ?? []) {
     const topic = await findTopic(engine, name);
-    for (const { partition } of topic.partitions) chosen.add(replicaKey(name, partition));
+    for (const { partition } of topic.partitions) chosen.add(partitionKey(name, partition));
   }
   for (const { topic: name, partition } of partitions ?? []) {
     const topic = await findTopic(engine, name);
     if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
-    chosen.add(replicaKey(name, partition));
+    chosen.add(partitionKey(name, partition));
   }
   return chosen;
 }
@@ -72,28 +72,28 @@ function partitionsOf(topic: TopicInfo, targets: ReadonlyMap<string, readonly nu
   return topic.partitions.map(({ partition, replicas, isr, leader }) => ({
     topic: topic.name,
     partition,
-    replicas: targets.get(replicaKey(topic.name, partition)) ?? replicas,
+    replicas: targets.get(partitionKey(topic.name, partition)) ?? replicas,
     isr,
     leader,
   }));
 }
 
 function explicitReplicas(
-  { partitions: asked = [], topics, empty, replication, spread }: ReassignBody,
+  { partitions: requested = [], topics, empty, replication, spread }: ReassignBody,
   partitions: readonly ClusterPartition[],
   brokers: readonly PlanBroker[],
 ): Map<string, readonly number[]> {
-  const isMixed = asked.some(({ replicas }) => replicas === undefined);
+  const isMixed = requested.some(({ replicas }) => replicas === undefined);
   if (isMixed || topics !== undefined || empty !== undefined || replication !== undefined || spread === true)
     rejectAs(
       "INVALID_REQUEST",
       "partitions with explicit replicas cannot be combined with topics, empty, replication, spread, or " +
         "partitions without replicas",
     );
-  const present = new Map(partitions.map((one) => [replicaKey(one.topic, one.partition), one]));
+  const present = new Map(partitions.map((one) => [partitionKey(one.topic, one.partition), one]));
   const after = new Map<string, readonly number[]>();
-  for (const one of asked) {
-    const key = replicaKey(one.topic, one.partition);
+  for (const one of requested) {
+    const key = partitionKey(one.topic, one.partition);
     const { replicas: now } = present.get(key)!;
     checkReplicas(one, { now, brokers, isRepeated: after.has(key) });
     after.set(key, one.replicas!);
@@ -107,14 +107,14 @@ function checkReplicas(
   { now, brokers, isRepeated }: { now: readonly number[]; brokers: readonly PlanBroker[]; isRepeated: boolean },
 ): void {
   const name = `${topic}-${partition}`;
-  const wrong = (detail: string) => rejectAs("INVALID_REPLICA_ASSIGNMENT", detail, { topic, partition });
-  if (isRepeated) wrong(`${name} is listed twice`);
-  if (replicas.length === 0) wrong(`${name} needs at least one broker`);
+  const reject = (detail: string) => rejectAs("INVALID_REPLICA_ASSIGNMENT", detail, { topic, partition });
+  if (isRepeated) reject(`${name} is listed twice`);
+  if (replicas.length === 0) reject(`${name} needs at least one broker`);
   const ids = brokers.map(({ id }) => id);
   for (const [index, id] of replicas.entries()) {
-    if (replicas.indexOf(id) !== index) wrong(`${name} cannot be on broker ${id} twice`);
+    if (replicas.indexOf(id) !== index) reject(`${name} cannot be on broker ${id} twice`);
     if (!ids.includes(id))
-      wrong(`${name} cannot be assigned to unknown broker ${id}; the brokers are ${ids.join(", ")}`);
+      reject(`${name} cannot be assigned to unknown broker ${id}; the brokers are ${ids.join(", ")}`);
   }
   if (before !== undefined && before.join() !== now.join())
     rejectRequest({
@@ -140,11 +140,11 @@ function plannedReplicas(
       "BROKER_ID_NOT_REGISTERED",
       `broker ${unknown} does not exist; the brokers are ${brokers.map(({ id }) => id).join(", ")}`,
     );
-  const isChosen = (one: ClusterPartition) => chosen === null || chosen.has(replicaKey(one.topic, one.partition));
-  const asked = partitions.filter(isChosen);
+  const isChosen = (one: ClusterPartition) => chosen === null || chosen.has(partitionKey(one.topic, one.partition));
+  const requested = partitions.filter(isChosen);
   const plan = planReplicas({
     brokers,
-    partitions: asked,
+    partitions: requested,
     others: partitions.filter((one) => !isChosen(one)),
     goal: { empty: new Set(empty), replication, fewerReplicas, spread },
   });
@@ -170,9 +170,9 @@ function plannedReplicas(
     );
   }
   return new Map(
-    asked.flatMap((one, index) => {
+    requested.flatMap((one, index) => {
       const replicas = plan.replicas[index]!;
-      return replicas === one.replicas ? [] : [[replicaKey(one.topic, one.partition), replicas] as const];
+      return replicas === one.replicas ? [] : [[partitionKey(one.topic, one.partition), replicas] as const];
     }),
   );
 }

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { effectOf, type EffectQuestion } from "./reassignment-effect.ts";
+import { effectOf, type EffectInput } from "./reassignment-effect.ts";
 
 const MB = 1_000_000;
 
-const question: EffectQuestion = {
+const input: EffectInput = {
   brokers: [1, 2, 3].map((id) => ({ id, rack: id === 3 ? "b" : "a", active: true })),
   partitions: [
     { topic: "t", partition: 0, replicas: [1, 2], isr: [1, 2], leader: 1 },
@@ -16,11 +16,11 @@ const question: EffectQuestion = {
     [2, { freeBytes: 100 * MB, replicas: new Map([["t/0", 6 * MB]]) }],
     [3, { freeBytes: 100 * MB, replicas: new Map([["u/0", MB]]) }],
   ]),
-  underWay: new Set(),
+  inProgress: new Set(),
 };
 
 test("a plan tells what is copied, and what each broker has before and after", () => {
-  const { partitions, effect } = effectOf(question);
+  const { partitions, effect } = effectOf(input);
   expect(partitions).toEqual([{ topic: "t", partition: 0, replicas: [3, 1], before: [1, 2], bytes: 7 * MB }]);
   expect(effect).toMatchObject({ bytes: 7 * MB, replicas: 1, risks: [] });
   expect(effect.text).toBe("1 partition changes, and 1 replica is copied.");
@@ -29,8 +29,8 @@ test("a plan tells what is copied, and what each broker has before and after", (
   expect(share(2)).toMatchObject({ replicas_before: 1, replicas_after: 2, preferred_after: 2, bytes_after: 8 * MB });
 });
 
-test.each<[string, Partial<EffectQuestion>]>([
-  ["disk-full", { sizes: new Map([...question.sizes, [3, { freeBytes: 5 * MB, replicas: new Map() }]]) }],
+test.each<[string, Partial<EffectInput>]>([
+  ["disk-full", { sizes: new Map([...input.sizes, [3, { freeBytes: 5 * MB, replicas: new Map() }]]) }],
   [
     "fewer-replicas",
     {
@@ -41,9 +41,9 @@ test.each<[string, Partial<EffectQuestion>]>([
   ["single-copy", { after: new Map([["t/0", [1]]]) }],
   ["one-rack", { after: new Map([["t/0", [2, 1]]]) }],
   ["out-of-sync", { after: new Map([["t/1", [3, 1]]]) }],
-  ["offline-target", { brokers: question.brokers.map((broker) => ({ ...broker, active: broker.id !== 3 })) }],
+  ["offline-target", { brokers: input.brokers.map((broker) => ({ ...broker, active: broker.id !== 3 })) }],
   ["size-unknown", { sizes: new Map() }],
-  ["under-way", { underWay: new Set(["t/0"]) }],
+  ["under-way", { inProgress: new Set(["t/0"]) }],
 ])("%s is told as a risk", (kind, change) => {
-  expect(effectOf({ ...question, ...change }).effect.risks.map((risk) => risk.kind)).toContain(kind);
+  expect(effectOf({ ...input, ...change }).effect.risks.map((risk) => risk.kind)).toContain(kind);
 });

@@ -3,25 +3,26 @@
  * replica sizes.
  */
 import type { BrokerShare, PlannedPartition, ReassignmentEffect, ReassignmentRisk } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
 import type { PlanBroker, PlanPartition } from "./plan-replicas.ts";
-import { ReplicaBoard, type PlacedPartition } from "./replica-board.ts";
-import { replicaKey, type BrokerSizes } from "./replica-sizes.ts";
+import { BrokerLoad, type PlacedPartition } from "./broker-load.ts";
+import type { BrokerSizes } from "./replica-sizes.ts";
 
-export interface EffectQuestion {
+export interface EffectInput {
   readonly brokers: readonly PlanBroker[];
   /** Every partition of the cluster as it is. */
   readonly partitions: readonly (PlanPartition & { readonly leader: number })[];
-  /** Replicas afterwards, by `replicaKey`, of those that change. */
+  /** Replicas afterwards, by `partitionKey`, of those that change. */
   readonly after: ReadonlyMap<string, readonly number[]>;
   readonly sizes: ReadonlyMap<number, BrokerSizes>;
-  /** Partitions that are under way already, by `replicaKey`. */
-  readonly underWay: ReadonlySet<string>;
+  /** Partitions that are already being reassigned, by `partitionKey`. */
+  readonly inProgress: ReadonlySet<string>;
 }
 
-export function effectOf(question: EffectQuestion): { partitions: PlannedPartition[]; effect: ReassignmentEffect } {
-  const { partitions, after, sizes } = question;
+export function effectOf(input: EffectInput): { partitions: PlannedPartition[]; effect: ReassignmentEffect } {
+  const { partitions, after, sizes } = input;
   const changes = partitions.flatMap((partition): Change[] => {
-    const key = replicaKey(partition.topic, partition.partition);
+    const key = partitionKey(partition.topic, partition.partition);
     const replicas = after.get(key);
     if (replicas === undefined) return [];
     const sizeBytes = sizeOf(partition, sizes);
@@ -30,7 +31,7 @@ export function effectOf(question: EffectQuestion): { partitions: PlannedPartiti
   });
   const bytes = changes.reduce((sum, { sizeBytes, added }) => sum + (sizeBytes ?? 0) * added.length, 0);
   const copies = changes.reduce((sum, { added }) => sum + added.length, 0);
-  const brokers = sharesOf(question, changes);
+  const brokers = sharesOf(input, changes);
   return {
     partitions: changes.map(({ partition, replicas, sizeBytes, added }) => ({
       topic: partition.topic,
@@ -40,11 +41,11 @@ export function effectOf(question: EffectQuestion): { partitions: PlannedPartiti
       bytes: added.length === 0 ? 0 : sizeBytes === null ? null : sizeBytes * added.length,
     })),
     effect: {
-      text: sentence(changes.length, copies),
+      text: summaryOf(changes.length, copies),
       bytes,
       replicas: copies,
       brokers,
-      risks: risksOf(question, changes, brokers),
+      risks: risksOf(input, changes, brokers),
     },
   };
 }
@@ -53,35 +54,35 @@ interface Change {
   readonly key: string;
   readonly partition: PlanPartition;
   readonly replicas: readonly number[];
-  /** null: nobody who has it answers. */
+  /** Null if no broker with a replica responds. */
   readonly sizeBytes: number | null;
   readonly added: readonly number[];
 }
 
-/** The leader's replica is what is copied; where it does not answer, another tells as well. */
+/** The size at the leader, which is the source of the copy, or else at another in-sync replica. */
 function sizeOf(
   { topic, partition, leader, isr }: PlanPartition & { readonly leader: number },
   sizes: ReadonlyMap<number, BrokerSizes>,
 ): number | null {
   for (const id of [leader, ...isr]) {
-    const size = sizes.get(id)?.replicas.get(replicaKey(topic, partition));
+    const size = sizes.get(id)?.replicas.get(partitionKey(topic, partition));
     if (size !== undefined) return size;
   }
   return null;
 }
 
-function sentence(partitions: number, copies: number): string {
+function summaryOf(partitions: number, copies: number): string {
   if (partitions === 0) return "Nothing moves: the partitions already have their target replicas.";
   const changed = partitions === 1 ? "1 partition changes" : `${partitions} partitions change`;
   if (copies === 0) return `${changed}, and nothing is copied.`;
   return `${changed}, and ${copies === 1 ? "1 replica is" : `${copies} replicas are`} copied.`;
 }
 
-function sharesOf({ brokers, partitions, after, sizes }: EffectQuestion, changes: readonly Change[]): BrokerShare[] {
-  const before = new ReplicaBoard(partitions);
-  const afterwards = new ReplicaBoard(
+function sharesOf({ brokers, partitions, after, sizes }: EffectInput, changes: readonly Change[]): BrokerShare[] {
+  const before = new BrokerLoad(partitions);
+  const afterwards = new BrokerLoad(
     partitions.map((partition): PlacedPartition => {
-      const replicas = after.get(replicaKey(partition.topic, partition.partition));
+      const replicas = after.get(partitionKey(partition.topic, partition.partition));
       return replicas === undefined ? partition : { ...partition, replicas };
     }),
   );
@@ -110,7 +111,7 @@ function sharesOf({ brokers, partitions, after, sizes }: EffectQuestion, changes
 }
 
 function risksOf(
-  { brokers, underWay }: EffectQuestion,
+  { brokers, inProgress }: EffectInput,
   changes: readonly Change[],
   shares: readonly BrokerShare[],
 ): ReassignmentRisk[] {
@@ -118,7 +119,7 @@ function risksOf(
   const coming = new Map<number, number>();
   for (const { added, sizeBytes } of changes)
     for (const id of added) coming.set(id, (coming.get(id) ?? 0) + (sizeBytes ?? 0));
-  // Nothing is deleted before everything has arrived, so what leaves makes no room for what comes.
+  // Old replicas are deleted only after the copy, so they free no space for the new ones.
   const full = shares.filter(({ broker, bytes_free: free }) => free !== null && (coming.get(broker) ?? 0) > free);
   if (full.length > 0)
     risks.push({
@@ -160,7 +161,9 @@ function risksOf(
     "of unknown size: no broker with a replica is responding.",
     ({ sizeBytes, added }) => sizeBytes === null && added.length > 0,
   );
-  count("under-way", "already being reassigned: the new target replaces the old one.", ({ key }) => underWay.has(key));
+  count("under-way", "already being reassigned: the new target replaces the old one.", ({ key }) =>
+    inProgress.has(key),
+  );
   return risks;
 }
 

@@ -4,12 +4,13 @@
  */
 import { kafkaProblem } from "@vitrine/api";
 import type { CancelledReassignments, ReassignBody, ReassignmentPlan, ReassignmentsUnderWay } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
 import type { Admin, Reassignment } from "@vitrine/kafka-client";
 import { CopyRates } from "./copy-rates.ts";
 import { progressOf } from "./progress.ts";
 import { hasGoal, readGoal } from "./read-goal.ts";
 import { effectOf } from "./reassignment-effect.ts";
-import { replicaKey, replicaSizes } from "./replica-sizes.ts";
+import { replicaSizes } from "./replica-sizes.ts";
 import { ReplicationThrottle } from "./replication-throttle.ts";
 import { refuse, rejectAs, withSideEffects } from "../problems/problem-error.ts";
 
@@ -79,8 +80,8 @@ export class Reassignments {
       goal.brokers.map(({ id }) => id),
       null,
     );
-    const moving = new Set(inProgress.map((move) => replicaKey(move.topic, move.partition)));
-    return { version: 1, ...effectOf({ ...goal, sizes, underWay: moving }) };
+    const moving = new Set(inProgress.map((move) => partitionKey(move.topic, move.partition)));
+    return { version: 1, ...effectOf({ ...goal, sizes, inProgress: moving }) };
   }
 }
 

@@ -1,4 +1,5 @@
 /** Fetches replica sizes and free disk space from the brokers (DescribeLogDirs). */
+import { partitionKey } from "@vitrine/core";
 import type { TopicPartition } from "@vitrine/group-member";
 import type { Admin } from "@vitrine/kafka-client";
 
@@ -7,12 +8,8 @@ const TIMEOUT_MS = 3_000;
 export interface BrokerSizes {
   /** null: not known. */
   readonly freeBytes: number | null;
-  /** Bytes by `replicaKey`. */
+  /** Bytes by `partitionKey`. */
   readonly replicas: ReadonlyMap<string, number>;
-}
-
-export function replicaKey(topic: string, partition: number): string {
-  return `${topic}/${partition}`;
 }
 
 /** By broker; one that does not respond is missing. With null for `partitions`, all replicas are included. */
@@ -27,7 +24,9 @@ export async function replicaSizes(
     const dirs = all.filter(({ error }) => error === "NONE");
     if (dirs.length === 0) return;
     const rows = dirs.flatMap((dir) => dir.replicas);
-    const replicas = new Map(rows.map(({ topic, partition, sizeBytes }) => [replicaKey(topic, partition), sizeBytes]));
+    const replicas = new Map(
+      rows.map(({ topic, partition, sizeBytes }) => [partitionKey(topic, partition), sizeBytes]),
+    );
     const free = dirs.reduce((sum, dir) => sum + dir.usableBytes, 0);
     sizes.set(node, { freeBytes: free < 0 ? null : free, replicas });
   };

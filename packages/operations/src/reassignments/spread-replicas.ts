@@ -1,9 +1,9 @@
 /** Balances replicas and leaders across brokers, moving as few replicas as possible. Pure. */
 import type { NodeId } from "@vitrine/core";
-import { leastOf, type PlacedPartition, type ReplicaBoard } from "./replica-board.ts";
+import { leastOf, type PlacedPartition, type BrokerLoad } from "./broker-load.ts";
 
-/** Partitions that are weighed against each other for one move; any of them would even it out as well. */
-const WEIGHED_MAX = 50;
+/** Candidate partitions per move. Any of them would improve the balance. */
+const CANDIDATES_MAX = 50;
 
 interface Spread {
   readonly partitions: readonly PlacedPartition[];
@@ -12,10 +12,10 @@ interface Spread {
   /** Brokers that may get replicas. */
   readonly targets: readonly NodeId[];
   readonly racks: ReadonlyMap<NodeId, string | null>;
-  readonly board: ReplicaBoard;
+  readonly load: BrokerLoad;
 }
 
-/** Afterwards no target carries two replicas more than another, unless racks forbid it: a partition never gets onto fewer racks. */
+/** Evens the targets' replica counts to within one, but never reduces the number of racks of a partition. */
 export function spreadReplicas(spread: Spread): readonly (readonly NodeId[])[] {
   const { targets } = spread;
   const placement = new Placement(spread);
@@ -59,22 +59,22 @@ class Placement {
     this.replicas[index] = after;
     this.#partitionsOn(from).delete(index);
     this.#partitionsOn(to).add(index);
-    this.#spread.board.replace(this.#spread.partitions[index]!.topic, before, after);
+    this.#spread.load.replace(this.#spread.partitions[index]!.topic, before, after);
   }
 
-  /** The partition that best goes from one broker to another: of the topic that is spread worst, and rather a follower. */
+  /** The best partition to move: one of the least balanced topic, and preferably a follower. */
   bestMove(from: NodeId, to: NodeId): number | undefined {
-    const { board, partitions, racks } = this.#spread;
+    const { load, partitions, racks } = this.#spread;
     const found: number[] = [];
     const onTarget = this.#partitionsOn(to);
     for (const index of this.#partitionsOn(from)) {
       if (onTarget.has(index) || !keepsRacks(this.replicas[index]!, from, to, racks)) continue;
-      if (found.push(index) === WEIGHED_MAX) break;
+      if (found.push(index) === CANDIDATES_MAX) break;
     }
     return leastOf(found, (index) => {
       const { topic } = partitions[index]!;
       return [
-        board.replicasOfTopicOn(topic, to) - board.replicasOfTopicOn(topic, from),
+        load.replicasOfTopicOn(topic, to) - load.replicasOfTopicOn(topic, from),
         this.replicas[index]![0] === from ? 1 : 0,
       ];
     });
@@ -104,7 +104,7 @@ function ontoMoreRacks(placement: Placement, { targets, racks }: Spread, index: 
   }
 }
 
-/** Whether a partition is on as many racks as before when one replica goes elsewhere. */
+/** Whether a partition is on as many racks as before after one replica has moved. */
 function keepsRacks(
   replicas: readonly NodeId[],
   from: NodeId,
@@ -115,7 +115,7 @@ function keepsRacks(
   return count(replicas.map((id) => (id === from ? to : id))) >= count(replicas);
 }
 
-/** Changes the order of replicas, and nothing else, until no exchange makes the numbers of preferred leaders more even. */
+/** Reorders replicas until no further swap improves the balance of preferred leaders. */
 export function spreadPreferred(
   planned: readonly (readonly NodeId[])[],
   targets: ReadonlySet<NodeId>,

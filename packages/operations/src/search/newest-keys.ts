@@ -1,6 +1,6 @@
 import type { LogRecord } from "@vitrine/kafka-client";
 
-/** Bound on what is remembered; a search that meets more keys ends there. */
+/** A search ends when it has seen this many keys or bytes of keys. */
 const KEYS_MAX = 500_000;
 const BYTES_MAX = 64 * 1024 * 1024;
 
@@ -13,7 +13,7 @@ export class NewestKeys {
     return this.#offsets.size >= KEYS_MAX || this.#bytes >= BYTES_MAX;
   }
 
-  /** The same record may be asked about again. */
+  /** Idempotent, because a record can be read twice. */
   isNewest(partition: number, { key, offset }: LogRecord): boolean {
     if (key === null) return false;
     const name = `${partition} ${Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1")}`;

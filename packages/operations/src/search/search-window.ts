@@ -16,18 +16,18 @@ const WINDOW_BYTES = 1024 * 1024;
 const RECORDS_FIRST = 1_000;
 const RECORDS_MIN = 10;
 const RECORDS_MAX = 500_000;
-/** Places of a key that are read at once: each is mostly one batch. */
-const PLACES_AT_ONCE = 16;
+/** Key ranges that are read in one step. Each is usually one batch. */
+const RANGES_PER_STEP = 16;
 
 export class SearchWindow {
   readonly partition: number;
   readonly #order: SearchOrder;
   readonly #whole: OffsetRange;
-  /** What is left to be looked at. */
+  /** The offsets that have not been scanned. */
   #left: OffsetRange;
   #records = RECORDS_FIRST;
-  /** Where what is looked for lies, as far as that was asked; null: nothing is known, all is looked at. */
-  #places: KeyAnswer | null = null;
+  /** The known ranges that may contain matches. With null, every offset is scanned. */
+  #candidates: KeyAnswer | null = null;
   #indexed = 0;
 
   constructor(partition: number, range: OffsetRange, order: SearchOrder) {
@@ -49,12 +49,12 @@ export class SearchWindow {
     return this.total - Math.max(0, this.#left.until - this.#left.from);
   }
 
-  /** Offsets for which an index knew where a key is. */
+  /** The number of offsets that a key index covered. */
   get indexed(): number {
     return this.#indexed;
   }
 
-  /** Where the search goes on: below it from the newest back, else from it on. */
+  /** The search resumes below this offset if it is newest-first, and otherwise at it. */
   get position(): number {
     return this.#order === "newest" ? this.#left.until : this.#left.from;
   }
@@ -63,35 +63,35 @@ export class SearchWindow {
     return this.#left;
   }
 
-  /** Whether more must be asked about the places of a key. */
-  get wantsPlaces(): boolean {
+  /** Whether the key index must be queried before the scan can continue. */
+  get needsRanges(): boolean {
     if (this.isDone) return false;
-    if (this.#places === null) return true;
+    if (this.#candidates === null) return true;
     return this.#order === "newest"
-      ? this.#left.until <= this.#places.reached
-      : this.#left.from >= this.#places.reached;
+      ? this.#left.until <= this.#candidates.reached
+      : this.#left.from >= this.#candidates.reached;
   }
 
-  /** From here on only these places are looked at, as far as they reach. */
-  learn(places: KeyAnswer): void {
-    this.#places = places;
-    this.#indexed += places.indexed;
-    this.#passGap();
+  /** Limits the scan to these ranges, up to `reached`. */
+  learn(candidates: KeyAnswer): void {
+    this.#candidates = candidates;
+    this.#indexed += candidates.indexed;
+    this.#skipGap();
   }
 
-  /** What is looked at next, in the order of the search: of a key so many places at most, because each may have a record. */
-  next(placesMax: number): readonly OffsetRange[] {
+  /** The next ranges in search order. The caller limits their number, because each may contain a match. */
+  next(rangesMax: number): readonly OffsetRange[] {
     const ranges: OffsetRange[] = [];
     let { left } = this;
-    while (ranges.length < (this.#places === null ? 1 : Math.min(placesMax, PLACES_AT_ONCE))) {
-      const place = this.#placeIn(left);
-      if (place === null) break;
+    while (ranges.length < (this.#candidates === null ? 1 : Math.min(rangesMax, RANGES_PER_STEP))) {
+      const candidate = this.#firstCandidateIn(left);
+      if (candidate === null) break;
       const range =
         this.#order === "newest"
-          ? { from: Math.max(place.from, place.until - this.#records), until: place.until }
-          : { from: place.from, until: Math.min(place.until, place.from + this.#records) };
+          ? { from: Math.max(candidate.from, candidate.until - this.#records), until: candidate.until }
+          : { from: candidate.from, until: Math.min(candidate.until, candidate.from + this.#records) };
       ranges.push(range);
-      left = this.#behind(range, left);
+      left = this.#remainingAfter(range, left);
     }
     return ranges;
   }
@@ -103,33 +103,33 @@ export class SearchWindow {
   take(range: OffsetRange, { bytes, fill, cutAt }: { bytes: number; fill: number; cutAt: number | null }): void {
     const { from, until } = range;
     const taken = cutAt === null ? range : this.#order === "newest" ? { from: cutAt, until } : { from, until: cutAt };
-    this.#left = this.#behind(taken, this.#left);
+    this.#left = this.#remainingAfter(taken, this.#left);
     const bySize = (until - from) / Math.max(bytes / WINDOW_BYTES, fill);
     const wanted = cutAt === null ? Math.min(bySize, this.#records * 4) : (taken.until - taken.from) / 2;
     this.#records = Math.round(Math.min(RECORDS_MAX, Math.max(RECORDS_MIN, wanted)));
-    this.#passGap();
+    this.#skipGap();
   }
 
-  #behind({ from, until }: OffsetRange, left: OffsetRange): OffsetRange {
+  #remainingAfter({ from, until }: OffsetRange, left: OffsetRange): OffsetRange {
     return this.#order === "newest" ? { from: left.from, until: from } : { from: until, until: left.until };
   }
 
-  /** The first part of what is left that must be looked at. */
-  #placeIn({ from, until }: OffsetRange): OffsetRange | null {
+  /** The first part of the range that must be scanned. */
+  #firstCandidateIn({ from, until }: OffsetRange): OffsetRange | null {
     if (from >= until) return null;
-    if (this.#places === null) return { from, until };
-    const span = this.#places.spans.find((place) => place.from < until && place.upTo > from);
+    if (this.#candidates === null) return { from, until };
+    const span = this.#candidates.spans.find((candidate) => candidate.from < until && candidate.upTo > from);
     return span === undefined ? null : { from: Math.max(from, span.from), until: Math.min(until, span.upTo) };
   }
 
-  /** Where the key is not, there is nothing to look at. */
-  #passGap(): void {
-    if (this.#places === null || this.isDone) return;
+  /** Skips the offsets that cannot contain the key. */
+  #skipGap(): void {
+    if (this.#candidates === null || this.isDone) return;
     const { from, until } = this.#left;
-    const place = this.#placeIn(this.#left);
+    const candidate = this.#firstCandidateIn(this.#left);
     this.#left =
       this.#order === "newest"
-        ? { from, until: Math.max(from, Math.min(until, place?.until ?? this.#places.reached)) }
-        : { from: Math.min(until, Math.max(from, place?.from ?? this.#places.reached)), until };
+        ? { from, until: Math.max(from, Math.min(until, candidate?.until ?? this.#candidates.reached)) }
+        : { from: Math.min(until, Math.max(from, candidate?.from ?? this.#candidates.reached)), until };
   }
 }

@@ -3,10 +3,10 @@
  */
 import { FilteredRecord, type RecordFilter, type RecordPlaces } from "@vitrine/api";
 import type { ErrorName, Position } from "@vitrine/core";
-import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Backoff, fetchFromLeader, isFaultOfBatch, type LogRecord, type PartitionChunk } from "@vitrine/kafka-client";
 import { DecodedMatches } from "./decoded-matches.ts";
-import { learnKeyRanges } from "./key-ranges.ts";
+import { learnKeyRanges, type PartitionFailure } from "./key-ranges.ts";
 import { NewestKeys } from "./newest-keys.ts";
 import { RecordTexts, type ValueDecoder } from "./record-texts.ts";
 import { type OffsetRange, type SearchOrder, SearchWindow } from "./search-window.ts";
@@ -22,61 +22,54 @@ const HELD_BYTES = 128 * 1024 * 1024;
 /** The part of its share that a window aims to fill. A partition is read again when that much is free. */
 const WINDOW_FILL = 0.8;
 const PARTITION_HELD_BYTES_MAX = 2 * 1024 * 1024;
-/** How long a leader that does not answer is waited for. */
+/** How long to wait for an unresponsive leader. */
 const RETRY_TIMEOUT_MS = 10_000;
 const BACKOFF_MS = 100;
 
 export interface SearchPlan {
   readonly topic: TopicInfo;
-  /** Partition to what of it is looked at. */
+  /** The offsets to scan, by partition. */
   readonly ranges: ReadonlyMap<number, OffsetRange>;
-  /** Nothing but the records there is looked at; null: all. */
+  /** Limits the scan to these records, unless null. */
   readonly places: RecordPlaces | null;
   readonly order: SearchOrder;
   readonly matches: RecordFilter;
   /** What the filter sees of keys and values; null: the stored bytes. */
   readonly decoder: ValueDecoder | null;
-  /** Number of the one key that records which pass have (`hashOfKeyText`); null: they may have any. */
+  /** The `hashOfKeyText` of the only key that can match; null if any key can. */
   readonly keyHash: number | null;
-  /** Of each key in each partition only the newest record between the times counts, before the filter is asked; the order is "newest". */
+  /** Filters only the newest record in the time range per key and partition. Requires the order "newest". */
   readonly isLatestByKey: boolean;
   readonly isolation: "committed" | "uncommitted";
   readonly limit: number;
-  /** Only records with a time in between: offsets follow times only roughly. */
+  /** Each record is checked against the time range, because timestamps can be out of offset order. */
   readonly fromMs: number;
   /** Exclusive. */
   readonly untilMs: number;
 }
 
-/**
- * Offsets looked at, of all there are, and records found. `skipped`: offsets of those that nobody can read, because a batch there is damaged. `indexed`: of those for
- * which an index of keys knew where to look.
- */
 export interface SearchProgress {
+  /** Offsets scanned, out of `total`. */
   readonly looked: number;
   readonly total: number;
   readonly found: number;
+  /** Offsets in damaged batches. */
   readonly skipped: number;
+  /** Offsets that a key index covered. */
   readonly indexed: number;
   /** Records that the filter saw only as stored bytes, because decoding did not finish. Absent if there are none. */
   readonly undecoded?: number;
 }
 
-interface SearchFailure {
-  readonly partition: number;
-  readonly error: ErrorName | CallFailure;
-}
-
-/** What one step has brought. */
 export type SearchStep =
   | { readonly kind: "found"; readonly records: readonly FoundRecord[] }
-  /** A partition cannot be read now; the search may go on from `positions` later. */
-  | ({ readonly kind: "failed" } & SearchFailure);
+  /** A partition cannot be read now; the search can resume from `positions` later. */
+  | ({ readonly kind: "failed" } & PartitionFailure);
 
-interface Look {
+interface Scan {
   readonly window: SearchWindow;
   readonly range: OffsetRange;
-  /** Which of its partition's. */
+  /** Numbers the scans of one partition within a step. */
   readonly index: number;
   next: Position;
   bytes: number;
@@ -118,7 +111,6 @@ export class TopicSearch {
     }
   }
 
-  /** Whether all was looked at. */
   get isDone(): boolean {
     return this.#windows.every((window) => window.isDone && this.#merge.nextOffset(window.partition) === null);
   }
@@ -127,12 +119,11 @@ export class TopicSearch {
     return this.#found >= this.#plan.limit || this.#newestKeys?.isFull === true;
   }
 
-  /** Whoever has lost the cluster still knows its topics: one that is missing was deleted. */
+  /** An engine keeps its topics during an outage, so a missing topic was deleted. */
   get isDeleted(): boolean {
     return this.#engine.topicById(this.#plan.topic.topicId) === undefined;
   }
 
-  /** Offsets looked at, and all there are. */
   get progress(): SearchProgress {
     const sum = (of: (window: SearchWindow) => number) => this.#windows.reduce((all, window) => all + of(window), 0);
     return {
@@ -145,7 +136,7 @@ export class TopicSearch {
     };
   }
 
-  /** Partition to where the search goes on. */
+  /** Where the search resumes, by partition. */
   positions(): ReadonlyMap<number, Position> {
     return new Map(this.#windows.map((window) => [window.partition, { offset: this.#positionOf(window), epoch: -1 }]));
   }
@@ -157,16 +148,16 @@ export class TopicSearch {
     return this.#plan.order === "newest" ? held + 1 : held;
   }
 
-  /** The next window of every partition that has room. Ends early when the signal says so; what was begun is then looked at again. */
+  /** Scans the next window of every partition that has room. After an abort, the next step repeats them. */
   async step(signal: AbortSignal): Promise<SearchStep> {
     const backoff = new Backoff({ timeoutMs: RETRY_TIMEOUT_MS, backoffMs: BACKOFF_MS, wakeOn: this.#engine });
-    const unknown = await this.#findPlaces(signal, backoff);
+    const unknown = await this.#findKeyRanges(signal, backoff);
     if (unknown !== null) return { kind: "failed", ...unknown };
     this.#shareBytes = this.#share();
     const refillBelowBytes = this.#shareBytes * (1 - WINDOW_FILL);
     const withRoom = this.#windows.filter(({ partition }) => this.#merge.heldBytes(partition) < refillBelowBytes);
-    const looks = withRoom.flatMap((window) =>
-      window.next(this.#plan.limit - this.#found).map((range, index): Look => ({
+    const scans = withRoom.flatMap((window) =>
+      window.next(this.#plan.limit - this.#found).map((range, index): Scan => ({
         window,
         range,
         index,
@@ -180,14 +171,14 @@ export class TopicSearch {
         cutAt: null,
       })),
     );
-    for (let open = looks; open.length > 0 && !signal.aborted; open = open.filter(isOpen)) {
+    for (let open = scans; open.length > 0 && !signal.aborted; open = open.filter(isOpen)) {
       if (this.isDeleted) return { kind: "failed", partition: open[0]!.window.partition, error: "UNKNOWN_TOPIC_ID" };
       const failure = await this.#round(open, signal);
       if (failure === null) continue;
       if (!(await backoff.wait())) return { kind: "failed", ...failure };
     }
     if (signal.aborted) return { kind: "found", records: [] };
-    for (const ofPartition of Map.groupBy(looks, ({ window }) => window).values()) this.#hold(ofPartition);
+    for (const ofPartition of Map.groupBy(scans, ({ window }) => window).values()) this.#hold(ofPartition);
     // A search that cannot remember more keys ends here, so it waits for no partition.
     const unfinished = this.#newestKeys?.isFull === true ? [] : this.#windows.filter((window) => !window.isDone);
     const records = this.#merge.take(
@@ -206,12 +197,12 @@ export class TopicSearch {
     return Math.min(PARTITION_HELD_BYTES_MAX, Math.max(PARTITION_BYTES_MIN, shareBytes));
   }
 
-  /** Of a key it is asked first where it lies. One question looks only so far, and there may be nothing: then the next step asks on. */
-  async #findPlaces(signal: AbortSignal, backoff: Backoff): Promise<SearchFailure | null> {
+  /** Queries the key index. A response covers a limited range and may be empty; the next step continues from there. */
+  async #findKeyRanges(signal: AbortSignal, backoff: Backoff): Promise<PartitionFailure | null> {
     const { keyHash: hash, order, places } = this.#plan;
     if (hash === null || places !== null) return null;
     for (;;) {
-      const windows = this.#windows.filter((window) => window.wantsPlaces);
+      const windows = this.#windows.filter((window) => window.needsRanges);
       if (windows.length === 0 || signal.aborted) return null;
       if (this.isDeleted) return { partition: windows[0]!.partition, error: "UNKNOWN_TOPIC_ID" };
       const failure = await learnKeyRanges(this.#engine, this.#topic, windows, { hash, order });
@@ -224,13 +215,13 @@ export class TopicSearch {
     return this.#engine.topicById(this.#plan.topic.topicId) ?? this.#plan.topic;
   }
 
-  /** One fetch from each leader. Returns the first that failed and may do better later. */
-  async #round(looks: readonly Look[], signal: AbortSignal): Promise<SearchFailure | null> {
+  /** One fetch from each leader. Returns the first retriable failure. */
+  async #round(scans: readonly Scan[], signal: AbortSignal): Promise<PartitionFailure | null> {
     const topic = this.#topic;
-    const isPlaced = this.#plan.keyHash !== null || this.#plan.places !== null;
-    const leaderOf = ({ window }: Look) => topic.partitions[window.partition]?.leader ?? -1;
+    const hasRanges = this.#plan.keyHash !== null || this.#plan.places !== null;
+    const leaderOf = ({ window }: Scan) => topic.partitions[window.partition]?.leader ?? -1;
     // A request names each partition once.
-    const groups = Map.groupBy(looks, (look) => `${leaderOf(look)} ${look.index}`);
+    const groups = Map.groupBy(scans, (scan) => `${leaderOf(scan)} ${scan.index}`);
     const failures = await Promise.all(
       Array.from(groups.values(), async (group) => {
         const leader = leaderOf(group[0]!);
@@ -242,7 +233,7 @@ export class TopicSearch {
           positions: new Map(group.map(({ window, next }) => [window.partition, next])),
           waitMs: 0,
           bytes: FETCH_BYTES,
-          partitionBytes: isPlaced
+          partitionBytes: hasRanges
             ? PARTITION_BYTES_MIN
             : Math.max(PARTITION_BYTES_MIN, Math.floor(FETCH_BYTES / group.length)),
           isolation: this.#plan.isolation,
@@ -250,15 +241,15 @@ export class TopicSearch {
         });
         if (!outcome.ok) return { partition: first, error: outcome.reason };
         const chunks = new Map(outcome.chunks.map((chunk) => [chunk.partition, chunk]));
-        for (const look of group) await this.#decode(look, chunks.get(look.window.partition)?.records ?? []);
-        // An answer without errors that brings nothing to anybody has waited for the disk: there is nothing up to the end.
+        for (const scan of group) await this.#decode(scan, chunks.get(scan.window.partition)?.records ?? []);
+        // A successful response that advances no partition has waited for the disk, so no records remain.
         const isAllRead = group.every(({ window, next }) => {
           const chunk = chunks.get(window.partition);
           return chunk?.error === "NONE" && chunk.next.offset <= next.offset;
         });
-        const failures = group.flatMap((look) => {
-          const { partition } = look.window;
-          const error = this.#take(look, chunks.get(partition), isAllRead);
+        const failures = group.flatMap((scan) => {
+          const { partition } = scan.window;
+          const error = this.#take(scan, chunks.get(partition), isAllRead);
           return error === null ? [] : [{ partition, error }];
         });
         return failures[0] ?? null;
@@ -267,10 +258,10 @@ export class TopicSearch {
     return failures.find((failure) => failure !== null) ?? null;
   }
 
-  async #decode({ range, decoded }: Look, records: readonly LogRecord[]): Promise<void> {
+  async #decode({ range, decoded }: Scan, records: readonly LogRecord[]): Promise<void> {
     const { decoder, matches } = this.#plan;
     if (decoder === null) return;
-    // A fetch may bring far more than the window.
+    // A fetch may return far more than the window.
     const wanted = records.filter((record) => record.offset < range.until && this.#isInTime(record));
     await decoded.add(wanted, matches, decoder);
   }
@@ -279,66 +270,66 @@ export class TopicSearch {
     return timestampMs >= this.#plan.fromMs && timestampMs < this.#plan.untilMs;
   }
 
-  /** Returns an error that may pass. */
-  #take(look: Look, chunk: PartitionChunk | undefined, isAllRead: boolean): ErrorName | null {
+  /** Returns a retriable error, if any. */
+  #take(scan: Scan, chunk: PartitionChunk | undefined, isAllRead: boolean): ErrorName | null {
     if (chunk === undefined) return "LEADER_NOT_AVAILABLE";
-    const end = { offset: look.range.until, epoch: -1 };
+    const end = { offset: scan.range.until, epoch: -1 };
     if (chunk.error === "OFFSET_OUT_OF_RANGE") {
-      // What was there is deleted, and what follows is not; or the log was cut below.
-      look.next = chunk.logStart > look.next.offset ? { offset: chunk.logStart, epoch: -1 } : end;
+      // Either retention deleted these offsets, or the log was truncated below them.
+      scan.next = chunk.logStart > scan.next.offset ? { offset: chunk.logStart, epoch: -1 } : end;
       return null;
     }
-    // Nobody can unpack what is there.
+    // The batch cannot be decoded.
     if (isFaultOfBatch(chunk.error)) {
-      look.skipped += look.range.until - look.next.offset;
-      look.next = end;
+      scan.skipped += scan.range.until - scan.next.offset;
+      scan.next = end;
       return null;
     }
     if (chunk.error !== "NONE") return chunk.error;
-    // A new leader shows what the one before did as soon as its followers have told how far they are.
-    if (chunk.end <= look.next.offset) return "OFFSET_NOT_AVAILABLE";
+    // A new leader's high watermark lags until its followers have fetched.
+    if (chunk.end <= scan.next.offset) return "OFFSET_NOT_AVAILABLE";
     const isNewest = this.#plan.order === "newest";
     for (const record of chunk.records) {
-      if (record.offset >= look.range.until) break;
-      if (!isNewest && look.foundBytes > this.#shareBytes) {
-        look.cutAt = record.offset;
+      if (record.offset >= scan.range.until) break;
+      if (!isNewest && scan.foundBytes > this.#shareBytes) {
+        scan.cutAt = record.offset;
         break;
       }
-      look.bytes += (record.value?.length ?? 0) + (record.key?.length ?? 0);
-      if (!isNewest || look.readToMs === null) look.readToMs = record.timestampMs;
+      scan.bytes += (record.value?.length ?? 0) + (record.key?.length ?? 0);
+      if (!isNewest || scan.readToMs === null) scan.readToMs = record.timestampMs;
       if (!this.#isInTime(record)) continue;
-      // Which records are the newest of their keys is only known from the newest back.
-      if (this.#newestKeys === null && !this.#matches(look, record)) continue;
-      look.found.push(record);
-      look.foundBytes += heldBytesOf(record);
+      // The newest record per key is chosen later, in reverse offset order.
+      if (this.#newestKeys === null && !this.#matches(scan, record)) continue;
+      scan.found.push(record);
+      scan.foundBytes += heldBytesOf(record);
     }
-    if (isNewest) dropOldest(look, this.#shareBytes);
-    look.next = isAllRead || (!isNewest && look.cutAt !== null) ? end : { offset: chunk.next.offset, epoch: -1 };
+    if (isNewest) dropOldest(scan, this.#shareBytes);
+    scan.next = isAllRead || (!isNewest && scan.cutAt !== null) ? end : { offset: chunk.next.offset, epoch: -1 };
     return null;
   }
 
-  #matches({ window, decoded }: Look, record: LogRecord): boolean {
+  #matches({ window, decoded }: Scan, record: LogRecord): boolean {
     if (this.#plan.decoder?.mayDecode(record) === true) return decoded.has(record);
     return this.#plan.matches(new FilteredRecord(new RecordTexts(window.partition, record, null)));
   }
 
   /** Hands the windows of one partition to the merge, up to the first that was cut or that fills its share. */
-  #hold(looks: readonly Look[]): void {
-    for (const look of looks) {
-      const { window, range, bytes, skipped, found, foundBytes, readToMs, cutAt } = look;
+  #hold(scans: readonly Scan[]): void {
+    for (const scan of scans) {
+      const { window, range, bytes, skipped, found, foundBytes, readToMs, cutAt } = scan;
       const { partition } = window;
       window.take(range, { bytes, fill: foundBytes / (this.#shareBytes * WINDOW_FILL), cutAt });
       this.#skipped += skipped;
       // What was cut off is read again.
       const isTaken = (offset: number) =>
         cutAt === null || (this.#plan.order === "newest" ? offset >= cutAt : offset < cutAt);
-      this.#undecoded += look.decoded.undecoded.filter(isTaken).length;
+      this.#undecoded += scan.decoded.undecoded.filter(isTaken).length;
       const inOrder = this.#plan.order === "newest" ? found.toReversed() : found;
       const keys = this.#newestKeys;
       const matches =
         keys === null
           ? inOrder
-          : inOrder.filter((record) => keys.isNewest(partition, record) && this.#matches(look, record));
+          : inOrder.filter((record) => keys.isNewest(partition, record) && this.#matches(scan, record));
       // One partition alone never waits in the merge.
       this.#merge.add(partition, this.#windows.length > 1 ? matches.map(detached) : matches, readToMs);
       if (cutAt !== null || this.#merge.heldBytes(partition) > this.#shareBytes) return;
@@ -346,19 +337,19 @@ export class TopicSearch {
   }
 }
 
-function isOpen({ next, range }: Look): boolean {
+function isOpen({ next, range }: Scan): boolean {
   return next.offset < range.until;
 }
 
-/** A window is read forward also when the newest come first: what does not fit is read again with the next one. */
-function dropOldest(look: Look, bytesMax: number): void {
+/** A newest-first search still fetches forwards. The matches that do not fit are read again in the next window. */
+function dropOldest(scan: Scan, bytesMax: number): void {
   let count = 0;
-  while (look.foundBytes > bytesMax && count < look.found.length - 1)
-    look.foundBytes -= heldBytesOf(look.found[count++]!);
+  while (scan.foundBytes > bytesMax && count < scan.found.length - 1)
+    scan.foundBytes -= heldBytesOf(scan.found[count++]!);
   if (count === 0) return;
-  look.found = look.found.slice(count);
-  look.cutAt = look.found[0]!.offset;
-  look.readToMs = look.found[0]!.timestampMs;
+  scan.found = scan.found.slice(count);
+  scan.cutAt = scan.found[0]!.offset;
+  scan.readToMs = scan.found[0]!.timestampMs;
 }
 
 /** A copy, because a record's bytes are views that keep its whole fetch response in memory. */

@@ -4,12 +4,12 @@
 import type { Transaction, TransactionPosition } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
 import type { TopicPartition } from "@vitrine/group-member";
-import { type Admin, LATEST } from "@vitrine/kafka-client";
+import { type Admin, LATEST, leaderOf } from "@vitrine/kafka-client";
 import { isOpen } from "./transaction-reads.ts";
 
 const TIMEOUT_MS = 2_000;
 
-/** Fills in `positions` of those that are open; two requests to each leader. */
+/** Adds `positions` to the open transactions, with two requests to each leader. */
 export async function withPositions(
   admin: Admin,
   transactions: readonly Transaction[],
@@ -38,7 +38,6 @@ export async function withPositions(
   });
 }
 
-/** Only open ones have any. */
 function partitionsOf(transaction: Transaction): TopicPartition[] {
   if (!isOpen(transaction)) return [];
   return Object.entries(transaction.partitions).flatMap(([topic, partitions]) =>
@@ -49,7 +48,7 @@ function partitionsOf(transaction: Transaction): TopicPartition[] {
 /** By partition key. Partitions whose leader does not respond are missing. */
 async function highWatermarks(admin: Admin, all: readonly TopicPartition[], timeoutMs: number) {
   const found = new Map<string, number>();
-  const byLeader = Map.groupBy(all, (at) => admin.engine.topic(at.topic)?.partitions[at.partition]?.leader ?? -1);
+  const byLeader = Map.groupBy(all, (at) => leaderOf(admin.engine, at));
   byLeader.delete(-1);
   const calls = Array.from(byLeader, async ([node, partitions]) => {
     const query = { node, partitions, timestamp: LATEST, isolation: "uncommitted", timeoutMs } as const;

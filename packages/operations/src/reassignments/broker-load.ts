@@ -8,7 +8,7 @@ export interface PlacedPartition {
   readonly replicas: readonly NodeId[];
 }
 
-export class ReplicaBoard {
+export class BrokerLoad {
   readonly #replicas = new Map<NodeId, number>();
   readonly #ofTopic = new Map<string, Map<NodeId, number>>();
   readonly #preferred = new Map<NodeId, number>();
@@ -17,7 +17,6 @@ export class ReplicaBoard {
     for (const { topic, replicas } of partitions) this.#count(topic, replicas, 1);
   }
 
-  /** A partition of the topic has other replicas than before. */
   replace(topic: string, before: readonly NodeId[], after: readonly NodeId[]): void {
     this.#count(topic, before, -1);
     this.#count(topic, after, 1);
@@ -31,7 +30,7 @@ export class ReplicaBoard {
     return this.#ofTopic.get(topic)?.get(id) ?? 0;
   }
 
-  /** Partitions whose first replica is there. */
+  /** The number of partitions with this preferred leader. */
   preferredOn(id: NodeId): number {
     return this.#preferred.get(id) ?? 0;
   }
@@ -51,7 +50,7 @@ function add(counts: Map<NodeId, number>, id: NodeId, by: number): void {
   counts.set(id, (counts.get(id) ?? 0) + by);
 }
 
-/** The one with the smallest score; scores are compared number by number, and the first of equals wins. Undefined where there is none. */
+/** The first item with the lexicographically smallest score. */
 export function leastOf<Item>(items: Iterable<Item>, score: (item: Item) => readonly number[]): Item | undefined {
   let best: { readonly item: Item; readonly score: readonly number[] } | undefined;
   for (const item of items) {
