@@ -26,3 +26,12 @@ test("a client's first listing reports a coordinator that is down, although the 
   };
   expect((await listAtCoordinators(engine as Engine, "t", async () => [])).unavailable).toEqual([3]);
 });
+
+test("a first listing during an outage is not reported as complete", async () => {
+  const engine = {
+    brokers: () => [{ id: 1, fenced: true }],
+    topic: () => undefined,
+    loadTopics: async () => false,
+  } as unknown as Engine;
+  expect((await listAtCoordinators(engine, "t", async () => [])).unavailable).toEqual([1]);
+});
