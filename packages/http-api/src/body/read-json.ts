@@ -68,11 +68,7 @@ export function parseJson(bytes: Uint8Array): unknown {
 }
 
 /** 400 with byte, line and column. */
-export function syntaxProblem(
-  bytes: Uint8Array,
-  error: JsonSyntaxError,
-  extra: Readonly<Record<string, unknown>> = {},
-) {
+export function syntaxProblem(bytes: Uint8Array, error: JsonSyntaxError) {
   // In another encoding a letter may look like a fault of syntax.
   const notUtf8 = firstNotUtf8(bytes);
   const at = notUtf8 === -1 ? error.at : notUtf8;
@@ -85,7 +81,7 @@ export function syntaxProblem(
     title: "Invalid JSON",
     detail: `${message} (byte ${at}, line ${place.line}, column ${place.column})${notUtf8 === -1 ? "" : `; ${readAsWindows1252(bytes, at)}`}`,
     hint,
-    extra: { byte: at, ...place, ...extra },
+    extra: { byte: at, ...place },
   });
 }
 

@@ -67,9 +67,9 @@ export const ValuesReadQuery = querySchema({
 });
 export type ValuesReadQuery = Static<typeof ValuesReadQuery>;
 
-const WAIT_MS_MAX = 60_000;
-const LIMIT_DEFAULT = 500;
-const BYTES_DEFAULT = 1024 * 1024;
+export const WAIT_MS_MAX = 60_000;
+export const LIMIT_DEFAULT = 500;
+export const BYTES_DEFAULT = 1024 * 1024;
 
 export interface ReadOptions {
   readonly partitions: readonly number[];
@@ -123,6 +123,11 @@ function partitionsOf(topic: TopicInfo, partition: number | null, listed: string
     if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
     return [partition];
   }
+  return listedPartitions(topic, listed);
+}
+
+/** The partitions in `?partitions=`, or all of them. */
+export function listedPartitions(topic: TopicInfo, listed: string | undefined): readonly number[] {
   if (listed === undefined) return topic.partitions.map((row) => row.partition);
   const wanted = [...new Set(listed.split(",").map(Number))];
   for (const row of wanted) if (topic.partitions[row] === undefined) fail(noPartition(topic, row));
@@ -147,11 +152,8 @@ function startOf(
   if (query.cursor !== undefined) return cursorStart(query.cursor, "?cursor", context, partitions);
   if (query.since !== undefined)
     return { from: "timestamp", timestampMs: Math.max(0, Date.now() - (durationMs(query.since) ?? 0)) };
-  if (query.timestamp !== undefined) {
-    const ms = /^\d{1,16}$/.test(query.timestamp) ? Number(query.timestamp) : parseDateMs(query.timestamp);
-    if (!Number.isSafeInteger(ms)) rejectParameter("?timestamp", "must be an ISO 8601 time or milliseconds since 1970");
-    return { from: "timestamp", timestampMs: ms };
-  }
+  if (query.timestamp !== undefined)
+    return { from: "timestamp", timestampMs: timeParameter("?timestamp", query.timestamp) };
   const offset = query.offset ?? context.fallback;
   if (offset === "earliest" || offset === "latest") return { from: offset };
   const number = Number(offset);
@@ -162,6 +164,12 @@ function startOf(
     positions: new Map(partitions.map((partition) => [partition, { offset: number, epoch: -1 }])),
     otherwise: "earliest",
   };
+}
+
+export function timeParameter(pointer: string, text: string): number {
+  const ms = /^\d{1,16}$/.test(text) ? Number(text) : parseDateMs(text);
+  if (!Number.isSafeInteger(ms)) rejectParameter(pointer, "must be an ISO 8601 time or milliseconds since 1970");
+  return ms;
 }
 
 function cursorStart(

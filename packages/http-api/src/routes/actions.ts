@@ -38,7 +38,7 @@ export function actionRoutes(app: FastifyInstance): void {
             (name === "" || action.changes.some((change) => change.name.includes(name))) &&
             (by === "" || isBy(action, by.toLowerCase())),
         );
-      return page(request, reply, rows.map(rowOf), latestFirst, request.query);
+      return page(request, reply, rows.map(rowOf), latestFirst);
     },
   });
 }

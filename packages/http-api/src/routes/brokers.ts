@@ -26,12 +26,8 @@ export function brokerRoutes(app: FastifyInstance): void {
     querystring: PageQuery,
     response: replies({ 200: BrokerList }, [410, 422, 503]),
     handler: (request, reply) =>
-      page(
-        request,
-        reply,
-        brokerRows(contextAt(request.context, request.query.at)),
-        (row) => String(row.id).padStart(10, "0"),
-        request.query,
+      page(request, reply, brokerRows(contextAt(request.context, request.query.at)), (row) =>
+        String(row.id).padStart(10, "0"),
       ),
   });
 

@@ -26,7 +26,7 @@ export function clusterListRoutes(app: FastifyInstance, context: HttpContext, op
     summary: "List the clusters on this server, each under its own path; the first is at the root",
     querystring: ClustersQuery,
     response: replies({ 200: ServedClusterList }, [422]),
-    handler: (request, reply) => page(request, reply, rows(request.engine), ({ path }) => path, request.query),
+    handler: (request, reply) => page(request, reply, rows(request.engine), ({ path }) => path),
   });
   app.get(
     "/clusters/*",

@@ -2,8 +2,8 @@
  * Topic configuration: lists all settings with their source, and applies changes immediately (IncrementalAlterConfigs,
  * KIP-339).
  */
-import type { FastifyInstance } from "fastify";
-import { ConfigList, PatchConfigBody, WouldChangeConfig } from "@vitrine/api";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { type ConfigEntry, ConfigList, PatchConfigBody, WouldChangeConfig } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { Admin, findTopic } from "@vitrine/kafka-client";
@@ -43,13 +43,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
       const topic = await topicAt(then, request.params.topic, request.query.at);
       const rows = await configEntries(new Admin(then.engine), { type: "topic", name: topic.name });
       reply.headers({ etag: configTag(topic), "cache-control": "no-cache" });
-      return page(
-        request,
-        reply,
-        request.query.set === true ? rows.filter((row) => !row.default) : rows,
-        (row) => row.name,
-        request.query,
-      );
+      return sendConfigs(request, reply, rows);
     },
   });
 
@@ -62,13 +56,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
     response: replies({ 200: ConfigList }, [404, 422, 503, 504]),
     async handler(request, reply) {
       const rows = await configEntries(request.admin, { type: "broker", name: String(request.params.id) });
-      return page(
-        request,
-        reply,
-        request.query.set === true ? rows.filter((row) => !row.default) : rows,
-        (row) => row.name,
-        request.query,
-      );
+      return sendConfigs(request, reply, rows);
     },
   });
 
@@ -108,10 +96,18 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
         reply,
         rows.filter((row) => names.has(row.name)),
         (row) => row.name,
-        {},
       );
     },
   });
+}
+
+function sendConfigs(
+  request: FastifyRequest<{ Querystring: { set?: boolean } }>,
+  reply: FastifyReply,
+  rows: readonly ConfigEntry[],
+) {
+  const shown = request.query.set === true ? rows.filter((row) => !row.default) : rows;
+  return page(request, reply, shown, (row) => row.name);
 }
 
 /** The version of what is set on a topic itself; a topic that was made anew has another. */

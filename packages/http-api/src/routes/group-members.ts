@@ -22,7 +22,7 @@ import { DURATION, durationMs, querySchema } from "../query.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord, wireRecord } from "../read/record-json.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
-import { ReadQuery } from "../read/read-options.ts";
+import { BYTES_DEFAULT, LIMIT_DEFAULT, ReadQuery, WAIT_MS_MAX } from "../read/read-options.ts";
 import type { TailGate } from "../tail-gate.ts";
 import { checkQuota } from "../quota.ts";
 import { addRoute } from "./add-route.ts";
@@ -40,9 +40,6 @@ const { limit, max_bytes, wait, value_format, isolation, accept } = ReadQuery.pr
 const PollQuery = querySchema({ limit, max_bytes, wait, value_format, isolation, accept });
 
 const JOIN_WAIT_MS = 10_000;
-const WAIT_MS_MAX = 60_000;
-const LIMIT_DEFAULT = 500;
-const BYTES_DEFAULT = 1024 * 1024;
 const RecordTypes = ["application/json", "application/x-ndjson"] as const;
 
 export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, gate: TailGate): void {

@@ -59,7 +59,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   deleteRecordsRoutes(app);
   configRoutes(app, context);
   produceRoutes(app);
-  transactionRunRoutes(app, context, gate);
+  transactionRunRoutes(app, gate);
   transactionRoutes(app);
   recordRoutes(app, context, gate);
   oneRecordRoutes(app, gate);

@@ -1,5 +1,7 @@
 /** Pagination: requests take `limit` and an opaque `cursor`; responses have `{data, next}` and a Link header. */
+import { compareText } from "@vitrine/core";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import type { Static } from "typebox";
 import Type from "typebox";
 
 export const ListQuery = Type.Object({
@@ -24,9 +26,8 @@ export function page<Row>(
   reply: FastifyReply,
   rows: readonly Row[],
   keyOf: (row: Row) => string,
-  query: { limit?: number; cursor?: string },
 ): FastifyReply {
-  const { data, next } = pageOf(rows, keyOf, query);
+  const { data, next } = pageOf(rows, keyOf, request.query as Static<typeof ListQuery>);
   if (next !== null) {
     const url = new URL(request.url, "http://x");
     url.searchParams.set("cursor", next);
@@ -40,15 +41,11 @@ export function page<Row>(
 export function pageOf<Row>(
   rows: readonly Row[],
   keyOf: (row: Row) => string,
-  query: { limit?: number; cursor?: string },
+  query: Static<typeof ListQuery>,
 ): { readonly data: Row[]; readonly next: string | null } {
   const after = query.cursor === undefined ? null : Buffer.from(query.cursor, "base64url").toString("utf8");
-  const sorted = rows.toSorted((a, b) => compare(keyOf(a), keyOf(b)));
-  const rest = after === null ? sorted : sorted.filter((row) => compare(keyOf(row), after) > 0);
+  const sorted = rows.toSorted((a, b) => compareText(keyOf(a), keyOf(b)));
+  const rest = after === null ? sorted : sorted.filter((row) => compareText(keyOf(row), after) > 0);
   const data = rest.slice(0, query.limit ?? LIMIT_DEFAULT);
   return { data, next: data.length < rest.length ? Buffer.from(keyOf(data.at(-1)!)).toString("base64url") : null };
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -3,7 +3,7 @@
  * bodies.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { ProduceReply, ReceiptLine, RecordEnvelope, httpProblem } from "@vitrine/api";
+import { ProduceReply, ReceiptLine, RecordEnvelope } from "@vitrine/api";
 import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
 import { mediaType } from "../body/media-type.ts";
@@ -16,9 +16,9 @@ import { type CallerIdentity } from "@vitrine/kafka-client";
 import type { StreamSource } from "../produce/stream-run.ts";
 import { checkQuota } from "../quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
-import { refuse, rejectRequest } from "@vitrine/operations";
+import { rejectRequest } from "@vitrine/operations";
 import { produceStream } from "../produce/stream.ts";
-import { produceWhole } from "../produce/whole-body.ts";
+import { produceWhole, type WholeWrite } from "../produce/whole-body.ts";
 import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.ts";
 import type { WriteOptions } from "../produce/write-options.ts";
 import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers.ts";
@@ -122,7 +122,7 @@ async function produceStreamed<Piece>(
 }
 
 async function produceValues(request: WriteRequest, reply: FastifyReply) {
-  const { context, services } = request;
+  const { context } = request;
   checkQuota(context.engine, reply, "produce");
   const type = mediaType(request.headers["content-type"]);
   const options = optionsOf(request);
@@ -133,20 +133,28 @@ async function produceValues(request: WriteRequest, reply: FastifyReply) {
   if (rows !== null) return produceStreamed({ request, reply }, options, rows, true);
   const source = valueSource({ type, split: request.query.split, options, recordBytes });
   if (source !== null) return produceStreamed({ request, reply }, options, source);
-  await services.producer.budget.room();
-  const body = await readBody(request.raw, {
-    bytesMax: context.limits.closedBodyBytes,
-    idleMs: context.limits.closedBodyIdleMs,
-  });
+  const body = await readWholeBody(request);
   const records = valuesOf(request, type, body).map((value, index) => ({
     record: { ...value, key: options.key, timestampMs: Date.now() },
     partition: options.partition,
     pointer: `/${index}`,
   }));
-  if (records.length === 0) refuse(noRecords());
-  const topic = await services.topics.topicFor(request.params.topic, options.timeoutMs, context.engine);
-  const encoded = await encodeAll(records, await withSchemaOf(context, topic.name, request.query));
-  return produceWhole(services.producer, reply, { topic, options, records: encoded, identity });
+  return produceBuffered(request, reply, { options, records, identity });
+}
+
+async function produceBuffered(request: WriteRequest, reply: FastifyReply, write: Omit<WholeWrite, "topic">) {
+  const { context, services, params, query } = request;
+  if (write.records.length === 0)
+    rejectRequest({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
+  const topic = await services.topics.topicFor(params.topic, write.options.timeoutMs, context.engine);
+  const records = await encodeAll(write.records, await withSchemaOf(context, topic.name, query));
+  return produceWhole(services.producer, reply, { ...write, topic, records });
+}
+
+/** Reads a body that is not a stream, once the producers have room for it. */
+export async function readWholeBody({ raw, context: { limits }, services }: FastifyRequest): Promise<Buffer> {
+  await services.producer.budget.room();
+  return readBody(raw, { bytesMax: limits.closedBodyBytes, idleMs: limits.closedBodyIdleMs });
 }
 
 type Value = Pick<NewRecord, "value" | "headers">;
@@ -177,12 +185,8 @@ function valuesOf({ headers }: FastifyRequest, type: MediaType, body: Uint8Array
 
 const SELF_EVIDENT = new Set(["application/json", "application/octet-stream"]);
 
-function noRecords() {
-  return httpProblem({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
-}
-
 async function produceRecords(request: WriteRequest, reply: FastifyReply) {
-  const { context, services } = request;
+  const { context } = request;
   checkQuota(context.engine, reply, "produce");
   const type = mediaType(request.headers["content-type"]);
   const options = optionsOf(request);
@@ -207,14 +211,7 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply) {
         `as text/csv, but not ${JSON.stringify(type.name)}`,
       hint: "did you mean /values, which accepts any type?",
     });
-  await services.producer.budget.room();
-  const body = await readBody(request.raw, {
-    bytesMax: context.limits.closedBodyBytes,
-    idleMs: context.limits.closedBodyIdleMs,
-  });
+  const body = await readWholeBody(request);
   const records = parseRecordsBody(toUtf8(body, type.charset), Date.now()).map(withKey);
-  if (records.length === 0) refuse(noRecords());
-  const topic = await services.topics.topicFor(request.params.topic, options.timeoutMs, context.engine);
-  const encoded = await encodeAll(records, await withSchemaOf(context, topic.name, request.query));
-  return produceWhole(services.producer, reply, { topic, options, records: encoded, identity });
+  return produceBuffered(request, reply, { options, records, identity });
 }

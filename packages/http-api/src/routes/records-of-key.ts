@@ -12,11 +12,9 @@ import type { ValueFormat } from "../read/format.ts";
 import { readRecord, wireRecord } from "../read/record-json.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
 import { POSITION_HEADERS_MAX } from "../read/position-headers.ts";
-import { ReadQuery } from "../read/read-options.ts";
+import { BYTES_DEFAULT, LIMIT_DEFAULT, ReadQuery } from "../read/read-options.ts";
 import { planOf } from "../search/search-plan.ts";
 
-const LIMIT_DEFAULT = 500;
-const BYTES_DEFAULT = 1024 * 1024;
 /** A page ends after so long, with what was found: without an index all records are looked at. */
 const PAGE_MS = 5_000;
 /** What says where or how another read goes on. */

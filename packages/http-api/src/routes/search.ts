@@ -12,7 +12,7 @@ import { CSV_HEAD, csvRow } from "../read/csv-row.ts";
 import { envelopeLine } from "../read/envelope-line.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
-import { ReadQuery } from "../read/read-options.ts";
+import { LIMIT_DEFAULT, ReadQuery } from "../read/read-options.ts";
 import { type FoundRecord, problemOf, TopicSearch } from "@vitrine/operations";
 import { unreadable, findTopic } from "@vitrine/kafka-client";
 import { querySchema } from "../query.ts";
@@ -23,7 +23,6 @@ import type { TailGate } from "../tail-gate.ts";
 import { addRoute } from "./add-route.ts";
 import { bodies, InTypes, replies, TopicParams } from "./schemas.ts";
 
-const LIMIT_DEFAULT = 500;
 /** How often a search that finds nothing says how far it is. */
 const PROGRESS_MS = 250;
 

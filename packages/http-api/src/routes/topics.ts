@@ -5,12 +5,13 @@ import type { PartitionDetail, TopicSummary } from "@vitrine/api";
 import { isInternalTopic } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
-import { Admin, checkName, fail, findTopic, noPartition, unknownTopic } from "@vitrine/kafka-client";
+import { Admin, checkName, findTopic, unknownTopic } from "@vitrine/kafka-client";
 import { leaderEpochs, logBounds, putTopic, rejectAs, withSideEffects } from "@vitrine/operations";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
 import { querySchema } from "../query.ts";
+import { listedPartitions } from "../read/read-options.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { TopicParams, bodies, replies } from "./schemas.ts";
@@ -84,7 +85,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       const rows = [...contextAt(request.context, request.query.at).engine.topics()]
         .filter((topic) => (internal || !topic.internal) && topic.name.startsWith(prefix))
         .map(summary);
-      return page(request, reply, rows, (row) => row.name, request.query);
+      return page(request, reply, rows, (row) => row.name);
     },
   });
 
@@ -113,10 +114,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       const { engine } = request;
       const topic = await findTopic(engine, request.params.topic);
       const { partitions: listed, last = EPOCHS_DEFAULT } = request.query;
-      const partitions =
-        listed === undefined ? [...topic.partitions.keys()] : [...new Set(listed.split(",").map(Number))];
-      for (const partition of partitions)
-        if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
+      const partitions = listedPartitions(topic, listed);
       reply.header("cache-control", "no-store");
       return { data: await leaderEpochs(request.admin, topic, { partitions, last }), next: null };
     },

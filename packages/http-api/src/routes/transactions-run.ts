@@ -1,13 +1,11 @@
 /** POST /transactions:run: atomically writes records to several topics and commits group offsets. */
 import type { FastifyInstance } from "fastify";
 import { RunTransactionReply } from "@vitrine/api";
-import { readBody } from "../body/read-body.ts";
 import { mediaType } from "../body/media-type.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
 import type { MemberIdentity } from "../groups/member-identity.ts";
 import { holderOf, passToBroker } from "../groups/member-forward.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";
-import type { HttpContext } from "../options.ts";
 import { WriteQuery, writeOptions } from "../produce/write-options.ts";
 import { querySchema } from "../query.ts";
 import { checkQuota } from "../quota.ts";
@@ -15,11 +13,12 @@ import { refuseIdempotencyKey, runTransaction } from "../transactions/run-transa
 import type { TailGate } from "../tail-gate.ts";
 import { offsetsByGroup, parseTransactionBody, type TransactionBody } from "../transactions/transaction-body.ts";
 import { addRoute } from "./add-route.ts";
+import { readWholeBody } from "./produce.ts";
 import { bodies, replies } from "./schemas.ts";
 
 const RunQuery = querySchema({ timeout: WriteQuery.properties.timeout });
 
-export function transactionRunRoutes(app: FastifyInstance, { limits }: HttpContext, gate: TailGate): void {
+export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void {
   // Two colons are one in the path: what follows a single one would be a parameter.
   addRoute(app, "POST", "/transactions::run", {
     tags: ["transactions"],
@@ -42,8 +41,7 @@ export function transactionRunRoutes(app: FastifyInstance, { limits }: HttpConte
       if (request.headers["idempotency-key"] !== undefined) refuseIdempotencyKey();
       checkQuota(engine, reply, "produce");
       const { timeoutMs } = writeOptions(request.query);
-      await producer.budget.room();
-      const body = await readBody(request.raw, { bytesMax: limits.closedBodyBytes, idleMs: limits.closedBodyIdleMs });
+      const body = await readWholeBody(request);
       const { charset } = mediaType(request.headers["content-type"]);
       const transaction = parseTransactionBody(toUtf8(body, charset), Date.now());
       // Who holds the member knows its generation. Of members in several places, those that are not there are refused there.

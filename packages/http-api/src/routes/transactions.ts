@@ -71,7 +71,7 @@ export function transactionRoutes(app: FastifyInstance): void {
       const full = positions === true ? await withPositions(admin, described) : described;
       const byId = new Map(full.map((row) => [row.transactional_id, row]));
       const all = rows.map((row) => byId.get(row.transactionalId) ?? { transactional_id: row.transactionalId });
-      return page(request, reply, all, (row) => row.transactional_id, request.query);
+      return page(request, reply, all, (row) => row.transactional_id);
     },
   });
 
@@ -122,7 +122,7 @@ export function transactionRoutes(app: FastifyInstance): void {
       const topic = await findTopic(engine, request.params.topic);
       const producers = await partitionProducers(admin, { topic, partition: request.params.partition });
       const keyOf = (row: { producer_id: number }) => String(row.producer_id).padStart(16, "0");
-      return page(request, reply, producers, keyOf, request.query);
+      return page(request, reply, producers, keyOf);
     },
   });
 

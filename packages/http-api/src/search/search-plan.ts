@@ -16,7 +16,7 @@ import { durationMs, rejectParameter } from "../query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
 import type { OffsetRange, SearchOrder, SearchPlan } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
-import { parseDateMs } from "../parse-date.ts";
+import { listedPartitions, timeParameter } from "../read/read-options.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
 import { withLateMargins } from "./late-margin.ts";
 
@@ -129,7 +129,7 @@ async function rangesOf(
   engine: Engine,
   { topic, query, places, order, isolation, start: first, end }: RangeQuestion,
 ): Promise<ReadonlyMap<number, OffsetRange>> {
-  const listed = partitionsOf(topic, query.partitions);
+  const listed = listedPartitions(topic, query.partitions);
   for (const partition of places?.keys() ?? [])
     if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
   const wanted = places === null ? listed : listed.filter((partition) => places.has(partition));
@@ -163,27 +163,16 @@ async function rangesOf(
   return atTime === null ? ranges : withLateMargins(engine, { topic, ranges, atTime, deadline });
 }
 
-function partitionsOf(topic: TopicInfo, listed: string | undefined): readonly number[] {
-  if (listed === undefined) return topic.partitions.map(({ partition }) => partition);
-  const wanted = [...new Set(listed.split(",").map(Number))];
-  for (const partition of wanted) if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
-  return wanted;
-}
-
 function beginOf({ since: ago, timestamp: time }: SearchTerms): TailStart {
   if (ago !== undefined && time !== undefined) rejectParameter("?timestamp", "cannot be combined with since");
   if (ago !== undefined) return { from: "timestamp", timestampMs: Math.max(0, Date.now() - (durationMs(ago) ?? 0)) };
-  return time === undefined ? { from: "earliest" } : { from: "timestamp", timestampMs: timeOf("?timestamp", time) };
+  return time === undefined
+    ? { from: "earliest" }
+    : { from: "timestamp", timestampMs: timeParameter("?timestamp", time) };
 }
 
 function endOf({ until }: SearchTerms): TailStart {
-  return until === undefined ? { from: "latest" } : { from: "timestamp", timestampMs: timeOf("?until", until) };
-}
-
-function timeOf(pointer: string, text: string): number {
-  const ms = /^\d{1,16}$/.test(text) ? Number(text) : parseDateMs(text);
-  if (!Number.isSafeInteger(ms)) rejectParameter(pointer, "must be an ISO 8601 time or milliseconds since 1970");
-  return ms;
+  return until === undefined ? { from: "latest" } : { from: "timestamp", timestampMs: timeParameter("?until", until) };
 }
 
 function cursorOf(
