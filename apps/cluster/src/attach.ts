@@ -2,6 +2,7 @@
 import { ContainedErrors, errorMessageOf } from "@vitrine/core";
 import { awaitKafkaEngine, type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
 import { untilMetadata } from "@vitrine/kafka-client";
+import { waitAtMost } from "@vitrine/operations";
 import { parseAttachOptions, type AttachOptions, type RawAttachOptions } from "./attach-options.ts";
 import { type AttachedCluster, engineOptions, serveAttached } from "./attached-cluster.ts";
 import type { AttachedSpec } from "./attached-specs.ts";
@@ -123,9 +124,6 @@ async function openEngines(
   const options = clusters.map((spec) => engineOptions(spec, { errors, tell: (text) => progress.line(`  ${text}`) }));
   if (options.length === 1) return [await openKafkaEngine(options[0]!)];
   const engines = options.map(awaitKafkaEngine);
-  const { promise: late, resolve } = Promise.withResolvers<void>();
-  const timer = setTimeout(resolve, FIRST_ANSWERS_MS);
-  await Promise.race([late, Promise.all(engines.map((engine) => engine.attached))]);
-  clearTimeout(timer);
+  await waitAtMost(FIRST_ANSWERS_MS, Promise.all(engines.map((engine) => engine.attached)));
   return engines;
 }

@@ -41,7 +41,8 @@ export class GatewayProcess {
   #ready = false;
   #failure: string | null = null;
   #stopping = false;
-  #waiters: (() => void)[] = [];
+  /** Resolves when the first start has succeeded or failed. */
+  readonly #started = Promise.withResolvers<void>();
 
   constructor(plan: GatewayPlan, env: NodeJS.ProcessEnv, hooks: GatewayHooks) {
     this.#plan = plan;
@@ -76,15 +77,9 @@ export class GatewayProcess {
 
   /** Resolves with null when the gateway is ready, or with an error message. */
   async waitUntilReady(withinMs: number): Promise<string | null> {
-    if (!this.#ready && !this.#failure) {
-      await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, withinMs);
-        this.#waiters.push(() => {
-          clearTimeout(timer);
-          resolve();
-        });
-      });
-    }
+    const timer = setTimeout(this.#started.resolve, withinMs);
+    await this.#started.promise;
+    clearTimeout(timer);
     if (this.#ready) return null;
     return this.#failure ?? `the gateway is not ready after ${withinMs / 1000} s; see ${this.#plan.outputFile}`;
   }
@@ -111,11 +106,11 @@ export class GatewayProcess {
     switch (message.type) {
       case "ready":
         this.#ready = true;
-        this.#wake();
+        this.#started.resolve();
         return;
       case "failed":
         this.#failure = message.sentence;
-        this.#wake();
+        this.#started.resolve();
         return;
       case "command": {
         const { requestId, command } = message;
@@ -143,7 +138,7 @@ export class GatewayProcess {
     if (this.#stopping) return;
     if (!wasReady) {
       this.#failure ??= `the gateway exited during start-up; see ${this.#plan.outputFile}`;
-      this.#wake();
+      this.#started.resolve();
       return;
     }
     // Sessions of browsers die with the process; a new ticket lets a person in again.
@@ -153,9 +148,5 @@ export class GatewayProcess {
       this.start(ticket);
       this.#hooks.onRestart(ticket);
     }, RESTART_AFTER_MS);
-  }
-
-  #wake(): void {
-    for (const waiter of this.#waiters.splice(0)) waiter();
   }
 }

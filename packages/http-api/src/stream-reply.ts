@@ -3,6 +3,7 @@
  * It takes the reply over from Fastify, keeping the headers already set (security, ids).
  */
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { Latch } from "./latch.ts";
 
 export class StreamReply {
   readonly #reply: FastifyReply;
@@ -11,7 +12,7 @@ export class StreamReply {
   readonly #gone = new AbortController();
   /** Pieces of `writeAhead` that the socket has not taken. */
   #onTheirWay = 0;
-  #whenTaken: (() => void) | null = null;
+  readonly #taken = new Latch();
 
   constructor(
     request: FastifyRequest,
@@ -32,7 +33,7 @@ export class StreamReply {
     const { raw } = reply;
     const onGone = () => {
       this.#gone.abort();
-      this.#whenTaken?.();
+      this.#taken.open();
     };
     // Who left while the reply was being prepared does not leave again; whoever waits for it begins to in this turn.
     if (raw.destroyed) queueMicrotask(onGone);
@@ -63,13 +64,9 @@ export class StreamReply {
     this.#onTheirWay += 1;
     this.#reply.raw.write(data, () => {
       this.#onTheirWay -= 1;
-      this.#whenTaken?.();
+      this.#taken.open();
     });
-    while (this.#onTheirWay > 1 && !this.gone.aborted) {
-      const { promise, resolve } = Promise.withResolvers<void>();
-      this.#whenTaken = resolve;
-      await promise;
-    }
+    while (this.#onTheirWay > 1 && !this.gone.aborted) await this.#taken.wait();
   }
 
   /** Resolves when the socket has taken what was written, or is gone. */

@@ -5,7 +5,9 @@
 import type { LabClient } from "@vitrine/api";
 import { errorFromCode, type ErrorName, type NodeId, ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
+import { sleep } from "@vitrine/kafka-client";
 import { ClientConnection } from "@vitrine/kafka-connections";
+import { waitAtMost } from "@vitrine/operations";
 import { ApiKey, buildBatch, newInitProducerIdRequest, newProduceRequest } from "@vitrine/protocol";
 import { Ledger } from "./ledger.ts";
 import type { LabValue } from "./read-back.ts";
@@ -82,7 +84,7 @@ export class Producer {
       const beganMs = performance.now();
       this.ledger.settle(first, BATCH_RECORDS, await this.#deliver(this.#batch(first), beganMs));
       this.longestWaitMs = Math.max(this.longestWaitMs, performance.now() - beganMs);
-      await pause(BATCH_EVERY_MS);
+      await sleep(BATCH_EVERY_MS);
     }
   }
 
@@ -109,7 +111,7 @@ export class Producer {
       if (answer === "unknown") mayBeWritten = true;
       if (typeof answer === "object") this.errors.add(answer.refused);
       if (performance.now() >= deadline) return mayBeWritten ? "unanswered" : "refused";
-      await pause(RETRY_MS);
+      await sleep(RETRY_MS);
     }
   }
 
@@ -123,7 +125,8 @@ export class Producer {
       timeoutMs: REQUEST_TIMEOUT_MS,
       topicData: [{ name: topic, topicId: ZERO_UUID, partitionData: [{ index: partition, records: batch }] }],
     });
-    const answer = await within(REQUEST_TIMEOUT_MS, connection.request(ApiKey.Produce, PRODUCE_VERSION, request));
+    const response = connection.request(ApiKey.Produce, PRODUCE_VERSION, request).catch(() => null);
+    const answer = await waitAtMost(REQUEST_TIMEOUT_MS, response);
     if (answer === null) {
       this.#hangUp();
       return acks === 0 ? "untold" : "unknown";
@@ -171,22 +174,7 @@ export class Producer {
         timeoutMs: REQUEST_TIMEOUT_MS,
       });
       if (answer.ok && answer.body.errorCode === 0) this.#producerId = answer.body.producerId;
-      else await pause(RETRY_MS);
+      else await sleep(RETRY_MS);
     }
   }
-}
-
-/** null: it took longer, or the connection broke. */
-async function within<Value>(ms: number, answer: Promise<Value>): Promise<Value | null> {
-  const late = Promise.withResolvers<null>();
-  const timer = setTimeout(() => late.resolve(null), ms);
-  try {
-    return await Promise.race([answer.catch(() => null), late.promise]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

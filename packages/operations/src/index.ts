@@ -36,3 +36,4 @@ export { abortTransaction } from "./transactions/abort-transaction.ts";
 export { abortHanging, partitionProducers } from "./transactions/hanging-transactions.ts";
 export { withPositions } from "./transactions/partition-producers.ts";
 export { describeTransactions, isOpen, transactionOf } from "./transactions/transaction-reads.ts";
+export { waitAtMost } from "./wait-at-most.ts";

@@ -8,7 +8,7 @@ import { ownValue } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
 import { Admin, fail } from "@vitrine/kafka-client";
-import { rejectRequest } from "@vitrine/operations";
+import { rejectRequest, waitAtMost } from "@vitrine/operations";
 import { memberGone, MemberSession } from "./member-session.ts";
 
 /** Members of REST and WebSocket callers in one process; each costs a heartbeat every three seconds. Beyond it 503. */
@@ -95,10 +95,7 @@ export class MemberSessions {
   async closeAll(): Promise<void> {
     const all = [...this.#sessions.values()];
     const left = Promise.all(all.map((session) => session.leave(`${this.servedBy} is stopping`)));
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, CLOSE_MS);
-    await Promise.race([left, promise]);
-    clearTimeout(timer);
+    await waitAtMost(CLOSE_MS, left);
   }
 
   /** What this process is called in answers. */

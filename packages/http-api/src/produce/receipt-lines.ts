@@ -4,6 +4,7 @@
  * has been read for RETRY_TIMEOUT_MS, further receipts are summarized until the client drains the buffer.
  */
 import type { Problem } from "@vitrine/api";
+import { Latch } from "../latch.ts";
 import type { StreamReply } from "../stream-reply.ts";
 import { ReceiptSums } from "./receipt-sums.ts";
 import type { Place, ReceiptSink } from "./receipts.ts";
@@ -28,7 +29,7 @@ export class ReceiptLines implements ReceiptSink {
   #moves = 0;
   #isWriting = false;
   #sums: ReceiptSums | null = null;
-  #moved: (() => void) | null = null;
+  readonly #moved = new Latch();
 
   constructor(out: StreamReply, unreadBytes: number) {
     this.#out = out;
@@ -54,13 +55,8 @@ export class ReceiptLines implements ReceiptSink {
   /** Resolves when the buffer has space, or the client turns out not to be reading. */
   async room(): Promise<void> {
     while (this.#sums === null && this.#unread > this.#unreadBytes && !this.#out.ended) {
-      const { promise, resolve } = Promise.withResolvers<void>();
       const before = this.#moves;
-      const timer = setTimeout(resolve, RETRY_TIMEOUT_MS);
-      this.#moved = resolve;
-      await promise;
-      clearTimeout(timer);
-      this.#moved = null;
+      await this.#moved.wait(RETRY_TIMEOUT_MS);
       if (this.#moves === before) this.#sums = new ReceiptSums();
     }
   }
@@ -105,7 +101,7 @@ export class ReceiptLines implements ReceiptSink {
       this.#moves += 1;
       // The client is reading again: send the summaries, then resume one line per record.
       if (this.#pieces.length === 0) this.#addSums();
-      this.#moved?.();
+      this.#moved.open();
     }
     this.#isWriting = false;
   }

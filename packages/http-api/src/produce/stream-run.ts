@@ -9,6 +9,7 @@ import { BodyCut, bodyChunks } from "../body/read-body.ts";
 import { type NewRecord, type Producer, recordCheck, sizeOf } from "@vitrine/kafka-client";
 import { foreseenProblem, problemOf } from "@vitrine/operations";
 import type { RecordCutter } from "../body/record-cutter.ts";
+import { Latch } from "../latch.ts";
 import type { RequestContext } from "../options.ts";
 import { Submission, ReceiptBook } from "./receipts.ts";
 import type { ReceiptSink } from "./receipts.ts";
@@ -39,7 +40,7 @@ export class StreamRun<Piece> {
   readonly #book: ReceiptBook;
   #inFlightBytes = 0;
   #inFlightRecords = 0;
-  #onProgress: (() => void) | null = null;
+  readonly #progress = new Latch();
 
   constructor(context: RequestContext, producer: Producer, write: StreamWrite<Piece>, receipts: StreamReceipts) {
     this.#context = context;
@@ -69,7 +70,7 @@ export class StreamRun<Piece> {
     } catch (error) {
       this.cut = this.#cutProblem(error);
     }
-    while (this.#inFlightRecords > 0) await this.#next();
+    while (this.#inFlightRecords > 0) await this.#progress.wait();
   }
 
   #produce(pieces: readonly Piece[]): void {
@@ -124,7 +125,7 @@ export class StreamRun<Piece> {
       this.#inFlightRecords -= count;
       if (left === 0) this.#inFlightBytes -= bytes;
       this.#reportReceipts();
-      this.#onProgress?.();
+      this.#progress.open();
     });
   }
 
@@ -137,15 +138,8 @@ export class StreamRun<Piece> {
   async #room(): Promise<void> {
     await this.#producer.budget.room();
     while (this.#inFlightBytes > this.#context.limits.streamInFlightBytes || this.#book.pending > PENDING_RECORDS_MAX)
-      await this.#next();
+      await this.#progress.wait();
     await this.#receipts.room?.();
-  }
-
-  async #next(): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.#onProgress = resolve;
-    await promise;
-    this.#onProgress = null;
   }
 
   #tooLong(limit: number): Problem {

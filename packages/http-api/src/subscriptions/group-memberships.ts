@@ -5,6 +5,7 @@
 import type { SubGroupFrame } from "@vitrine/api";
 import { type Principal, principalText } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
+import { waitAtMost } from "@vitrine/operations";
 import type { MemberRoom } from "../groups/member-sessions.ts";
 import { GroupMembership } from "./group-membership.ts";
 
@@ -45,10 +46,7 @@ export class GroupMemberships {
   /** All leave; those that the coordinator does not answer are not waited for long. */
   async closeAll(reason: string): Promise<void> {
     const left = Promise.all(Array.from(this.#held.keys(), (membership) => membership.leave(reason)));
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, CLOSE_MS);
-    await Promise.race([left, promise]);
-    clearTimeout(timer);
+    await waitAtMost(CLOSE_MS, left);
   }
 
   #find(owner: string, frame: SubGroupFrame, resumed: string | undefined): GroupMembership | undefined {

@@ -4,7 +4,7 @@ import { toProblem } from "../to-problem.ts";
 import type { RecordTail, TailEvent, TailStart } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
 import type { RecordDecoder } from "../schemas/decoded-records.ts";
-import { Latch } from "./latch.ts";
+import { Latch } from "../latch.ts";
 import type { RecordFilter } from "./record-filter.ts";
 import { Sampler } from "./sampler.ts";
 import { wireRecord } from "./wire-record.ts";

@@ -3,6 +3,7 @@ import type { PartitionLag } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { Admin, KafkaError } from "@vitrine/kafka-client";
+import { waitAtMost } from "../wait-at-most.ts";
 import type { CommittedTimes } from "./committed-times.ts";
 import { groupLag } from "./group-lag.ts";
 
@@ -48,11 +49,8 @@ export async function surveyLag(engine: Engine, times: CommittedTimes, options: 
       if (result !== "error") partitionCount += result.length;
     }
   };
-  const late = Promise.withResolvers<void>();
-  const timer = setTimeout(late.resolve, Math.max(0, deadlineMs - performance.now()));
-  await Promise.race([late.promise, Promise.all(Array.from({ length: CONCURRENT_GROUPS }, work))]).finally(() =>
-    clearTimeout(timer),
-  );
+  const workers = Array.from({ length: CONCURRENT_GROUPS }, work);
+  await waitAtMost(Math.max(0, deadlineMs - performance.now()), Promise.all(workers));
 
   const partitions: LagSurvey["partitions"][number][] = [];
   const omitted = { limit: 0, timeout: 0, error: 0 };

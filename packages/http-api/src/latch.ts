@@ -1,4 +1,4 @@
-/** A single wait point, released when credit arrives, the socket drains or a seek is requested. */
+/** A single wait point. Opening it has no effect unless something is waiting. */
 export class Latch {
   #waiting: (() => void) | null = null;
 
