@@ -1,7 +1,7 @@
 /** The broker's clock, scheduler and randomness in production. */
 import { randomBytes } from "node:crypto";
 import type { Clock, Scheduler } from "@vitrine/broker";
-import { type Random, seededRandom } from "@vitrine/core";
+import { type Random, randomUuid, seededRandom, type Uuid } from "@vitrine/core";
 
 export const realClock: Clock = { nowMs: () => performance.now(), wallMs: () => Date.now() };
 
@@ -51,4 +51,8 @@ export function realScheduler(): HaltableScheduler {
 /** Randomness for jitter and IDs, different for nodes that start simultaneously. Not for secrets. */
 export function realRandom(): Random {
   return seededRandom(randomBytes(4).readUInt32BE());
+}
+
+export function uniqueUuid(): Uuid {
+  return randomUuid({ nextUint32: () => randomBytes(4).readUInt32BE() });
 }

@@ -1,7 +1,5 @@
 /** Wires a node: log store, network, state machines, Kafka listeners and HTTP. */
-import { randomBytes } from "node:crypto";
 import { Broker, type BrokerConfig } from "@vitrine/broker";
-import { randomUuid } from "@vitrine/core";
 import type { SharedEngine } from "@vitrine/engine";
 import { embeddedEngine } from "@vitrine/engine-embedded";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
@@ -14,7 +12,7 @@ import { type ClientListener, listenOnceRegistered } from "./client-listener.ts"
 import type { NodeConfig } from "./config.ts";
 import type { EmbeddedGateway, HttpListenerParts } from "./http-listener.ts";
 import { type NodeLogger, openLogger } from "./logger.ts";
-import { realClock, realRandom, realScheduler } from "./real-time.ts";
+import { realClock, realRandom, realScheduler, uniqueUuid } from "./real-time.ts";
 import { compileTopicRegex } from "./topic-regex.ts";
 
 export interface NodeOptions {
@@ -131,7 +129,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
 
 function brokerConfig(config: NodeConfig): BrokerConfig {
   const { nodeId, clusterId, roles, voters, advertised, rack, properties } = config;
-  const incarnationId = randomUuid({ nextUint32: () => randomBytes(4).readUInt32BE() });
+  const incarnationId = uniqueUuid();
   return { nodeId, clusterId, roles, voters, advertised, rack, incarnationId, properties };
 }
 

@@ -2,8 +2,9 @@
  * IPC messages between the supervisor and its child processes. Incoming messages are `unknown` until a reader in this
  * file has validated them.
  */
-import type { ProcessRow, ProcessAction } from "@vitrine/api";
+import type { ProcessRow } from "@vitrine/api";
 import { PROCESS_ACTIONS } from "@vitrine/api";
+import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
 import type { AttachedSpec } from "./attached-specs.ts";
 import type { DeclaredState } from "./init/declared-state.ts";
 import type { GatewaySpec } from "./layout.ts";
@@ -50,20 +51,6 @@ export interface GatewayStart {
   readonly rows: readonly ProcessRow[];
 }
 
-export interface ProcessCommandMessage {
-  readonly verb: ProcessAction;
-  readonly kind: "broker" | "controller";
-  readonly id: number;
-  /** If the gateway dies before it has restored the process, the supervisor restores it. */
-  readonly lent: boolean;
-}
-
-export type CommandRefusal = "unknown" | "unsupported" | "conflict" | "failed";
-
-export type CommandResult =
-  | { readonly ok: true; readonly reply: { readonly verb: ProcessAction; readonly process: ProcessRow } }
-  | { readonly ok: false; readonly reason: CommandRefusal; readonly detail: string };
-
 export type ToGateway =
   | ToChild
   /**
@@ -73,7 +60,7 @@ export type ToGateway =
   | { readonly type: "start"; readonly start: GatewayStart; readonly awaitQuorum: boolean }
   | { readonly type: "connect-stopped" }
   | { readonly type: "processes"; readonly rows: readonly ProcessRow[] }
-  | { readonly type: "result"; readonly requestId: number; readonly result: CommandResult };
+  | { readonly type: "result"; readonly requestId: number; readonly result: ProcessResult };
 
 export type FromChild =
   /** The process is ready: a broker is registered and unfenced, a controller is voting, or the gateway is listening. */
@@ -86,7 +73,7 @@ export type FromChild =
   /** From the gateway, before a reset. The supervisor replies with "connect-stopped". */
   | { readonly type: "stop-connect" }
   /** From the gateway: a user requested a process action. */
-  | { readonly type: "command"; readonly requestId: number; readonly command: ProcessCommandMessage }
+  | { readonly type: "command"; readonly requestId: number; readonly command: ProcessCommand }
   /** From the gateway: simulate a full disk on a broker. */
   | { readonly type: "full-disk"; readonly broker: number; readonly forMs: number };
 
@@ -118,7 +105,7 @@ export function readFromChild(message: unknown): FromChild | null {
   }
 }
 
-function readCommand(value: unknown): ProcessCommandMessage | null {
+function readCommand(value: unknown): ProcessCommand | null {
   if (typeof value !== "object" || value === null) return null;
   const { verb, kind, id, lent } = { verb: undefined, kind: undefined, id: undefined, lent: false, ...value };
   const known = PROCESS_ACTIONS.find((candidate) => candidate === verb);

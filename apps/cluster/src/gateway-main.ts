@@ -1,6 +1,6 @@
 /** Entry point of the gateway process. The supervisor sends its configuration and process states over IPC. */
 import { enableCompileCache } from "node:module";
-import type { CommandResult, GatewayStart, ToGateway } from "./control-messages.ts";
+import type { GatewayStart, ToGateway } from "./control-messages.ts";
 import { errorCodeOf } from "./outcome.ts";
 import { portSentence } from "./ports.ts";
 import { RemoteProcessControl } from "./remote-process-control.ts";
@@ -66,11 +66,9 @@ process.on("message", (message: ToGateway) => {
     case "processes":
       control?.setRows(message.rows);
       return;
-    case "result": {
-      const { requestId, result }: { requestId: number; result: CommandResult } = message;
-      control?.settle(requestId, result);
+    case "result":
+      control?.settle(message.requestId, message.result);
       return;
-    }
     case "connect-stopped":
       onConnectStopped();
       return;

@@ -3,13 +3,8 @@ import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { randomBytes } from "node:crypto";
 import type { ProcessRow } from "@vitrine/api";
-import {
-  type CommandResult,
-  type GatewayStart,
-  type ProcessCommandMessage,
-  readFromChild,
-  type ToGateway,
-} from "./control-messages.ts";
+import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
+import { type GatewayStart, readFromChild, type ToGateway } from "./control-messages.ts";
 import { heapFlags } from "./heap-flags.ts";
 
 export interface GatewayPlan {
@@ -25,7 +20,7 @@ export interface GatewayPlan {
 
 export interface GatewayHooks {
   rows(): readonly ProcessRow[];
-  run(command: ProcessCommandMessage): Promise<CommandResult>;
+  run(command: ProcessCommand): Promise<ProcessResult>;
   playFullDisk(broker: number, forMs: number): void;
   onExit(): void;
   onRestart(ticket: string): void;

@@ -5,6 +5,7 @@ import type { LabLine } from "@vitrine/api";
 import { HttpClient, problemOf } from "@vitrine/live-client";
 import { type ClusterOptions, locateCluster } from "./commands/locate-cluster.ts";
 import { labLineText, scenarioHeadText, scenarioListText } from "./lab-text.ts";
+import { failCommand } from "./outcome.ts";
 import { paintFor } from "./progress.ts";
 
 export interface LabCommandOptions extends ClusterOptions {
@@ -19,15 +20,12 @@ const INTERRUPTED = 130;
 /** Sets the exit code: 0 if the scenario completed and the cluster recovered. */
 export async function lab(scenario: string | undefined, options: LabCommandOptions): Promise<void> {
   const say = (text: string) => process.stdout.write(`${text}\n`);
-  const fail = (sentence: string) => {
-    process.stderr.write(`vitrine: ${sentence}\n`);
-    process.exitCode = 1;
-  };
+
   if (scenario === undefined) return void say(scenarioListText(options.json === true));
   const found = locateCluster(options);
-  if (!found.ok) return fail(found.sentence);
+  if (!found.ok) return failCommand(found.sentence);
   const { url, token } = found.value;
-  if (token === null) return fail("lab needs the cluster's start-up token; pass --token or set VITRINE_TOKEN.");
+  if (token === null) return failCommand("lab needs the cluster's start-up token; pass --token or set VITRINE_TOKEN.");
   const query = new URLSearchParams({
     ...(options.disturb ? { disturb: "1" } : {}),
     ...(options.keep ? { keep: "1" } : {}),
@@ -37,11 +35,12 @@ export async function lab(scenario: string | undefined, options: LabCommandOptio
     method: "POST",
     headers: { authorization: `Bearer ${token}` },
   }).catch(() => null);
-  if (response === null) return fail(`No response from the gateway at ${url}. Check that the cluster is running.`);
+  if (response === null)
+    return failCommand(`No response from the gateway at ${url}. Check that the cluster is running.`);
   if (!response.ok || response.body === null) {
     const { detail, hint, type } = problemOf(response.status, await response.text());
     const remedy = type.endsWith("lab-would-disturb") ? "pass --disturb to run it anyway" : hint;
-    return fail(`${detail}${remedy === undefined ? "" : `; ${remedy}`}.`);
+    return failCommand(`${detail}${remedy === undefined ? "" : `; ${remedy}`}.`);
   }
   const http = new HttpClient({ baseUrl: url, token });
   process.once("SIGINT", () => {

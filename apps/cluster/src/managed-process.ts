@@ -68,11 +68,6 @@ export class ManagedProcess {
     return this.#failure;
   }
 
-  /** Whether the last exit was unexpected. */
-  get crashed(): boolean {
-    return this.#current === "exited" && this.#exit !== null && this.#reason === null;
-  }
-
   get uptimeMs(): number {
     return performance.now() - this.#startedAtMs;
   }

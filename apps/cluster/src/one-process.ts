@@ -2,19 +2,14 @@
  * `vitrine up --ephemeral --brokers 1`: runs the broker, HTTP API and console in this process. Without replication and
  * process control it starts in a third of the time.
  */
-import { randomBytes } from "node:crypto";
-import { join } from "node:path";
 import { PROCESS_ACTIONS, type ProcessRow } from "@vitrine/api";
 import type { RunningNode } from "@vitrine/app-broker";
 import type { ProcessControl } from "@vitrine/operations";
 import { childEnv } from "./child-env.ts";
-import type { Run, StartFailure } from "./cluster-run.ts";
-import { prepareConsole } from "./console-build.ts";
+import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
 import { createDeclared, resetHook } from "./init/init-hooks.ts";
 import { INSTALLATION } from "./installation.ts";
-import { hostPort, type NodeSpec, planLayout, reachable } from "./layout.ts";
-import { noteReady, readyReport } from "./ready-file.ts";
-import { openServices } from "./services/open-services.ts";
+import type { NodeSpec } from "./layout.ts";
 import { acceptedHosts } from "./up-options.ts";
 
 const STOP_WITHIN_MS = 2_000;
@@ -23,36 +18,12 @@ const NO_PROCESS_CONTROL =
   "start it without --ephemeral, or with more brokers";
 
 export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
-  const { options, directory, ports, progress, startedAtMs, stop, onStop } = plan;
+  const { options, directory, progress, stop, onStop } = plan;
   const { cluster } = directory;
-  const { host, httpAccess } = options;
-  const layout = planLayout({
-    cluster,
-    ports,
-    dataDir: directory.path,
-    host,
-    listeners: plan.listeners,
-    rackPrefix: options.rackPrefix,
-    allowedOrigins: httpAccess.allowedOrigins,
-    ephemeral: true,
-  });
-  const spec = layout.nodes[0]!;
-  const console = prepareConsole(INSTALLATION);
-  const token = randomBytes(24).toString("base64url");
-  const ticket = randomBytes(24).toString("base64url");
-  const gateway = `http://${hostPort(reachable(host), ports.gateway)}`;
+  const { httpAccess } = options;
   progress.line(`Vitrine: starting one broker in this process for a new cluster in ${directory.path}`);
-
-  const services = await openServices({
-    port: options.port,
-    host,
-    httpAccess,
-    bootstrap: layout.internalBootstrap,
-    commandConfig: null,
-    connectConfig: options.connectConfig,
-    logDir: join(directory.path, "logs"),
-    tell: (sentence) => progress.line(sentence),
-  });
+  const { layout, console, token, ticket, gateway, services, reportOf, announce } = await prepareRun(plan, []);
+  const spec = layout.nodes[0]!;
   let node: RunningNode | null = null;
   onStop(async () => {
     console.stop();
@@ -92,25 +63,9 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const initError = await createDeclared(plan.declared, { url: gateway, dataDir: null, progress });
   if (stop.begun) return null;
   if (initError !== null) return refuse(initError);
-  const ready = readyReport({
-    pid: process.pid,
-    gateway,
-    token,
-    services: services.addresses,
-    nodes: [{ spec, pid: process.pid }],
-  });
+  const ready = reportOf([{ spec, pid: process.pid }]);
   directory.noteProcesses([], ready);
-  const unwritten = options.readyFile === null ? null : noteReady(options.readyFile, ready);
-  if (unwritten !== null) progress.line(unwritten);
-  progress.ready({
-    ready,
-    ticket,
-    dataDir: directory.path,
-    ephemeral: true,
-    startedInMs: performance.now() - startedAtMs,
-    consoleState: console.state,
-    hasProcessControl: false,
-  });
+  announce(ready, { hasProcessControl: false });
   const failed = await console.run();
   if (failed !== null && !stop.begun) progress.line(failed);
   return null;

@@ -11,3 +11,9 @@ export function refused(sentence: string): { readonly ok: false; readonly senten
 export function errorCodeOf(error: unknown): string {
   return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : "";
 }
+
+/** Prints an error message, and makes the command exit with 1. */
+export function failCommand(message: string): void {
+  process.stderr.write(`vitrine: ${message}\n`);
+  process.exitCode = 1;
+}

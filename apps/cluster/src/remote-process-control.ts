@@ -1,7 +1,6 @@
 /** Process control in the gateway: sends commands to the supervisor over IPC and receives process states from it. */
 import type { ProcessRow } from "@vitrine/api";
 import type { ProcessCommand, ProcessControl, ProcessResult } from "@vitrine/operations";
-import type { CommandResult } from "./control-messages.ts";
 
 /** Longer than any process action takes in the supervisor. */
 const ANSWER_WITHIN_MS = 90_000;
@@ -53,7 +52,7 @@ export class RemoteProcessControl implements ProcessControl {
   }
 
   /** From the supervisor: a command finished. Results of commands that timed out are dropped. */
-  settle(requestId: number, result: CommandResult): void {
+  settle(requestId: number, result: ProcessResult): void {
     const waiter = this.#waiting.get(requestId);
     this.#waiting.delete(requestId);
     waiter?.(result);

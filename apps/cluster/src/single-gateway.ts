@@ -3,9 +3,10 @@
  * control.
  */
 import { readFileSync } from "node:fs";
+import { secretFrom } from "@vitrine/app-broker/config";
 import { INSTALLATION } from "./installation.ts";
 import type { GatewaySpec } from "./layout.ts";
-import { errorCodeOf } from "./outcome.ts";
+import { errorCodeOf, failCommand } from "./outcome.ts";
 import { parsePort, portSentence } from "./ports.ts";
 import { isLoopback, parseHttpAccessOptions, type RawHttpAccessOptions } from "./up-options.ts";
 import { openGateway } from "./wire.ts";
@@ -21,20 +22,20 @@ export interface RawGatewayOptions extends RawHttpAccessOptions {
 
 export async function startGateway(raw: RawGatewayOptions): Promise<void> {
   const voters = parseVoters(raw.controllers);
-  if (!voters) return refuse(`--controllers must look like 1@host:9192,2@host:9193, not ${raw.controllers}.`);
+  if (!voters) return failCommand(`--controllers must look like 1@host:9192,2@host:9193, not ${raw.controllers}.`);
   const asked = parsePort(raw.port, 1);
-  if (!asked.ok) return refuse(asked.sentence);
+  if (!asked.ok) return failCommand(asked.sentence);
   const port = asked.value;
   if (!isLoopback(raw.host) && !raw.insecure) {
-    return refuse(
+    return failCommand(
       `--host ${raw.host} would accept connections from other machines without encryption or authentication; ` +
         "add --insecure to allow this.",
     );
   }
   const httpAccess = parseHttpAccessOptions(raw);
-  if (!httpAccess.ok) return refuse(httpAccess.sentence);
+  if (!httpAccess.ok) return failCommand(httpAccess.sentence);
   const secret = readSecret(raw.secretFile);
-  if (secret === null) return refuse(`Cannot read the cluster secret from ${raw.secretFile}.`);
+  if (secret === null) return failCommand(`Cannot read the cluster secret from ${raw.secretFile}.`);
   const nodes = voters.map(({ nodeId, host, port: peerPort }) => ({
     id: nodeId,
     roles: ["controller" as const],
@@ -70,13 +71,8 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
     for (const signal of ["SIGINT", "SIGTERM"] as const)
       process.once(signal, () => void gateway.close().then(() => process.exit(0)));
   } catch (error) {
-    refuse(portSentence({ name: "gateway", port }, raw.host, errorCodeOf(error) || String(error)));
+    failCommand(portSentence({ name: "gateway", port }, raw.host, errorCodeOf(error) || String(error)));
   }
-}
-
-function refuse(sentence: string): void {
-  process.stderr.write(`vitrine: ${sentence}\n`);
-  process.exitCode = 1;
 }
 
 /** `1@127.0.0.1:9192,2@127.0.0.1:9193` */
@@ -91,10 +87,7 @@ export function parseVoters(text: string): { nodeId: number; host: string; port:
 /** A cluster.json, or the bare secret. */
 function readSecret(file: string): string | null {
   try {
-    const text = readFileSync(file, "utf8").trim();
-    const parsed: unknown = text.startsWith("{") ? JSON.parse(text) : { secret: text };
-    const secret: unknown = typeof parsed === "object" && parsed !== null ? Reflect.get(parsed, "secret") : null;
-    return typeof secret === "string" && secret !== "" ? secret : null;
+    return secretFrom(readFileSync(file, "utf8"));
   } catch {
     return null;
   }

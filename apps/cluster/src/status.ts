@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { askLock, livingOf, type LockFile } from "./cluster-lock.ts";
 import { commandFor } from "./command-name.ts";
-import { errorCodeOf, type Outcome } from "./outcome.ts";
+import { errorCodeOf, failCommand, type Outcome } from "./outcome.ts";
 import { isAlive } from "./process-identity.ts";
 
 /** Longer than the supervisor's shutdown timeout for its processes. */
@@ -32,15 +32,10 @@ function findCluster(given: string): Outcome<Found> {
   return { ok: true, value: { dataDir, state, lock, pids: [lock.pid, ...pids] } };
 }
 
-function fail(sentence: string): void {
-  process.stderr.write(`vitrine: ${sentence}\n`);
-  process.exitCode = 1;
-}
-
 /** Exits with 0 if the cluster is ready, otherwise with 1. */
 export function status(options: { readonly dataDir: string; readonly json?: boolean }): void {
   const found = findCluster(options.dataDir);
-  if (!found.ok) return fail(found.sentence);
+  if (!found.ok) return failCommand(found.sentence);
   const { dataDir, state, lock } = found.value;
   process.exitCode = state === "running" ? 0 : 1;
   const say = (text: string) => process.stdout.write(`${text}\n`);
@@ -59,13 +54,13 @@ export function status(options: { readonly dataDir: string; readonly json?: bool
 /** Shuts the cluster down and waits for its last process. Also exits with 0 if no cluster was running. */
 export async function down(options: { readonly dataDir: string }): Promise<void> {
   const found = findCluster(options.dataDir);
-  if (!found.ok) return fail(found.sentence);
+  if (!found.ok) return failCommand(found.sentence);
   const { dataDir, lock, pids } = found.value;
   try {
     if (lock !== null) process.kill(lock.pid, "SIGTERM");
   } catch (error) {
     if (errorCodeOf(error) !== "ESRCH")
-      return fail(
+      return failCommand(
         `The cluster in ${dataDir} belongs to another user (supervisor process ${lock?.pid}). Stop it as that user.`,
       );
   }
@@ -73,7 +68,7 @@ export async function down(options: { readonly dataDir: string }): Promise<void>
   while (pids.some(isAlive) && performance.now() < deadlineMs) await delay(LOOK_EVERY_MS);
   const left = pids.filter(isAlive);
   if (left.length > 0)
-    return fail(
+    return failCommand(
       `The cluster in ${dataDir} did not stop within ${DOWN_WITHIN_MS / 1000} s ` +
         `(remaining processes: ${left.join(", ")}). Retry, or see ${dataDir}/logs.`,
     );

@@ -3,7 +3,7 @@
  * supervisor: children exit when their IPC channel closes, and first resume any frozen siblings, whose pids they know.
  */
 import type { ProcessRow, ProcessAction } from "@vitrine/api";
-import type { CommandResult, ProcessCommandMessage } from "./control-messages.ts";
+import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
 import { GatewayProcess, type GatewayPlan } from "./gateway-process.ts";
 import type { Layout } from "./layout.ts";
 import { ManagedProcess, type StartPlace } from "./managed-process.ts";
@@ -92,7 +92,7 @@ export class Supervisor {
   }
 
   /** Runs one process action. Never rejects. */
-  async run(command: ProcessCommandMessage): Promise<CommandResult> {
+  async run(command: ProcessCommand): Promise<ProcessResult> {
     const process = this.processes.find(({ spec }) => spec.kind === command.kind && spec.id === command.id);
     if (!process)
       return { ok: false, reason: "unknown", detail: `there is no ${command.kind} ${command.id} in this cluster` };

@@ -1,5 +1,4 @@
 /** `vitrine up`: starts a cluster and shuts it down gracefully. */
-import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { AttachedSpec } from "./attached-specs.ts";
@@ -7,23 +6,21 @@ import { isListenerVariable } from "./broker-listeners.ts";
 import { childEnv } from "./child-env.ts";
 import type { ClusterIdentity } from "./cluster-file.ts";
 import { isForeign } from "./cluster-lock.ts";
-import type { Run, StartFailure } from "./cluster-run.ts";
+import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
 import { type DataDirectory, openDataDirectory } from "./data-directory.ts";
-import { prepareConsole } from "./console-build.ts";
 import { tellLittleRoom } from "./disk-room.ts";
 import { endWith } from "./end-with.ts";
 import { openEphemeralDirectory } from "./ephemeral-directory.ts";
 import { createDeclared, declaredStateOf } from "./init/init-hooks.ts";
 import { INSTALLATION } from "./installation.ts";
-import { hostPort, planLayout, reachable } from "./layout.ts";
+import { reachable } from "./layout.ts";
 import type { ListenerPlan } from "./listener-plan.ts";
 import type { ManagedProcess } from "./managed-process.ts";
 import { choosePorts, type ClusterPorts, isPortTaken } from "./ports.ts";
 import { isAlive } from "./process-identity.ts";
 import type { Outcome } from "./outcome.ts";
 import { createProgress, type Progress } from "./progress.ts";
-import { noteReady, readyReport, removeReadyFile } from "./ready-file.ts";
-import { openServices } from "./services/open-services.ts";
+import { removeReadyFile } from "./ready-file.ts";
 import { Supervisor } from "./supervisor.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
 
@@ -178,42 +175,15 @@ async function leftoversGone(pids: readonly number[]): Promise<void> {
 }
 
 async function run(plan: Run): Promise<StartFailure | null> {
-  const { options, attached, directory, ports, progress, startedAtMs, stop, onStop } = plan;
+  const { options, attached, directory, progress, startedAtMs, stop, onStop } = plan;
   const { cluster } = directory;
-  const layout = planLayout({
-    cluster,
-    ports,
-    dataDir: directory.path,
-    host: options.host,
-    listeners: plan.listeners,
-    rackPrefix: options.rackPrefix,
-    allowedHosts: options.httpAccess.allowedHosts,
-    ephemeral: options.ephemeral,
-    allowedOrigins: options.httpAccess.allowedOrigins,
-  });
-  const console = prepareConsole(INSTALLATION);
-  const token = randomBytes(24).toString("base64url");
-  const ticket = randomBytes(24).toString("base64url");
-  const gatewayUrl = `http://${hostPort(reachable(options.host), ports.gateway)}`;
-  progress.line(headline(layout.nodes.length - cluster.controllers.length, cluster.controllers.length, directory));
-  const services = await openServices({
-    port: options.port,
-    host: options.host,
-    httpAccess: options.httpAccess,
-    bootstrap: layout.internalBootstrap,
-    commandConfig: null,
-    connectConfig: options.connectConfig,
-    logDir: join(directory.path, "logs"),
-    tell: (sentence) => progress.line(sentence),
-  });
-  const report = () =>
-    readyReport({
-      pid: process.pid,
-      gateway: gatewayUrl,
-      token,
-      services: services.addresses,
-      nodes: supervisor.processes,
-    });
+  progress.line(headline(cluster.brokers.length, cluster.controllers.length, directory));
+  const { allowedHosts } = options.httpAccess;
+  const { layout, console, token, ticket, gateway, services, reportOf, announce } = await prepareRun(
+    plan,
+    allowedHosts,
+  );
+  const report = () => reportOf(supervisor.processes);
   let pids: readonly number[] = [];
   let serves = false;
   let hasServed = false;
@@ -275,24 +245,13 @@ async function run(plan: Run): Promise<StartFailure | null> {
     return { sentence, hasServed, needsLogs: !isExplained };
   }
   const dataDir = options.ephemeral ? null : directory.path;
-  const initError = await createDeclared(plan.declared, { url: gatewayUrl, dataDir, progress });
+  const initError = await createDeclared(plan.declared, { url: gateway, dataDir, progress });
   if (stop.begun) return null;
   if (initError !== null) return { sentence: initError, hasServed, needsLogs: false };
   serves = true;
   directory.noteProcesses(pids, report());
-  // Before it is said: whoever waits for that reads the file next.
-  const unwritten = options.readyFile === null ? null : noteReady(options.readyFile, report());
-  if (unwritten !== null) progress.line(unwritten);
-  progress.ready({
-    ready: report(),
-    ticket,
-    dataDir: directory.path,
-    ephemeral: options.ephemeral,
-    startedInMs: performance.now() - startedAtMs,
-    consoleState: console.state,
-    hasProcessControl: true,
-  });
-  void services.goOn(async (topic) => (await fetch(`${gatewayUrl}/v1/topics/${topic}`).catch(() => null))?.ok === true);
+  announce(report(), { hasProcessControl: true });
+  void services.goOn(async (topic) => (await fetch(`${gateway}/v1/topics/${topic}`).catch(() => null))?.ok === true);
   const failed = await console.run();
   if (stop.begun) return null;
   if (failed !== null) progress.line(failed);

@@ -1,10 +1,11 @@
 /** Wires the gateway: an observer of the metadata log, the engine on top of it, the HTTP API and the console. */
 import { randomBytes } from "node:crypto";
 import { openLogger } from "@vitrine/app-broker/logger";
-import { Broker, type Clock, type Logger, type Scheduler } from "@vitrine/broker";
+import { realClock, realRandom, realScheduler, uniqueUuid } from "@vitrine/app-broker/real-time";
+import { Broker, type Logger } from "@vitrine/broker";
 import { sharedCluster } from "@vitrine/engine";
 import { openNodeLine } from "@vitrine/live-client";
-import { type ContainedErrors, randomUuid, seededRandom, VERSION } from "@vitrine/core";
+import { type ContainedErrors, VERSION } from "@vitrine/core";
 import { awaitKafkaEngine } from "@vitrine/engine-kafka";
 import { embeddedEngine } from "@vitrine/engine-embedded";
 import { GatewayMerge, KeptMinutes, LiveCluster } from "@vitrine/live";
@@ -69,18 +70,18 @@ export async function openGateway({
       voters: spec.voters,
       advertised: { clients: [], peer: nobody, http: null },
       rack: null,
-      incarnationId: randomUuid({ nextUint32: randomUint32 }),
+      incarnationId: uniqueUuid(),
       properties: new Map([["min.insync.replicas", String(spec.minInsyncReplicas)]]),
     },
-    clock,
-    scheduler: timerScheduler(),
+    clock: realClock,
+    scheduler: realScheduler(),
     network: peers,
-    store: new MemoryLogStore(randomUuid({ nextUint32: randomUint32 }), { auto: (run) => void setImmediate(run) }),
-    random: seededRandom(randomUint32()),
+    store: new MemoryLogStore(uniqueUuid(), { auto: (run) => void setImmediate(run) }),
+    random: realRandom(),
     logger,
     onFatal,
   });
-  const engine = embeddedEngine({ broker, peers, clients, nowMs: () => clock.nowMs() });
+  const engine = embeddedEngine({ broker, peers, clients, nowMs: () => realClock.nowMs() });
   const cluster = sharedCluster(engine);
   const live = new LiveCluster({
     engine: cluster.internal,
@@ -192,23 +193,4 @@ function healthOf(broker: Broker): HealthCheck[] {
       detail: hasQuorum ? "a majority of the controllers is reachable" : "a majority of the controllers is unreachable",
     },
   ];
-}
-
-const clock: Clock = { nowMs: () => performance.now(), wallMs: () => Date.now() };
-
-/** One outstanding timer; the gateway's deadlines are few. */
-function timerScheduler(): Scheduler {
-  let timer: NodeJS.Timeout | undefined;
-  return {
-    soon: (run) => void setImmediate(run),
-    wakeAt(deadlineMs, run) {
-      clearTimeout(timer);
-      if (deadlineMs === null) return;
-      timer = setTimeout(run, Math.min(2 ** 31 - 1, Math.max(0, Math.ceil(deadlineMs - performance.now()))));
-    },
-  };
-}
-
-function randomUint32(): number {
-  return randomBytes(4).readUInt32BE();
 }

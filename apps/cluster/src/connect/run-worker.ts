@@ -6,7 +6,7 @@ import { clientPropertiesOf } from "@vitrine/engine-kafka";
 import { parseServers } from "../attached-specs.ts";
 import { endWith } from "../end-with.ts";
 import { hostPort, reachable } from "../layout.ts";
-import { errorCodeOf } from "../outcome.ts";
+import { errorCodeOf, failCommand } from "../outcome.ts";
 import { parsePort, portSentence } from "../ports.ts";
 import { acceptedHosts, isLoopback, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up-options.ts";
 import { openConnect } from "./open-connect.ts";
@@ -27,23 +27,25 @@ export interface RawWorkerOptions extends RawHttpAccessOptions {
 export async function runWorker(servers: string | undefined, raw: RawWorkerOptions): Promise<void> {
   const { host } = raw;
   const port = parsePort(raw.port, 0);
-  if (!port.ok) return fail(port.sentence);
+  if (!port.ok) return failCommand(port.sentence);
   if (!isLoopback(host) && raw.insecure !== true)
-    return fail(
+    return failCommand(
       `--host ${host} would accept connections from other hosts without encryption or authentication; ` +
         "pass --insecure to allow this.",
     );
   const httpAccess = parseHttpAccessOptions(raw);
-  if (!httpAccess.ok) return fail(httpAccess.sentence);
+  if (!httpAccess.ok) return failCommand(httpAccess.sentence);
   const settings = readWorkerProperties(raw.config ?? null);
-  if (!settings.ok) return fail(settings.sentence);
+  if (!settings.ok) return failCommand(settings.sentence);
   const named = servers ?? settings.value.get("bootstrap.servers");
   if (named === undefined)
-    return fail("No brokers specified. Use vitrine connect host:9092, or set bootstrap.servers in the --config file.");
+    return failCommand(
+      "No brokers specified. Use vitrine connect host:9092, or set bootstrap.servers in the --config file.",
+    );
   const bootstrap = parseServers(named);
-  if (bootstrap === null) return fail(`Invalid broker list ${named}; use the form host:9092,host:9093.`);
+  if (bootstrap === null) return failCommand(`Invalid broker list ${named}; use the form host:9092,host:9093.`);
   const client = clientPropertiesOf(settings.value);
-  if (!client.ok) return fail(client.sentence);
+  if (!client.ok) return failCommand(client.sentence);
 
   // The worker id contains the port, so the port is bound before the worker and its routes exist.
   let handle: RequestListener = (_request, response) => void response.writeHead(503, { "retry-after": "1" }).end();
@@ -52,7 +54,7 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
     server.listen(port.value, host);
     await once(server, "listening");
   } catch (error) {
-    return fail(portSentence({ name: "Kafka Connect", port: port.value }, host, errorCodeOf(error)));
+    return failCommand(portSentence({ name: "Kafka Connect", port: port.value }, host, errorCodeOf(error)));
   }
   const { port: boundPort } = server.address() as AddressInfo;
   try {
@@ -79,12 +81,7 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
     process.stdout.write(`Kafka Connect worker listening at http://${hostPort(reachable(host), boundPort)}\n`);
   } catch (error) {
     server.close();
-    fail(`The worker cannot start: ${(error as Error).message}`);
+    failCommand(`The worker cannot start: ${(error as Error).message}`);
     process.exit(1);
   }
-}
-
-function fail(message: string): void {
-  process.stderr.write(`vitrine: ${message}\n`);
-  process.exitCode = 1;
 }
