@@ -2,7 +2,6 @@
 import type { LabClient } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { Consumer, type ConsumerBatch, sleep } from "@vitrine/kafka-client";
-import type { GroupWork } from "./group-work.ts";
 
 export interface MemberPlan {
   readonly name: string;
@@ -24,7 +23,8 @@ const AGAIN_MS = 100;
 export class SlowMember {
   readonly #engine: Engine;
   readonly #plan: MemberPlan;
-  readonly #work: GroupWork;
+  /** The records that any member of the group has processed, as `partition:offset`. */
+  readonly #processed: Set<string>;
   readonly #stopping = new AbortController();
   readonly #counts = { read: 0, read_again: 0, thrown_out: 0 };
   /** Null while it is not a member. */
@@ -34,10 +34,10 @@ export class SlowMember {
   #isEvicted = false;
   #running: Promise<void> = Promise.resolve();
 
-  constructor(engine: Engine, plan: MemberPlan, work: GroupWork) {
+  constructor(engine: Engine, plan: MemberPlan, processed: Set<string>) {
     this.#engine = engine;
     this.#plan = plan;
-    this.#work = work;
+    this.#processed = processed;
   }
 
   get client(): LabClient {
@@ -87,7 +87,8 @@ export class SlowMember {
       for (const { offset } of records) {
         if (this.#stopping.signal.aborted) return;
         this.#counts.read += 1;
-        if (this.#work.note(partition, offset)) this.#counts.read_again += 1;
+        if (this.#processed.has(`${partition}:${offset}`)) this.#counts.read_again += 1;
+        this.#processed.add(`${partition}:${offset}`);
         await sleep(this.#plan.workMsPerRecord);
       }
     if (batches.length > 0) await consumer.commit();

@@ -2,7 +2,6 @@
  * Two members share a topic. One exceeds max.poll.interval.ms while processing each poll, until max.poll.records is
  * lowered.
  */
-import { GroupWork } from "../group-work.ts";
 import type { Script } from "../script.ts";
 import { type MemberPlan, SlowMember } from "../slow-member.ts";
 
@@ -46,9 +45,9 @@ export const slowConsumer: Script = {
         deliveryTimeoutMs: 10_000,
       })),
     );
-    const work = new GroupWork();
+    const processed = new Set<string>();
     const [quick, many, few] = [QUICK, slow(MANY), slow(FEW)].map(
-      (plan) => new SlowMember(stage.engine, plan, work),
+      (plan) => new SlowMember(stage.engine, plan, processed),
     ) as [SlowMember, SlowMember, SlowMember];
     for (const member of [quick, many, few]) stage.atEnd(() => member.stop());
     stage.show([quick, many]);

@@ -1,4 +1,5 @@
 import type { LiveEvent, NodeState } from "@vitrine/api";
+import { sameItems } from "@vitrine/core";
 import type { BrokerInfo, PartitionInfo, TopicInfo } from "@vitrine/engine";
 
 /** What a partition's change means: a new leader or epoch, else a new ISR, else nothing for the timeline. */
@@ -27,9 +28,9 @@ export function partitionChanged(before: PartitionInfo, after: PartitionInfo): b
     before.partitionEpoch !== after.partitionEpoch ||
     before.leaderEpoch !== after.leaderEpoch ||
     before.leader !== after.leader ||
-    !sameNodes(before.isr, after.isr) ||
-    !sameNodes(before.replicas, after.replicas) ||
-    !sameNodes(before.elr, after.elr)
+    !sameItems(before.isr, after.isr) ||
+    !sameItems(before.replicas, after.replicas) ||
+    !sameItems(before.elr, after.elr)
   );
 }
 
@@ -41,7 +42,7 @@ export function topicEvent(before: TopicInfo | undefined, after: TopicInfo): Liv
     return { type: "admin", action: "partitions-added", ...common };
   const moved = after.partitions.some((partition, index) => {
     const old = before.partitions[index];
-    return old !== undefined && !sameNodes(old.replicas, partition.replicas);
+    return old !== undefined && !sameItems(old.replicas, partition.replicas);
   });
   return moved ? { type: "admin", action: "replicas-changed", ...common } : null;
 }
@@ -88,8 +89,4 @@ function brokerChange(before: BrokerInfo | undefined, after: BrokerInfo) {
 
 function rfOf(topic: TopicInfo): number {
   return topic.partitions[0]?.replicas.length ?? 0;
-}
-
-function sameNodes(a: readonly number[], b: readonly number[]): boolean {
-  return a.length === b.length && a.every((node, index) => node === b[index]);
 }

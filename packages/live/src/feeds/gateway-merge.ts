@@ -20,7 +20,7 @@ import type { NodeId } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/engine";
 import { BrokerRows, isBrokerTable } from "../nodes/broker-rows.ts";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
-import type { NodeReport } from "../nodes/node-board.ts";
+import { NO_REPORT, type NodeReport } from "../nodes/node-board.ts";
 import { positionsOfRow } from "../topics/partition-board.ts";
 import { ProducerMerge } from "../producers/producer-merge.ts";
 import { pollQuorum } from "./quorum-poll.ts";
@@ -270,22 +270,6 @@ function baseUrlOf(broker: BrokerInfo): string {
 
 /** The columns of a broker's own row that it knows best. */
 function reportOf(row: Row): NodeReport {
-  const fields = nodeColumns.fields(row);
-  return {
-    pid: fields.pid,
-    up_since: fields.up_since,
-    in_msgs: fields.in_msgs,
-    in_bytes: fields.in_bytes,
-    out_msgs: fields.out_msgs,
-    out_bytes: fields.out_bytes,
-    disk_used: fields.disk_used,
-    disk_free: fields.disk_free,
-    rss: fields.rss,
-    cpu: fields.cpu,
-    connections: fields.connections,
-    uncommitted: fields.uncommitted,
-    durability: fields.durability,
-    commit_ms: fields.commit_ms,
-    write_ms: fields.write_ms,
-  };
+  const reported = Object.entries(nodeColumns.fields(row)).filter(([name]) => name in NO_REPORT);
+  return Object.fromEntries(reported) as NodeReport;
 }

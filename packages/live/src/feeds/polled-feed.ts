@@ -6,7 +6,7 @@ import { type NodeId, partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Admin, EARLIEST, LATEST } from "@vitrine/kafka-client";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
-import type { NodeReport } from "../nodes/node-board.ts";
+import { NO_REPORT, type NodeReport } from "../nodes/node-board.ts";
 import { PolledGroups } from "./polled-groups.ts";
 import { pollQuorum } from "./quorum-poll.ts";
 
@@ -196,20 +196,10 @@ export class PolledFeed implements PositionFeed {
 /** What a broker tells clients of itself; its process, its memory and its readers it does not. */
 function reportOf(rates: { inMsgs: number; inBytes: number } | undefined, disk: Disk | undefined): NodeReport {
   return {
-    pid: null,
-    up_since: null,
+    ...NO_REPORT,
     in_msgs: rates?.inMsgs ?? 0,
     in_bytes: rates?.inBytes ?? 0,
-    out_msgs: null,
-    out_bytes: null,
     disk_used: disk?.usedBytes ?? null,
     disk_free: disk?.freeBytes ?? null,
-    rss: null,
-    cpu: null,
-    connections: null,
-    uncommitted: null,
-    durability: null,
-    commit_ms: null,
-    write_ms: null,
   };
 }

@@ -18,24 +18,7 @@ export interface KnownNode {
 }
 
 /** What a process says of itself; the columns of a row that come from there. */
-export type NodeReport = Pick<
-  NodeFields,
-  | "pid"
-  | "up_since"
-  | "in_msgs"
-  | "in_bytes"
-  | "out_msgs"
-  | "out_bytes"
-  | "disk_used"
-  | "disk_free"
-  | "rss"
-  | "cpu"
-  | "connections"
-  | "uncommitted"
-  | "durability"
-  | "commit_ms"
-  | "write_ms"
->;
+export type NodeReport = Pick<NodeFields, keyof typeof NO_REPORT>;
 
 /** Partitions that touch a node. */
 export interface NodeLoad {
@@ -54,7 +37,7 @@ interface Held {
   since: number | null;
 }
 
-const NO_REPORT: NodeReport = {
+export const NO_REPORT = {
   pid: null,
   up_since: null,
   in_msgs: null,

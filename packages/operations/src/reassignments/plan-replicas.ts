@@ -3,7 +3,7 @@
  * allowed to. New replicas go to racks without one first, then to the least loaded brokers. `spread-replicas.ts`
  * balances the brokers.
  */
-import type { NodeId } from "@vitrine/core";
+import { type NodeId, sameItems } from "@vitrine/core";
 import { leastOf, BrokerLoad } from "./broker-load.ts";
 import type { PlacedPartition } from "./broker-load.ts";
 import { spreadPreferred, spreadReplicas } from "./spread-replicas.ts";
@@ -68,7 +68,7 @@ export function planReplicas({ brokers, partitions, others, goal }: PlanInput): 
     const replicas = inPlace(partition.replicas, kept, added);
     const isFirstGone = replicas[0] !== partition.replicas[0];
     const settled = isFirstGone ? leastPreferredFirst(load, replicas) : replicas;
-    const after = isSame(settled, partition.replicas) ? partition.replicas : settled;
+    const after = sameItems(settled, partition.replicas) ? partition.replicas : settled;
     if (after !== partition.replicas) load.replace(partition.topic, partition.replicas, after);
     planned.push(after);
   }
@@ -77,7 +77,7 @@ export function planReplicas({ brokers, partitions, others, goal }: PlanInput): 
   const ordered = spreadPreferred(spread, new Set(targets));
   return {
     ok: true,
-    replicas: ordered.map((one, i) => (isSame(one, partitions[i]!.replicas) ? partitions[i]!.replicas : one)),
+    replicas: ordered.map((one, i) => (sameItems(one, partitions[i]!.replicas) ? partitions[i]!.replicas : one)),
   };
 }
 
@@ -136,8 +136,4 @@ function inPlace(before: readonly NodeId[], kept: readonly NodeId[], added: read
 function leastPreferredFirst(load: BrokerLoad, replicas: readonly NodeId[]): readonly NodeId[] {
   const first = leastOf(replicas, (id) => [load.preferredOn(id)])!;
   return [first, ...replicas.filter((id) => id !== first)];
-}
-
-function isSame(a: readonly NodeId[], b: readonly NodeId[]): boolean {
-  return a.length === b.length && a.every((id, index) => id === b[index]);
 }
