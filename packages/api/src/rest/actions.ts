@@ -2,9 +2,7 @@
 import { ACTION_TYPES } from "@vitrine/core";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { PageSchema } from "./common.ts";
-
-const TextOrNull = Type.Union([Type.String(), Type.Null()]);
+import { Nullable, PageSchema } from "./common.ts";
 
 export const ActionChangeRow = Type.Object({
   of: Type.String({ description: "resource type: topic, cluster, broker, group, user, quota, process ..." }),
@@ -13,7 +11,7 @@ export const ActionChangeRow = Type.Object({
   before: Type.Union([Type.String(), Type.Null()], {
     description: "null: no previous value, or the default for a setting",
   }),
-  after: TextOrNull,
+  after: Nullable(Type.String()),
   is_cut: Type.Boolean({ description: "the values are secret, or too long to store in full" }),
 });
 export type ActionChangeRow = Static<typeof ActionChangeRow>;
@@ -24,7 +22,7 @@ export const ActionRow = Type.Object({
   action: Type.String({ description: ACTION_TYPES.join(", ") }),
   principal: Type.String(),
   via: Type.String({ description: "kafka, http or console" }),
-  address: TextOrNull,
+  address: Nullable(Type.String()),
   software: Type.Union([Type.String(), Type.Null()], { description: "software name reported by the client" }),
   changes: Type.Array(ActionChangeRow),
   more: Type.Integer({ description: "number of further changes in this action that were not stored" }),

@@ -2,12 +2,12 @@
 import { CLUSTER_COLOURS } from "@vitrine/core";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { NodeIdSchema, OffsetSchema, PageSchema } from "./common.ts";
+import { literals, NodeIdSchema, Nullable, OffsetSchema, PageSchema } from "./common.ts";
 import { ProcessRow } from "./process-control.ts";
 
 export const BrokerSummary = Type.Object({
   id: NodeIdSchema,
-  state: Type.Union([Type.Literal("active"), Type.Literal("fenced"), Type.Literal("shutting_down")]),
+  state: literals(["active", "fenced", "shutting_down"]),
   epoch: Type.Integer(),
   host: Type.String(),
   kafka: Type.String({ description: "host:port for Kafka clients" }),
@@ -24,8 +24,6 @@ export type BrokerSummary = Static<typeof BrokerSummary>;
 export const BrokerList = PageSchema(BrokerSummary);
 export type BrokerList = Static<typeof BrokerList>;
 
-const TextOrNull = Type.Union([Type.String(), Type.Null()]);
-
 /** Body of `PATCH /cluster`: what is left out stays. */
 export const LabelClusterBody = Type.Object(
   {
@@ -39,7 +37,7 @@ export type LabelClusterBody = Static<typeof LabelClusterBody>;
 export const ClusterReply = Type.Object({
   cluster_id: Type.String(),
   name: Type.Union([Type.String(), Type.Null()], { description: "display name; null if not set" }),
-  colour: TextOrNull,
+  colour: Nullable(Type.String()),
   controller: NodeIdSchema,
   quorum: Type.Union([Type.Boolean(), Type.Null()], {
     description:

@@ -1,5 +1,5 @@
 import Type from "typebox";
-import type { TProperties, TSchema } from "typebox";
+import type { TProperties, TSchema, TSchemaOptions, TUnsafe } from "typebox";
 
 /** An offset in JSON: a number in [0, 2^53). */
 export const OffsetSchema = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
@@ -20,7 +20,7 @@ export const ProblemSchema = Type.Object(
     kafka_code: Type.Optional(Type.Integer()),
     kafka_error: Type.Optional(Type.String()),
     retriable: Type.Boolean({ description: "the same request may succeed later" }),
-    side_effects: Type.Union([Type.Literal("none"), Type.Literal("possible"), Type.Literal("applied")]),
+    side_effects: literals(["none", "possible", "applied"]),
     hint: Type.Optional(Type.String()),
     errors: Type.Optional(
       Type.Array(Type.Object({ pointer: Type.String(), detail: Type.String(), hint: Type.Optional(Type.String()) })),
@@ -41,4 +41,10 @@ export function strictObject<Properties extends TProperties>(properties: Propert
 
 export function Nullable<Schema extends TSchema>(schema: Schema) {
   return Type.Union([schema, Type.Null()]);
+}
+
+/** One of these strings. Unlike `Type.Enum`, it is a union of constants, whose errors name every choice. */
+export function literals<const Values extends readonly string[]>(values: Values, options?: TSchemaOptions) {
+  const members = values.map((value) => Type.Literal(value));
+  return Type.Union(members, options) as unknown as TUnsafe<Values[number]>;
 }

@@ -4,7 +4,7 @@
  */
 import Type from "typebox";
 import type { Static } from "typebox";
-import { OffsetSchema, PartitionSchema, strictObject } from "./common.ts";
+import { literals, OffsetSchema, PartitionSchema, strictObject } from "./common.ts";
 import { PartitionsByTopic } from "./groups.ts";
 import { ReadRecord } from "./records.ts";
 
@@ -21,11 +21,11 @@ export const AssignorSchema = Type.Union(
 
 export const GroupIdSchema = Type.String({ minLength: 1, maxLength: 249 });
 
-export const CommitModeSchema = Type.Union([Type.Literal("manual"), Type.Literal("delivered")], {
+export const CommitModeSchema = literals(["manual", "delivered"], {
   description: "manual: commit only on request. delivered: each poll commits the records of the previous poll",
 });
 
-export const StartSchema = Type.Union([Type.Literal("earliest"), Type.Literal("latest")], {
+export const StartSchema = literals(["earliest", "latest"], {
   description: "where to start in a partition without a committed offset; default earliest",
 });
 
@@ -60,7 +60,7 @@ export const JoinGroupBody = strictObject({
 export type JoinGroupBody = Static<typeof JoinGroupBody>;
 
 /** joining: the group waits for its other members; poll on. stable: it has its assignment. */
-export const MemberState = Type.Union([Type.Literal("joining"), Type.Literal("stable")]);
+export const MemberState = literals(["joining", "stable"]);
 export type MemberState = Static<typeof MemberState>;
 
 export const MemberReply = Type.Object({

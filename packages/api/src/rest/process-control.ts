@@ -1,6 +1,7 @@
 /** Process actions, process state rows, and the responses of the process control routes. */
 import Type from "typebox";
 import type { Static } from "typebox";
+import { literals } from "./common.ts";
 
 export const PROCESS_ACTIONS = ["stop", "kill", "restart", "freeze", "unfreeze", "isolate", "rejoin"] as const;
 
@@ -10,32 +11,17 @@ export const PROCESS_ACTIONS = ["stop", "kill", "restart", "freeze", "unfreeze",
  */
 export type ProcessAction = (typeof PROCESS_ACTIONS)[number];
 
-export const ProcessActionSchema = Type.Union([
-  Type.Literal("stop"),
-  Type.Literal("kill"),
-  Type.Literal("restart"),
-  Type.Literal("freeze"),
-  Type.Literal("unfreeze"),
-  Type.Literal("isolate"),
-  Type.Literal("rejoin"),
-]);
+export const ProcessActionSchema = literals(PROCESS_ACTIONS);
 
 /** `isolated` is a running process whose peers are cut; `exited` is a process that is gone, by whatever cause (`exit`). */
-export const ProcessState = Type.Union([
-  Type.Literal("starting"),
-  Type.Literal("running"),
-  Type.Literal("stopping"),
-  Type.Literal("frozen"),
-  Type.Literal("isolated"),
-  Type.Literal("exited"),
-]);
+export const ProcessState = literals(["starting", "running", "stopping", "frozen", "isolated", "exited"]);
 export type ProcessState = Static<typeof ProcessState>;
 
 export const ProcessRow = Type.Object({
-  kind: Type.Union([Type.Literal("broker"), Type.Literal("controller")]),
+  kind: literals(["broker", "controller"]),
   id: Type.Integer(),
   /** Kafka's `process.roles`. A voter of the quorum has "controller" in it. */
-  roles: Type.Array(Type.Union([Type.Literal("broker"), Type.Literal("controller")])),
+  roles: Type.Array(literals(["broker", "controller"])),
   pid: Type.Union([Type.Integer(), Type.Null()]),
   state: ProcessState,
   since_ms: Type.Integer({ description: "when the process entered this state, in milliseconds since 1970" }),

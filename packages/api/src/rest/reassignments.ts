@@ -1,7 +1,7 @@
 /** Bodies of /reassignments and /elections: replica placement and partition leadership. */
 import Type from "typebox";
 import type { Static } from "typebox";
-import { NodeIdSchema, PartitionSchema, strictObject } from "./common.ts";
+import { literals, NodeIdSchema, PartitionSchema, strictObject } from "./common.ts";
 
 const BrokerId = Type.Integer({ minimum: 0, maximum: 2_147_483_647 });
 const Bytes = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
@@ -69,15 +69,15 @@ export type BrokerShare = Static<typeof BrokerShare>;
 
 /** disk-full: a broker has no room for what comes. fewer-replicas: fewer than now. single-copy: one broker holds a partition alone afterwards. one-rack: all its replicas share a rack. */
 export const ReassignmentRisk = Type.Object({
-  kind: Type.Union([
-    Type.Literal("disk-full"),
-    Type.Literal("fewer-replicas"),
-    Type.Literal("single-copy"),
-    Type.Literal("one-rack"),
-    Type.Literal("out-of-sync"),
-    Type.Literal("offline-target"),
-    Type.Literal("size-unknown"),
-    Type.Literal("under-way"),
+  kind: literals([
+    "disk-full",
+    "fewer-replicas",
+    "single-copy",
+    "one-rack",
+    "out-of-sync",
+    "offline-target",
+    "size-unknown",
+    "under-way",
   ]),
   text: Type.String(),
 });

@@ -5,7 +5,7 @@
 import Type from "typebox";
 import type { Static } from "typebox";
 import { DECODED_KEY, DECODED_VALUE } from "../records/decoded-fields.ts";
-import { OffsetSchema, PartitionSchema, ProblemSchema, strictObject } from "./common.ts";
+import { literals, OffsetSchema, PartitionSchema, ProblemSchema, strictObject } from "./common.ts";
 
 /** Names repeat and have an order; what is no text is base64. */
 const HeaderPairs = Type.Array(
@@ -40,17 +40,7 @@ export const RecordEnvelope = strictObject({
 export type RecordEnvelope = Static<typeof RecordEnvelope>;
 
 /** The members an envelope may have; everything else is refused with a hint. */
-export const ENVELOPE_MEMBERS = [
-  "key",
-  "key_b64",
-  "headers",
-  "partition",
-  "timestamp",
-  "value",
-  "value_text",
-  "value_b64",
-  "tombstone",
-] as const;
+export const ENVELOPE_MEMBERS = Object.keys(RecordEnvelope.properties);
 
 export const ProducedRange = Type.Object({
   partition: PartitionSchema,
@@ -115,7 +105,7 @@ export const ReadRecord = Type.Object({
   key_schema_fault: DECODED_KEY.fault,
   headers: HeaderPairs,
   value: Type.Unknown(),
-  encoding: Type.Optional(Type.Union([Type.Literal("json"), Type.Literal("text"), Type.Literal("base64")])),
+  encoding: Type.Optional(literals(["json", "text", "base64"])),
   tombstone: Type.Optional(Type.Boolean()),
   ...DECODED_VALUE,
 });

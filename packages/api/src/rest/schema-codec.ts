@@ -1,31 +1,28 @@
 /** Bodies of `/decode` and `/encode`, which convert keys and values between a schema's wire format and JSON text. */
 import Type from "typebox";
 import type { Static } from "typebox";
+import { literals, strictObject } from "./common.ts";
 
-const closed = { additionalProperties: false } as const;
 const bounded = { maxItems: 1_000 } as const;
 const Fault = Type.Object({ fault: Type.String() });
 
 const Base64 = Type.String({ pattern: "^[A-Za-z0-9+/]*={0,2}$", description: "base64" });
 const Part = Type.Optional(
-  Type.Union([Type.Literal("key"), Type.Literal("value")], {
+  literals(["key", "value"], {
     description: "whether the items are keys or values, which selects the topic's subject; default value",
   }),
 );
 
-export const DecodeBody = Type.Object(
-  {
-    items: Type.Array(Base64, bounded),
-    part: Part,
-    schema_headers: Type.Optional(
-      Type.Array(Type.Union([Base64, Type.Null()]), {
-        ...bounded,
-        description: "for each item, the record's __key_schema_id or __value_schema_id header",
-      }),
-    ),
-  },
-  closed,
-);
+export const DecodeBody = strictObject({
+  items: Type.Array(Base64, bounded),
+  part: Part,
+  schema_headers: Type.Optional(
+    Type.Array(Type.Union([Base64, Type.Null()]), {
+      ...bounded,
+      description: "for each item, the record's __key_schema_id or __value_schema_id header",
+    }),
+  ),
+});
 export type DecodeBody = Static<typeof DecodeBody>;
 
 export const DecodeReply = Type.Object({
@@ -50,30 +47,24 @@ export const DecodeReply = Type.Object({
 });
 export type DecodeReply = Static<typeof DecodeReply>;
 
-export const EncodeBody = Type.Object(
-  {
-    items: Type.Array(
-      Type.Object(
-        {
-          schema: Type.String({ maxLength: 300, description: "an id, SUBJECT:VERSION, or latest, as in `?schema=`" }),
-          message: Type.Optional(
-            Type.Union([Type.String({ maxLength: 1_000 }), Type.Null()], {
-              description: "Protobuf: the message's full name; default: the first message in the file",
-            }),
-          ),
-          text: Type.String({ description: "JSON text" }),
-          in_header: Type.Optional(
-            Type.Boolean({ description: "return the schema id in `schema_header` instead of a prefix" }),
-          ),
-        },
-        closed,
+export const EncodeBody = strictObject({
+  items: Type.Array(
+    strictObject({
+      schema: Type.String({ maxLength: 300, description: "an id, SUBJECT:VERSION, or latest, as in `?schema=`" }),
+      message: Type.Optional(
+        Type.Union([Type.String({ maxLength: 1_000 }), Type.Null()], {
+          description: "Protobuf: the message's full name; default: the first message in the file",
+        }),
       ),
-      bounded,
-    ),
-    part: Part,
-  },
-  closed,
-);
+      text: Type.String({ description: "JSON text" }),
+      in_header: Type.Optional(
+        Type.Boolean({ description: "return the schema id in `schema_header` instead of a prefix" }),
+      ),
+    }),
+    bounded,
+  ),
+  part: Part,
+});
 export type EncodeBody = Static<typeof EncodeBody>;
 
 export const EncodeReply = Type.Object({

@@ -1,7 +1,7 @@
 /** Fields shared by client and server frames: ids, cursors, credits and filters. */
 import Type from "typebox";
 import type { Static } from "typebox";
-import { strictObject } from "../rest/common.ts";
+import { literals, strictObject } from "../rest/common.ts";
 
 export const strict = { additionalProperties: false } as const;
 
@@ -16,7 +16,7 @@ const CursorText = Type.String({
 });
 export const From = Type.Union([CursorText, Type.Record(Type.String(), CursorText)]);
 
-export const Credit = strictObject({ records: Type.Integer({ minimum: 0 }), bytes: Type.Integer({ minimum: 0 }) });
+const Credit = strictObject({ records: Type.Integer({ minimum: 0 }), bytes: Type.Integer({ minimum: 0 }) });
 
 export const RecordFilter = Type.Object(
   {
@@ -27,7 +27,7 @@ export const RecordFilter = Type.Object(
   { ...strict, description: "All given conditions must match. Filters save bandwidth; they are not access control." },
 );
 
-export const ValueFormat = Type.Literal("schema", {
+const ValueFormat = Type.Literal("schema", {
   description:
     "decode keys and values that have a schema id: v is then JSON, the key is sent as k_json, and filters also " +
     "match the decoded key",
@@ -41,3 +41,24 @@ export const TopicIds = Type.Record(Type.String(), Type.String(), {
   description:
     "topic ids by name. Append ~ and the id to a stored cursor to detect that the topic was deleted and recreated",
 });
+
+/** How records are delivered, with or without a group. */
+export const DeliveryFields = {
+  isolation: Type.Optional(literals(["committed", "uncommitted"])),
+  credit: Type.Optional(Type.Union([Credit, Type.Literal("auto")])),
+  max_wait_ms: Type.Optional(
+    Type.Integer({
+      minimum: 0,
+      maximum: 5_000,
+      description: "how long records may be batched into one frame; default 20",
+    }),
+  ),
+  preview: Type.Optional(
+    Type.Integer({
+      minimum: 16,
+      maximum: 1_048_576,
+      description: "maximum bytes to send per value; longer values are truncated and marked",
+    }),
+  ),
+  value_format: Type.Optional(ValueFormat),
+};

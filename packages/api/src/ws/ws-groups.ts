@@ -5,8 +5,9 @@
  */
 import Type from "typebox";
 import type { Static } from "typebox";
+import { literals } from "../rest/common.ts";
 import { AssignorSchema, CommitModeSchema, GroupIdSchema, StartSchema } from "../rest/group-members.ts";
-import { Credit, Cursors, From, RecordFilter, strict, SubId, TopicIds, ValueFormat } from "./ws-fields.ts";
+import { Cursors, DeliveryFields, From, RecordFilter, strict, SubId, TopicIds } from "./ws-fields.ts";
 
 export const SubGroupFrame = Type.Object(
   {
@@ -36,11 +37,7 @@ export const SubGroupFrame = Type.Object(
       }),
     ),
     filter: Type.Optional(RecordFilter),
-    isolation: Type.Optional(Type.Union([Type.Literal("committed"), Type.Literal("uncommitted")])),
-    credit: Type.Optional(Type.Union([Credit, Type.Literal("auto")])),
-    max_wait_ms: Type.Optional(Type.Integer({ minimum: 0, maximum: 5_000 })),
-    preview: Type.Optional(Type.Integer({ minimum: 16, maximum: 1_048_576 })),
-    value_format: Type.Optional(ValueFormat),
+    ...DeliveryFields,
   },
   { ...strict, description: "Subscribes to records as a member of a consumer group." },
 );
@@ -96,7 +93,7 @@ export const RevokedFrame = Type.Object({
   id: SubId,
   partitions: Partitions,
   generation: Type.Integer(),
-  reason: Type.Union([Type.Literal("rebalance"), Type.Literal("lost")], {
+  reason: literals(["rebalance", "lost"], {
     description:
       "lost: the group rebalanced without this member, so records not acknowledged in time may be delivered twice",
   }),

@@ -4,12 +4,12 @@
  * object or an array of objects.
  */
 import Type from "typebox";
-import type { Static } from "typebox";
+import type { Static, TSchema } from "typebox";
 import type { LiveEvent } from "../views/events.ts";
 import type { Problem } from "../problem.ts";
 import { DECODED_KEY, DECODED_VALUE } from "../records/decoded-fields.ts";
-import { OffsetSchema, PartitionSchema, ProblemSchema, strictObject } from "../rest/common.ts";
-import { Credit, Cursors, From, RecordFilter, strict, SubId, TopicIds, ValueFormat } from "./ws-fields.ts";
+import { literals, OffsetSchema, PartitionSchema, ProblemSchema, strictObject } from "../rest/common.ts";
+import { Cursors, DeliveryFields, From, RecordFilter, strict, SubId, TopicIds } from "./ws-fields.ts";
 import { AckFrame, AckedFrame, AssignedFrame, RevokedFrame, RevokingFrame, SubGroupFrame } from "./ws-groups.ts";
 
 export { SubId } from "./ws-fields.ts";
@@ -37,27 +37,11 @@ export const SubRecordsFrame = Type.Object(
     partitions: Type.Optional(Type.Array(PartitionSchema, { minItems: 1, maxItems: 1_000 })),
     from: Type.Optional(From),
     filter: Type.Optional(RecordFilter),
-    mode: Type.Optional(Type.Union([Type.Literal("all"), Type.Literal("sample")])),
+    mode: Type.Optional(literals(["all", "sample"])),
     max_rate: Type.Optional(
       Type.Integer({ minimum: 1, maximum: 100_000, description: "records per second in sample mode" }),
     ),
-    isolation: Type.Optional(Type.Union([Type.Literal("committed"), Type.Literal("uncommitted")])),
-    credit: Type.Optional(Type.Union([Credit, Type.Literal("auto")])),
-    max_wait_ms: Type.Optional(
-      Type.Integer({
-        minimum: 0,
-        maximum: 5_000,
-        description: "how long records may be batched into one frame; default 20",
-      }),
-    ),
-    preview: Type.Optional(
-      Type.Integer({
-        minimum: 16,
-        maximum: 1_048_576,
-        description: "maximum bytes to send per value; longer values are truncated and marked",
-      }),
-    ),
-    value_format: Type.Optional(ValueFormat),
+    ...DeliveryFields,
   },
   {
     ...strict,
@@ -102,6 +86,9 @@ export const ResumeFrame = Type.Object(
 export const UnsubFrame = strictObject({ t: Type.Literal("unsub"), id: SubId });
 export const PongFrame = strictObject({ t: Type.Literal("pong"), ts: Type.Optional(Type.Number()) });
 
+/** The union of the types of a table's schemas. */
+type StaticOf<Table extends Record<string, TSchema>> = { [Name in keyof Table]: Static<Table[Name]> }[keyof Table];
+
 /** Client frames by `t`; `sub` is two. */
 export const CLIENT_FRAMES = {
   hello: HelloFrame,
@@ -117,27 +104,12 @@ export const CLIENT_FRAMES = {
   pong: PongFrame,
 } as const;
 
-export type HelloFrame = Static<typeof HelloFrame>;
 export type SubRecordsFrame = Static<typeof SubRecordsFrame>;
 export type SubViewFrame = Static<typeof SubViewFrame>;
 export type CreditFrame = Static<typeof CreditFrame>;
 export type SeekFrame = Static<typeof SeekFrame>;
-export type PauseFrame = Static<typeof PauseFrame>;
-export type ResumeFrame = Static<typeof ResumeFrame>;
-export type UnsubFrame = Static<typeof UnsubFrame>;
-export type PongFrame = Static<typeof PongFrame>;
-export type ClientFrame =
-  | HelloFrame
-  | SubRecordsFrame
-  | SubGroupFrame
-  | SubViewFrame
-  | CreditFrame
-  | SeekFrame
-  | PauseFrame
-  | ResumeFrame
-  | UnsubFrame
-  | AckFrame
-  | PongFrame;
+
+export type ClientFrame = StaticOf<typeof CLIENT_FRAMES>;
 
 export const WelcomeFrame = Type.Object({
   t: Type.Literal("welcome"),
@@ -181,14 +153,13 @@ export const WireRecord = Type.Object({
   v: Type.Unknown({
     description: "JSON as produced (parse it losslessly), or text or base64 as given by enc; null if tomb is set",
   }),
-  enc: Type.Optional(Type.Union([Type.Literal("text"), Type.Literal("base64")], { description: "absent: v is JSON" })),
+  enc: Type.Optional(literals(["text", "base64"], { description: "absent: v is JSON" })),
   tomb: Type.Optional(Type.Boolean({ description: "a tombstone: the record has a null value" })),
   size: Type.Optional(
     Type.Integer({ description: "size of the full value in bytes, if v is truncated to the preview" }),
   ),
   ...DECODED_VALUE,
 });
-export type WireRecord = Static<typeof WireRecord>;
 
 export const RecordsFrame = Type.Object({
   t: Type.Literal("records"),
@@ -263,11 +234,16 @@ export const GapFrame = Type.Object({
   next: Type.Optional(Type.String()),
   topic_id: Type.Optional(Type.String({ description: "with topic_recreated: id of the current topic with this name" })),
   gen: Type.Optional(Type.Integer()),
-  reason: Type.Union(
-    (
-      ["retention", "truncated", "topic_recreated", "sampled", "too_large", "expired", "slow", "restarted"] as const
-    ).map((reason) => Type.Literal(reason)),
-  ),
+  reason: literals([
+    "retention",
+    "truncated",
+    "topic_recreated",
+    "sampled",
+    "too_large",
+    "expired",
+    "slow",
+    "restarted",
+  ]),
 });
 
 export const ClockFrame = Type.Object({
@@ -306,32 +282,11 @@ export const SERVER_FRAMES = {
   goodbye: GoodbyeFrame,
 } as const;
 
-export type WelcomeFrame = Static<typeof WelcomeFrame>;
 export type SubbedFrame = Static<typeof SubbedFrame>;
-export type RecordsFrame = Static<typeof RecordsFrame>;
 export type CaughtUpFrame = Static<typeof CaughtUpFrame>;
 export type SnapFrame = Static<typeof SnapFrame>;
 export type DeltaFrame = Static<typeof DeltaFrame>;
 export type EventFrame = Omit<Static<typeof EventFrame>, "e"> & { e: LiveEvent };
 export type GapFrame = Static<typeof GapFrame>;
-export type ClockFrame = Static<typeof ClockFrame>;
-export type PingFrame = Static<typeof PingFrame>;
 export type ErrorFrame = Omit<Static<typeof ErrorFrame>, "problem"> & { problem: Problem };
-export type GoodbyeFrame = Static<typeof GoodbyeFrame>;
-export type ServerFrame =
-  | WelcomeFrame
-  | SubbedFrame
-  | RecordsFrame
-  | CaughtUpFrame
-  | AssignedFrame
-  | RevokingFrame
-  | RevokedFrame
-  | AckedFrame
-  | SnapFrame
-  | DeltaFrame
-  | EventFrame
-  | GapFrame
-  | ClockFrame
-  | PingFrame
-  | ErrorFrame
-  | GoodbyeFrame;
+export type ServerFrame = StaticOf<Omit<typeof SERVER_FRAMES, "event" | "error">> | EventFrame | ErrorFrame;

@@ -2,6 +2,7 @@
  * Waits until the last stable offset has passed a transaction's records, so that a client can read the offsets in the
  * response immediately.
  */
+import type { RunTransactionReply } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { Admin, LATEST, pollUntil } from "@vitrine/kafka-client";
 
@@ -41,9 +42,4 @@ async function unreadable(
 }
 
 /** The offsets of written records. */
-export interface WrittenRange {
-  readonly topic: string;
-  readonly partition: number;
-  readonly first_offset: number;
-  readonly last_offset: number;
-}
+export type WrittenRange = RunTransactionReply["records"][number];
