@@ -9,6 +9,7 @@ import type {
   ProducerRecord,
   TopicState,
 } from "./browser-types.ts";
+import { definedFields } from "./defined-fields.ts";
 import { HttpClient } from "./http.ts";
 import { LiveSocket } from "./live-socket.ts";
 import type { LiveStatus, RecordsEvent } from "./live-types.ts";
@@ -28,28 +29,11 @@ export function openCluster(address: string | undefined): Cluster {
     url,
     subscribe(topics, onRecords, { from, partitions, filter, onCaughtUp, onGap, onError = tellConsole } = {}) {
       const names = listOf(topics);
-      const { key, keyPrefix } = filter ?? {};
+      const wanted = filter && definedFields({ key: filter.key, key_prefix: filter.keyPrefix });
       const handle = subscribeWaiting(
         socket,
-        {
-          topics: names,
-          ...(from === undefined ? {} : { from }),
-          ...(partitions === undefined ? {} : { partitions }),
-          ...(filter === undefined
-            ? {}
-            : {
-                filter: {
-                  ...(key === undefined ? {} : { key }),
-                  ...(keyPrefix === undefined ? {} : { key_prefix: keyPrefix }),
-                },
-              }),
-        },
-        {
-          records: given(onRecords),
-          failed: onError,
-          ...(onGap === undefined ? {} : { gap: onGap }),
-          ...(onCaughtUp === undefined ? {} : { caughtUp: onCaughtUp }),
-        },
+        { topics: names, ...definedFields({ from, partitions, filter: wanted }) },
+        { records: given(onRecords), failed: onError, ...definedFields({ gap: onGap, caughtUp: onCaughtUp }) },
       );
       return {
         pause: () => handle.pause(),
@@ -60,12 +44,7 @@ export function openCluster(address: string | undefined): Cluster {
     },
     joinGroup(group, topics, onRecords, { member, from, onAssigned, onGap, onError = tellConsole } = {}) {
       const handle = socket.group(
-        {
-          group,
-          topics: listOf(topics),
-          ...(member === undefined ? {} : { member }),
-          ...(from === undefined ? {} : { from }),
-        },
+        { group, topics: listOf(topics), ...definedFields({ member, from }) },
         {
           records: given(onRecords),
           failed: onError,

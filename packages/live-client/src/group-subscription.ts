@@ -13,6 +13,7 @@ import {
   type SubId,
 } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
+import { definedFields } from "./defined-fields.ts";
 import type { GroupHandlers, GroupRequest } from "./live-types.ts";
 import type { SubscriptionLine } from "./subscription-line.ts";
 import { Subscription } from "./subscription.ts";
@@ -46,11 +47,7 @@ export class GroupSubscription extends Subscription {
     return {
       ...this.restart(id),
       group,
-      ...(member === undefined ? {} : { member }),
-      ...(assignor === undefined ? {} : { assignor }),
-      ...(commit === undefined ? {} : { commit }),
-      ...(from === undefined ? {} : { from }),
-      ...(graceMs === undefined ? {} : { grace_ms: graceMs }),
+      ...definedFields({ member, assignor, commit, from, grace_ms: graceMs }),
     };
   }
 

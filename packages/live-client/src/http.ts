@@ -28,6 +28,7 @@ import type {
   TopicList,
   WouldChangeConfig,
 } from "@vitrine/api";
+import { definedFields } from "./defined-fields.ts";
 import { noAnswer, ProblemError, problemOf } from "./problem-error.ts";
 
 export interface HttpClientOptions {
@@ -259,9 +260,11 @@ export class HttpClient {
     const type = options.contentType ?? (options.json === undefined ? undefined : "application/json");
     return {
       accept: options.accept ?? "application/json",
-      ...(type === undefined ? {} : { "content-type": type }),
-      ...(options.idempotencyKey === undefined ? {} : { "idempotency-key": options.idempotencyKey }),
-      ...(options.ifMatch === undefined ? {} : { "if-match": options.ifMatch }),
+      ...definedFields({
+        "content-type": type,
+        "idempotency-key": options.idempotencyKey,
+        "if-match": options.ifMatch,
+      }),
       ...(this.#options.token === undefined ? {} : { authorization: `Bearer ${this.#options.token}` }),
     };
   }

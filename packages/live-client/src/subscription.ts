@@ -1,5 +1,6 @@
 import type { Cursor, Problem, SubId } from "@vitrine/api";
 import { CreditAccount } from "./credit-account.ts";
+import { definedFields } from "./defined-fields.ts";
 import type { GroupHandlers, GroupRequest, RecordsHandlers, RecordsRequest } from "./live-types.ts";
 import { handlerFailed } from "./problem-error.ts";
 import type { SubscriptionLine } from "./subscription-line.ts";
@@ -52,11 +53,7 @@ export abstract class Subscription {
       id,
       topics: [...topics],
       credit: { ...this.#credit.window },
-      ...(isolation === undefined ? {} : { isolation }),
-      ...(maxWaitMs === undefined ? {} : { max_wait_ms: maxWaitMs }),
-      ...(preview === undefined ? {} : { preview }),
-      ...(valueFormat === undefined ? {} : { value_format: valueFormat }),
-      ...(filter === undefined ? {} : { filter }),
+      ...definedFields({ isolation, max_wait_ms: maxWaitMs, preview, value_format: valueFormat, filter }),
     };
   }
 

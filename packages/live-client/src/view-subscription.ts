@@ -1,4 +1,5 @@
 import type { ClientFrame, ServerFrame, SubId } from "@vitrine/api";
+import { definedFields } from "./defined-fields.ts";
 import type { ViewMessageFrame, WatchHandlers, WatchOptions } from "./live-types.ts";
 import { tellAll } from "./tell-all.ts";
 
@@ -26,13 +27,7 @@ export class ViewSubscription {
     this.#seq = 0;
     const from = this.#next ?? [...this.watchers.values()].find((options) => options.from !== undefined)?.from;
     for (const watcher of this.watchers.keys()) watcher.restart?.();
-    return {
-      t: "sub",
-      id,
-      view: this.view,
-      ...(this.hz === undefined ? {} : { hz: this.hz }),
-      ...(from === undefined ? {} : { from }),
-    };
+    return { t: "sub", id, view: this.view, ...definedFields({ hz: this.hz, from }) };
   }
 
   /** Gives a frame to those who watch; false: frames are missing, subscribe again. */

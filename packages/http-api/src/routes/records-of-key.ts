@@ -22,10 +22,7 @@ const OF_OTHER_READS = ["offset", "until", "wait", "follow", "clamp", "ids"] as 
 
 export const RecordsQuery = querySchema({
   ...ReadQuery.properties,
-  key: Type.String({
-    maxLength: 8_000,
-    description: "only records with this key, newest first unless `order` is set",
-  }),
+  key: Type.String({ maxLength: 8_000, description: "only records with this key, newest first unless `order` is set" }),
   order: Type.String({
     enum: ["newest", "oldest"],
     description: "with `key`: which end to start from; default newest",

@@ -32,10 +32,7 @@ const SearchQuery = querySchema({
     maxLength: 8_000,
     description: 'alice, "two words", value.total > 100 and not headers.region = eu',
   }),
-  key: Type.String({
-    maxLength: 8_000,
-    description: "only records with this key, located through the key index",
-  }),
+  key: Type.String({ maxLength: 8_000, description: "only records with this key, located through the key index" }),
   records: Type.String({
     maxLength: 50_000,
     description: "only these records, by partition and offset: 0:17,0:20-24,2:9",

@@ -78,10 +78,7 @@ export function defineClusterCommands(program: Command): void {
     .description("Show whether a cluster is running, and its addresses. Exits with 0 if it is ready, otherwise 1.")
     .option("--data-dir <dir>", "the cluster's data directory", "data")
     .option("--json", "print one JSON object")
-    .action(async (options) => {
-      const { status } = await import("../../status.ts");
-      status(options);
-    });
+    .action(async (options) => (await import("../../status.ts")).status(options));
 
   program
     .command("down")
@@ -89,10 +86,7 @@ export function defineClusterCommands(program: Command): void {
     .summary("stop a cluster and keep its data")
     .description("Shut a cluster down cleanly and wait until all its processes have exited. Its data is kept.")
     .option("--data-dir <dir>", "the cluster's data directory", "data")
-    .action(async (options) => {
-      const { down } = await import("../../status.ts");
-      await down(options);
-    });
+    .action(async (options) => (await import("../../status.ts")).down(options));
 
   program
     .command("exec")
@@ -108,10 +102,7 @@ export function defineClusterCommands(program: Command): void {
     .option("--port <p>", PORT, "0")
     .option("--topic <topic>", TOPIC, collect)
     .option("--init <file>", INIT)
-    .action(async (command, options) => {
-      const { exec } = await import("../../exec.ts");
-      await exec(command, options);
-    });
+    .action(async (command, options) => (await import("../../exec.ts")).exec(command, options));
 }
 
 function rejectArgument(program: Command, up: Command, word: string): void {

@@ -14,20 +14,14 @@ export function defineComponentCommands(program: Command): void {
     .option("--insecure", INSECURE)
     .option("--allowed-host <name>", ALLOWED_HOST, collect)
     .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
-    .action(async (servers, options) => {
-      const { runWorker } = await import("../../connect/run-worker.ts");
-      await runWorker(servers, options);
-    });
+    .action(async (servers, options) => (await import("../../connect/run-worker.ts")).runWorker(servers, options));
 
   program
     .command("broker")
     .summary("run one broker or controller")
     .description("Run one node as a broker, a controller or both, according to its configuration file.")
     .requiredOption("--config <file>", "JSON file of settings, using Kafka's setting names")
-    .action(async (options) => {
-      const { startNode } = await import("../../single-node.ts");
-      await startNode(options.config);
-    });
+    .action(async (options) => (await import("../../single-node.ts")).startNode(options.config));
 
   program
     .command("gateway")
@@ -42,8 +36,5 @@ export function defineComponentCommands(program: Command): void {
     .option("--allowed-host <name>", ALLOWED_HOST, collect)
     .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
     .option("--path-prefix <path>", PATH_PREFIX)
-    .action(async (options) => {
-      const { startGateway } = await import("../../single-gateway.ts");
-      await startGateway(options);
-    });
+    .action(async (options) => (await import("../../single-gateway.ts")).startGateway(options));
 }

@@ -39,10 +39,7 @@ export function defineOperationCommands(program: Command): void {
     .option("--allowed-host <name>", ALLOWED_HOST, collect)
     .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
     .option("--path-prefix <path>", PATH_PREFIX)
-    .action(async (clusters, options) => {
-      const { attach } = await import("../../attach.ts");
-      await attach(clusters, options);
-    });
+    .action(async (clusters, options) => (await import("../../attach.ts")).attach(clusters, options));
 
   program
     .command("backup")
@@ -55,10 +52,7 @@ export function defineOperationCommands(program: Command): void {
     .option("--data-dir <dir>", "data directory of the cluster to back up, running or stopped", "data")
     .option("--json", JSON_PROGRESS)
     .addHelpText("after", "\nExit codes: 0 the backup is complete, 1 it failed and its files were removed.")
-    .action(async (dir, options) => {
-      const { backup } = await import("../../backup/backup.ts");
-      await backup(dir, options);
-    });
+    .action(async (dir, options) => (await import("../../backup/backup.ts")).backup(dir, options));
 
   program
     .command("move")
@@ -76,10 +70,7 @@ export function defineOperationCommands(program: Command): void {
       "\nEach run continues the previous one. Exit codes: 0 the target matches the source, 1 it differs or the run\n" +
         "failed, 2 the source has newer records (stop its producers and run again).",
     )
-    .action(async (options) => {
-      const { move } = await import("../../move-command.ts");
-      await move(options);
-    });
+    .action(async (options) => (await import("../../move-command.ts")).move(options));
 
   withClusterOptions(
     program
@@ -96,8 +87,5 @@ export function defineOperationCommands(program: Command): void {
       "\nCtrl-C stops the scenario and restores the cluster.\nExit code 0 means that the scenario " +
         "completed and all replicas are in sync.",
     )
-    .action(async (scenario, options) => {
-      const { lab } = await import("../../lab.ts");
-      await lab(scenario, options);
-    });
+    .action(async (scenario, options) => (await import("../../lab.ts")).lab(scenario, options));
 }
