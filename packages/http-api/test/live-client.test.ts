@@ -283,11 +283,11 @@ describe("the client", () => {
   test("REST failures are typed problems", async () => {
     const server = await serve(new MemoryEngine());
     const http = new HttpClient({ baseUrl: server.url });
-    const failure = await http.topic("nothing").catch((error: unknown) => error);
+    const failure = await http.json("GET", "/topics/nothing").catch((error: unknown) => error);
     expect(failure).toBeInstanceOf(ProblemError);
     expect((failure as ProblemError).problem).toMatchObject({ status: 404, kafka_error: "UNKNOWN_TOPIC_OR_PARTITION" });
     await server.close();
-    const away = await http.cluster().catch((error: unknown) => error);
+    const away = await http.json("GET", "/cluster").catch((error: unknown) => error);
     expect((away as ProblemError).problem).toMatchObject({ type: "/problems/no-answer", side_effects: "none" });
   });
 });

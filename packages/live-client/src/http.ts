@@ -2,7 +2,6 @@ import type {
   AbortHangingReply,
   AbortTransactionReply,
   ActionList,
-  BrokerList,
   CancelledReassignments,
   ClusterReply,
   ConfigList,
@@ -25,7 +24,6 @@ import type {
   ResetOffsetsReply,
   ServedClusterList,
   TopicDetail,
-  TopicList,
   WouldChangeConfig,
 } from "@vitrine/api";
 import { definedFields } from "./defined-fields.ts";
@@ -103,10 +101,6 @@ export class HttpClient {
     return this.json("GET", "/clusters");
   }
 
-  cluster(): Promise<ClusterReply> {
-    return this.json("GET", "/cluster");
-  }
-
   /** Name and colour of the cluster, for everybody; null takes one away, what is left out stays. */
   labelCluster(body: LabelClusterBody): Promise<ClusterReply> {
     return this.json("PATCH", "/cluster", { json: body });
@@ -115,20 +109,6 @@ export class HttpClient {
   /** Who did what to the cluster, the latest first. */
   actions(query: CallOptions["query"] = {}): Promise<ActionList> {
     return this.json("GET", "/actions", { query });
-  }
-
-  brokers(): Promise<BrokerList> {
-    return this.json("GET", "/brokers");
-  }
-
-  topics(
-    query: { readonly prefix?: string; readonly internal?: boolean; readonly cursor?: string } = {},
-  ): Promise<TopicList> {
-    return this.json("GET", "/topics", { query });
-  }
-
-  topic(name: string): Promise<TopicDetail> {
-    return this.json("GET", `/topics/${encodeURIComponent(name)}`);
   }
 
   /** Leader epochs of partitions, each with where it began: the `last` ones. */

@@ -22,7 +22,6 @@ export const BrokerSummary = Type.Object({
 });
 export type BrokerSummary = Static<typeof BrokerSummary>;
 export const BrokerList = PageSchema(BrokerSummary);
-export type BrokerList = Static<typeof BrokerList>;
 
 /** Body of `PATCH /cluster`: what is left out stays. */
 export const LabelClusterBody = Type.Object(

@@ -108,7 +108,6 @@ export const CommittedOffset = Type.Object({
   leader_epoch: Nullable(Type.Integer()),
   metadata: Type.String(),
 });
-export type CommittedOffset = Static<typeof CommittedOffset>;
 
 export const GroupOffsetsReply = Type.Object({
   group: Type.String(),

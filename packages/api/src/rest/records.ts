@@ -37,7 +37,6 @@ export const RecordEnvelope = strictObject({
   value_b64: Type.Optional(Type.String()),
   tombstone: Type.Optional(Type.Boolean({ description: "true: a record with a null value, which deletes its key" })),
 });
-export type RecordEnvelope = Static<typeof RecordEnvelope>;
 
 /** The members an envelope may have; everything else is refused with a hint. */
 export const ENVELOPE_MEMBERS = Object.keys(RecordEnvelope.properties);

@@ -32,7 +32,6 @@ export type CreateTopicBody = Static<typeof CreateTopicBody>;
 
 /** Body of `PATCH /topics/{topic}`: the count may only grow. */
 export const PatchTopicBody = strictObject({ partitions: Type.Integer({ minimum: 1, maximum: 10_000 }) });
-export type PatchTopicBody = Static<typeof PatchTopicBody>;
 
 /** Body of `PATCH /topics/{topic}/config`: null takes a setting back to its default. */
 export const PatchConfigBody = Type.Record(Type.String(), Type.Union([SettingValue, Type.Null()]));
@@ -74,7 +73,6 @@ export const TopicSummary = Type.Object({
 });
 export type TopicSummary = Static<typeof TopicSummary>;
 export const TopicList = PageSchema(TopicSummary);
-export type TopicList = Static<typeof TopicList>;
 
 export const PartitionDetail = Type.Object({
   partition: PartitionSchema,
