@@ -22,11 +22,11 @@ const FETCH_BYTES = 256 * 1024;
 
 export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> {
   readonly id: SubId;
-  protected readonly frame: Frame;
-  protected readonly socket: RecordSocket;
-  protected readonly context: RequestContext;
+  readonly frame: Frame;
+  readonly socket: RecordSocket;
+  readonly context: RequestContext;
   /** By topic. */
-  protected readonly pumps = new Map<string, RecordPump>();
+  readonly pumps = new Map<string, RecordPump>();
   /** The remaining credit. With `auto` it is unlimited, and only socket backpressure applies. */
   readonly #credit: { records: number; bytes: number };
   #paused = false;
@@ -59,13 +59,13 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
     for (const pump of this.pumps.values()) pump.wake();
   }
 
-  protected openTail(options: Pick<TailOptions, "topic" | "partitions" | "start">): Promise<RecordTail> {
+  openTail(options: Pick<TailOptions, "topic" | "partitions" | "start">): Promise<RecordTail> {
     const isolation = this.frame.isolation ?? "committed";
     return openRecordTail(this.context, { ...options, isolation, fetchBytes: FETCH_BYTES });
   }
 
   /** Adds the topic's pump, which is not running yet. */
-  protected addPump(topic: string, tail: RecordTail, hooks: Pick<PumpHost, "maxRate" | "gen" | "moved" | "failed">) {
+  addPump(topic: string, tail: RecordTail, hooks: Pick<PumpHost, "maxRate" | "gen" | "moved" | "failed">) {
     const { frame, socket } = this;
     const credit = this.#credit;
     const pump = new RecordPump(tail, {
