@@ -223,8 +223,20 @@ export class MemoryEngine implements SharedEngine, MemoryState {
   }
 
   async #produce(request: ProduceRequest, options: CallOptions): Promise<unknown> {
-    const { name, partitionData } = request.topicData[0]!;
-    const { index, records } = partitionData[0]!;
+    const replies = await Promise.all(
+      request.topicData.flatMap(({ name, partitionData }) =>
+        partitionData.map(({ index, records }) => this.#producePartition(name, index, records, options)),
+      ),
+    );
+    const rows = replies.flatMap((reply) => ("responses" in reply ? reply.responses : []));
+    const responses = Array.from(Map.groupBy(rows, ({ name }) => name).values(), (ofTopic) => ({
+      ...ofTopic[0]!,
+      partitionResponses: ofTopic.flatMap((row) => row.partitionResponses),
+    }));
+    return replies.find((reply) => "lost" in reply) ?? newProduceResponse({ responses });
+  }
+
+  async #producePartition(name: string, index: number, records: Uint8Array | null, options: CallOptions) {
     const place = `${name}-${index}`;
     await Promise.race([this.holds.get(place), aborted(options.signal)]);
     if (options.signal?.aborted === true) return { lost: "timeout" };
