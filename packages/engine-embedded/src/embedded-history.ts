@@ -5,7 +5,7 @@ import type { DescribeConfigsRequest } from "@vitrine/protocol/types";
 import type { CallResult, Engine, ChangedSetting, ClusterHistory, ClusterStep, PastCluster } from "@vitrine/engine";
 import { ImageReader } from "./image-reader.ts";
 
-/** The one request that metadata alone can answer. */
+/** The one request that metadata alone can serve. */
 const DESCRIBE_CONFIGS = 32;
 
 export function embeddedHistory(broker: Broker): ClusterHistory {

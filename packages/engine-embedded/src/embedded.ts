@@ -77,7 +77,7 @@ class EmbeddedEngine implements SharedEngine {
   readonly #heardMs = new Map<NodeId, number>();
   readonly #waits = new QuotaWaits();
   readonly #noted: NotedActions;
-  #announced = false;
+  #isNotifyScheduled = false;
 
   constructor(options: EmbeddedEngineOptions) {
     this.#options = options;
@@ -89,9 +89,9 @@ class EmbeddedEngine implements SharedEngine {
     this.#reader = new ImageReader(() => options.broker.image, options.broker.config.properties);
     options.broker.onDelta(() => {
       options.clients?.setEndpoints(this.#clientEndpoints());
-      this.#announce();
+      this.#notify();
     });
-    options.broker.onQuorumChange(() => this.#announce());
+    options.broker.onQuorumChange(() => this.#notify());
   }
 
   topic(name: string): TopicInfo | undefined {
@@ -154,7 +154,7 @@ class EmbeddedEngine implements SharedEngine {
         if (!open) return;
         open = false;
         options.signal?.removeEventListener("abort", onAbort);
-        if (result.ok) this.#heard(apiKey, result.servedBy, result.body);
+        if (result.ok) this.#onResponse(apiKey, result.servedBy, result.body);
         resolve(result);
       };
       const onAbort = () => settle({ ok: false, reason: "timeout" });
@@ -191,7 +191,7 @@ class EmbeddedEngine implements SharedEngine {
     return { bytesPerSecond, waitMs: this.#waits.longestMs(of, this.#options.nowMs()) };
   }
 
-  #heard(apiKey: number, node: NodeId, body: unknown): void {
+  #onResponse(apiKey: number, node: NodeId, body: unknown): void {
     const nowMs = this.#options.nowMs();
     this.#heardMs.set(node, nowMs);
     const kind = QUOTA_KINDS.get(apiKey);
@@ -219,7 +219,7 @@ class EmbeddedEngine implements SharedEngine {
     const request: ApiRequest = { apiKey, apiVersion: -1, clientId: HTTP_CLIENT_ID, body };
     if (to === "controller") {
       const controllerId = this.#broker.controllerId;
-      const onResult = (result: ChannelResult) => settle(answered(result, controllerId));
+      const onResult = (result: ChannelResult) => settle(callResult(result, controllerId));
       this.#broker.callController(apiKey, body, timeoutMs, onResult, caller);
       return;
     }
@@ -242,15 +242,15 @@ class EmbeddedEngine implements SharedEngine {
     // A broker stops reading a throttled connection, so requests without records use another one.
     const isRecords = QUOTA_KINDS.has(apiKey) || clients === undefined;
     const lane: Lane = options.longPoll ? "poll" : isRecords ? "data" : "control";
-    network.request(node, lane, onBehalf(request, principal), timeoutMs, (result) => settle(answered(result, node)));
+    network.request(node, lane, onBehalf(request, principal), timeoutMs, (result) => settle(callResult(result, node)));
   }
 
   /** Listeners are notified once, after the turn that changed the metadata. */
-  #announce(): void {
-    if (this.#announced) return;
-    this.#announced = true;
+  #notify(): void {
+    if (this.#isNotifyScheduled) return;
+    this.#isNotifyScheduled = true;
     queueMicrotask(() => {
-      this.#announced = false;
+      this.#isNotifyScheduled = false;
       for (const listener of this.#listeners) this.#broker.errors.run("news", "a metadata listener", listener);
     });
   }
@@ -270,6 +270,6 @@ class EmbeddedEngine implements SharedEngine {
   }
 }
 
-function answered<Body>(result: PeerResult | ChannelResult, servedBy: NodeId): CallResult<Body> {
+function callResult<Body>(result: PeerResult | ChannelResult, servedBy: NodeId): CallResult<Body> {
   return result.ok ? { ok: true, body: result.body as Body, servedBy } : { ok: false, reason: result.reason };
 }

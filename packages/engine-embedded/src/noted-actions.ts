@@ -3,7 +3,7 @@ import { actionNote, type ActionNote, type Broker, type ChannelResult } from "@v
 import type { Caller } from "@vitrine/engine";
 
 const INCREMENTAL_ALTER_CONFIGS = 44;
-const ANSWER_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 const PAUSE_MS = 500;
 /** Long enough for a new controller to record that the previous one was stopped. */
 const ATTEMPTS = 20;
@@ -31,6 +31,6 @@ export class NotedActions {
       if (again) setTimeout(() => this.#send(caller, note, attempts - 1), PAUSE_MS).unref();
       else this.#waiting--;
     };
-    this.#broker.callController(INCREMENTAL_ALTER_CONFIGS, actionNote(note), ANSWER_MS, onResult, caller);
+    this.#broker.callController(INCREMENTAL_ALTER_CONFIGS, actionNote(note), TIMEOUT_MS, onResult, caller);
   }
 }
