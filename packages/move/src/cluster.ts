@@ -49,7 +49,7 @@ export interface GroupOffset {
 
 export interface Cluster {
   readonly id: string;
-  brokerCount(): number;
+  brokerCount(): Promise<number>;
   /** False during an outage. */
   isReachable(): boolean;
   /** Without the brokers' internal topics. */

@@ -55,8 +55,8 @@ export class KafkaCluster implements Cluster {
     this.#retries = { timeoutMs: RETRY_MS, backoffMs: BACKOFF_MS, signal };
   }
 
-  brokerCount(): number {
-    return this.#engine.brokers().length;
+  brokerCount(): Promise<number> {
+    return this.#admin.brokerCount();
   }
 
   isReachable(): boolean {

@@ -109,7 +109,7 @@ async function findOrCreateCopy(context: MoveContext, topic: Topic, replication:
   copy ??= await target.createTopic({
     name,
     partitions,
-    replication: replication ?? Math.min(topic.replication, target.brokerCount()),
+    replication: replication ?? Math.min(topic.replication, await target.brokerCount()),
     overrides: portableOverrides(topic),
   });
   if (copy.partitions > partitions)

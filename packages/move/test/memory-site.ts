@@ -65,7 +65,7 @@ export class MemorySite implements Site {
     return {
       id: this.#id,
       [Symbol.dispose]() {},
-      brokerCount: () => 1,
+      brokerCount: () => Promise.resolve(1),
       isReachable: () => true,
       topicNames: () => Promise.resolve([...this.#topics.keys()]),
       topic: async (name) => this.#topic(name),

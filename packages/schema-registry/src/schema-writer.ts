@@ -130,15 +130,16 @@ export class SchemaWriter {
     }
   }
 
+  async #createTopic(): Promise<TopicInfo> {
+    const admin = new Admin(this.#engine);
+    // Brokers that are down count too, because a topic keeps its replication factor.
+    const replicationFactor = Math.min(REPLICAS_MAX, await admin.brokerCount());
+    const configs = { [CLEANUP_POLICY]: KEPT };
+    return admin.ensureTopic({ name: SCHEMAS_TOPIC, partitions: 1, replicationFactor, configs });
+  }
+
   async #topic(): Promise<TopicInfo> {
-    const engine = this.#engine;
-    const topic = await new Admin(engine).ensureTopic({
-      name: SCHEMAS_TOPIC,
-      partitions: 1,
-      // Also on those that are down now: a topic keeps the replicas that it was made with.
-      replicationFactor: Math.min(REPLICAS_MAX, engine.brokers().length),
-      configs: { [CLEANUP_POLICY]: KEPT },
-    });
+    const topic = this.#engine.topic(SCHEMAS_TOPIC) ?? (await this.#createTopic());
     const policy = topic.config.get(CLEANUP_POLICY) ?? (await this.#policyInEffect());
     if (policy === KEPT) return topic;
     return fail(

@@ -22,7 +22,7 @@ export async function ensureRemoteTopic(
     await new Admin(engine).ensureTopic({
       name,
       partitions,
-      replicationFactor: Math.min(replicationFactor, engine.brokers().length),
+      replicationFactor: Math.min(replicationFactor, await new Admin(engine).brokerCount()),
       configs: Object.fromEntries(copied),
     });
   } else if (known.partitions.length < partitions) await new Admin(engine).createPartitions(name, partitions);

@@ -36,6 +36,12 @@ export class Admin {
     return awaitMetadata(this.engine, isVisible, names);
   }
 
+  /** Includes brokers that are down. Before Kafka 4.0, only the replicas of all topics reveal those. */
+  async brokerCount(): Promise<number> {
+    await this.engine.loadTopics?.(null);
+    return this.engine.brokers().length;
+  }
+
   /** A broker's current error code for the topic, bypassing the cached metadata. "NONE" means that it exists. */
   topicError(name: string) {
     return topics.topicError(this.engine, name);
