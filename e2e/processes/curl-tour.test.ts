@@ -39,7 +39,7 @@ test("every curl line that people are shown works with curl 7.68, as Ubuntu 20.0
   const pages = readdirSync(join(ROOT, "apps/docs"))
     .filter((name) => name.endsWith(".md"))
     .map((name) => `apps/docs/${name}`);
-  const texts = ["README.md", ...pages, "apps/cluster/src/summary.ts"].map((path) =>
+  const texts = ["README.md", ...pages, "apps/cluster/src/up/summary.ts"].map((path) =>
     readFileSync(join(ROOT, path), "utf8"),
   );
   texts.push((await cluster.json<{ try: string[] }>("/v1")).try.join("\n"));

@@ -1,4 +1,4 @@
-import { prepareConsole } from "../../apps/cluster/src/console-build.ts";
+import { prepareConsole } from "../../apps/cluster/src/up/console-build.ts";
 import { INSTALLATION } from "../../apps/cluster/src/installation.ts";
 
 /** Global setup. Otherwise each cluster builds the console in the background and serves an old one meanwhile. */

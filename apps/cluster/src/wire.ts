@@ -16,14 +16,14 @@ import { ClusterLab } from "@vitrine/lab";
 import { MemoryLogStore } from "@vitrine/log";
 import { GATEWAY_SPEAKS } from "@vitrine/protocol/types";
 import type { ProcessControl } from "@vitrine/operations";
-import { type AttachedCluster, engineOptions, serveAttached } from "./attached-cluster.ts";
-import { OWN_COLOUR, OWN_NAME } from "./attached-specs.ts";
-import type { GatewayStart } from "./control-messages.ts";
+import { type AttachedCluster, engineOptions, serveAttached } from "./attach/attached-cluster.ts";
+import { OWN_COLOUR, OWN_NAME } from "./attach/attached-specs.ts";
+import type { GatewayStart } from "./supervisor/control-messages.ts";
 import { resetHook } from "./init/init-hooks.ts";
 import { INSTALLATION } from "./installation.ts";
-import { hostPort, reachable } from "./layout.ts";
+import { hostPort, reachable } from "./layout/layout.ts";
 import { ClusterList } from "./served-clusters.ts";
-import { acceptedHosts } from "./up-options.ts";
+import { acceptedHosts } from "./up/up-options.ts";
 
 export interface RunningGateway {
   readonly url: string;

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { errorMessageOf } from "../../../packages/core/src/error-message.ts";
 import { type Outcome, refused } from "../../cluster/src/outcome.ts";
-import { type ReadyEvent, untilReady } from "../../cluster/src/up-events.ts";
+import { type ReadyEvent, untilReady } from "../../cluster/src/up/up-events.ts";
 import type { VitrineInit } from "./init-types.ts";
 import { findSupportedNode } from "./runtime/newer-node.ts";
 

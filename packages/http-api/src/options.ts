@@ -6,10 +6,10 @@ import type { Cluster, Engine } from "@vitrine/engine";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 import type { Lab, ProcessControl } from "@vitrine/operations";
-import type { BrokerReading } from "./broker-metrics.ts";
+import type { BrokerReading } from "./metrics/broker-metrics.ts";
 import type { MemberRoom } from "./groups/member-sessions.ts";
 import type { ServedClusters } from "./clusters/pass-on.ts";
-import type { ControlGuard, GuardOptions } from "./control-guard.ts";
+import type { ControlGuard, GuardOptions } from "./access/control-guard.ts";
 import type { SchemaValues } from "./schemas/schema-values.ts";
 import type { RecordFollower } from "./trace/record-follower.ts";
 

@@ -4,14 +4,14 @@ import { httpProblem } from "@vitrine/api";
 import { createServer } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
 import { afterReply, cutBody } from "./body/read-body.ts";
-import { problemText, sendProblem } from "./error-reply.ts";
-import { toProblem } from "./to-problem.ts";
+import { problemText, sendProblem } from "./errors/error-reply.ts";
+import { toProblem } from "./errors/to-problem.ts";
 import type { HttpApiOptions } from "./options.ts";
-import { withoutPrefix } from "./path-prefix.ts";
+import { withoutPrefix } from "./http/path-prefix.ts";
 import { httpApi } from "./plugin.ts";
-import { parseQueryString } from "./query-string.ts";
-import { requestId } from "./request-id.ts";
-import { isUpgrade } from "./upgrade.ts";
+import { parseQueryString } from "./http/query-string.ts";
+import { requestId } from "./http/request-id.ts";
+import { isUpgrade } from "./http/upgrade.ts";
 
 /** Creates a server with the HTTP API registered. It is not listening yet. */
 export async function createHttpServer(options: HttpApiOptions): Promise<FastifyInstance> {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { withoutPrefix } from "../src/path-prefix.ts";
+import { withoutPrefix } from "../src/http/path-prefix.ts";
 import { serve, TOKEN } from "./harness.ts";
 
 test.each([

@@ -6,10 +6,10 @@ import { chmodSync, mkdirSync, readdirSync, rmSync, statfsSync, statSync, writeF
 import { dirname, join } from "node:path";
 import { FREE_BYTES_MIN } from "@vitrine/log";
 import { syncDirectory } from "@vitrine/log-sqlite/backup";
-import { type ClusterFile, INCOMPLETE_BACKUP } from "../cluster-file.ts";
-import { makeDirectory, removeEmpty } from "../data-directory.ts";
+import { type ClusterFile, INCOMPLETE_BACKUP } from "../data-directory/cluster-file.ts";
+import { makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";
 import { errorCodeOf } from "../outcome.ts";
-import { createWhole, writeWhole } from "../whole-file.ts";
+import { createWhole, writeWhole } from "../data-directory/whole-file.ts";
 
 /** For people who list the directory. */
 const NOTICE_FILE = "BACKUP-INCOMPLETE";

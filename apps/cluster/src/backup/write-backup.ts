@@ -3,8 +3,8 @@ import { randomBytes } from "node:crypto";
 import { copyFileSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type ConsistentCut, takeConsistentCut } from "@vitrine/log-sqlite/backup";
-import { type ClusterFile, parseClusterFile } from "../cluster-file.ts";
-import { isAbandoned, readLock } from "../cluster-lock.ts";
+import { type ClusterFile, parseClusterFile } from "../data-directory/cluster-file.ts";
+import { isAbandoned, readLock } from "../data-directory/cluster-lock.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { BackupTarget } from "./backup-target.ts";
 

@@ -1,6 +1,6 @@
 /** Finds the HTTP address and token of the cluster that a command should use. */
 import { resolve } from "node:path";
-import { askLock, livingOf, readLock } from "../cluster-lock.ts";
+import { askLock, livingOf, readLock } from "../data-directory/cluster-lock.ts";
 import { commandFor } from "../command-name.ts";
 import { type Outcome, refused } from "../outcome.ts";
 

@@ -1,6 +1,6 @@
 /** `vitrine open`: prints a new console sign-in link, and opens it when run in a terminal. */
 import { spawn } from "node:child_process";
-import { consoleUrl } from "../summary.ts";
+import { consoleUrl } from "../up/summary.ts";
 import type { ClusterApi } from "./cluster-api.ts";
 import { type CommonOptions, print, warn } from "./run-command.ts";
 

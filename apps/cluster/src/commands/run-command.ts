@@ -1,7 +1,7 @@
 /** Runs a data command: locates the cluster, provides output and interruption, and turns errors into exit codes. */
 import { constants } from "node:os";
 import { errorCodeOf } from "../outcome.ts";
-import { onPackageManagerGone } from "../package-manager.ts";
+import { onPackageManagerGone } from "../up/package-manager.ts";
 import { ClusterApi } from "./cluster-api.ts";
 import { CommandError, EXIT } from "./command-error.ts";
 import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";

@@ -3,12 +3,12 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { clientPropertiesOf } from "@vitrine/engine-kafka";
-import { parseServers } from "../attached-specs.ts";
-import { endWith } from "../end-with.ts";
-import { hostPort, reachable } from "../layout.ts";
+import { parseServers } from "../attach/attached-specs.ts";
+import { endWith } from "../up/end-with.ts";
+import { hostPort, reachable } from "../layout/layout.ts";
 import { errorCodeOf, failCommand } from "../outcome.ts";
-import { parsePort, portSentence } from "../ports.ts";
-import { acceptedHosts, isLoopback, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up-options.ts";
+import { parsePort, portSentence } from "../layout/ports.ts";
+import { acceptedHosts, isLoopback, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
 import { openConnect } from "./open-connect.ts";
 import { readWorkerProperties } from "./worker-properties.ts";
 

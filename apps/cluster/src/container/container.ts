@@ -2,9 +2,9 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { objectOf } from "@vitrine/core";
-import { createProgress } from "../progress.ts";
-import type { RawUpOptions } from "../up-options.ts";
-import { up } from "../up.ts";
+import { createProgress } from "../up/progress.ts";
+import type { RawUpOptions } from "../up/up-options.ts";
+import { up } from "../up/up.ts";
 import { planContainer } from "./container-plan.ts";
 import { readImageSettings } from "./image-settings.ts";
 import { lockVolume } from "./volume-lock.ts";

@@ -1,5 +1,5 @@
 /** `vitrine container --health-check`: exits with 0 if the container's broker and gateway are ready, otherwise 1. */
-import { livingOf, readLock } from "../cluster-lock.ts";
+import { livingOf, readLock } from "../data-directory/cluster-lock.ts";
 import { dataDirOf, readImageSettings } from "./image-settings.ts";
 
 const TIMEOUT_MS = 3_000;

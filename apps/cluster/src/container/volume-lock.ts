@@ -5,7 +5,7 @@
 import { accessSync, constants } from "node:fs";
 import { resolve } from "node:path";
 import { isDirectoryLocked, tryLockDirectory } from "@vitrine/log-sqlite/lock";
-import { attempt, makeDirectory, nodeDirectories } from "../data-directory.ts";
+import { attempt, makeDirectory, nodeDirectories } from "../data-directory/data-directory.ts";
 import { type Outcome, refused } from "../outcome.ts";
 
 /** Without a wait, two containers that start at the same moment could both be refused. */

@@ -13,7 +13,7 @@ import { type ClusterApi, retrying, topicPath } from "../commands/cluster-api.ts
 import { CommandError } from "../commands/command-error.ts";
 import { errorMessageOf } from "@vitrine/core";
 import { errorCodeOf } from "../outcome.ts";
-import { removeFile, writeWhole } from "../whole-file.ts";
+import { removeFile, writeWhole } from "../data-directory/whole-file.ts";
 import type { DeclaredTopic, SeedRecord } from "./declared-state.ts";
 import { LocatedError, located } from "./located-error.ts";
 import { type EncodedSeed, remainingBatches, type SeedProgress, startingPoint } from "./seed-plan.ts";

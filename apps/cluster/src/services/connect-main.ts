@@ -1,5 +1,5 @@
 /** Entry point of the Kafka Connect service process. The parent process specifies the cluster. */
-import { readProperties } from "../attached-specs.ts";
+import { readProperties } from "../attach/attached-specs.ts";
 import { openConnect } from "../connect/open-connect.ts";
 import { readWorkerProperties } from "../connect/worker-properties.ts";
 import { runService } from "./run-service.ts";

@@ -1,11 +1,11 @@
 /** Opens the cluster's services, each on the port that its clients expect. An unused service costs only a socket. */
 import { join } from "node:path";
 import type { KafkaAddress } from "@vitrine/engine-kafka";
-import { childEnv } from "../child-env.ts";
+import { childEnv } from "../supervisor/child-env.ts";
 import { readWorkerProperties } from "../connect/worker-properties.ts";
-import { hostPort, reachable } from "../layout.ts";
-import { portSentence } from "../ports.ts";
-import { acceptedHosts, type HttpAccessOptions } from "../up-options.ts";
+import { hostPort, reachable } from "../layout/layout.ts";
+import { portSentence } from "../layout/ports.ts";
+import { acceptedHosts, type HttpAccessOptions } from "../up/up-options.ts";
 import { ServicePort } from "./service-port.ts";
 import type { ServicePlan } from "./service-process.ts";
 

@@ -6,7 +6,7 @@ import { VERSION } from "@vitrine/core";
 import { openKafkaEngine } from "@vitrine/engine-kafka";
 import { SchemaRegistry } from "@vitrine/schema-registry";
 import { createRegistryServer } from "@vitrine/schema-registry/rest";
-import { readProperties } from "../attached-specs.ts";
+import { readProperties } from "../attach/attached-specs.ts";
 import { runService } from "./run-service.ts";
 
 runService(async ({ bootstrap, commandConfig, access, readOnly = false }) => {

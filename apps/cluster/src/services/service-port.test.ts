@@ -1,6 +1,6 @@
 import { Agent, request } from "node:http";
 import { afterEach, expect, test } from "vitest";
-import { isAlive } from "../process-identity.ts";
+import { isAlive } from "../supervisor/process-identity.ts";
 import { ServicePort } from "./service-port.ts";
 
 const ports: ServicePort[] = [];

@@ -3,7 +3,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, mkdirSync, openSync } from "node:fs";
 import type { Socket } from "node:net";
 import { dirname } from "node:path";
-import { heapFlags } from "../heap-flags.ts";
+import { heapFlags } from "../supervisor/heap-flags.ts";
 import type { FromService, ServiceStart, ToService } from "./service-messages.ts";
 
 /** Connections that wait for a process that is loading; more are refused. */

@@ -4,7 +4,7 @@
  */
 import { globSync } from "node:fs";
 import { join, relative } from "node:path";
-import { onPackageManagerGone } from "../../../cluster/src/package-manager.ts";
+import { onPackageManagerGone } from "../../../cluster/src/up/package-manager.ts";
 import { ROOT } from "../root.ts";
 import { startConsoleServer } from "./console-server.ts";
 import { DevCluster } from "./dev-cluster.ts";

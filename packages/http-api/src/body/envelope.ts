@@ -7,7 +7,7 @@ import type { FieldError } from "@vitrine/api";
 import type { NewRecord } from "@vitrine/kafka-client";
 import { closest } from "@vitrine/core";
 import { ProblemError } from "@vitrine/operations";
-import { parseDateMs } from "../parse-date.ts";
+import { parseDateMs } from "../http/parse-date.ts";
 import {
   JsonSyntaxError,
   decodeBytes,

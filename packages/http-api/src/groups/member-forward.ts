@@ -6,7 +6,7 @@ import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { BrokerInfo, Engine } from "@vitrine/engine";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { ProblemError } from "@vitrine/operations";
-import { NoAnswer, passOn } from "../pass-on.ts";
+import { NoAnswer, passOn } from "../http/pass-on.ts";
 
 /** Set on what was passed on already. */
 export const HOP = "vitrine-hop";

@@ -4,10 +4,10 @@ import type { ClusterHistory, ClusterMoment, Engine, PastCluster, TopicInfo } fr
 import Type from "typebox";
 import { checkName, findTopic } from "@vitrine/kafka-client";
 import { refuse, rejectAs, rejectRequest } from "@vitrine/operations";
-import { refuseWhereAttached } from "../attached.ts";
+import { refuseWhereAttached } from "../access/attached.ts";
 import type { RequestContext } from "../options.ts";
-import { parseDateMs } from "../parse-date.ts";
-import { durationMs, rejectParameter } from "../query.ts";
+import { parseDateMs } from "../http/parse-date.ts";
+import { durationMs, rejectParameter } from "../http/query.ts";
 
 export const AtQuery = {
   at: Type.Optional(

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { type Principal, principalText } from "@vitrine/core";
 import Type from "typebox";
 import { producerIdOf, type CallerIdentity } from "@vitrine/kafka-client";
-import { rejectParameter } from "../query.ts";
+import { rejectParameter } from "../http/query.ts";
 
 /** For the schemas of the routes that take them. */
 export const WriteIdentityHeaders = Type.Object({

@@ -5,7 +5,7 @@
  */
 import type { Problem } from "@vitrine/api";
 import { Latch } from "../latch.ts";
-import type { StreamReply } from "../stream-reply.ts";
+import type { StreamReply } from "../http/stream-reply.ts";
 import { ReceiptSums } from "./receipt-sums.ts";
 import type { Place, ReceiptSink } from "./receipts.ts";
 

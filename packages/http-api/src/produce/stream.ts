@@ -9,7 +9,7 @@ import { discardRest } from "@vitrine/http-server";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Problem } from "@vitrine/api";
 import type { RequestContext } from "../options.ts";
-import { StreamReply } from "../stream-reply.ts";
+import { StreamReply } from "../http/stream-reply.ts";
 import type { Producer } from "@vitrine/kafka-client";
 import { ProblemError } from "@vitrine/operations";
 import { ReceiptLines } from "./receipt-lines.ts";

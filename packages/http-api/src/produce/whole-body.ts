@@ -10,7 +10,7 @@ import type { Envelope } from "../body/envelope.ts";
 import { type CallerIdentity, recordCheck } from "@vitrine/kafka-client";
 import type { Acks, Failure, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
 import { ProblemError, problemOf } from "@vitrine/operations";
-import { rejectParameter } from "../query.ts";
+import { rejectParameter } from "../http/query.ts";
 import { partitionFor } from "./write-options.ts";
 import type { WriteOptions } from "./write-options.ts";
 

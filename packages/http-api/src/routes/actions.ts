@@ -5,7 +5,7 @@ import { ACTION_TYPES } from "@vitrine/core";
 import type { Action } from "@vitrine/core";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
-import { querySchema } from "../query.ts";
+import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";

@@ -8,7 +8,7 @@ import { rejectAs } from "@vitrine/operations";
 import Type from "typebox";
 import type { RequestContext } from "../options.ts";
 import { AtQuery, clusterAt, contextAt, contextOf } from "../past/cluster-at.ts";
-import { querySchema } from "../query.ts";
+import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";

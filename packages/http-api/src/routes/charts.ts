@@ -6,8 +6,8 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { type ChartRow, CLUSTER_SERIES, GROUP_SERIES, MINUTE_MS, TOPIC_SERIES } from "@vitrine/live";
 import { rejectRequest } from "@vitrine/operations";
-import { negotiate } from "../negotiation.ts";
-import { DURATION, durationMs, querySchema } from "../query.ts";
+import { negotiate } from "../http/negotiation.ts";
+import { DURATION, durationMs, querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { InTypes, replies, TopicParams } from "./schemas.ts";
 

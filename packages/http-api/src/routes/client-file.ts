@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 import type { FastifyInstance } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import { refuse } from "@vitrine/operations";
-import { isNotModified } from "../etag.ts";
+import { isNotModified } from "../http/etag.ts";
 
 /** Serves the built file; it is read once, for a process outlives no build of its own. */
 export function clientFileRoute(app: FastifyInstance, path: string): void {

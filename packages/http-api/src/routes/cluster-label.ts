@@ -2,7 +2,7 @@
 import { ClusterReply, LabelClusterBody, httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import { refuse } from "@vitrine/operations";
-import { refuseWhereAttached } from "../attached.ts";
+import { refuseWhereAttached } from "../access/attached.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { addRoute } from "./add-route.ts";

@@ -7,7 +7,7 @@ import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { readClusterPath } from "../clusters/cluster-path.ts";
 import type { RouteOptions, HttpContext } from "../options.ts";
-import { querySchema } from "../query.ts";
+import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";
 import { replies } from "./schemas.ts";

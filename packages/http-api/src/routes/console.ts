@@ -11,11 +11,10 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import Type from "typebox";
-import { sendProblem } from "../error-reply.ts";
-import type { RouteTable } from "../error-reply.ts";
-import { isNotModified } from "../etag.ts";
+import { sendProblem, type RouteTable } from "../errors/error-reply.ts";
+import { isNotModified } from "../http/etag.ts";
 import type { RouteOptions, HttpContext } from "../options.ts";
-import { querySchema } from "../query.ts";
+import { querySchema } from "../http/query.ts";
 import { indexDocument } from "./index-document.ts";
 
 const TYPES = new Map(

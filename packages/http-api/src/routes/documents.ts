@@ -9,7 +9,7 @@ import Type from "typebox";
 import { apiPage } from "../docs/api-page.ts";
 import { QUERY_CHARS_MAX } from "../docs/html.ts";
 import type { Manual } from "../docs/manual.ts";
-import { openApiText } from "../openapi.ts";
+import { openApiText } from "../docs/openapi.ts";
 import type { RouteOptions } from "../options.ts";
 
 const hidden = { schema: { hide: true } };

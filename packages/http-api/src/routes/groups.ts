@@ -30,12 +30,12 @@ import {
   resetOffsets,
   withSideEffects,
 } from "@vitrine/operations";
-import { isNotModified } from "../etag.ts";
+import { isNotModified } from "../http/etag.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";
 import { resetTarget } from "../groups/reset-target.ts";
-import { checkIfMatch, IfMatchHeaders, tagOf } from "../if-match.ts";
+import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import type { HttpContext } from "../options.ts";
-import { querySchema } from "../query.ts";
+import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
 import { bodies, DryRunQuery, replies } from "./schemas.ts";

@@ -2,10 +2,10 @@
 import type { Engine } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
-import { isCatchingUp } from "../catching-up.ts";
-import { visibleSeries } from "../metrics.ts";
+import { isCatchingUp } from "../access/catching-up.ts";
+import { visibleSeries } from "../metrics/metrics.ts";
 import type { HealthCheck, RouteOptions, HttpContext } from "../options.ts";
-import { querySchema } from "../query.ts";
+import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { InTypes, replies } from "./schemas.ts";
 

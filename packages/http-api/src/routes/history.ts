@@ -4,7 +4,7 @@ import type { ClusterMoment } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { stepEvents } from "../past/step-events.ts";
-import { querySchema } from "../query.ts";
+import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { replies } from "./schemas.ts";
 

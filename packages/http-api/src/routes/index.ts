@@ -1,11 +1,11 @@
 /** Registers all routes of this package: those served at both `/` and `/v1`, and those served at one path only. */
 import type { FastifyInstance } from "fastify";
 import type { RouteOptions, HttpContext } from "../options.ts";
-import type { TailGate } from "../tail-gate.ts";
+import type { TailGate } from "../read/tail-gate.ts";
 import { actionRoutes } from "./actions.ts";
 import { brokerRoutes } from "./brokers.ts";
-import { refuseUnattached } from "../attached.ts";
-import { afterCatchingUp } from "../catching-up.ts";
+import { refuseUnattached } from "../access/attached.ts";
+import { afterCatchingUp } from "../access/catching-up.ts";
 import { clusterListRoutes } from "./clusters.ts";
 import { clusterLabelRoutes } from "./cluster-label.ts";
 import { configRoutes } from "./config.ts";

@@ -8,7 +8,7 @@ import type { PreflightNode, PreflightReport, PreflightTopic, ProcessRow, Proces
 import type { Engine } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { afterCatchingUp } from "../catching-up.ts";
+import { afterCatchingUp } from "../access/catching-up.ts";
 import { Admin } from "@vitrine/kafka-client";
 import { closest } from "@vitrine/core";
 import { type ProcessControl, type ProcessResult, refuse, rejectRequest } from "@vitrine/operations";

@@ -14,7 +14,7 @@ import { readJson } from "../body/read-json.ts";
 import { fail, noPartition, findTopic } from "@vitrine/kafka-client";
 import { rejectAs } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
-import { querySchema } from "../query.ts";
+import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { bodies, DryRunQuery, replies } from "./schemas.ts";
 

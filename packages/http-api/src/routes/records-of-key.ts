@@ -7,7 +7,7 @@ import type { Static } from "typebox";
 import { fail, unreadable } from "@vitrine/kafka-client";
 import { type FoundRecord, TopicSearch } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
-import { querySchema, rejectParameter } from "../query.ts";
+import { querySchema, rejectParameter } from "../http/query.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord, wireRecord } from "../read/record-json.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";

@@ -2,7 +2,7 @@
 import { ProblemSchema } from "@vitrine/api";
 import Type from "typebox";
 import type { TSchema } from "typebox";
-import { querySchema } from "../query.ts";
+import { querySchema } from "../http/query.ts";
 
 export const TopicParams = Type.Object({ topic: Type.String({ description: "topic name" }) });
 export const PartitionParams = Type.Object({

@@ -12,7 +12,7 @@ import type { MediaType } from "../body/media-type.ts";
 import { textLine } from "../body/not-utf8.ts";
 import type { StreamSource } from "../produce/stream-run.ts";
 import type { ValuesQuery, WriteOptions } from "../produce/write-options.ts";
-import { rejectParameter } from "../query.ts";
+import { rejectParameter } from "../http/query.ts";
 
 const NDJSON = new Set(["application/x-ndjson", "application/jsonl", "application/ndjson", "application/x-jsonlines"]);
 const SEQUENCES = new Set(["application/json-seq"]);

@@ -10,7 +10,7 @@ import { leaderEpochs, logBounds, putTopic, rejectAs, withSideEffects } from "@v
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
-import { querySchema } from "../query.ts";
+import { querySchema } from "../http/query.ts";
 import { listedPartitions } from "../read/read-options.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page } from "./page.ts";

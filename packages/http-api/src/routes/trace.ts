@@ -8,10 +8,10 @@ import { fail, unreadable, noPartition, findTopic } from "@vitrine/kafka-client"
 import { refuse, rejectRequest } from "@vitrine/operations";
 import { HOP, passToBroker } from "../groups/member-forward.ts";
 import type { RouteOptions, RequestContext } from "../options.ts";
-import { credentialsOf } from "../pass-on.ts";
-import { DURATION, durationMs, querySchema } from "../query.ts";
-import { StreamReply } from "../stream-reply.ts";
-import type { TailGate } from "../tail-gate.ts";
+import { credentialsOf } from "../http/pass-on.ts";
+import { DURATION, durationMs, querySchema } from "../http/query.ts";
+import { StreamReply } from "../http/stream-reply.ts";
+import type { TailGate } from "../read/tail-gate.ts";
 import type { CommitLine } from "../trace/commit-lines.ts";
 import type { RecordFollower } from "../trace/record-follower.ts";
 import { beginTrace, tellTrace } from "../trace/record-trace.ts";

@@ -22,7 +22,7 @@ import {
   transactionOf,
   withPositions,
 } from "@vitrine/operations";
-import { querySchema } from "../query.ts";
+import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
 import { DryRunQuery, PartitionParams, replies } from "./schemas.ts";

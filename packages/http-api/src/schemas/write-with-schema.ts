@@ -8,7 +8,7 @@ import type { Envelope } from "../body/envelope.ts";
 import type { RequestContext } from "../options.ts";
 import type { StreamSource } from "../produce/stream-run.ts";
 import type { ValuesQuery } from "../produce/write-options.ts";
-import { rejectParameter } from "../query.ts";
+import { rejectParameter } from "../http/query.ts";
 import type { Encoded, RecordPart, SchemaValues, ValueWriter, WriterOptions } from "./schema-values.ts";
 
 type Given = Pick<Envelope, "record" | "keyJson">;

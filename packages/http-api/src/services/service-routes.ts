@@ -7,7 +7,7 @@ import { ownValue } from "@vitrine/core";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
-import { NoAnswer, passOn } from "../pass-on.ts";
+import { NoAnswer, passOn } from "../http/pass-on.ts";
 
 /** Name to address; null: its port could not be had. */
 export type ServiceAddresses = Readonly<Partial<Record<string, string | null>>>;

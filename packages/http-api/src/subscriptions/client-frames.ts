@@ -1,7 +1,7 @@
 import { CLIENT_FRAMES, type ClientFrame, type FieldError, httpProblem, type Problem } from "@vitrine/api";
 import { Compile, type Validator } from "typebox/compile";
 import { closest } from "@vitrine/core";
-import { nameChoices } from "../schema-faults.ts";
+import { nameChoices } from "../errors/schema-faults.ts";
 
 /** A frame as it came in, or why it is none. */
 export type ReadFrame =

@@ -4,7 +4,7 @@
  */
 import { type ClientFrame, parseView, type SubId } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
-import { isCatchingUp, needsMetadata } from "../catching-up.ts";
+import { isCatchingUp, needsMetadata } from "../access/catching-up.ts";
 
 export const DEFERRED_FRAMES_MAX = 1_000;
 

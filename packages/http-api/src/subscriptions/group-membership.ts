@@ -7,7 +7,7 @@ import { kafkaProblem, type Problem, type SubGroupFrame } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
 import { Consumer, type Failure, KafkaError, type OffsetToCommit, type TopicPosition } from "@vitrine/kafka-client";
-import { toProblem } from "../to-problem.ts";
+import { toProblem } from "../errors/to-problem.ts";
 
 /** The subscription that a membership serves. */
 export interface GroupListener {

@@ -11,7 +11,7 @@ import { problemOf, refuse } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import type { GroupListener, GroupMembership } from "./group-membership.ts";
 
-import { toProblem } from "../to-problem.ts";
+import { toProblem } from "../errors/to-problem.ts";
 import { RecordFlow, type RecordSocket } from "./record-flow.ts";
 import { invalidFrame } from "./subscription-problems.ts";
 

@@ -1,6 +1,6 @@
 import { lagOf, type Position } from "@vitrine/core";
 import { formatCursor, formatPosition, type Problem, type SubId } from "@vitrine/api";
-import { toProblem } from "../to-problem.ts";
+import { toProblem } from "../errors/to-problem.ts";
 import type { RecordTail, TailEvent, TailStart } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
 import type { RecordDecoder } from "../schemas/decoded-records.ts";

@@ -17,8 +17,8 @@ import {
 } from "@vitrine/api";
 import type { Principal } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { toProblem } from "../to-problem.ts";
-import { readOnlyProblem } from "../read-only.ts";
+import { toProblem } from "../errors/to-problem.ts";
+import { readOnlyProblem } from "../access/read-only.ts";
 import type { LiveViews, ViewMessage, ViewSubscription } from "@vitrine/live";
 import type { RequestContext } from "../options.ts";
 import type { GroupMemberships } from "./group-memberships.ts";

@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { type ClientFrame, CLOSE, type Problem, type SubId, WS_LIMITS } from "@vitrine/api";
 import { unreachable } from "@vitrine/core";
 import type { WebSocket } from "ws";
-import { toProblem } from "../to-problem.ts";
+import { toProblem } from "../errors/to-problem.ts";
 import { parseMessage, readFrame } from "./client-frames.ts";
 import { DEFERRED_FRAMES_MAX, DeferredFrames } from "./deferred-frames.ts";
 import {

@@ -1,6 +1,6 @@
 import { httpProblem, parseCursor, type Problem } from "@vitrine/api";
 import type { TailStart } from "@vitrine/kafka-client";
-import { parseDateMs } from "../parse-date.ts";
+import { parseDateMs } from "../http/parse-date.ts";
 
 /** Reads `from` of a subscription: a cursor, earliest, latest, -N, or a time. null: none of these. */
 export function parseFrom(text: string | undefined): TailStart | null {

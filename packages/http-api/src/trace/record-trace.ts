@@ -1,5 +1,5 @@
 /** Reports the stages of one traced record, line by line. */
-import type { StreamReply } from "../stream-reply.ts";
+import type { StreamReply } from "../http/stream-reply.ts";
 import { followCommits, type TraceCaller } from "./commit-lines.ts";
 import type { RecordFollower, RecordMark } from "./record-follower.ts";
 

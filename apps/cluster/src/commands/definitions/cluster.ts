@@ -65,10 +65,10 @@ export function defineClusterCommands(program: Command): void {
     .action(async ({ detach, ...options }, command) => {
       if (command.args.length > 0) return rejectArgument(program, command, command.args[0]!);
       if (detach) {
-        const { upDetached } = await import("../../detach.ts");
+        const { upDetached } = await import("../../up/detach.ts");
         return upDetached(options, process.argv.slice(2));
       }
-      const { up } = await import("../../up.ts");
+      const { up } = await import("../../up/up.ts");
       return up(options);
     });
 
@@ -78,7 +78,7 @@ export function defineClusterCommands(program: Command): void {
     .description("Show whether a cluster is running, and its addresses. Exits with 0 if it is ready, otherwise 1.")
     .option("--data-dir <dir>", "the cluster's data directory", "data")
     .option("--json", "print one JSON object")
-    .action(async (options) => (await import("../../status.ts")).status(options));
+    .action(async (options) => (await import("../status.ts")).status(options));
 
   program
     .command("down")
@@ -86,7 +86,7 @@ export function defineClusterCommands(program: Command): void {
     .summary("stop a cluster and keep its data")
     .description("Shut a cluster down cleanly and wait until all its processes have exited. Its data is kept.")
     .option("--data-dir <dir>", "the cluster's data directory", "data")
-    .action(async (options) => (await import("../../status.ts")).down(options));
+    .action(async (options) => (await import("../status.ts")).down(options));
 
   program
     .command("exec")
@@ -102,7 +102,7 @@ export function defineClusterCommands(program: Command): void {
     .option("--port <p>", PORT, "0")
     .option("--topic <topic>", TOPIC, collect)
     .option("--init <file>", INIT)
-    .action(async (command, options) => (await import("../../exec.ts")).exec(command, options));
+    .action(async (command, options) => (await import("../exec.ts")).exec(command, options));
 }
 
 function rejectArgument(program: Command, up: Command, word: string): void {

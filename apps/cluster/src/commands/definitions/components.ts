@@ -21,7 +21,7 @@ export function defineComponentCommands(program: Command): void {
     .summary("run one broker or controller")
     .description("Run one node as a broker, a controller or both, according to its configuration file.")
     .requiredOption("--config <file>", "JSON file of settings, using Kafka's setting names")
-    .action(async (options) => (await import("../../single-node.ts")).startNode(options.config));
+    .action(async (options) => (await import("../single-node.ts")).startNode(options.config));
 
   program
     .command("gateway")
@@ -36,5 +36,5 @@ export function defineComponentCommands(program: Command): void {
     .option("--allowed-host <name>", ALLOWED_HOST, collect)
     .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
     .option("--path-prefix <path>", PATH_PREFIX)
-    .action(async (options) => (await import("../../single-gateway.ts")).startGateway(options));
+    .action(async (options) => (await import("../single-gateway.ts")).startGateway(options));
 }

@@ -39,7 +39,7 @@ export function defineOperationCommands(program: Command): void {
     .option("--allowed-host <name>", ALLOWED_HOST, collect)
     .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
     .option("--path-prefix <path>", PATH_PREFIX)
-    .action(async (clusters, options) => (await import("../../attach.ts")).attach(clusters, options));
+    .action(async (clusters, options) => (await import("../../attach/attach.ts")).attach(clusters, options));
 
   program
     .command("backup")
@@ -70,7 +70,7 @@ export function defineOperationCommands(program: Command): void {
       "\nEach run continues the previous one. Exit codes: 0 the target matches the source, 1 it differs or the run\n" +
         "failed, 2 the source has newer records (stop its producers and run again).",
     )
-    .action(async (options) => (await import("../../move-command.ts")).move(options));
+    .action(async (options) => (await import("../move-command.ts")).move(options));
 
   withClusterOptions(
     program
@@ -87,5 +87,5 @@ export function defineOperationCommands(program: Command): void {
       "\nCtrl-C stops the scenario and restores the cluster.\nExit code 0 means that the scenario " +
         "completed and all replicas are in sync.",
     )
-    .action(async (scenario, options) => (await import("../../lab.ts")).lab(scenario, options));
+    .action(async (scenario, options) => (await import("../lab.ts")).lab(scenario, options));
 }

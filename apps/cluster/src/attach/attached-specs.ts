@@ -1,0 +1,143 @@
+/** Parses the clusters to attach from the command line: `host:9092`, or several as `prod=host:9092`. */
+import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { CLUSTER_COLOURS, type ClusterColour } from "@vitrine/core";
+import type { KafkaAddress } from "@vitrine/engine-kafka";
+import { type ClientProperties, readClientProperties } from "@vitrine/engine-kafka/client-properties";
+import { type Outcome, refused } from "../outcome.ts";
+
+/** One attached cluster. Must be serializable, because it is sent to the gateway process. */
+export interface AttachedSpec {
+  /** Used in paths and in the console; null for a single unnamed cluster. */
+  readonly name: string | null;
+  readonly colour: ClusterColour | null;
+  readonly bootstrap: readonly KafkaAddress[];
+  /** Absolute path of the Kafka client properties file. */
+  readonly commandConfig: string | null;
+  readonly readOnly: boolean;
+}
+
+/** The options as parsed by commander. */
+export interface RawAttachedOptions {
+  /** `NAME=FILE` for one cluster, or `FILE` for all others. */
+  readonly commandConfig?: readonly string[];
+  /** `NAME=COLOUR` */
+  readonly colour?: readonly string[];
+  /** Applies to all attached clusters. */
+  readonly readOnly?: boolean;
+}
+
+/** The name of the cluster that `vitrine up` starts, when it also serves attached clusters. */
+export const OWN_NAME = "local";
+export const OWN_COLOUR: ClusterColour = "green";
+
+const PORT_MAX = 65_535;
+const PORT_DEFAULT = 9092;
+const CLUSTERS_MAX = 32;
+const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,59}$/;
+
+/** Parses the clusters of `vitrine up --attach`. */
+export function parseAttachedBeside(
+  clusters: readonly string[],
+  raw: RawAttachedOptions,
+): Outcome<readonly AttachedSpec[]> {
+  if (raw.readOnly === true && clusters.length === 0)
+    return refused("--read-only applies only to clusters given by --attach; the local cluster is always writable.");
+  return parseAttached(clusters, raw, new Map([[OWN_NAME, OWN_COLOUR]]));
+}
+
+/** `taken` holds the names that are already in use, with their colours. */
+export function parseAttached(
+  clusters: readonly string[],
+  raw: RawAttachedOptions,
+  taken: ReadonlyMap<string, ClusterColour> = new Map(),
+): Outcome<readonly AttachedSpec[]> {
+  const specs = new Map<string | null, AttachedSpec>();
+  const colours = new Map(taken);
+  const chosen = byName(raw.colour ?? []);
+  const files = byName(raw.commandConfig ?? []);
+  if (clusters.length > CLUSTERS_MAX)
+    return refused(`At most ${CLUSTERS_MAX} clusters can be attached at once, not ${clusters.length}.`);
+  for (const text of clusters) {
+    const [, given = null, servers = text] = /^([^=]*)=(.*)$/.exec(text) ?? [];
+    if (given === null && clusters.length + taken.size > 1)
+      return refused(`Each cluster needs a name when several are served, such as prod=${servers}.`);
+    if (given !== null && !NAME.test(given))
+      return refused(
+        `Invalid cluster name in ${text}: use up to 60 letters, digits, dots, - and _, as in prod=host:9092.`,
+      );
+    if (specs.has(given) || taken.has(given ?? ""))
+      return refused(`The cluster name ${given} is already in use; choose another name for ${servers}.`);
+    const bootstrap = parseServers(servers);
+    if (bootstrap === null)
+      return refused(`Invalid bootstrap servers ${servers}: expected a list such as host:9092,host:9093.`);
+    const file = files.get(given) ?? files.get(null);
+    const properties = readProperties(file);
+    if (!properties.ok) return properties;
+    const colour = colourOf(given, chosen.get(given), [...colours.values()]);
+    if (!colour.ok) return colour;
+    if (given !== null && colour.value !== null) colours.set(given, colour.value);
+    const commandConfig = file === undefined ? null : resolve(file);
+    specs.set(given, { name: given, colour: colour.value, bootstrap, commandConfig, readOnly: raw.readOnly === true });
+  }
+  for (const [option, names] of [["--command-config", files.keys()] as const, ["--colour", chosen.keys()] as const])
+    for (const name of names)
+      if (name !== null && !specs.has(name))
+        return refused(`${option} refers to ${name}, but no attached cluster has that name.`);
+  return { ok: true, value: [...specs.values()] };
+}
+
+/** Parses `NAME=VALUE` items; an item without a name has the key null. */
+function byName(items: readonly string[]): ReadonlyMap<string | null, string> {
+  return new Map(
+    items.map((item) => {
+      const [, name = null, value = item] = /^([A-Za-z0-9][A-Za-z0-9._-]*)=(.*)$/.exec(item) ?? [];
+      return [name, value];
+    }),
+  );
+}
+
+/** Red is reserved for production. Other colours are assigned in order, without repeats while they last. */
+function colourOf(
+  name: string | null,
+  chosen: string | undefined,
+  taken: readonly ClusterColour[],
+): Outcome<ClusterColour | null> {
+  if (chosen !== undefined) {
+    const colour = CLUSTER_COLOURS.find((one) => one === chosen);
+    return colour === undefined
+      ? refused(
+          `--colour must be one of ${CLUSTER_COLOURS.join(", ")}, as in --colour ${name ?? "prod"}=red, not ${chosen}.`,
+        )
+      : { ok: true, value: colour };
+  }
+  if (name === null) return { ok: true, value: null };
+  const wanted = /^prod/i.test(name) ? (["red"] as const) : [];
+  const free = [...wanted, ...CLUSTER_COLOURS.filter((one) => one !== "red")].find((one) => !taken.includes(one));
+  return { ok: true, value: free ?? "grey" };
+}
+
+/** Reads a Kafka client properties file. Without a file, neither TLS nor SASL is used. */
+export function readProperties(file: string | null | undefined): Outcome<ClientProperties> {
+  if (file === undefined || file === null) return { ok: true, value: { auth: null, tls: null } };
+  let text: string;
+  try {
+    text = readFileSync(file, "utf8");
+  } catch (error) {
+    return refused(
+      `--command-config ${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`,
+    );
+  }
+  const read = readClientProperties(text);
+  return read.ok ? read : refused(`--command-config ${file}: ${read.sentence}`);
+}
+
+/** Parses `a:9092,[::1]:9093,b`; returns null if the text is invalid. */
+export function parseServers(text: string): KafkaAddress[] | null {
+  const servers = text.split(",").map((item) => {
+    const match = /^(?:[A-Z_]+:\/\/)?(?:\[([0-9a-fA-F:.]+)\]|([^:@/\s]+))(?::(\d{1,5}))?$/.exec(item.trim());
+    const port = Number(match?.[3] ?? PORT_DEFAULT);
+    return match && port > 0 && port <= PORT_MAX ? { host: match[1] ?? match[2]!, port } : null;
+  });
+  return servers.every((server) => server !== null) ? servers : null;
+}

@@ -1,0 +1,90 @@
+/** `vitrine exec -- COMMAND`: runs a command against a temporary cluster. */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { constants } from "node:os";
+import { spawn as crossSpawn } from "cross-spawn";
+import type { InitOptions } from "../init/load-declared.ts";
+import { errorCodeOf } from "../outcome.ts";
+import { onPackageManagerGone } from "../up/package-manager.ts";
+import { untilReady } from "../up/up-events.ts";
+
+const STOP_WITHIN_MS = 10_000;
+const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+/** The exit codes that shells use. */
+const NOT_FOUND = 127;
+const NOT_STARTED = 126;
+
+export interface ExecOptions extends InitOptions {
+  readonly brokers: string;
+  readonly port: string;
+}
+
+/** Exits with the command's code, 128 + the number of the signal that killed it, or 1 if the cluster did not start. */
+export async function exec(command: readonly string[], options: ExecOptions): Promise<void> {
+  const { brokers, port, topic = [], init } = options;
+  const args = ["up", "--ephemeral", "--json", "--brokers", brokers, "--port", port];
+  args.push(...topic.map((spec) => `--topic=${spec}`), ...(init === undefined ? [] : [`--init=${init}`]));
+  const cluster = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...args], {
+    // Ctrl-C must not reach the cluster: the command may need it to clean up. It stops when the IPC channel closes.
+    detached: true,
+    stdio: ["ignore", "pipe", "pipe", "ipc"],
+    windowsHide: true,
+  });
+  let running: ChildProcess | null = null;
+  let asked: NodeJS.Signals | null = null;
+  const passOn = (signal: NodeJS.Signals) => {
+    asked = signal;
+    if (running === null && cluster.connected) cluster.disconnect();
+    // On a terminal the command has already received Ctrl-C, and may treat a second one as a forced exit.
+    else if (signal !== "SIGINT" || !process.stdin.isTTY) running?.kill(signal);
+  };
+  for (const signal of PASSED_ON) process.on(signal, () => passOn(signal));
+  onPackageManagerGone(() => passOn("SIGTERM"));
+  const ready = await untilReady(cluster, (sentence) => process.stderr.write(`vitrine: ${sentence}\n`));
+  if (!ready.ok) {
+    if (asked === null) process.stderr.write(`vitrine: ${ready.sentence}\n`);
+    process.exit(asked === null ? 1 : codeOf(null, asked));
+  }
+  const { brokers: nodes, gateway, token, schema_registry: schemas, connect } = ready.value;
+  const child = crossSpawn(command[0]!, command.slice(1), {
+    stdio: "inherit",
+    env: {
+      ...process.env,
+      KAFKA_BOOTSTRAP_SERVERS: nodes.map(({ kafka }) => kafka).join(","),
+      VITRINE_URL: gateway,
+      VITRINE_TOKEN: token,
+      ...(schemas && { SCHEMA_REGISTRY_URL: schemas }),
+      ...(connect && { CONNECT_URL: connect }),
+    },
+  });
+  running = child;
+  const exitCode = await ended(child, command[0]!);
+  await stop(cluster);
+  process.exit(exitCode);
+}
+
+function ended(child: ChildProcess, program: string): Promise<number> {
+  return new Promise((resolve) => {
+    child.once("error", (error) => {
+      const isMissing = errorCodeOf(error) === "ENOENT";
+      process.stderr.write(
+        `vitrine: ${program} ${isMissing ? "was not found" : `cannot be started: ${error.message}`}\n`,
+      );
+      resolve(isMissing ? NOT_FOUND : NOT_STARTED);
+    });
+    child.once("exit", (code, signal) => resolve(codeOf(code, signal)));
+  });
+}
+
+const codeOf = (code: number | null, signal: NodeJS.Signals | null): number =>
+  code ?? 128 + (signal === null ? 0 : constants.signals[signal]);
+
+/** Closing the IPC channel causes a clean shutdown on every operating system. */
+async function stop(cluster: ChildProcess): Promise<void> {
+  if (cluster.exitCode !== null || cluster.signalCode !== null) return;
+  const exited = once(cluster, "exit");
+  const timer = setTimeout(() => cluster.kill("SIGKILL"), STOP_WITHIN_MS);
+  if (cluster.connected) cluster.disconnect();
+  await exited;
+  clearTimeout(timer);
+}

@@ -1,0 +1,60 @@
+/** `vitrine lab SCENARIO`: runs a failure scenario against a running cluster, through its gateway. */
+import { createInterface } from "node:readline";
+import { Readable } from "node:stream";
+import type { LabLine } from "@vitrine/api";
+import { HttpClient, problemOf } from "@vitrine/live-client";
+import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
+import { labLineText, scenarioHeadText, scenarioListText } from "./lab-text.ts";
+import { failCommand } from "../outcome.ts";
+import { paintFor } from "../up/progress.ts";
+
+export interface LabCommandOptions extends ClusterOptions {
+  readonly disturb?: boolean;
+  readonly keep?: boolean;
+  readonly json?: boolean;
+}
+
+/** The exit code that shells use for Ctrl-C. */
+const INTERRUPTED = 130;
+
+/** Sets the exit code: 0 if the scenario completed and the cluster recovered. */
+export async function lab(scenario: string | undefined, options: LabCommandOptions): Promise<void> {
+  const say = (text: string) => process.stdout.write(`${text}\n`);
+
+  if (scenario === undefined) return void say(scenarioListText(options.json === true));
+  const found = locateCluster(options);
+  if (!found.ok) return failCommand(found.sentence);
+  const { url, token } = found.value;
+  if (token === null) return failCommand("lab needs the cluster's start-up token; pass --token or set VITRINE_TOKEN.");
+  const query = new URLSearchParams({
+    ...(options.disturb ? { disturb: "1" } : {}),
+    ...(options.keep ? { keep: "1" } : {}),
+  });
+  const path = `/lab/${encodeURIComponent(scenario)}`;
+  const response = await fetch(`${url}/v1${path}?${query.toString()}`, {
+    method: "POST",
+    headers: { authorization: `Bearer ${token}` },
+  }).catch(() => null);
+  if (response === null)
+    return failCommand(`No response from the gateway at ${url}. Check that the cluster is running.`);
+  if (!response.ok || response.body === null) {
+    const { detail, hint, type } = problemOf(response.status, await response.text());
+    const remedy = type.endsWith("lab-would-disturb") ? "pass --disturb to run it anyway" : hint;
+    return failCommand(`${detail}${remedy === undefined ? "" : `; ${remedy}`}.`);
+  }
+  const http = new HttpClient({ baseUrl: url, token });
+  process.once("SIGINT", () => {
+    process.stderr.write("Stopping the scenario and restoring the cluster.\n");
+    void http.text("DELETE", "/lab").catch(() => {});
+  });
+  const paint = paintFor(process.stdout);
+  if (!options.json) say(scenarioHeadText(scenario, paint));
+  process.exitCode = 1;
+  for await (const text of createInterface({ input: Readable.fromWeb(response.body) })) {
+    const line = JSON.parse(text) as LabLine;
+    const shown = options.json ? text : labLineText(line, paint);
+    if (shown !== null) say(shown);
+    if (line.lab === "ends")
+      process.exitCode = line.outcome === "stopped" ? INTERRUPTED : line.outcome === "done" && line.healthy ? 0 : 1;
+  }
+}

@@ -1,0 +1,71 @@
+/** The `vitrine move` command: options, connections, signals, output and exit code. */
+import { VERSION, errorMessageOf } from "@vitrine/core";
+import { type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
+import { parseServers, readProperties } from "../attach/attached-specs.ts";
+import { KafkaCluster, moveAll, counted, type Report } from "@vitrine/move";
+
+export interface RawMoveOptions {
+  readonly from: string;
+  readonly to: string;
+  readonly fromConfig?: string;
+  readonly toConfig?: string;
+  readonly topic?: readonly string[];
+  readonly replication?: string;
+  readonly json?: boolean;
+}
+
+const SOFTWARE = { name: "vitrine-move", version: VERSION };
+const EXIT_FAILED = 1;
+const EXIT_BEHIND = 2;
+
+export async function move(raw: RawMoveOptions): Promise<void> {
+  const report: Report = (event, text, fields) =>
+    void process.stdout.write(raw.json === true ? `${JSON.stringify({ event, ...fields })}\n` : `${text}\n`);
+  const exit = (code: number, event: string, sentence: string, fields = {}) => {
+    if (raw.json === true) report(event, "", { sentence, ...fields });
+    else process.stderr.write(`vitrine: ${sentence}.\n`);
+    process.exitCode = code;
+  };
+  // The first signal lets the move restore relaxed settings; a second one ends the process at once.
+  const interruption = new AbortController();
+  const { signal } = interruption;
+  const interrupt = () => {
+    process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
+    interruption.abort(new Error("interrupted; run the same command again to continue"));
+  };
+  const engines: KafkaEngine[] = [];
+  const connect = async (servers: string, config: string | undefined) => {
+    engines.push(await openEngine(servers, config));
+    return new KafkaCluster(engines.at(-1)!, signal);
+  };
+  try {
+    if (raw.replication !== undefined && !/^[1-9]\d{0,2}$/.test(raw.replication))
+      throw new Error(`--replication must be an integer from 1 to 999, not ${raw.replication}`);
+    const source = await connect(raw.from, raw.fromConfig);
+    const target = await connect(raw.to, raw.toConfig);
+    if (source.id === target.id) throw new Error(`--from and --to are the same cluster, ${source.id}`);
+    process.on("SIGINT", interrupt).on("SIGTERM", interrupt);
+    const replication = raw.replication === undefined ? null : Number(raw.replication);
+    const options = { topics: raw.topic ?? [], replication, report, signal };
+    const { topics, differences, behind } = await moveAll(source, target, options);
+    if (differences.length === 1) throw new Error(differences[0]);
+    if (differences.length > 1)
+      throw new Error(`the target differs from the source in ${differences.length} topics or groups, listed above`);
+    if (behind.length > 0) {
+      const fix = "stop the producers at the source and run the move again";
+      exit(EXIT_BEHIND, "incomplete", `the target is behind the source in ${behind.join(", ")}; ${fix}`, { behind });
+    } else report("done", `Done: the target matches the source in ${counted(topics, "topic")}.`, { topics });
+  } catch (error) {
+    exit(EXIT_FAILED, "refused", errorMessageOf(error));
+  } finally {
+    for (const engine of engines) engine.close();
+  }
+}
+
+export async function openEngine(servers: string, config?: string): Promise<KafkaEngine> {
+  const bootstrap = parseServers(servers);
+  if (bootstrap === null) throw new Error(`expected brokers as host:9092,host:9093, not ${servers}`);
+  const properties = readProperties(config);
+  if (!properties.ok) throw new Error(properties.sentence.replace(/\.$/, ""));
+  return openKafkaEngine({ bootstrap, ...properties.value, software: SOFTWARE });
+}

@@ -1,0 +1,16 @@
+/** `vitrine broker`: runs one node in the foreground, from the entry point that the supervisor uses. */
+import { spawn } from "node:child_process";
+import { INSTALLATION } from "../installation.ts";
+
+export function startNode(config: string): Promise<void> {
+  const child = spawn(process.execPath, [INSTALLATION.brokerEntry, "--config", config], { stdio: "inherit" });
+  // The terminal's Ctrl-C reaches the child too; ours waits for it. Signals sent to this process alone are passed on.
+  process.on("SIGINT", () => {});
+  process.on("SIGTERM", () => void child.kill("SIGTERM"));
+  return new Promise((done) => {
+    child.once("exit", (code, signal) => {
+      process.exitCode = code ?? (signal ? 1 : 0);
+      done();
+    });
+  });
+}

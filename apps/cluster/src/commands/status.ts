@@ -1,0 +1,78 @@
+/** `vitrine status` and `vitrine down`: find a cluster by its data directory, whichever process started it. */
+import { resolve } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { askLock, livingOf, type LockFile } from "../data-directory/cluster-lock.ts";
+import { commandFor } from "../command-name.ts";
+import { errorCodeOf, failCommand, type Outcome } from "../outcome.ts";
+import { isAlive } from "../supervisor/process-identity.ts";
+
+/** Longer than the supervisor's shutdown timeout for its processes. */
+const DOWN_WITHIN_MS = 60_000;
+const LOOK_EVERY_MS = 20;
+
+interface Found {
+  readonly dataDir: string;
+  /** `starting`: the cluster is not ready yet. */
+  readonly state: "running" | "starting" | "stopped";
+  /** The lock file, if the supervisor is alive. */
+  readonly lock: LockFile | null;
+  /** The cluster's live processes. If the supervisor was killed, they exit shortly afterwards. */
+  readonly pids: readonly number[];
+}
+
+function findCluster(given: string): Outcome<Found> {
+  const dataDir = resolve(given);
+  const asked = askLock(dataDir);
+  if (!asked.ok) return asked;
+  const lock = asked.value;
+  const pids = lock === null ? [] : livingOf(lock.processes);
+  if (lock === null || livingOf([lock]).length === 0)
+    return { ok: true, value: { dataDir, state: "stopped", lock: null, pids } };
+  const state = lock.ready === null ? "starting" : "running";
+  return { ok: true, value: { dataDir, state, lock, pids: [lock.pid, ...pids] } };
+}
+
+/** Exits with 0 if the cluster is ready, otherwise with 1. */
+export function status(options: { readonly dataDir: string; readonly json?: boolean }): void {
+  const found = findCluster(options.dataDir);
+  if (!found.ok) return failCommand(found.sentence);
+  const { dataDir, state, lock } = found.value;
+  process.exitCode = state === "running" ? 0 : 1;
+  const say = (text: string) => process.stdout.write(`${text}\n`);
+  if (options.json) return void say(JSON.stringify({ state, dataDir, ...lock?.ready }));
+  if (lock === null) return void say(`No cluster is running in ${dataDir}.`);
+  if (lock.ready === null) return void say(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
+  const { gateway, brokers, schema_registry: schemas, connect } = lock.ready;
+  say(`The cluster in ${dataDir} is running (supervisor process ${lock.pid}).`);
+  say(`  Console    ${gateway}`);
+  say(`  Kafka      ${brokers.map(({ kafka }) => kafka).join(",")}`);
+  if (schemas) say(`  Schemas    ${schemas}`);
+  if (connect) say(`  Connect    ${connect}`);
+  say(`  To stop    ${commandFor("down", dataDir)}`);
+}
+
+/** Shuts the cluster down and waits for its last process. Also exits with 0 if no cluster was running. */
+export async function down(options: { readonly dataDir: string }): Promise<void> {
+  const found = findCluster(options.dataDir);
+  if (!found.ok) return failCommand(found.sentence);
+  const { dataDir, lock, pids } = found.value;
+  try {
+    if (lock !== null) process.kill(lock.pid, "SIGTERM");
+  } catch (error) {
+    if (errorCodeOf(error) !== "ESRCH")
+      return failCommand(
+        `The cluster in ${dataDir} belongs to another user (supervisor process ${lock?.pid}). Stop it as that user.`,
+      );
+  }
+  const deadlineMs = performance.now() + DOWN_WITHIN_MS;
+  while (pids.some(isAlive) && performance.now() < deadlineMs) await delay(LOOK_EVERY_MS);
+  const left = pids.filter(isAlive);
+  if (left.length > 0)
+    return failCommand(
+      `The cluster in ${dataDir} did not stop within ${DOWN_WITHIN_MS / 1000} s ` +
+        `(remaining processes: ${left.join(", ")}). Retry, or see ${dataDir}/logs.`,
+    );
+  process.stdout.write(
+    lock === null ? `No cluster is running in ${dataDir}.\n` : `Stopped the cluster in ${dataDir}.\n`,
+  );
+}

@@ -1,0 +1,130 @@
+/** `cluster.json`: the cluster ID, secret and node IDs of a data directory. Parsing and validation do no I/O. */
+import { type Outcome, refused } from "../outcome.ts";
+
+/** Incremented when the directory layout changes. Older formats are migrated; newer ones are rejected. */
+export const FORMAT_VERSION = 1;
+
+/** The content of `cluster.json` while a backup is being written. Earlier versions reject it too, as incomplete. */
+export const INCOMPLETE_BACKUP = { formatVersion: FORMAT_VERSION, incompleteBackup: true };
+
+export interface ClusterFile {
+  readonly formatVersion: number;
+  readonly clusterId: string;
+  /** Shared by all nodes; it authenticates peer connections. */
+  readonly secret: string;
+  /** Consecutive broker IDs, from 1 unless a container chose its node ID. */
+  readonly brokers: readonly number[];
+  /** IDs of dedicated controllers, from 101. Empty if the brokers are the voters. */
+  readonly controllers: readonly number[];
+  /** The quorum's voters. Fixed at the first start, because a voter unknown to the others could split the quorum. */
+  readonly voters: readonly number[];
+}
+
+/** IDs that the user chose. They apply to a new cluster, and must match an existing one. */
+export interface ClusterIdentity {
+  readonly clusterId?: string | null;
+  readonly firstBrokerId?: number | null;
+}
+
+export interface WantedCluster extends ClusterIdentity {
+  readonly brokers: number | null;
+  readonly controllers: number | null;
+}
+
+const DEFAULT_BROKERS = 3;
+const FIRST_CONTROLLER = 101;
+
+/** A new cluster. */
+export function newClusterFile(wanted: WantedCluster, random: { clusterId: string; secret: string }): ClusterFile {
+  const brokers = sequence(wanted.firstBrokerId ?? 1, wanted.brokers ?? DEFAULT_BROKERS);
+  const controllers = sequence(FIRST_CONTROLLER, wanted.controllers ?? 0);
+  const voters = controllers.length > 0 ? controllers : brokers.slice(0, voterCount(brokers.length));
+  const clusterId = wanted.clusterId ?? random.clusterId;
+  return { formatVersion: FORMAT_VERSION, clusterId, secret: random.secret, brokers, controllers, voters };
+}
+
+/** Applies the options to an existing cluster. Brokers can be added, but not removed. */
+export function fitClusterFile(known: ClusterFile, wanted: WantedCluster, dataDir: string): Outcome<ClusterFile> {
+  const firstBrokerId = known.brokers[0] ?? 1;
+  const ids = [
+    ["cluster ID", known.clusterId, wanted.clusterId],
+    ["node ID", firstBrokerId, wanted.firstBrokerId],
+  ] as const;
+  for (const [name, stored, given] of ids) {
+    if ((given ?? stored) === stored) continue;
+    return refused(`The data in ${dataDir} has ${name} ${stored}, not ${given}; use that ID, or an empty directory.`);
+  }
+  const brokers = wanted.brokers ?? known.brokers.length;
+  if (brokers < known.brokers.length) {
+    return refused(
+      `The cluster in ${dataDir} has ${known.brokers.length} brokers; --brokers ${brokers} would remove replicas ` +
+        `that may hold the only copy of some records. Use --brokers ${known.brokers.length} or more, or choose ` +
+        "another --data-dir.",
+    );
+  }
+  const controllers = wanted.controllers ?? known.controllers.length;
+  if (controllers !== known.controllers.length) {
+    return refused(
+      `The controller quorum of the cluster in ${dataDir} was fixed at its first start ` +
+        `(${describeQuorum(known)}); omit --controllers, or choose another --data-dir.`,
+    );
+  }
+  return { ok: true, value: { ...known, brokers: sequence(firstBrokerId, brokers) } };
+}
+
+/** Reads the text of cluster.json. */
+export function parseClusterFile(text: string, path: string): Outcome<ClusterFile> {
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(text);
+  } catch {
+    return refused(`${path} is not valid JSON; restore it from a backup, or choose another --data-dir.`);
+  }
+  if (typeof parsed !== "object" || parsed === null)
+    return refused(`${path} does not describe a cluster; choose another --data-dir.`);
+  if ("incompleteBackup" in parsed)
+    return refused(`${path} belongs to a backup that is still running or was interrupted; use a completed backup.`);
+  const formatVersion = "formatVersion" in parsed ? parsed.formatVersion : undefined;
+  if (typeof formatVersion !== "number") return refused(`${path} has no format version; choose another --data-dir.`);
+  if (formatVersion > FORMAT_VERSION) {
+    return refused(
+      `${path} was written by a newer Vitrine (format ${formatVersion}; this version supports ${FORMAT_VERSION}); ` +
+        "use the newer version, or choose another --data-dir.",
+    );
+  }
+  const { clusterId, secret } = { clusterId: "", secret: "", ...parsed };
+  const brokers = idsOf(parsed, "brokers");
+  const controllers = idsOf(parsed, "controllers");
+  const voters = idsOf(parsed, "voters");
+  if (
+    typeof clusterId !== "string" ||
+    clusterId === "" ||
+    typeof secret !== "string" ||
+    secret === "" ||
+    !brokers ||
+    !controllers ||
+    !voters
+  ) {
+    return refused(`${path} is incomplete; restore it from a backup, or choose another --data-dir.`);
+  }
+  return { ok: true, value: { formatVersion: FORMAT_VERSION, clusterId, secret, brokers, controllers, voters } };
+}
+
+/** An odd number, five at most: an even one tolerates no more losses than the odd one below it. */
+function voterCount(brokers: number): number {
+  return Math.min(5, brokers % 2 === 0 ? brokers - 1 : brokers);
+}
+
+function describeQuorum(known: ClusterFile): string {
+  const who = known.controllers.length > 0 ? "controllers" : "brokers";
+  return `${who} ${known.voters.join(", ")}`;
+}
+
+function sequence(first: number, count: number): number[] {
+  return Array.from({ length: count }, (_, at) => first + at);
+}
+
+function idsOf(parsed: object, name: string): number[] | null {
+  const value: unknown = Reflect.get(parsed, name);
+  return Array.isArray(value) && value.every((id) => Number.isSafeInteger(id) && id >= 0) ? value : null;
+}

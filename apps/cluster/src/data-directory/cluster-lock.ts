@@ -1,0 +1,169 @@
+/** `cluster.lock`: the process that owns a data directory, and its cluster's addresses. Written atomically. */
+import { readFileSync, realpathSync, renameSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { errorCodeOf, type Outcome, refused } from "../outcome.ts";
+import { isSameProcess, processIdentity, processSpace } from "../supervisor/process-identity.ts";
+import type { ReadyReport } from "../up/ready-file.ts";
+import { createWhole, removeFile, writeWhole } from "./whole-file.ts";
+
+/** The name of the lock file in a data directory. */
+export const LOCK_NAME = "cluster.lock";
+
+interface NotedProcess {
+  readonly pid: number;
+  /** Tells this life of the pid from another's. */
+  readonly identity: string;
+}
+
+/** A directory's two names: moved or mounted elsewhere it keeps one of them, and a copy has neither. */
+interface DirectoryNames {
+  readonly path: string;
+  readonly inode: string;
+}
+
+export interface LockFile extends NotedProcess {
+  /** The directory that the lock was created in; null in older locks. */
+  readonly directory: DirectoryNames | null;
+  /** The host and PID namespace of these pids; empty in older locks. */
+  readonly space: string;
+  readonly processes: readonly NotedProcess[];
+  /** null until the cluster is ready, and in older locks. */
+  readonly ready: ReadyReport | null;
+}
+
+export interface Lock {
+  /** Surviving child processes of a killed supervisor. */
+  readonly leftovers: readonly number[];
+  /**
+   * Records processes and addresses for `status`, `down` and the next start. Errors are ignored, because a full disk
+   * must not stop the cluster.
+   */
+  readonly note: (pids: readonly number[], ready: ReadyReport | null) => void;
+  readonly release: () => void;
+}
+
+/** As many starts may take over one dead cluster's directory at the same moment; more is something else. */
+const TAKEOVERS_MAX = 10;
+
+/** Returns the lock, or the pid of the supervisor that holds it. Throws file system errors. */
+export function takeLock(directory: string): Lock | { readonly heldBy: number } {
+  const file = join(directory, LOCK_NAME);
+  const own = {
+    pid: process.pid,
+    identity: processIdentity(process.pid) ?? "",
+    space: processSpace(),
+    directory: namesOf(directory),
+  };
+  let leftovers: readonly number[] = [];
+  for (let takeovers = 0; !createWhole(file, { ...own, processes: [], ready: null }); takeovers++) {
+    const text = readText(file);
+    const held = text === null ? null : parseLock(text, directory);
+    if (held !== null && isHeld(held)) return { heldBy: held.pid };
+    if (takeovers === TAKEOVERS_MAX) throw new Error(`${file} is recreated each time it is removed`);
+    if (held !== null) leftovers = livingOf(held.processes);
+    if (text !== null) removeStale(directory, text);
+  }
+  return {
+    leftovers,
+    note(pids, ready) {
+      const processes = pids.map((pid) => ({ pid, identity: processIdentity(pid) ?? "" }));
+      try {
+        writeWhole(file, { ...own, processes, ready });
+      } catch {
+        // See Lock.
+      }
+    },
+    release: () => removeFile(file),
+  };
+}
+
+const isHeld = ({ pid, identity }: LockFile) => pid !== process.pid && isSameProcess(pid, identity);
+
+export const livingOf = (processes: readonly NotedProcess[]): number[] =>
+  processes.filter(({ pid, identity }) => isSameProcess(pid, identity)).map(({ pid }) => pid);
+
+/** Takes the lock away that was read as `text`. Another start may have done so just now, and have its own there: that one is put back. */
+function removeStale(directory: string, text: string): void {
+  const file = join(directory, LOCK_NAME);
+  const aside = `${file}.${process.pid}.old`;
+  try {
+    renameSync(file, aside);
+  } catch (error) {
+    if (errorCodeOf(error) === "ENOENT") return;
+    throw error;
+  }
+  const found = readText(aside);
+  if (found !== null && found !== text && parseLock(found, directory) !== null) createWhole(file, JSON.parse(found));
+  removeFile(aside);
+}
+
+/**
+ * Reads a directory's lock, whether or not its supervisor is running; null if there is none. Fails if the file is
+ * unreadable, which it is for other users.
+ */
+export function askLock(directory: string): Outcome<LockFile | null> {
+  const file = join(directory, LOCK_NAME);
+  try {
+    const text = readText(file);
+    return { ok: true, value: text === null ? null : parseLock(text, directory) };
+  } catch (error) {
+    const code = errorCodeOf(error);
+    if (code === "ENOTDIR") return { ok: true, value: null };
+    return refused(
+      `Cannot read ${file} (${code || String(error)}), so the cluster's status is unknown; run the command as the ` +
+        "user who started the cluster.",
+    );
+  }
+}
+
+/** Like `askLock`, but returns null for an unreadable lock. */
+export function readLock(directory: string): LockFile | null {
+  const asked = askLock(directory);
+  return asked.ok ? asked.value : null;
+}
+
+/** Whether the lock lists processes of this machine that have all exited, meaning that the cluster was killed. */
+export function isAbandoned(directory: string): boolean {
+  const held = readLock(directory);
+  return held !== null && held.space === processSpace() && livingOf([held, ...held.processes]).length === 0;
+}
+
+/** Whether the lock was written on another host or in another container, so that its pids cannot be checked here. */
+export function isForeign(directory: string): boolean {
+  const held = readLock(directory);
+  return held !== null && held.space !== "" && held.space !== processSpace();
+}
+
+function readText(file: string): string | null {
+  try {
+    return readFileSync(file, "utf8");
+  } catch (error) {
+    if (errorCodeOf(error) === "ENOENT") return null;
+    throw error;
+  }
+}
+
+function namesOf(directory: string): DirectoryNames {
+  const { dev, ino } = statSync(directory, { bigint: true });
+  return { path: realpathSync(directory), inode: `${dev}:${ino}` };
+}
+
+/** The directory was copied while its cluster ran: the lock tells of that cluster, and stopping it here would stop the other one. */
+function isCopied({ directory: made }: LockFile, directory: string): boolean {
+  if (made === null) return false;
+  const here = namesOf(directory);
+  return made.path !== here.path && made.inode !== here.inode;
+}
+
+/** null for what is no lock of this directory: a copy of another's, or empty, as a power cut may have left an older version's. */
+function parseLock(text: string, directory: string): LockFile | null {
+  try {
+    const parsed: unknown = JSON.parse(text);
+    if (typeof parsed !== "object" || parsed === null) return null;
+    const lock = { pid: 0, identity: "", space: "", directory: null, processes: [], ready: null, ...parsed };
+    if (!Number.isSafeInteger(lock.pid) || lock.pid <= 0 || isCopied(lock, directory)) return null;
+    return { ...lock, identity: String(lock.identity) };
+  } catch {
+    return null;
+  }
+}

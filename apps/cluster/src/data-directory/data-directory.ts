@@ -1,0 +1,190 @@
+/** Opens and locks a cluster's data directory, and turns file system errors into messages for the user. */
+import { randomBytes } from "node:crypto";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { randomUuid } from "@vitrine/core";
+import {
+  type ClusterFile,
+  fitClusterFile,
+  newClusterFile,
+  parseClusterFile,
+  type WantedCluster,
+} from "./cluster-file.ts";
+import { type Lock, takeLock } from "./cluster-lock.ts";
+import { errorCodeOf, type Outcome, refused } from "../outcome.ts";
+import type { ReadyReport } from "../up/ready-file.ts";
+import { writeWhole } from "./whole-file.ts";
+
+export interface DataDirectory {
+  /** Absolute. */
+  readonly path: string;
+  readonly cluster: ClusterFile;
+  /** Whether this start created the cluster. */
+  readonly isNew: boolean;
+  /** Children of a recently killed supervisor that may still hold files and ports. */
+  readonly leftovers: readonly number[];
+  /** Records this run's processes, for the next start's `leftovers`, and the cluster's addresses once it is ready. */
+  noteProcesses(pids: readonly number[], ready: ReadyReport | null): void;
+  /** Writes `cluster.json` if the cluster is new or has new brokers. Until then, a failed start changes nothing. */
+  keep(): Outcome<void>;
+  /** Removes the files of a new cluster that never served. Whatever was there before this start stays. */
+  discard(options: { readonly keepLogs: boolean }): void;
+  /** Releases the lock, and removes the directory if this start created it and it is empty. */
+  release(): void;
+}
+
+/**
+ * Returns the outermost directory that it created, or null if all existed. Node's recursive mkdir is avoided because it
+ * retries forever below a directory such as /proc.
+ */
+export function makeDirectory(path: string): string | null {
+  try {
+    mkdirSync(path);
+    return path;
+  } catch (error) {
+    const code = errorCodeOf(error);
+    if (code === "EEXIST" && statSync(path).isDirectory()) return null;
+    const parent = dirname(path);
+    if (code !== "ENOENT" || parent === path || existsSync(parent)) throw error;
+    const outermost = makeDirectory(parent);
+    mkdirSync(path);
+    return outermost ?? path;
+  }
+}
+
+/** Removes the directories that `makeDirectory` created, as long as they are empty. */
+export function removeEmpty(path: string, outermost: string | null): void {
+  if (outermost === null) return;
+  try {
+    rmdirSync(path);
+  } catch {
+    return;
+  }
+  if (path !== outermost) removeEmpty(dirname(path), outermost);
+}
+
+/** Opens or creates the directory, locks it, and loads or plans its cluster. The cluster is saved only by `keep`. */
+export function openDataDirectory(given: string, wanted: WantedCluster): Outcome<DataDirectory> {
+  const path = resolve(given);
+  const logs = join(path, "logs");
+  const made = attempt(path, () => makeDirectory(logs));
+  if (!made.ok) return made;
+  const lock = lockOf(path);
+  if (!lock.ok) {
+    removeEmpty(logs, made.value);
+    return lock;
+  }
+  const release = () => {
+    lock.value.release();
+    removeEmpty(logs, made.value);
+  };
+  const file = join(path, "cluster.json");
+  const opened = decideCluster(path, file, wanted);
+  if (!opened.ok) {
+    release();
+    return opened;
+  }
+  const { cluster, isNew, isChanged } = opened.value;
+  const keep = () => (isChanged ? attempt(path, () => writeWhole(file, cluster)) : DONE);
+  const { leftovers, note: noteProcesses } = lock.value;
+  const before = attempt(path, () => new Set([...entriesOf(path), ...entriesOf(logs)]));
+  const discard: DataDirectory["discard"] = ({ keepLogs }) => {
+    if (!isNew || !before.ok) return;
+    // The reason for the failed start is what the user needs, not an error from cleaning up.
+    attempt(path, () => {
+      const own = [...entriesOf(path, CLUSTER_ENTRY), ...(keepLogs ? [] : entriesOf(logs, LOG_ENTRY))];
+      for (const entry of own) if (!before.value.has(entry)) rmSync(entry, { recursive: true, force: true });
+    });
+  };
+  return { ok: true, value: { path, cluster, isNew, leftovers, noteProcesses, keep, discard, release } };
+}
+
+/** What a cluster creates. The directory may be one in which other programs write too. */
+const CLUSTER_ENTRY = /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson)$/;
+const LOG_ENTRY = /^(?:(?:broker|controller)-\d+|gateway|schema-registry|connect)\.(?:log|out)$/;
+
+/** The directories of a cluster's brokers and controllers. */
+export function nodeDirectories(path: string): string[] {
+  return entriesOf(path, /^(?:broker|controller)-\d+$/);
+}
+
+function entriesOf(directory: string, pattern = /./): string[] {
+  return readdirSync(directory).flatMap((name) => (pattern.test(name) ? [join(directory, name)] : []));
+}
+
+const DONE: Outcome<void> = { ok: true, value: undefined };
+
+interface DecidedCluster {
+  readonly cluster: ClusterFile;
+  readonly isNew: boolean;
+  /** Something is there to be written down. */
+  readonly isChanged: boolean;
+}
+
+function decideCluster(path: string, file: string, wanted: WantedCluster): Outcome<DecidedCluster> {
+  let text: string;
+  try {
+    text = readFileSync(file, "utf8");
+  } catch (error) {
+    if (errorCodeOf(error) !== "ENOENT") return cannotUse(path, error);
+    const random = { clusterId: randomClusterId(), secret: randomBytes(32).toString("base64url") };
+    return { ok: true, value: { cluster: newClusterFile(wanted, random), isNew: true, isChanged: true } };
+  }
+  const known = parseClusterFile(text, file);
+  if (!known.ok) return known;
+  const fitted = fitClusterFile(known.value, wanted, path);
+  if (!fitted.ok) return fitted;
+  const isChanged = fitted.value.brokers.length !== known.value.brokers.length;
+  return { ok: true, value: { cluster: fitted.value, isNew: false, isChanged } };
+}
+
+function lockOf(path: string): Outcome<Lock> {
+  let taken: ReturnType<typeof takeLock>;
+  try {
+    taken = takeLock(path);
+  } catch (error) {
+    return cannotUse(path, error);
+  }
+  if (!("heldBy" in taken)) return { ok: true, value: taken };
+  return refused(
+    `The data directory ${path} is in use by another cluster (its supervisor is process ${taken.heldBy}); ` +
+      "stop that cluster, or choose another --data-dir.",
+  );
+}
+
+export function attempt<Value>(path: string, act: () => Value): Outcome<Value> {
+  try {
+    return { ok: true, value: act() };
+  } catch (error) {
+    return cannotUse(path, error);
+  }
+}
+
+/** Words for the codes of the system that people meet. */
+const WHY_NOT = new Map(
+  Object.entries({
+    ENOENT: "it cannot be created",
+    EACCES: "permission denied",
+    EPERM: "permission denied",
+    EROFS: "the file system is read-only",
+  }),
+);
+
+function cannotUse(path: string, error: unknown): { readonly ok: false; readonly sentence: string } {
+  const code = errorCodeOf(error);
+  if (code === "EEXIST" || code === "ENOTDIR")
+    return refused(`${path} is not a directory; choose another one with --data-dir.`);
+  // Another directory would have none of the records.
+  if (code === "ENOSPC")
+    return refused(
+      `The disk that holds ${path} is full; free some space without deleting files in that directory, and start again.`,
+    );
+  return refused(
+    `Cannot write to the data directory ${path}: ${WHY_NOT.get(code) ?? (code || String(error))}; choose another one with --data-dir.`,
+  );
+}
+
+/** Kafka's form: a random UUID, 22 characters. */
+function randomClusterId(): string {
+  return randomUuid({ nextUint32: () => randomBytes(4).readUInt32BE() });
+}

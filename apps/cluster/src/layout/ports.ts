@@ -1,0 +1,236 @@
+/** Assigns a port to each listener of each process and checks that the ports are free. */
+import { randomInt } from "node:crypto";
+import { createServer } from "node:net";
+import { HTTP_LISTENER, isReservedListener, PEER_LISTENER } from "@vitrine/core";
+import { INTERNAL_HOST, type ListenerPlan } from "./listener-plan.ts";
+import { type Outcome, errorCodeOf, refused } from "../outcome.ts";
+
+export interface BrokerPorts {
+  readonly kafka: number;
+  readonly peer: number;
+  readonly http: number;
+  /** The loopback listener for the gateway and services, if the client listeners are customized. */
+  readonly internal?: number;
+}
+
+export interface ClusterPorts {
+  readonly gateway: number;
+  /** In the order of the brokers. */
+  readonly brokers: readonly BrokerPorts[];
+  /** Peer ports of dedicated controllers. */
+  readonly controllers: readonly number[];
+}
+
+/** Distances from the gateway's port: 8080 gives 8092, 9092, 9192 and, for controllers, 9292. */
+const HTTP_AT = 12;
+const INTERNAL_AT = 312;
+const KAFKA_AT = 1_012;
+const PEER_AT = 1_112;
+const CONTROLLER_AT = 1_212;
+
+const PORT_MAX = 65_535;
+
+/** Parses `--port`, which must be at least `min`. */
+export function parsePort(text: string, min: 0 | 1): Outcome<number> {
+  const port = /^\d{1,5}$/.test(text) ? Number(text) : Infinity;
+  return port >= min && port <= PORT_MAX
+    ? { ok: true, value: port }
+    : refused(`--port must be an integer from ${min} to ${PORT_MAX}, not ${text}.`);
+}
+
+/** The block that begins at `port`. Pure. */
+export function portBlock(port: number, brokers: number, controllers: number, hasInternal = false): ClusterPorts {
+  return {
+    gateway: port,
+    brokers: Array.from({ length: brokers }, (_, at) => ({
+      kafka: port + KAFKA_AT + at,
+      peer: port + PEER_AT + at,
+      http: port + HTTP_AT + at,
+      ...(hasInternal ? { internal: port + INTERNAL_AT + at } : {}),
+    })),
+    controllers: Array.from({ length: controllers }, (_, at) => port + CONTROLLER_AT + at),
+  };
+}
+
+/** The port block at `port`, or free ports for 0. Fails with a message that names the first unavailable port. */
+export async function choosePorts(request: {
+  readonly port: number;
+  readonly brokers: number;
+  readonly controllers: number;
+  readonly host: string;
+  /** The brokers' HTTP is the gateway's, on its port: one process does both. */
+  readonly sharesHttp?: boolean;
+  readonly listeners?: ListenerPlan | null;
+}): Promise<Outcome<ClusterPorts>> {
+  const { listeners = null } = request;
+  const whole = portBlock(request.port, request.brokers, request.controllers, listeners !== null);
+  const block = request.sharesHttp ? withPorts(whole, (port, kind) => (kind === "http" ? whole.gateway : port)) : whole;
+  const explicit = listeners?.explicit ?? [];
+  const named = namesOf(block, request.host, explicit);
+  const fixed = block.brokers.flatMap((_, at) =>
+    explicit.map(({ name, host, port }) => ({ name: `broker ${at + 1}, listener ${name}`, host, port: port + at })),
+  );
+  const ownFrom = request.port === 0 ? await ownStretch(request.host) : null;
+  for (const listener of ownFrom === null ? fixed : []) {
+    const other = named.find(({ port }) => port === listener.port);
+    if (other === undefined) continue;
+    return refused(
+      `Port ${other.port} (${listener.name}) is also one of Vitrine's own ports (${other.name}); ` +
+        "change it in the listeners setting, or move Vitrine's ports with --port P.",
+    );
+  }
+  // Every port stays open until all are chosen, so that no port is chosen twice.
+  const held = await Promise.all(fixed.map(({ port, host }) => tryListen(port, host)));
+  const opened = await Promise.all(
+    named.map(({ port, host }) => (ownFrom === null ? tryListen(port, host) : listenAnywhere(host, ownFrom))),
+  );
+  await Promise.all([...held, ...opened].map((result) => result.release()));
+  const heldAt = held.findIndex((result) => result.error !== null);
+  if (heldAt !== -1) return refused(listenerMessage(fixed[heldAt]!, held[heldAt]!.error!));
+  const at = opened.findIndex((result) => result.error !== null);
+  if (at !== -1) return refused(portSentence(named[at]!, named[at]!.host, opened[at]!.error!));
+  if (request.port !== 0) return { ok: true, value: block };
+  const free = new Map(named.map(({ port }, index) => [port, opened[index]!.port]));
+  return { ok: true, value: withPorts(block, (port) => free.get(port) ?? port) };
+}
+
+interface NamedPort {
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+}
+
+function listenerMessage({ name, host, port }: NamedPort, code: string): string {
+  const isForeign = ["EADDRNOTAVAIL", "ENOTFOUND", "EAI_AGAIN"].includes(code);
+  const cause = isForeign
+    ? `${host} is not an address of this machine. Bind to 0.0.0.0, and put the name in advertised.listeners`
+    : code === "EADDRINUSE"
+      ? "the port is in use by another process. Stop that process, or change the listeners setting"
+      : code;
+  return `Cannot listen on ${host}:${port} (${name}): ${cause}.`;
+}
+
+/** The error message for an unavailable port. Also used when a port is taken between the check and a child's start. */
+export function portSentence(
+  listener: { readonly name: string; readonly port: number },
+  host: string,
+  code: string,
+): string {
+  switch (code) {
+    case "EADDRINUSE":
+      return (
+        `Port ${listener.port} (${listener.name}) on ${host} is in use by another process; stop that process, or move all ` +
+        "ports with --port P (--port 0 picks free ports)."
+      );
+    case "EADDRNOTAVAIL":
+    case "ENOTFOUND":
+      return `${host} is not an address of this machine; choose another one with --host.`;
+    case "EACCES":
+      return (
+        `Port ${listener.port} (${listener.name}) requires privileges that this user does not have; choose a port above ` +
+        "1023 with --port P."
+      );
+    default:
+      return `Port ${listener.port} (${listener.name}) on ${host} cannot be opened (${code}).`;
+  }
+}
+
+/** Whether a start failed because a port was in use, by the message of the gateway (above) or of a node. */
+export function isPortTaken(sentence: string): boolean {
+  return /is in use by another process|EADDRINUSE/.test(sentence);
+}
+
+interface Held {
+  readonly port: number;
+  readonly error: string | null;
+  release(): Promise<void>;
+  /** Leaves it open until the process ends, which does not wait for it. */
+  keep(): void;
+}
+
+/** Below the ports that systems give to outgoing connections: one of those could be taken between our look and the broker's start. */
+const FREE_PORTS = { from: 16_384, count: 16_384 };
+/** Stretches of them, one for each cluster. */
+const OWN_PORTS = 256;
+const TRIES_MAX = 50;
+
+/**
+ * A stretch that no other cluster takes ports of: the first one stays open for as long as this process lives. What a cluster chose is free until its brokers
+ * listen there, and again while one of them is down; others that start just then must not come upon it.
+ */
+async function ownStretch(host: string): Promise<number> {
+  const stretches = FREE_PORTS.count / OWN_PORTS;
+  const first = randomInt(stretches);
+  for (let at = 0; at < stretches; at++) {
+    const from = FREE_PORTS.from + ((first + at) % stretches) * OWN_PORTS;
+    const held = await tryListen(from, host);
+    held.keep();
+    if (held.error !== "EADDRINUSE") return from;
+  }
+  return FREE_PORTS.from;
+}
+
+async function listenAnywhere(host: string, ownFrom: number): Promise<Held> {
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    const isOwn = tries < TRIES_MAX / 2;
+    const port = isOwn ? ownFrom + randomInt(1, OWN_PORTS) : FREE_PORTS.from + randomInt(FREE_PORTS.count);
+    const held = await tryListen(port, host);
+    if (held.error === null || (held.error !== "EADDRINUSE" && held.error !== "EACCES")) return held;
+  }
+  return tryListen(0, host);
+}
+
+function tryListen(port: number, host: string): Promise<Held> {
+  return new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy());
+    server.once("error", (error) =>
+      resolve({ port, error: errorCodeOf(error) || error.message, release: async () => {}, keep: () => {} }),
+    );
+    server.listen({ port, host, exclusive: true }, () => {
+      const address = server.address();
+      resolve({
+        port: address !== null && typeof address === "object" ? address.port : port,
+        error: null,
+        release: () => new Promise((done) => server.close(() => done())),
+        keep: () => void server.unref(),
+      });
+    });
+  });
+}
+
+/** The ports of the block that are used: an explicit listener replaces the port of its kind. */
+function namesOf(ports: ClusterPorts, host: string, explicit: ListenerPlan["explicit"]): NamedPort[] {
+  const names = explicit.map(({ name }) => name);
+  const hasKafka = names.every(isReservedListener);
+  return [
+    { name: "gateway", host, port: ports.gateway },
+    ...ports.brokers.flatMap(({ kafka, peer, http, internal }, at) => {
+      const broker = `broker ${at + 1}`;
+      return [
+        ...(hasKafka ? [{ name: `${broker}, Kafka clients`, host, port: kafka }] : []),
+        ...(names.includes(PEER_LISTENER) ? [] : [{ name: `${broker}, peers`, host, port: peer }]),
+        ...(http === ports.gateway || names.includes(HTTP_LISTENER)
+          ? []
+          : [{ name: `${broker}, HTTP`, host, port: http }]),
+        ...(internal === undefined
+          ? []
+          : [{ name: `${broker}, internal clients`, host: INTERNAL_HOST, port: internal }]),
+      ];
+    }),
+    ...ports.controllers.map((port, at) => ({ name: `controller ${at + 101}, peers`, host, port })),
+  ];
+}
+
+/** The same block with other ports. */
+function withPorts(block: ClusterPorts, portOf: (port: number, kind: string) => number): ClusterPorts {
+  return {
+    gateway: portOf(block.gateway, "gateway"),
+    brokers: block.brokers.map(({ kafka, peer, http, internal }) => ({
+      kafka: portOf(kafka, "kafka"),
+      peer: portOf(peer, "peer"),
+      http: portOf(http, "http"),
+      ...(internal === undefined ? {} : { internal: portOf(internal, "internal") }),
+    })),
+    controllers: block.controllers.map((port) => portOf(port, "controller")),
+  };
+}

@@ -1,0 +1,114 @@
+/**
+ * IPC messages between the supervisor and its child processes. Incoming messages are `unknown` until a reader in this
+ * file has validated them.
+ */
+import type { ProcessRow } from "@vitrine/api";
+import { PROCESS_ACTIONS } from "@vitrine/api";
+import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
+import type { AttachedSpec } from "../attach/attached-specs.ts";
+import type { DeclaredState } from "../init/declared-state.ts";
+import type { GatewaySpec } from "../layout/layout.ts";
+import type { ServiceAddresses } from "../services/open-services.ts";
+import type { HttpAccessOptions } from "../up/up-options.ts";
+
+/** To every child. */
+export type ToChild =
+  /** Shut down gracefully. `handOver`: transfer leadership first, because the rest of the cluster keeps running. */
+  | { readonly type: "stop"; readonly handOver: boolean; readonly withinMs: number }
+  /** The currently frozen processes. A child whose channel closes resumes them, so that they exit too. */
+  | { readonly type: "frozen"; readonly pids: readonly number[] };
+
+/** To brokers and controllers: drop or restore peer traffic. The reply is `isolation`. */
+export type ToNode =
+  | ToChild
+  | { readonly type: "isolate" }
+  | { readonly type: "rejoin" }
+  /** Simulate a full disk for the given time; 0 ends the simulation. */
+  | { readonly type: "full-disk"; readonly forMs: number };
+
+export interface GatewayStart {
+  readonly spec: GatewaySpec;
+  readonly secret: string;
+  /** The token for process control; null for `vitrine gateway`, which has none. */
+  readonly token: string | null;
+  readonly ticket: string | null;
+  readonly insecure: boolean;
+  /** The cluster's data is deleted on exit. */
+  readonly ephemeral: boolean;
+  /** State to restore after a reset. */
+  readonly declared?: DeclaredState;
+  readonly httpAccess: HttpAccessOptions;
+  /** Attached Apache Kafka clusters that the gateway also serves. */
+  readonly attached: readonly AttachedSpec[];
+  /** Addresses of Schema Registry and Connect. */
+  readonly services: ServiceAddresses;
+  readonly consoleDir: string;
+  readonly docsDir: string;
+  /** null: standard output. */
+  readonly logFile: string | null;
+  /** The file that stores a day of chart data; null keeps it in memory. */
+  readonly chartsFile: string | null;
+  readonly rows: readonly ProcessRow[];
+}
+
+export type ToGateway =
+  | ToChild
+  /**
+   * `awaitQuorum`: report "ready" only once the cluster is reachable. A restarted gateway does not wait, so that it can
+   * report a lost quorum.
+   */
+  | { readonly type: "start"; readonly start: GatewayStart; readonly awaitQuorum: boolean }
+  | { readonly type: "connect-stopped" }
+  | { readonly type: "processes"; readonly rows: readonly ProcessRow[] }
+  | { readonly type: "result"; readonly requestId: number; readonly result: ProcessResult };
+
+export type FromChild =
+  /** The process is ready: a broker is registered and unfenced, a controller is voting, or the gateway is listening. */
+  | { readonly type: "ready" }
+  /** The process cannot start and will exit. The message is for the user. */
+  | { readonly type: "failed"; readonly sentence: string }
+  /** The child received a signal. The supervisor decides what to do, since it may have received the same one. */
+  | { readonly type: "signal"; readonly signal: string }
+  | { readonly type: "isolation"; readonly isolated: boolean }
+  /** From the gateway, before a reset. The supervisor replies with "connect-stopped". */
+  | { readonly type: "stop-connect" }
+  /** From the gateway: a user requested a process action. */
+  | { readonly type: "command"; readonly requestId: number; readonly command: ProcessCommand }
+  /** From the gateway: simulate a full disk on a broker. */
+  | { readonly type: "full-disk"; readonly broker: number; readonly forMs: number };
+
+/** Parses a child's message; null if it is not recognized. */
+export function readFromChild(message: unknown): FromChild | null {
+  if (typeof message !== "object" || message === null || !("type" in message)) return null;
+  const fields: Record<string, unknown> = { ...message };
+  switch (message.type) {
+    case "ready":
+      return { type: "ready" };
+    case "stop-connect":
+      return { type: "stop-connect" };
+    case "failed":
+      return { type: "failed", sentence: String(fields["sentence"]) };
+    case "signal":
+      return { type: "signal", signal: String(fields["signal"]) };
+    case "isolation":
+      return { type: "isolation", isolated: fields["isolated"] === true };
+    case "command": {
+      const command = readCommand(fields["command"]);
+      return command && typeof fields["requestId"] === "number"
+        ? { type: "command", requestId: fields["requestId"], command }
+        : null;
+    }
+    case "full-disk":
+      return { type: "full-disk", broker: Number(fields["broker"]), forMs: Number(fields["forMs"]) };
+    default:
+      return null;
+  }
+}
+
+function readCommand(value: unknown): ProcessCommand | null {
+  if (typeof value !== "object" || value === null) return null;
+  const { verb, kind, id, lent } = { verb: undefined, kind: undefined, id: undefined, lent: false, ...value };
+  const known = PROCESS_ACTIONS.find((candidate) => candidate === verb);
+  if (!known || (kind !== "broker" && kind !== "controller") || typeof id !== "number") return null;
+  return { verb: known, kind, id, lent: lent === true };
+}

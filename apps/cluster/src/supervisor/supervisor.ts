@@ -1,0 +1,240 @@
+/**
+ * Starts a cluster's processes, runs process actions on them, and shuts them down in order. No child outlives the
+ * supervisor: children exit when their IPC channel closes, and first resume any frozen siblings, whose pids they know.
+ */
+import type { ProcessRow, ProcessAction } from "@vitrine/api";
+import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
+import { GatewayProcess, type GatewayPlan } from "./gateway-process.ts";
+import type { Layout } from "../layout/layout.ts";
+import { ManagedProcess, type StartPlace } from "./managed-process.ts";
+import { unsupportedOn, actionConflict } from "./process-actions.ts";
+
+export interface SupervisorOptions {
+  readonly layout: Layout;
+  readonly place: StartPlace;
+  readonly gateway: GatewayPlan;
+  readonly restartOnCrash: boolean;
+  /** A process started, exited or changed state. */
+  onChange(process: ManagedProcess | null): void;
+  /** The set of pids changed. */
+  onPids(pids: readonly number[]): void;
+  /** The gateway was restarted, with a new ticket. */
+  onGatewayRestart(ticket: string): void;
+}
+
+/** A broker that hands its leaders over needs a few round trips for it; after that it is killed, which loses nothing acknowledged. */
+const STOP_WITHIN_MS = 10_000;
+/** All stop at once: nothing to hand over, only files to close. */
+const STOP_ALL_WITHIN_MS = 5_000;
+const READY_WITHIN_MS = 60_000;
+const ISOLATE_WITHIN_MS = 5_000;
+/** Between two starts of a process that keeps crashing: doubled each time up to the bound, forgotten after a quiet minute. */
+const RESTART_BACKOFF_MIN_MS = 500;
+const RESTART_BACKOFF_MAX_MS = 30_000;
+const QUIET_MS = 60_000;
+
+const RETURN_OF: ReadonlyMap<ManagedProcess["state"], ProcessAction> = new Map([
+  ["frozen", "unfreeze"],
+  ["isolated", "rejoin"],
+  ["exited", "restart"],
+]);
+
+export class Supervisor {
+  readonly processes: readonly ManagedProcess[];
+  readonly gateway: GatewayProcess;
+  readonly #options: SupervisorOptions;
+  readonly #backoffs = new Map<ManagedProcess, number>();
+  readonly #restarts = new Set<NodeJS.Timeout>();
+  /** Whom the gateway has frozen, cut off or ended, and promised to bring back. */
+  readonly #lent = new Set<ManagedProcess>();
+  #stopping = false;
+
+  constructor(options: SupervisorOptions) {
+    this.#options = options;
+    const hooks = {
+      onChange: () => this.#changed(null),
+      onExit: (process: ManagedProcess) => this.#onExit(process),
+      onSignal: (process: ManagedProcess) => this.#onChildSignal(process),
+    };
+    this.processes = options.layout.nodes.map((spec) => new ManagedProcess(spec, options.place, hooks));
+    this.gateway = new GatewayProcess(options.gateway, options.place.env, {
+      rows: () => this.rows(),
+      run: (command) => this.run(command),
+      playFullDisk: (broker, forMs) =>
+        this.processes
+          .find(({ spec }) => spec.kind === "broker" && spec.id === broker)
+          ?.send({ type: "full-disk", forMs }),
+      onExit: () => {
+        this.#changed(null);
+        void this.#bringBackLent();
+      },
+      onRestart: (ticket) => options.onGatewayRestart(ticket),
+    });
+  }
+
+  rows(): ProcessRow[] {
+    return this.processes.map((process) => process.row());
+  }
+
+  /** Starts all processes concurrently. Resolves with null when all are ready, or with the first error message. */
+  async start(): Promise<string | null> {
+    for (const process of this.processes) process.start();
+    this.gateway.start();
+    const served = [
+      ...this.processes.map((process) => this.#served(process)),
+      this.gateway.waitUntilReady(READY_WITHIN_MS),
+    ];
+    const settled = Promise.withResolvers<string | null>();
+    // The others may wait for the one that cannot start, for a minute.
+    for (const each of served) void each.then((sentence) => sentence !== null && settled.resolve(sentence));
+    void Promise.all(served).then((sentences) => settled.resolve(sentences.find((one) => one !== null) ?? null));
+    return settled.promise;
+  }
+
+  /** Runs one process action. Never rejects. */
+  async run(command: ProcessCommand): Promise<ProcessResult> {
+    const process = this.processes.find(({ spec }) => spec.kind === command.kind && spec.id === command.id);
+    if (!process)
+      return { ok: false, reason: "unknown", detail: `there is no ${command.kind} ${command.id} in this cluster` };
+    const missing = unsupportedOn(globalThis.process.platform)[command.verb];
+    if (missing !== undefined) return { ok: false, reason: "unsupported", detail: missing };
+    const conflict = this.#stopping
+      ? "the cluster is stopping"
+      : actionConflict(command.verb, process.state, process.name);
+    if (conflict !== null) return { ok: false, reason: "conflict", detail: conflict };
+    if (command.lent) this.#lent.add(process);
+    else this.#lent.delete(process);
+    const failure = await this.#act(command.verb, process).catch((error: unknown) => String(error));
+    if (failure !== null) return { ok: false, reason: "failed", detail: failure };
+    return { ok: true, reply: { verb: command.verb, process: process.row() } };
+  }
+
+  /** Stops brokers, then controllers, then the gateway. A process that does not exit in time is killed. */
+  async stopAll(): Promise<void> {
+    this.#stopping = true;
+    for (const timer of this.#restarts) clearTimeout(timer);
+    // A process that has no quorum or is cut off could not hand over anyway, and nobody stays to take it.
+    await this.#stopEach(this.processes.filter(({ spec }) => spec.kind === "broker"));
+    await this.#stopEach(this.processes.filter(({ spec }) => spec.kind === "controller"));
+    await this.gateway.stop(STOP_ALL_WITHIN_MS);
+  }
+
+  /** Kills all processes immediately, when a graceful shutdown has failed or cannot wait. */
+  killAll(): void {
+    this.#stopping = true;
+    for (const process of this.processes) process.kill("asked");
+    this.gateway.kill();
+  }
+
+  async #act(verb: ProcessAction, process: ManagedProcess): Promise<string | null> {
+    switch (verb) {
+      case "stop":
+        return this.#stopOne(process);
+      case "kill":
+        process.kill("killed");
+        return this.#reached(process, "exited", STOP_WITHIN_MS);
+      case "restart":
+        return this.#restart(process);
+      case "freeze":
+        // The others learn of it first: should we die the next moment, they wake it.
+        this.#tellFrozen(process.pid);
+        process.freeze();
+        return null;
+      case "unfreeze":
+        process.unfreeze();
+        this.#tellFrozen(null);
+        return null;
+      case "isolate":
+        process.send({ type: "isolate" });
+        return this.#reached(process, "isolated", ISOLATE_WITHIN_MS);
+      case "rejoin":
+        process.send({ type: "rejoin" });
+        return this.#reached(process, "running", ISOLATE_WITHIN_MS);
+    }
+  }
+
+  /** The gateway died in the middle of what it wanted to show. */
+  async #bringBackLent(): Promise<void> {
+    const lent = [...this.#lent];
+    this.#lent.clear();
+    for (const { state, spec } of lent) {
+      const verb = RETURN_OF.get(state);
+      if (verb !== undefined) await this.run({ verb, kind: spec.kind, id: spec.id, lent: false });
+    }
+  }
+
+  async #stopOne(process: ManagedProcess): Promise<string | null> {
+    process.askToStop(true, STOP_WITHIN_MS);
+    if (await process.waitFor((state) => state === "exited", STOP_WITHIN_MS + 2_000)) return null;
+    process.kill("asked");
+    return this.#reached(process, "exited", 2_000);
+  }
+
+  async #restart(process: ManagedProcess): Promise<string | null> {
+    if (process.state === "frozen") process.kill("asked");
+    else if (process.state !== "exited") await this.#stopOne(process);
+    if (!(await process.waitFor((state) => state === "exited", STOP_WITHIN_MS))) return `${process.name} did not exit`;
+    process.start();
+    return this.#served(process);
+  }
+
+  async #served(process: ManagedProcess): Promise<string | null> {
+    const settled = await process.waitFor((state) => state !== "starting", READY_WITHIN_MS);
+    if (process.state === "exited")
+      return process.failedWith ?? `${process.name} exited during start-up (${process.row().exit?.reason ?? "?"})`;
+    return settled
+      ? null
+      : `${process.name} is not ready after ${READY_WITHIN_MS / 1000} s; see the logs in the data directory`;
+  }
+
+  async #reached(process: ManagedProcess, state: ManagedProcess["state"], withinMs: number): Promise<string | null> {
+    const done = await process.waitFor((now) => now === state || now === "exited", withinMs);
+    if (done && process.state === state) return null;
+    return `${process.name} is ${process.state}, not ${state}, after ${withinMs / 1000} s`;
+  }
+
+  async #stopEach(processes: readonly ManagedProcess[]): Promise<void> {
+    await Promise.all(
+      processes.map(async (process) => {
+        if (process.state === "exited") return;
+        if (process.state === "frozen") process.signal("SIGCONT");
+        process.askToStop(false, STOP_ALL_WITHIN_MS);
+        if (await process.waitFor((state) => state === "exited", STOP_ALL_WITHIN_MS)) return;
+        process.kill("asked");
+        await process.waitFor((state) => state === "exited", 2_000);
+      }),
+    );
+  }
+
+  #onExit(process: ManagedProcess): void {
+    if (!this.#options.restartOnCrash || this.#stopping || process.row().exit?.reason === "asked") return;
+    const quiet = process.uptimeMs > QUIET_MS;
+    const backoff = quiet ? RESTART_BACKOFF_MIN_MS : (this.#backoffs.get(process) ?? RESTART_BACKOFF_MIN_MS);
+    this.#backoffs.set(process, Math.min(backoff * 2, RESTART_BACKOFF_MAX_MS));
+    const timer = setTimeout(() => {
+      this.#restarts.delete(timer);
+      if (!this.#stopping && process.state === "exited") process.start();
+    }, backoff);
+    this.#restarts.add(timer);
+  }
+
+  /** A child got SIGTERM or SIGINT. If the whole group did, we have it too, or will in a moment; else somebody means this one process. */
+  #onChildSignal(process: ManagedProcess): void {
+    setTimeout(() => {
+      if (!this.#stopping && process.state !== "exited" && process.state !== "stopping") void this.#stopOne(process);
+    }, 100);
+  }
+
+  #tellFrozen(freezing: number | null): void {
+    const pids = this.processes.filter(({ state }) => state === "frozen").map(({ pid }) => pid);
+    const frozen = [...pids, freezing].filter((pid) => pid !== null);
+    for (const process of this.processes) process.send({ type: "frozen", pids: frozen });
+    this.gateway.send({ type: "frozen", pids: frozen });
+  }
+
+  #changed(process: ManagedProcess | null): void {
+    this.#options.onPids([...this.processes.map(({ pid }) => pid), this.gateway.pid].filter((pid) => pid !== null));
+    this.gateway.send({ type: "processes", rows: this.rows() });
+    this.#options.onChange(process);
+  }
+}

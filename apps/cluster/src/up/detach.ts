@@ -1,0 +1,151 @@
+/** `vitrine up --detach`: starts the supervisor in its own session and exits once the cluster is ready. */
+import { type ChildProcess, spawn } from "node:child_process";
+import { closeSync, existsSync, fstatSync, mkdtempSync, openSync, readSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { commandFor } from "../command-name.ts";
+import { attempt, makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";
+import type { Outcome } from "../outcome.ts";
+import { createProgress, type Progress } from "./progress.ts";
+import { parseUpEvent, type ReadyEvent } from "./up-events.ts";
+import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
+import { removeFile } from "../data-directory/whole-file.ts";
+
+const LOOK_EVERY_MS = 25;
+
+/**
+ * Exits with 0 once the cluster is ready, or with the supervisor's exit code and output. `args` is the command line
+ * after `vitrine`.
+ */
+export async function upDetached(raw: RawUpOptions, args: readonly string[]): Promise<void> {
+  const json = raw.json ?? false;
+  const progress = createProgress(process.stdout, process.stderr, json);
+  const options = parseUpOptions(raw);
+  const output = options.ok ? openOutput(options.value) : options;
+  if (!output.ok) {
+    progress.refuse(output.sentence);
+    process.exitCode = 1;
+    return;
+  }
+  const { fd, forget } = output.value;
+  const start = fstatSync(fd).size;
+  const supervisorArgs = [...args.filter((arg) => arg !== "--detach" && arg !== "--json"), "--json"];
+  const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...supervisorArgs], {
+    detached: true,
+    stdio: ["ignore", fd, fd],
+    windowsHide: true,
+  });
+  // It has a session of its own, so that Ctrl-C during the start has to be passed on.
+  let interrupted = false;
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
+    process.on(signal, () => (interrupted = child.kill("SIGTERM")));
+  const exitCode = await tellUntilReady(child, linesFrom(fd, start), json ? printLine : (line) => tell(progress, line));
+  closeSync(fd);
+  forget();
+  process.exit(interrupted ? 1 : exitCode);
+}
+
+interface Output {
+  readonly fd: number;
+  /** Called when nobody reads it any more. */
+  readonly forget: () => void;
+}
+
+/** A file and no pipe: it outlives us. Beside the cluster's other logs; an ephemeral cluster has no place for it yet, and needs it only until it serves. */
+function openOutput({ ephemeral, dataDir }: UpOptions): Outcome<Output> {
+  return ephemeral ? attempt(tmpdir(), openForNow) : attempt(resolve(dataDir), () => openBeside(resolve(dataDir)));
+}
+
+function openForNow(): Output {
+  const dir = mkdtempSync(join(tmpdir(), "vitrine-start-"));
+  return { fd: openLog(dir), forget: () => rmSync(dir, { recursive: true, force: true, maxRetries: 3 }) };
+}
+
+function openBeside(dataDir: string): Output {
+  const dir = join(dataDir, "logs");
+  const made = makeDirectory(dir);
+  return {
+    fd: openLog(dir),
+    forget() {
+      // The start was refused before there was a cluster.
+      if (made === null || existsSync(join(dataDir, "cluster.json"))) return;
+      removeFile(join(dir, UP_LOG));
+      removeEmpty(dir, made);
+    },
+  };
+}
+
+const UP_LOG = "up.log";
+const openLog = (dir: string): number => openSync(join(dir, UP_LOG), "a+", 0o600);
+
+/** Each call gives the whole lines that were added since the last one. */
+function linesFrom(fd: number, start: number): () => string[] {
+  let at = start;
+  let rest = Buffer.alloc(0);
+  const chunk = Buffer.alloc(64 * 1024);
+  return () => {
+    for (let read = 1; read > 0; at += read) {
+      read = readSync(fd, chunk, 0, chunk.length, at);
+      rest = Buffer.concat([rest, chunk.subarray(0, read)]);
+    }
+    const end = rest.lastIndexOf("\n") + 1;
+    const lines = rest.toString("utf8", 0, end).split("\n").slice(0, -1);
+    rest = rest.subarray(end);
+    return lines;
+  };
+}
+
+/** Resolves with the exit code that this command should have. */
+async function tellUntilReady(
+  child: ChildProcess,
+  newLines: () => string[],
+  say: (line: string) => void,
+): Promise<number> {
+  let ended: number | null = null;
+  child.once("error", (error) => {
+    process.stderr.write(`vitrine: ${error.message}\n`);
+    ended = 1;
+  });
+  child.once("exit", (code) => (ended = code ?? 1));
+  for (;;) {
+    // Asked before the last look, so that its last words are heard.
+    const code = ended;
+    for (const line of newLines()) {
+      say(line);
+      if (parseUpEvent(line)?.event === "ready") return 0;
+    }
+    if (code !== null) return code;
+    await delay(LOOK_EVERY_MS);
+  }
+}
+
+const printLine = (line: string): void => void process.stdout.write(`${line}\n`);
+
+function tell(progress: Progress, line: string): void {
+  const event = parseUpEvent(line);
+  switch (event?.event) {
+    case undefined:
+      process.stderr.write(`${line}\n`);
+      return;
+    case "progress":
+      return progress.line(event.text);
+    case "process":
+      return progress.process(event.name, event.what);
+    case "warning":
+      return progress.warn(event.sentence);
+    case "refused":
+      return progress.refuse(event.sentence);
+    case "ready":
+      return progress.ready(summaryOf(event));
+  }
+}
+
+function summaryOf(event: ReadyEvent) {
+  return {
+    ...event,
+    ready: event,
+    ticket: new URL(event.console).searchParams.get("ticket") ?? "",
+    howToStop: `Running in the background; stop it with \`${commandFor("down", event.dataDir)}\`.`,
+  };
+}

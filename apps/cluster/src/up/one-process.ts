@@ -1,0 +1,92 @@
+/**
+ * `vitrine up --ephemeral --brokers 1`: runs the broker, HTTP API and console in this process. Without replication and
+ * process control it starts in a third of the time.
+ */
+import { PROCESS_ACTIONS, type ProcessRow } from "@vitrine/api";
+import type { RunningNode } from "@vitrine/app-broker";
+import type { ProcessControl } from "@vitrine/operations";
+import { childEnv } from "../supervisor/child-env.ts";
+import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
+import { createDeclared, resetHook } from "../init/init-hooks.ts";
+import { INSTALLATION } from "../installation.ts";
+import type { NodeSpec } from "../layout/layout.ts";
+import { acceptedHosts } from "./up-options.ts";
+
+const STOP_WITHIN_MS = 2_000;
+const NO_PROCESS_CONTROL =
+  "process control is not available because this cluster runs in a single process; " +
+  "start it without --ephemeral, or with more brokers";
+
+export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
+  const { options, directory, progress, stop, onStop } = plan;
+  const { cluster } = directory;
+  const { httpAccess } = options;
+  progress.line(`Vitrine: starting one broker in this process for a new cluster in ${directory.path}`);
+  const { layout, console, token, ticket, gateway, services, reportOf, announce } = await prepareRun(plan, []);
+  const spec = layout.nodes[0]!;
+  let node: RunningNode | null = null;
+  onStop(async () => {
+    console.stop();
+    await services.close();
+    await node?.stop({ handOver: false, withinMs: STOP_WITHIN_MS });
+  });
+  const refuse = (sentence: string): StartFailure => ({ sentence, hasServed: false, needsLogs: false });
+
+  const { parseNodeConfig, startNode } = await import("@vitrine/app-broker");
+  const properties = { ...spec.properties, "vitrine.http.path.prefix": httpAccess.pathPrefix };
+  const parsed = parseNodeConfig(JSON.stringify(properties), childEnv(), "the broker configuration");
+  if (!parsed.ok) return refuse(parsed.sentence);
+  const served = Promise.withResolvers<void>();
+  const started = await startNode({
+    config: parsed.config,
+    secret: cluster.secret,
+    embeddedGateway: {
+      token,
+      ticket,
+      allowedHosts: acceptedHosts(options),
+      services: () => services.addresses,
+      consoleDir: INSTALLATION.consoleDir,
+      docsDir: INSTALLATION.docsDir,
+      processControl: noProcessControl(spec),
+      aroundReset: resetHook(plan.declared, gateway, () => services.stopConnect()),
+    },
+    onReady: () => served.resolve(),
+    onFatal(reason) {
+      progress.refuse(`The broker stopped after a fatal error: ${reason}`);
+      process.exit(2);
+    },
+  });
+  if (!started.ok) return refuse(started.sentence);
+  ({ node } = started);
+  await served.promise;
+  if (stop.begun) return null;
+  const initError = await createDeclared(plan.declared, { url: gateway, dataDir: null, progress });
+  if (stop.begun) return null;
+  if (initError !== null) return refuse(initError);
+  const ready = reportOf([{ spec, pid: process.pid }]);
+  directory.noteProcesses([], ready);
+  announce(ready, { hasProcessControl: false });
+  const failed = await console.run();
+  if (failed !== null && !stop.begun) progress.line(failed);
+  return null;
+}
+
+/** Lists the process, with every action marked as unsupported. */
+function noProcessControl({ kind, id, roles }: NodeSpec): ProcessControl {
+  const row: ProcessRow = {
+    kind,
+    id,
+    roles: [...roles],
+    pid: process.pid,
+    state: "running",
+    since_ms: Date.now(),
+    exit: null,
+    verbs: [],
+    unsupported: Object.fromEntries(PROCESS_ACTIONS.map((verb) => [verb, NO_PROCESS_CONTROL])),
+  };
+  return {
+    rows: () => [row],
+    run: () => Promise.resolve({ ok: false, reason: "unsupported", detail: NO_PROCESS_CONTROL }),
+    onChange: () => () => {},
+  };
+}

@@ -1,0 +1,114 @@
+/**
+ * The ready file, from which other programs read a cluster's addresses. Written atomically once the cluster is ready.
+ */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import type { BrokerListeners } from "../layout/broker-listeners.ts";
+import { hostPort, type NodeSpec } from "../layout/layout.ts";
+import type { ServiceAddresses } from "../services/open-services.ts";
+import { removeFile, replaceFile } from "../data-directory/whole-file.ts";
+
+export interface ReadyReport extends ServiceAddresses {
+  readonly pid: number;
+  readonly gateway: string;
+  readonly token: string;
+  readonly controllers: readonly { readonly id: number; readonly pid: number }[];
+  readonly brokers: readonly {
+    readonly id: number;
+    readonly pid: number;
+    /** The advertised address of the first client listener. */
+    readonly kafka: string;
+    /** All client listeners; present if listeners or advertised addresses are configured. */
+    readonly listeners?: readonly { readonly name: string; readonly bound: string; readonly advertised: string }[];
+    readonly http: string;
+    /** Peer listener. */
+    readonly controller: string;
+  }[];
+}
+
+/** The ready file of `vitrine attach`, which has no process information for brokers. */
+export interface AttachedReport extends ServiceAddresses {
+  readonly pid: number;
+  readonly gateway: string;
+  readonly cluster_id: string;
+  /** Present with `--read-only`. */
+  readonly read_only?: boolean;
+  readonly brokers: readonly { readonly id: number; readonly kafka: string }[];
+  /** Present if the clusters are named. */
+  readonly clusters?: readonly AttachedAddress[];
+}
+
+export interface AttachedAddress {
+  readonly name: string;
+  readonly url: string;
+  readonly state: "up" | "down";
+  readonly reason: string | null;
+}
+
+export interface RunningNode {
+  readonly spec: NodeSpec;
+  readonly pid: number | null;
+}
+
+export function readyReport(from: {
+  readonly pid: number;
+  readonly gateway: string;
+  readonly token: string;
+  readonly services: ServiceAddresses;
+  readonly nodes: readonly RunningNode[];
+}): ReadyReport {
+  const { pid, gateway, token, services, nodes } = from;
+  return {
+    pid,
+    gateway,
+    token,
+    ...services,
+    controllers: nodes
+      .filter(({ spec }) => spec.kind === "controller")
+      .map((node) => ({ id: node.spec.id, pid: node.pid ?? 0 })),
+    brokers: nodes
+      .filter(({ spec }) => spec.kind === "broker")
+      .map(({ spec: { id, host, ports, listeners }, pid: brokerPid }) => ({
+        id,
+        pid: brokerPid ?? 0,
+        ...kafkaAddresses(listeners!),
+        http: `http://${hostPort(host, ports.http ?? 0)}`,
+        controller: hostPort(host, ports.peer),
+      })),
+  };
+}
+
+function kafkaAddresses({ clients, internal }: BrokerListeners) {
+  const listeners = clients.map(({ name, bound, advertised }) => ({
+    name,
+    bound: hostPort(bound.host, bound.port),
+    advertised: hostPort(advertised.host, advertised.port),
+  }));
+  return { kafka: listeners[0]!.advertised, ...(internal === null ? {} : { listeners }) };
+}
+
+/**
+ * Writes the file atomically, readable only by this user because it contains the token. Returns an error message, or
+ * null on success.
+ */
+export function noteReady(path: string, report: ReadyReport | AttachedReport): string | null {
+  const draft = `${path}.${report.pid}.new`;
+  try {
+    mkdirSync(dirname(resolve(path)), { recursive: true });
+    writeFileSync(draft, `${JSON.stringify(report)}\n`, { mode: 0o600 });
+    replaceFile(draft, path);
+    return null;
+  } catch (error) {
+    removeReadyFile(draft);
+    return `The ready file ${path} could not be written: ${error instanceof Error ? error.message : String(error)}`;
+  }
+}
+
+/** Called at shutdown, and at start-up so that a killed cluster's file is not mistaken for the new one. */
+export function removeReadyFile(path: string | null): void {
+  try {
+    if (path !== null) removeFile(path);
+  } catch {
+    // Where nothing can be removed nothing can be written, which `noteReady` tells.
+  }
+}

@@ -1,0 +1,126 @@
+/** The start-up summary of `vitrine up` and `vitrine attach`. No I/O. */
+import type { AttachedReport, ReadyReport } from "./ready-file.ts";
+import type { ServiceAddresses } from "../services/open-services.ts";
+
+export interface Summary {
+  readonly ready: ReadyReport;
+  /** One-time ticket for the console URL. */
+  readonly ticket: string;
+  readonly dataDir: string;
+  /** The data is deleted on exit. */
+  readonly ephemeral: boolean;
+  readonly startedInMs: number;
+  readonly consoleState: "ready" | "building" | "missing";
+  /** Whether there are processes to kill. */
+  readonly hasProcessControl: boolean;
+  /** Replaces the default hint to press Ctrl-C. */
+  readonly howToStop?: string;
+}
+
+/** The data for the start-up summary of `vitrine attach`. */
+export interface AttachedSummary {
+  readonly ready: AttachedReport;
+  readonly startedInMs: number;
+  readonly consoleState: Summary["consoleState"];
+}
+
+/** Text styles, used only on a terminal. */
+export interface Paint {
+  bold(text: string): string;
+  dim(text: string): string;
+  red(text: string): string;
+  green(text: string): string;
+}
+
+export const PLAIN: Paint = { bold: (text) => text, dim: (text) => text, red: (text) => text, green: (text) => text };
+
+export const COLOURED: Paint = {
+  bold: (text) => `\u001b[1m${text}\u001b[22m`,
+  dim: (text) => `\u001b[2m${text}\u001b[22m`,
+  red: (text) => `\u001b[31m${text}\u001b[39m`,
+  green: (text) => `\u001b[32m${text}\u001b[39m`,
+};
+
+export function consoleUrl(gateway: string, ticket: string): string {
+  return `${gateway}/?ticket=${ticket}`;
+}
+
+export function summaryText(summary: Summary, paint: Paint): string {
+  const { gateway, token, brokers } = summary.ready;
+  const { hasProcessControl, howToStop = "Press Ctrl-C to stop." } = summary;
+  const lines = [
+    `${paint.green("Ready")} after ${(summary.startedInMs / 1000).toFixed(2)} s. ${whereData(summary)} ${howToStop}`,
+    "",
+    `  Console    ${paint.bold(consoleUrl(gateway, summary.ticket))}${consoleNote(summary.consoleState)}`,
+    ...kafkaLines(brokers),
+    ...serviceLines(summary.ready),
+    ...(hasProcessControl ? [`  Token      ${token}  ${paint.dim("(process control with curl)")}`] : []),
+    "",
+    "  Try:",
+    `    curl -d 'hello' ${gateway}/topics/orders/values`,
+    `    curl '${gateway}/topics/orders/records?offset=earliest'`,
+    hasProcessControl
+      ? `    curl -X POST -H 'Authorization: Bearer ${token}' ${gateway}/brokers/${brokers.at(-1)?.id ?? 1}/kill`
+      : `    curl -X POST ${gateway}/v1/reset`,
+    "",
+  ];
+  return lines.join("\n");
+}
+
+export function attachedText({ ready, startedInMs, consoleState }: AttachedSummary, paint: Paint): string {
+  const { gateway, cluster_id, brokers, clusters = [], read_only: isReadOnly = false } = ready;
+  const one = `the cluster ${cluster_id} with ${brokers.length} ${brokers.length === 1 ? "broker" : "brokers"}`;
+  const isOne = clusters.length < 2;
+  const width = Math.max(9, ...clusters.map(({ name }) => name.length));
+  return [
+    `${paint.green(isReadOnly ? "Attached read-only" : "Attached")} to ${isOne ? one : `${clusters.length} clusters`} after ` +
+      `${(startedInMs / 1000).toFixed(2)} s. Press Ctrl-C to detach; ` +
+      `${isOne ? "the cluster keeps" : "the clusters keep"} running.`,
+    "",
+    `  ${"Console".padEnd(width)}  ${paint.bold(gateway)}${consoleNote(consoleState)}`,
+    ...(isOne
+      ? [`  ${"Kafka".padEnd(width)}  ${brokers.map((broker) => broker.kafka).join(",")}`]
+      : clusters.map(
+          ({ name, url, reason }) =>
+            `  ${name.padEnd(width)}  ${url}${reason === null ? "" : `  ${paint.red("down:")} ${reason}`}`,
+        )),
+    ...serviceLines(ready, width),
+    "",
+    "  Try:",
+    `    curl ${gateway}/topics`,
+    isReadOnly ? `    curl ${gateway}/groups` : `    curl -d 'hello' ${gateway}/topics/orders/values`,
+    `    curl '${gateway}/topics/orders/records?offset=earliest'`,
+    "",
+  ].join("\n");
+}
+
+/** Where the services beside the cluster are, of those whose port could be had. */
+function serviceLines({ schema_registry: schemas, connect }: ServiceAddresses, width = 9): readonly string[] {
+  const services = [["Schemas", schemas] as const, ["Connect", connect] as const];
+  return services.flatMap(([name, address]) => (address ? [`  ${name.padEnd(width)}  ${address}`] : []));
+}
+
+/** One line per client listener, with the bootstrap servers for its clients. */
+function kafkaLines(brokers: ReadyReport["brokers"]): readonly string[] {
+  const listeners = brokers[0]?.listeners;
+  if (listeners === undefined) return [`  Kafka      ${brokers.map((broker) => broker.kafka).join(",")}`];
+  return listeners.map(({ name }, index) => {
+    const addresses = (kind: "bound" | "advertised") => brokers.map((one) => one.listeners?.[index]?.[kind]).join(",");
+    return `  Kafka      ${addresses("advertised")}  (listener ${name}, bound to ${addresses("bound")})`;
+  });
+}
+
+function whereData({ dataDir, ephemeral }: Summary): string {
+  return ephemeral ? `Data is stored in ${dataDir} and deleted on exit.` : `Data is stored in ${dataDir}.`;
+}
+
+function consoleNote(state: Summary["consoleState"]): string {
+  switch (state) {
+    case "ready":
+      return "";
+    case "building":
+      return "  (building; this takes a few seconds)";
+    case "missing":
+      return "  (not built; see above)";
+  }
+}

@@ -1,0 +1,50 @@
+/** The events that `vitrine up --json` prints, for programs that start a cluster. */
+import type { ChildProcess } from "node:child_process";
+import { createInterface } from "node:readline";
+import { finished } from "node:stream/promises";
+import { type Outcome, refused } from "../outcome.ts";
+import type { ReadyReport } from "./ready-file.ts";
+import type { Summary } from "./summary.ts";
+
+export type ReadyEvent = ReadyReport &
+  Omit<Summary, "ready" | "ticket"> & { readonly event: "ready"; readonly console: string };
+
+export type UpEvent =
+  | { readonly event: "progress"; readonly text: string }
+  | { readonly event: "process"; readonly name: string; readonly what: string }
+  | { readonly event: "warning"; readonly sentence: string }
+  | { readonly event: "refused"; readonly sentence: string }
+  | ReadyEvent;
+
+/** null for a line that is not an event, such as Node's own crash output. */
+export function parseUpEvent(line: string): UpEvent | null {
+  try {
+    const parsed: unknown = JSON.parse(line);
+    return typeof parsed === "object" && parsed !== null && "event" in parsed ? (parsed as UpEvent) : null;
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Reads the output of `vitrine up --json` until the cluster is ready or fails. Keeps reading afterwards, because a full
+ * pipe would block the cluster.
+ */
+export function untilReady(cluster: ChildProcess, warn: (sentence: string) => void): Promise<Outcome<ReadyEvent>> {
+  return new Promise((resolve) => {
+    let said = "";
+    cluster.stderr!.on("data", (chunk: Buffer) => (said = (said + chunk.toString()).slice(-4000)));
+    createInterface({ input: cluster.stdout! }).on("line", (line) => {
+      const event = parseUpEvent(line);
+      if (event?.event === "warning") warn(event.sentence);
+      if (event?.event === "refused") resolve(refused(event.sentence));
+      if (event?.event === "ready") resolve({ ok: true, value: event });
+    });
+    cluster.once("error", (error) => resolve(refused(`The cluster cannot be started: ${error.message}`)));
+    // Not at "close", which Node never tells where this side has closed the channel.
+    cluster.once("exit", async () => {
+      await Promise.allSettled([finished(cluster.stdout!), finished(cluster.stderr!)]);
+      resolve(refused(`The cluster exited during start-up.${said === "" ? "" : `\n${said.trimEnd()}`}`));
+    });
+  });
+}

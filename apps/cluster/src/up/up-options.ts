@@ -1,0 +1,186 @@
+/** Validates the options of `vitrine up` and fills in the defaults that do not depend on the data directory. */
+import { isIPv6 } from "node:net";
+import { readHostName, readOrigin, readPathPrefix } from "@vitrine/api";
+import type { RawAttachedOptions } from "../attach/attached-specs.ts";
+import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
+import type { InitOptions } from "../init/load-declared.ts";
+import { type Outcome, refused } from "../outcome.ts";
+
+export interface UpOptions {
+  /** null: as in the data directory, or three for a new cluster. */
+  readonly brokers: number | null;
+  /** Dedicated controllers. null: as in the data directory, or none for a new cluster. */
+  readonly controllers: number | null;
+  /** The gateway's port; the other ports shift with it. 0 picks free ports. */
+  readonly port: number;
+  readonly dataDir: string;
+  /** Use a temporary directory without fsync, deleted on exit. `dataDir` is then ignored. */
+  readonly ephemeral: boolean;
+  readonly host: string;
+  /** The host that brokers advertise to Kafka clients. null: the bound host, or this machine's name for a wildcard. */
+  readonly advertisedHost: string | null;
+  /** Each broker's rack is this prefix plus its ID. null: no racks. */
+  readonly rackPrefix: string | null;
+  readonly restartOnCrash: boolean;
+  readonly readyFile: string | null;
+  readonly insecure: boolean;
+  readonly httpAccess: HttpAccessOptions;
+  /** The Connect worker's properties file; null for the defaults. */
+  readonly connectConfig: string | null;
+  readonly json: boolean;
+}
+
+/** The hosts, origins and path through which clients reach a gateway. */
+export interface HttpAccessOptions {
+  /** Host names besides loopback. */
+  readonly allowedHosts: readonly string[];
+  /** Other origins whose pages may call: `http://localhost:5173`. */
+  readonly allowedOrigins: readonly string[];
+  /** A reverse proxy's path, such as `/kafka`; empty if there is none. */
+  readonly pathPrefix: string;
+}
+
+/** The options as parsed by commander. */
+export interface RawHttpAccessOptions {
+  readonly allowedHost?: readonly string[];
+  readonly allowOrigin?: readonly string[];
+  readonly pathPrefix?: string;
+}
+
+/** The options as parsed by commander: strings and flags. */
+export interface RawUpOptions extends InitOptions, RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions {
+  readonly attach?: readonly string[];
+  readonly brokers?: string;
+  readonly controllers?: string;
+  readonly port?: string;
+  readonly dataDir?: string;
+  readonly ephemeral?: boolean;
+  readonly host?: string;
+  readonly advertisedHost?: string;
+  /** true: the flag without a prefix. */
+  readonly rackPerBroker?: boolean | string;
+  readonly restart?: string;
+  readonly readyFile?: string;
+  readonly insecure?: boolean;
+  readonly json?: boolean;
+}
+
+/** The most brokers that the port block (layout/ports.ts) allows. */
+export const BROKERS_MAX = 32;
+export const CONTROLLERS_MAX = 9;
+/** The highest port of the block is 1312 above the gateway's (the last controller's). */
+const PORT_MAX = 65_535 - 1_312;
+
+export function parseUpOptions(raw: RawUpOptions): Outcome<UpOptions> {
+  const brokers = wholeNumber(raw.brokers, 1, BROKERS_MAX);
+  if (brokers === undefined)
+    return refused(`--brokers must be an integer from 1 to ${BROKERS_MAX}, not ${raw.brokers}.`);
+  const controllers = wholeNumber(raw.controllers, 0, CONTROLLERS_MAX);
+  if (controllers === undefined) {
+    return refused(
+      `--controllers must be an integer from 0 to ${CONTROLLERS_MAX}, not ${raw.controllers}; ` +
+        "with 0, the brokers are also the controllers.",
+    );
+  }
+  const port = wholeNumber(raw.port ?? "8080", 0, PORT_MAX);
+  if (port === undefined || port === null)
+    return refused(`--port must be an integer from 0 (pick free ports) to ${PORT_MAX}, not ${raw.port}.`);
+  const restart = raw.restart ?? "never";
+  if (restart !== "never" && restart !== "on-crash")
+    return refused(`--restart must be never or on-crash, not ${restart}.`);
+  const host = raw.host ?? "127.0.0.1";
+  const insecure = raw.insecure ?? false;
+  if (!isLoopback(host) && !insecure) {
+    return refused(
+      `--host ${host} would accept connections from other machines without encryption or authentication; ` +
+        "bind to 127.0.0.1, or add --insecure to allow this.",
+    );
+  }
+  const advertisedHost = raw.advertisedHost?.replace(/^\[(.*)\]$/, "$1") ?? null;
+  if (advertisedHost !== null && !isAdvertisable(advertisedHost)) {
+    return refused(
+      "--advertised-host must be a host name or IP address that clients can connect to, without scheme or port, " +
+        `not ${raw.advertisedHost}.`,
+    );
+  }
+  const httpAccess = parseHttpAccessOptions(raw);
+  if (!httpAccess.ok) return httpAccess;
+  const connectConfig = parseConnectConfig(raw);
+  if (!connectConfig.ok) return connectConfig;
+  const { rackPerBroker = false, json = false, ephemeral = false } = raw;
+  if (ephemeral && raw.dataDir !== undefined)
+    return refused(
+      "--ephemeral stores data in a temporary directory that is deleted on exit; " +
+        `omit --data-dir ${raw.dataDir}, or omit --ephemeral to keep the data.`,
+    );
+  const rackPrefix = rackPerBroker === false ? null : rackPerBroker === true ? "rack-" : rackPerBroker;
+  const dataDir = raw.dataDir ?? "data";
+  const readyFile = raw.readyFile ?? null;
+  const restartOnCrash = restart === "on-crash";
+  return {
+    ok: true,
+    value: {
+      brokers,
+      controllers,
+      port,
+      dataDir,
+      ephemeral,
+      host,
+      advertisedHost,
+      rackPrefix,
+      restartOnCrash,
+      readyFile,
+      insecure,
+      httpAccess: httpAccess.value,
+      connectConfig: connectConfig.value,
+      json,
+    },
+  };
+}
+
+export function parseHttpAccessOptions(raw: RawHttpAccessOptions): Outcome<HttpAccessOptions> {
+  const allowedHosts: string[] = [];
+  for (const text of raw.allowedHost ?? []) {
+    const name = readHostName(text);
+    if (name === null)
+      return refused(
+        `--allowed-host must be one host name, such as kafka.example.org, without scheme, port or *, not ${text}.`,
+      );
+    allowedHosts.push(name);
+  }
+  const allowedOrigins: string[] = [];
+  for (const text of raw.allowOrigin ?? []) {
+    const origin = readOrigin(text);
+    if (origin === null)
+      return refused(
+        "--allow-origin must be one origin, such as http://localhost:5173 or https://shop.example.org, " +
+          `without path or *, not ${text}.`,
+      );
+    allowedOrigins.push(origin);
+  }
+  const pathPrefix = readPathPrefix(raw.pathPrefix ?? "");
+  if (pathPrefix === null) return refused(`--path-prefix must be a path such as /kafka, not ${raw.pathPrefix}.`);
+  return { ok: true, value: { allowedHosts, allowedOrigins, pathPrefix } };
+}
+
+function isAdvertisable(host: string): boolean {
+  return (/^\w[\w.-]{0,252}$/.test(host) || isIPv6(host)) && host !== "0.0.0.0" && host !== "::";
+}
+
+/** null = not given, undefined = not a number in the range. */
+function wholeNumber(text: string | undefined, min: number, max: number): number | null | undefined {
+  if (text === undefined) return null;
+  if (!/^\d{1,6}$/.test(text)) return undefined;
+  const value = Number(text);
+  return value >= min && value <= max ? value : undefined;
+}
+
+/** With a non-loopback host and no `--allowed-host`, any Host header is accepted. */
+export function acceptedHosts({ host, httpAccess }: Pick<UpOptions, "host" | "httpAccess">): readonly string[] {
+  return isLoopback(host) || httpAccess.allowedHosts.length > 0 ? [host, ...httpAccess.allowedHosts] : ["*"];
+}
+
+/** Addresses that only this machine can reach. */
+export function isLoopback(host: string): boolean {
+  return host === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host);
+}

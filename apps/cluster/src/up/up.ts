@@ -1,0 +1,288 @@
+/** `vitrine up`: starts a cluster and shuts it down gracefully. */
+import { hostname } from "node:os";
+import { join } from "node:path";
+import type { AttachedSpec } from "../attach/attached-specs.ts";
+import { isListenerVariable } from "../layout/broker-listeners.ts";
+import { childEnv } from "../supervisor/child-env.ts";
+import type { ClusterIdentity } from "../data-directory/cluster-file.ts";
+import { isForeign } from "../data-directory/cluster-lock.ts";
+import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
+import { type DataDirectory, openDataDirectory } from "../data-directory/data-directory.ts";
+import { tellLittleRoom } from "../data-directory/disk-room.ts";
+import { endWith } from "./end-with.ts";
+import { openEphemeralDirectory } from "../data-directory/ephemeral-directory.ts";
+import { createDeclared, declaredStateOf } from "../init/init-hooks.ts";
+import { INSTALLATION } from "../installation.ts";
+import { reachable } from "../layout/layout.ts";
+import type { ListenerPlan } from "../layout/listener-plan.ts";
+import type { ManagedProcess } from "../supervisor/managed-process.ts";
+import { choosePorts, type ClusterPorts, isPortTaken } from "../layout/ports.ts";
+import { isAlive } from "../supervisor/process-identity.ts";
+import type { Outcome } from "../outcome.ts";
+import { createProgress, type Progress } from "./progress.ts";
+import { removeReadyFile } from "./ready-file.ts";
+import { Supervisor } from "../supervisor/supervisor.ts";
+import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
+
+/** A supervisor that was killed a moment ago leaves children that are just ending. */
+const LEFTOVERS_WITHIN_MS = 5_000;
+/** With `--port 0`, another program can take a port between our check and the start of its listener. */
+const START_ATTEMPTS = 5;
+const LOOKUP_WITHIN_MS = 6_000;
+
+export async function up(raw: RawUpOptions, identity: ClusterIdentity = {}): Promise<void> {
+  const startedAtMs = performance.now();
+  const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
+  const options = parseUpOptions(raw);
+  if (!options.ok) return refuse(progress, options.sentence);
+  const attached = await attachedBeside(raw);
+  if (!attached.ok) return refuse(progress, attached.sentence);
+  const declared = await declaredStateOf(raw);
+  if (!declared.ok) return refuse(progress, declared.sentence);
+  const { ephemeral, dataDir } = options.value;
+  if (!ephemeral && isForeign(dataDir)) {
+    const stopped = (await import("../container/volume-lock.ts")).checkNodesStopped(dataDir);
+    if (!stopped.ok) return refuse(progress, stopped.sentence);
+  }
+  const wanted = { ...options.value, ...identity };
+  const directory = ephemeral ? openEphemeralDirectory(wanted) : openDataDirectory(dataDir, wanted);
+  if (!directory.ok) return refuse(progress, directory.sentence);
+  await leftoversGone(directory.value.leftovers);
+  const { cluster } = directory.value;
+  const isAlone = attached.value.length === 0;
+  const inOneProcess = isAlone && ephemeral && cluster.brokers.length === 1 && cluster.controllers.length === 0;
+  const refuseAndRelease = (sentence: string) => {
+    directory.value.release();
+    refuse(progress, sentence);
+  };
+  const listeners = await listenersFor(options.value, cluster.brokers.length);
+  if (!listeners.ok) return refuseAndRelease(listeners.sentence);
+  const choose = () => portsFor(options.value, directory.value, inOneProcess, listeners.value);
+  const ports = await choose();
+  if (!ports.ok) return refuseAndRelease(ports.sentence);
+  const kept = directory.value.keep();
+  if (!kept.ok) return refuseAndRelease(kept.sentence);
+  removeReadyFile(options.value.readyFile);
+  const littleRoom = tellLittleRoom(directory.value, ephemeral);
+  if (littleRoom !== null) progress.line(littleRoom);
+  await warnOfUnknownSettings(progress);
+  for (const note of listeners.value?.notes ?? []) progress.warn(note);
+  const start = inOneProcess ? (await import("./one-process.ts")).runInOneProcess : run;
+  const plan = { options: options.value, attached: attached.value, directory: directory.value, progress, startedAtMs };
+  await startWithRetries(
+    start,
+    { ...plan, declared: declared.value, ports: ports.value, listeners: listeners.value },
+    choose,
+  );
+}
+
+async function startWithRetries(
+  start: (run: Run) => Promise<StartFailure | null>,
+  plan: Omit<Run, "stop" | "onStop">,
+  otherPorts: () => Promise<Outcome<ClusterPorts>>,
+): Promise<void> {
+  const { options, directory, progress } = plan;
+  let stopAttempt = async () => {};
+  const onStop: Run["onStop"] = (stopAll) => {
+    let stopped: Promise<void> | undefined;
+    stopAttempt = () => (stopped ??= stopAll());
+  };
+  const stop = endWith(async () => {
+    removeReadyFile(options.readyFile);
+    await stopAttempt();
+    directory.release();
+    progress.line("Stopped.");
+  });
+  let { ports } = plan;
+  let hasServed = false;
+  for (let attempt = 1; !stop.begun; attempt++) {
+    const failure = await start({ ...plan, ports, stop, onStop });
+    if (failure === null || stop.begun) return;
+    hasServed ||= failure.hasServed;
+    const retries = options.port === 0 && isPortTaken(failure.sentence) && attempt < START_ATTEMPTS;
+    if (retries) progress.line("Another program took one of the chosen ports; starting again on other ports.");
+    else progress.refuse(failure.sentence);
+    await stopAttempt();
+    const next = retries ? await otherPorts() : null;
+    if (next?.ok) {
+      ports = next.value;
+      continue;
+    }
+    if (next !== null) progress.refuse(next.sentence);
+    if (!hasServed) directory.discard({ keepLogs: failure.needsLogs });
+    await stop(1);
+  }
+}
+
+/** What reads them is loaded only where there are any. */
+async function attachedBeside(raw: RawUpOptions): Promise<Outcome<readonly AttachedSpec[]>> {
+  const { attach = [], commandConfig = [], colour = [] } = raw;
+  if (attach.length + commandConfig.length + colour.length === 0 && raw.readOnly !== true)
+    return { ok: true, value: [] };
+  const { parseAttachedBeside } = await import("../attach/attached-specs.ts");
+  return parseAttachedBeside(attach, raw);
+}
+
+/** What knows all settings is loaded only where some are given. */
+async function warnOfUnknownSettings(progress: Progress): Promise<void> {
+  if (!Object.keys(process.env).some((name) => name.startsWith("VITRINE_SET_"))) return;
+  const { unknownVariables } = await import("@vitrine/app-broker/config");
+  for (const name of unknownVariables(process.env))
+    progress.warn(`${name} is ignored: it is not a known broker setting.`);
+}
+
+function refuse(progress: Progress, sentence: string): void {
+  progress.refuse(sentence);
+  process.exitCode = 1;
+}
+
+/** null for the default: one client listener per broker, advertised as it is bound. */
+async function listenersFor(
+  { host, advertisedHost }: UpOptions,
+  brokerCount: number,
+): Promise<Outcome<ListenerPlan | null>> {
+  const hasSettings = Object.keys(process.env).some(isListenerVariable);
+  if (!hasSettings && advertisedHost === null && reachable(host) === host) return { ok: true, value: null };
+  const { planResolvableListeners } = await import("../layout/listener-plan.ts");
+  const properties = hasSettings
+    ? (await import("@vitrine/app-broker/config")).environmentSettings(process.env)
+    : new Map<string, string>();
+  return planResolvableListeners({ properties, host, advertisedHost, hostname: hostname(), brokerCount }, resolves);
+}
+
+/** A name that the resolver has no timely answer for is not ruled out. */
+async function resolves(name: string): Promise<boolean> {
+  const { lookup } = await import("node:dns/promises");
+  const answer = lookup(name).then(
+    () => true,
+    () => false,
+  );
+  return Promise.race([answer, new Promise<boolean>((done) => setTimeout(done, LOOKUP_WITHIN_MS, true).unref())]);
+}
+
+function portsFor(
+  { port, host }: UpOptions,
+  { cluster: { brokers, controllers } }: DataDirectory,
+  sharesHttp: boolean,
+  listeners: ListenerPlan | null,
+): Promise<Outcome<ClusterPorts>> {
+  return choosePorts({ port, host, brokers: brokers.length, controllers: controllers.length, sharesHttp, listeners });
+}
+
+async function leftoversGone(pids: readonly number[]): Promise<void> {
+  const deadlineMs = performance.now() + LEFTOVERS_WITHIN_MS;
+  while (pids.some(isAlive) && performance.now() < deadlineMs) await new Promise((next) => setTimeout(next, 20));
+}
+
+async function run(plan: Run): Promise<StartFailure | null> {
+  const { options, attached, directory, progress, startedAtMs, stop, onStop } = plan;
+  const { cluster } = directory;
+  progress.line(headline(cluster.brokers.length, cluster.controllers.length, directory));
+  const { allowedHosts } = options.httpAccess;
+  const { layout, console, token, ticket, gateway, services, reportOf, announce } = await prepareRun(
+    plan,
+    allowedHosts,
+  );
+  const report = () => reportOf(supervisor.processes);
+  let pids: readonly number[] = [];
+  let serves = false;
+  let hasServed = false;
+  const states = new Map<ManagedProcess, string>();
+  const supervisor = new Supervisor({
+    layout,
+    place: { entry: INSTALLATION.brokerEntry, env: childEnv() },
+    gateway: {
+      entry: INSTALLATION.gatewayEntry,
+      outputFile: join(directory.path, "logs", "gateway.out"),
+      ticket,
+      stopConnect: () => services.stopConnect(),
+      start: {
+        spec: layout.gateway,
+        secret: cluster.secret,
+        token,
+        insecure: options.insecure,
+        ephemeral: options.ephemeral,
+        ...(options.ephemeral && plan.declared !== null && { declared: plan.declared }),
+        httpAccess: options.httpAccess,
+        attached,
+        services: services.addresses,
+        consoleDir: INSTALLATION.consoleDir,
+        docsDir: INSTALLATION.docsDir,
+        logFile: join(directory.path, "logs", "gateway.log"),
+        chartsFile: join(directory.path, "charts.ndjson"),
+      },
+    },
+    restartOnCrash: options.restartOnCrash,
+    onChange() {
+      hasServed ||= supervisor.processes.some(({ spec, state }) => spec.kind === "broker" && state === "running");
+      tellChanges(supervisor, states, progress, startedAtMs);
+    },
+    onPids(now) {
+      if (pids.join() === now.join()) return;
+      pids = now;
+      directory.noteProcesses(pids, serves ? report() : null);
+    },
+    onGatewayRestart: (newTicket) => progress.gatewayBack(report(), newTicket),
+  });
+  onStop(async () => {
+    console.stop();
+    progress.line("Shutting down ...");
+    await services.close();
+    await supervisor.stopAll();
+    process.off("uncaughtException", onDefect);
+  });
+  const onDefect = (error: Error) => {
+    progress.refuse(`The supervisor failed: ${error.stack ?? error.message}`);
+    supervisor.killAll();
+    process.exit(1);
+  };
+  process.on("uncaughtException", onDefect);
+
+  const sentence = await supervisor.start();
+  if (stop.begun) return null;
+  if (sentence !== null) {
+    const isExplained = isPortTaken(sentence) || supervisor.processes.some(({ failedWith }) => failedWith === sentence);
+    return { sentence, hasServed, needsLogs: !isExplained };
+  }
+  const dataDir = options.ephemeral ? null : directory.path;
+  const initError = await createDeclared(plan.declared, { url: gateway, dataDir, progress });
+  if (stop.begun) return null;
+  if (initError !== null) return { sentence: initError, hasServed, needsLogs: false };
+  serves = true;
+  directory.noteProcesses(pids, report());
+  announce(report(), { hasProcessControl: true });
+  void services.goOn(async (topic) => (await fetch(`${gateway}/v1/topics/${topic}`).catch(() => null))?.ok === true);
+  const failed = await console.run();
+  if (stop.begun) return null;
+  if (failed !== null) progress.line(failed);
+  else if (console.state === "building") progress.line("The console is built.");
+  return null;
+}
+
+function headline(brokers: number, controllers: number, directory: DataDirectory): string {
+  const parts = [`${brokers} ${brokers === 1 ? "broker" : "brokers"}`];
+  if (controllers > 0) parts.push(`${controllers} ${controllers === 1 ? "controller" : "controllers"}`);
+  const where = directory.isNew ? `a new cluster in ${directory.path}` : `the cluster in ${directory.path}`;
+  return `Vitrine: starting ${parts.join(", ")} and a gateway for ${where}`;
+}
+
+/** Each process's changes of state, once. */
+function tellChanges(
+  supervisor: Supervisor,
+  states: Map<ManagedProcess, string>,
+  progress: Progress,
+  startedAtMs: number,
+): void {
+  for (const managed of supervisor.processes) {
+    const { state } = managed;
+    const notStartedYet = state === "exited" && managed.row().exit === null;
+    if (notStartedYet || states.get(managed) === state) continue;
+    const isFirst = !states.has(managed);
+    states.set(managed, state);
+    if (isFirst && state === "starting") continue;
+    const after = `${Math.round(Math.min(managed.uptimeMs, performance.now() - startedAtMs))} ms`;
+    const why =
+      state === "exited" ? ` (${managed.row().exit?.reason ?? "?"})` : state === "running" ? ` (${after})` : "";
+    progress.process(managed.name, `${state}${why}`);
+  }
+}

@@ -1,0 +1,88 @@
+/** The stateful services that a principal's requests share. Different principals share none of them. */
+import { type Principal, principalText } from "@vitrine/core";
+import type { Cluster, Engine } from "@vitrine/engine";
+import { Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
+import { CommittedTimes, Reassignments } from "@vitrine/operations";
+import { MemberSessions } from "../groups/member-sessions.ts";
+import type { HttpApiOptions, HttpContext, RequestContext } from "../options.ts";
+import { TopicMaker } from "../produce/auto-create.ts";
+import { ProducerPool } from "../transactions/producer-pool.ts";
+
+export interface Services {
+  /** Has no actor, because the services outlive the request that first needs them. */
+  readonly engine: Engine;
+  readonly producer: Producer;
+  readonly transactionalProducers: ProducerPool;
+  readonly topics: TopicMaker;
+  readonly times: CommittedTimes;
+  readonly sessions: MemberSessions;
+  readonly reassignments: Reassignments;
+  readonly schemas: RequestContext["schemas"];
+}
+
+type ProcessLimits = Pick<HttpContext, "limits" | "members" | "closing">;
+
+const PRINCIPALS_MAX = 1_000;
+const IDLE_MS = 10 * 60_000;
+
+/**
+ * Creates services on first use, and evicts them when idle or least recently used. A request in progress keeps using
+ * evicted services, and they hold no timer or listener afterwards, so they need no closing. Services with group members
+ * stay; members have a process-wide limit of their own.
+ */
+export class PrincipalServices {
+  /** One limit for the producers of all principals. */
+  readonly produceBudget: BufferBudget;
+  /** Least recently used first. */
+  readonly #held = new Map<string, { readonly services: Services; readonly usedMs: number }>();
+  readonly #cluster: Cluster;
+  readonly #context: ProcessLimits;
+  readonly #schemas: HttpApiOptions["schemas"];
+
+  constructor(cluster: Cluster, context: ProcessLimits, schemas: HttpApiOptions["schemas"]) {
+    this.produceBudget = new BufferBudget(context.limits.produceQueueBytes);
+    this.#cluster = cluster;
+    this.#context = context;
+    this.#schemas = schemas;
+  }
+
+  of(principal: Principal, nowMs = performance.now()): Services {
+    const key = principalText(principal);
+    const services = this.#held.get(key)?.services ?? this.#create(principal);
+    this.#held.delete(key);
+    this.#evict(nowMs);
+    this.#held.set(key, { services, usedMs: nowMs });
+    return services;
+  }
+
+  all(): Services[] {
+    return Array.from(this.#held.values(), ({ services }) => services);
+  }
+
+  #evict(nowMs: number): void {
+    for (const [key, { services, usedMs }] of this.#held) {
+      if (this.#held.size < PRINCIPALS_MAX && nowMs - usedMs < IDLE_MS) return;
+      if (services.sessions.isEmpty) this.#held.delete(key);
+    }
+  }
+
+  #create(principal: Principal): Services {
+    const { members, closing } = this.#context;
+    const schemas = this.#schemas;
+    const engine = this.#cluster.engineFor({ principal });
+    // A transient rejection is reported, because the HTTP client decides whether to retry.
+    const producerOptions = { budget: this.produceBudget, shouldRetry: () => false };
+    return {
+      engine,
+      producer: new Producer(engine, producerOptions),
+      transactionalProducers: new ProducerPool(
+        (transactionalId) => new Producer(engine, { ...producerOptions, transactionalId }),
+      ),
+      topics: new TopicMaker(engine),
+      times: new CommittedTimes(engine),
+      sessions: new MemberSessions(engine, members),
+      reassignments: new Reassignments(new Admin(engine), closing),
+      schemas: schemas === undefined ? null : () => schemas(principal),
+    };
+  }
+}

@@ -1,0 +1,54 @@
+/** Generates OpenAPI 3.1 from the route schemas, so the document matches what the validators check. */
+import swagger from "@fastify/swagger";
+import type { FastifyInstance } from "fastify";
+import { ProblemSchema } from "@vitrine/api";
+import type { HttpContext } from "../options.ts";
+
+export async function addOpenApi(app: FastifyInstance, context: HttpContext): Promise<void> {
+  await app.register(swagger, {
+    hideUntagged: true,
+    openapi: {
+      openapi: "3.1.0",
+      info: {
+        title: "Vitrine",
+        version: context.version,
+        description:
+          "Apache Kafka's semantics over HTTP. Every path is also served without /v1. Errors are problem documents (RFC 9457) with Kafka's code, `retriable` and `side_effects`. Streams (SSE, NDJSON) carry the frames of /asyncapi.json.",
+        license: { name: "Apache-2.0", identifier: "Apache-2.0" },
+      },
+      servers: [{ url: context.pathPrefix || "/" }],
+      tags: [
+        { name: "records", description: "Produce and consume records" },
+        { name: "transactions", description: "Atomic writes and open transactions" },
+        { name: "groups", description: "Consumer groups, their members and offsets" },
+        { name: "topics", description: "Topics and their configuration" },
+        { name: "cluster", description: "Brokers, controller, metadata" },
+        {
+          name: "process control",
+          description: "Stop, kill, freeze, isolate and restart processes; requires the start-up token",
+        },
+        { name: "lab", description: "Guided failure scenarios; requires the start-up token" },
+        { name: "live", description: "Live views and events as SSE" },
+        { name: "health", description: "Health and metrics" },
+      ],
+      components: {
+        securitySchemes: {
+          token: { type: "http", scheme: "bearer", description: "start-up token, printed by `vitrine up`" },
+        },
+        schemas: { Problem: JSON.parse(JSON.stringify(ProblemSchema)) as object },
+      },
+    },
+  });
+}
+
+/** The document as text; built once all routes are known. */
+export function openApiText(app: FastifyInstance): string {
+  return `${JSON.stringify(app.swagger(), (_key, value: unknown) => withoutTupleItems(value))}\n`;
+}
+
+/** OpenAPI 3.1 is JSON Schema 2020-12, where the members of a tuple are `prefixItems`; TypeBox writes them as `items`, as before 2019. */
+function withoutTupleItems(value: unknown): unknown {
+  if (typeof value !== "object" || value === null || !("items" in value) || !Array.isArray(value.items)) return value;
+  const { items, additionalItems: _none, ...rest } = { additionalItems: false, ...value };
+  return { ...rest, prefixItems: items, items: false };
+}

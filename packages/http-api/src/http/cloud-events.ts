@@ -1,0 +1,99 @@
+/**
+ * Maps CloudEvents 1.0.2 between HTTP and Kafka. In binary mode, attributes are headers: percent-encoded `ce-id` in
+ * HTTP and UTF-8 `ce_id` in Kafka, with the data's type in `content-type` in both. In structured mode, the event is one
+ * JSON document, identified by its content type. The Kafka binding has no batch mode, so each event of a batch becomes
+ * one record. See https://github.com/cloudevents/spec: http-protocol-binding 3.1 and 3.3, kafka-protocol-binding 3.2
+ * and 3.3.
+ */
+import { isUtf8 } from "node:buffer";
+import { httpProblem } from "@vitrine/api";
+import type { RecordHeader } from "@vitrine/protocol";
+import { refuse, rejectRequest } from "@vitrine/operations";
+import { scanText, walkArray } from "../body/json-scanner.ts";
+import { withPosition } from "../body/envelope.ts";
+
+export const EVENT_BATCH = "application/cloudevents-batch+json";
+/** Content type of an event in structured mode. */
+const EVENT = "application/cloudevents+json; charset=UTF-8";
+
+type HttpHeaders = Readonly<Record<string, string | readonly string[] | undefined>>;
+
+/** Whether the headers of a request are those of an event in binary mode. */
+export function isEvent(headers: HttpHeaders): boolean {
+  return headers["ce-specversion"] !== undefined;
+}
+
+/** Attributes as a record keeps them. 400 for one that is not percent-encoded UTF-8. */
+export function attributesIn(headers: HttpHeaders): RecordHeader[] {
+  return Object.entries(headers).flatMap(([name, value]) =>
+    name.startsWith("ce-") && typeof value === "string"
+      ? [{ key: `ce_${name.slice(3)}`, value: Buffer.from(decodeAttribute(name, value)) }]
+      : [],
+  );
+}
+
+function decodeAttribute(name: string, value: string): string {
+  // Node reads headers as Latin-1; who sends bytes beyond ASCII means UTF-8 more often than not.
+  const bytes = Buffer.from(value, "latin1");
+  const text = isUtf8(bytes) ? bytes.toString() : value;
+  const quoted = /^"(.*)"$/s.exec(text)?.[1]?.replaceAll(/\\(.)/gs, "$1");
+  return (quoted ?? text).replaceAll(/(?:%[0-9a-f]{2})+/gi, (encoded) => {
+    try {
+      return decodeURIComponent(encoded);
+    } catch {
+      return rejectRequest({
+        status: 400,
+        slug: "invalid-attribute",
+        title: "Invalid CloudEvents attribute",
+        detail: `${encoded.slice(0, 100)} in ${name} is not percent-encoded UTF-8`,
+      });
+    }
+  });
+}
+
+/** Clients take 16 KiB of headers, ours among them; what is longer is read as a record. */
+const ATTRIBUTES_BYTES_MAX = 8 * 1024;
+
+/** Headers of an answer that gives an event back in binary mode; none where the record is no event. */
+export function attributesOut(headers: readonly RecordHeader[]): ReadonlyMap<string, string> {
+  const attributes = new Map<string, string>();
+  let bytes = 0;
+  for (const { key, value } of headers) {
+    const name = /^ce_([a-z0-9]+)$/.exec(key)?.[1];
+    if (name === undefined || name === "datacontenttype" || value === null || !isUtf8(value)) continue;
+    const text = encodeAttribute(value);
+    bytes += name.length + text.length;
+    if (bytes > ATTRIBUTES_BYTES_MAX) return new Map();
+    attributes.set(`ce-${name}`, text);
+  }
+  return attributes.has("ce-specversion") ? attributes : new Map();
+}
+
+function encodeAttribute(value: Uint8Array): string {
+  let text = "";
+  for (const byte of value) {
+    const isPlain = byte > 0x20 && byte < 0x7f && byte !== 0x22 && byte !== 0x25;
+    text += isPlain ? String.fromCharCode(byte) : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
+  }
+  return text;
+}
+
+/** The events of a JSON batch, each as structured mode has it, and the type that each of them has then. */
+export function eventsOfBatch(body: Uint8Array): { readonly events: readonly Uint8Array[]; readonly type: string } {
+  const events: Uint8Array[] = [];
+  withPosition(body, () => {
+    const text = scanText(body);
+    const isList = body[text.start] === 0x5b;
+    if (isList)
+      walkArray(body, text.start, text.end, ({ start, end }) => {
+        if (body[start] !== 0x7b) refuse(noEvent(`/${events.length} is not a valid event: it must be an object`));
+        events.push(body.subarray(start, end));
+      });
+    else refuse(noEvent(`${EVENT_BATCH} must be an array of events`));
+  });
+  return { events, type: EVENT };
+}
+
+function noEvent(detail: string) {
+  return httpProblem({ status: 422, slug: "invalid-batch", title: "Invalid CloudEvents batch", detail });
+}

@@ -1,0 +1,66 @@
+/**
+ * Decides which requests are upgraded: only WebSocket requests at the WebSocket path. Other upgrade offers may be
+ * ignored (RFC 9110, 7.8), such as `Upgrade: h2c` from Java's HttpClient and `curl --http2`. Those requests are served
+ * as ordinary HTTP/1.1, including their body.
+ */
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
+import websocket from "@fastify/websocket";
+import { httpProblem, type Problem, WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";
+import type { FastifyInstance } from "fastify";
+import { WebSocket } from "ws";
+import { withoutCluster } from "../clusters/cluster-path.ts";
+import { withoutPrefix } from "./path-prefix.ts";
+
+export const WS_PATHS = ["/v1/ws", "/ws"] as const;
+
+interface RequestLine {
+  readonly method?: string | undefined;
+  readonly url?: string | undefined;
+  readonly headers: IncomingHttpHeaders;
+}
+
+/** Whether the caller wants to speak WebSocket, wherever it asks. */
+export function offersWebSocket({ method, headers }: RequestLine): boolean {
+  return method === "GET" && headers.upgrade?.toLowerCase() === "websocket";
+}
+
+/** Whether Node takes the request out of HTTP and hands over its socket. It asks before the path prefix and the name of a cluster were taken off. */
+export function isUpgrade(request: IncomingMessage, pathPrefix: string): boolean {
+  const { method, headers, url = "" } = request;
+  const line = { method, headers, url: withoutCluster(withoutPrefix(url, pathPrefix)) };
+  return offersWebSocket(line) && isWebSocketPath(line);
+}
+
+/** The problem for a WebSocket that is offered where none is served, or null. */
+export function misplacedWebSocket(request: RequestLine): Problem | null {
+  if (!offersWebSocket(request) || isWebSocketPath(request)) return null;
+  const detail = `no WebSocket endpoint exists at ${JSON.stringify(pathOf(request).slice(0, 100))}; use ${WS_PATHS[0]}`;
+  return httpProblem({ status: 404, slug: "unknown-path", title: "Unknown path", detail });
+}
+
+function isWebSocketPath(request: RequestLine): boolean {
+  const path = pathOf(request);
+  return WS_PATHS.some((known) => known === path);
+}
+
+function pathOf({ url = "" }: RequestLine): string {
+  return url.split("?")[0]!;
+}
+
+/** Upgrades go through the hooks and routes of the instance like any request; a refused one is answered as such and its socket closed. */
+export async function acceptWebSockets(app: FastifyInstance): Promise<void> {
+  await app.register(websocket, {
+    options: {
+      clientTracking: false,
+      perMessageDeflate: false,
+      maxPayload: WS_LIMITS.frame,
+      handleProtocols: () => WS_SUBPROTOCOL,
+    },
+    errorHandler(error, socket, request) {
+      // A fault on the line has closed it already, with its code; one of ours has not.
+      if (socket.readyState !== WebSocket.OPEN) return;
+      request.log.error({ err: error }, "WebSocket error");
+      socket.terminate();
+    },
+  });
+}

@@ -1,0 +1,309 @@
+/**
+ * Live views over SSE: `GET /live?view=cluster&view=topic:orders&hz=4` and `GET /cluster/events`, both also under
+ * `/v1`. Event bodies are the WebSocket frames without `t` and `id`. With a JSON Accept header, `/live` returns one
+ * snapshot and `/cluster/events` a list.
+ */
+import { describeEvent, parseView, type ViewSpec } from "@vitrine/api";
+import { ownValue } from "@vitrine/core";
+import type { PastCluster } from "@vitrine/engine";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import Type from "typebox";
+import { toProblem } from "../errors/to-problem.ts";
+import type { LiveViews, RingEntry } from "@vitrine/live";
+import { snapBody, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/live";
+import { refuse, rejectRequest } from "@vitrine/operations";
+import { afterCatchingUp, needsMetadata } from "../access/catching-up.ts";
+import { negotiate } from "../http/negotiation.ts";
+import { RETRY_MS } from "../errors/error-reply.ts";
+import type { HttpContext } from "../options.ts";
+import { clusterAt } from "../past/cluster-at.ts";
+import { pastRows, type PastViews } from "../past/past-views.ts";
+import { parameterProblem, rejectParameter } from "../http/query.ts";
+import { addRoute } from "../routes/add-route.ts";
+import { chartRoutes } from "../routes/charts.ts";
+import { InTypes, replies } from "../routes/schemas.ts";
+import { StreamReply } from "../http/stream-reply.ts";
+import { badEventCursor, unknownView } from "../subscriptions/subscription-problems.ts";
+
+const VIEWS_MAX = 16;
+/** Bytes that may wait in a stream before ticks are skipped, as for the socket. */
+const BUFFER_MAX = 1024 * 1024;
+const COMMENT_MS = 15_000;
+const EVENTS_DEFAULT = 100;
+
+const SSE = "text/event-stream";
+const JSON_TYPE = "application/json";
+const NDJSON = "application/x-ndjson";
+
+const LiveQuery = Type.Object({
+  view: Type.Optional(
+    Type.Array(Type.String(), {
+      description:
+        "clusters, cluster, metrics, events, topics, topic:NAME, topic:*, partition:NAME/N, quorum, groups, " +
+        "group:ID, clients, client-metrics:ID, transactions; may be repeated",
+    }),
+  ),
+  hz: Type.Optional(Type.Number({ description: "requested frames per second" })),
+  from: Type.Optional(Type.String({ description: "event cursor to resume from; Last-Event-ID takes precedence" })),
+  accept: Type.Optional(
+    Type.String({ description: "overrides the Accept header, for EventSource and browser address bars" }),
+  ),
+  at: Type.Optional(Type.String({ description: "JSON only: the state at a past time, age or metadata log offset" })),
+});
+const EventsQuery = Type.Object({
+  from: Type.Optional(Type.String({ description: "event cursor, earliest, or -N for the last N" })),
+  limit: Type.Optional(Type.Integer({ minimum: 1, maximum: 10_000 })),
+  follow: Type.Optional(Type.Boolean({ description: "NDJSON: keep the connection open and stream new events" })),
+  accept: Type.Optional(Type.String()),
+});
+
+const Lines = Type.String();
+const EventsReply = new InTypes({
+  "application/json": Type.Object({ data: Type.Array(Type.Object({})), next: Type.String() }),
+  "application/x-ndjson": Lines,
+  "text/event-stream": Lines,
+});
+
+/** Adds the routes at `/` and under `/v1`. */
+export function registerLiveRoutes(app: FastifyInstance, context: HttpContext, past: PastViews): void {
+  const streams = { open: 0, max: context.limits.tailsMax };
+  const parts = { context, past, streams };
+  for (const prefix of ["/v1", ""]) {
+    const hide = prefix === "";
+    chartRoutes(app, prefix);
+    addRoute(app, "GET", `${prefix}/live`, {
+      hide,
+      tags: ["cluster"],
+      operationId: "live",
+      summary: "Live views, as SSE or one snapshot",
+      querystring: LiveQuery,
+      response: replies(
+        { 200: new InTypes({ "application/json": Type.Unknown(), "text/event-stream": Lines }) },
+        [404, 406, 410, 422, 503],
+      ),
+      options: { ...asTheyAre, onRequest: afterCatchingUp(asksForMetadata) },
+      handler: (request, reply) => live(request, reply, parts),
+    });
+    addRoute(app, "GET", `${prefix}/cluster/events`, {
+      hide,
+      tags: ["cluster"],
+      operationId: "clusterEvents",
+      summary: "Cluster events, as SSE, NDJSON or a list",
+      description:
+        "As text/event-stream, this is the `events` view: first a snap, whose id is the cursor to resume " +
+        "from, then each event as it happens. With Last-Event-ID or from, missed events precede the snap. " +
+        'NDJSON with follow=1 omits the snap: each line is an event, or {"gap": ...} if events were lost.',
+      querystring: EventsQuery,
+      response: replies({ 200: EventsReply }, [406, 422, 503]),
+      options: { ...asTheyAre },
+      handler: (request, reply) => clusterEvents(request, reply, parts),
+    });
+  }
+}
+
+/** `view` may be given more than once, so these parameters are read here. */
+const asTheyAre = { validatorCompiler: () => (value: unknown) => ({ value }) };
+
+function asksForMetadata({ query }: FastifyRequest): boolean {
+  const { view = [], at } = query as { readonly view?: string | string[]; readonly at?: unknown };
+  return at !== undefined || [view].flat().some((name) => needsMetadata(parseView(name)));
+}
+
+interface Parts {
+  readonly context: HttpContext;
+  readonly past: PastViews;
+  readonly streams: { open: number; readonly max: number };
+}
+
+function live(request: FastifyRequest, reply: FastifyReply, parts: Parts): FastifyReply | Promise<FastifyReply> {
+  const query = new Query(request, ["view", "hz", "from", "accept", "at"]);
+  const names = query.all("view");
+  if (names.length === 0) rejectParameter("?view", "is required", "?view=cluster");
+  if (names.length > VIEWS_MAX) rejectParameter("?view", `may be specified at most ${VIEWS_MAX} times`);
+  const views = names.map((name) => parseView(name) ?? refuse(unknownView(name)));
+  const hz = query.number("hz", 0.1, 60);
+  const type = negotiate(request.headers.accept, query.one("accept"), [JSON_TYPE, SSE]);
+  const at = query.one("at");
+  if (type === JSON_TYPE)
+    return sendSnaps(
+      reply,
+      names,
+      at === undefined ? request.live.snapshots(views) : pastSnaps(parts.past, clusterAt(request.engine, at), views),
+    );
+  if (at !== undefined)
+    rejectParameter("?at", "applies only to snapshots, not to streams", "add accept=application/json");
+  const from = cursorOf(request, query);
+  const stream = openStream(request, reply, parts);
+  const subscriptions = views.map((view, index) => {
+    const name = names.length > 1 ? `"view":${JSON.stringify(names[index])},` : "";
+    return request.live.subscribe({ view, hz, from, sink: sseSink(stream, name) });
+  });
+  const clock = setInterval(() => {
+    if (stream.bufferedBytes < BUFFER_MAX)
+      stream.write(`event: clock\ndata: ${JSON.stringify({ ts: Date.now(), ages: request.live.ages() })}\n\n`);
+  }, 1_000);
+  stream.gone.addEventListener("abort", () => {
+    clearInterval(clock);
+    for (const subscription of subscriptions) subscription.close();
+  });
+  for (const subscription of subscriptions) subscription.begin();
+  return reply;
+}
+
+/** Sends one view's snapshot as a document, and those of several views as a list. */
+async function sendSnaps(
+  reply: FastifyReply,
+  names: readonly string[],
+  bodies: Promise<string[]> | string[],
+): Promise<FastifyReply> {
+  const snaps = (await bodies).map((body, index) => `{"view":${JSON.stringify(names[index])},${body}}`);
+  const text = snaps.length === 1 ? snaps[0]! : `[${snaps.join(",")}]`;
+  return reply.header("cache-control", "no-store").type(JSON_TYPE).serializer(String).send(`${text}\n`);
+}
+
+/** Snapshots of a past point in time: `ts` is its time, and `at` its offset in the metadata log. */
+function pastSnaps(past: PastViews, moment: PastCluster, views: readonly ViewSpec[]): string[] {
+  const source = past.at(moment);
+  source.refresh();
+  return views.map((view) => {
+    const { rows, info } = viewQuery(source.tables, view, null).snapshot();
+    const { timestampMs: nowMs, offset } = moment;
+    return `"at":${offset},${snapBody({ view, nowMs, next: source.events.cursor, rows: pastRows(view, rows), info })}`;
+  });
+}
+
+function clusterEvents(request: FastifyRequest, reply: FastifyReply, parts: Parts): FastifyReply {
+  const query = new Query(request, ["from", "limit", "follow", "accept"]);
+  const limit = query.number("limit", 1, 10_000) ?? EVENTS_DEFAULT;
+  const follow = query.flag("follow");
+  const type = negotiate(request.headers.accept, query.one("accept"), [JSON_TYPE, SSE, NDJSON]);
+  const from = cursorOf(request, query);
+  if (type === SSE || (type === NDJSON && follow)) {
+    followEvents(openStream(request, reply, parts, type), { from, type, views: request.live });
+    return reply;
+  }
+  const { entries, next } = request.live.events(from, limit);
+  reply.header("cache-control", "no-store").serializer(String).type(type);
+  if (type === NDJSON) return reply.send(entries.map(eventLine).join(""));
+  return reply.send(
+    `{"data":[${entries.map((entry) => eventLine(entry).trimEnd()).join(",")}],"next":${JSON.stringify(next)}}\n`,
+  );
+}
+
+/** Events as they happen: the view `events`. Lines of NDJSON are events only, and gaps, so that each can be read alike. */
+function followEvents(
+  stream: StreamReply,
+  { views, from, type }: { readonly views: LiveViews; readonly from: string | undefined; readonly type: string },
+): void {
+  const write = (messages: readonly ViewMessage[]) => {
+    for (const message of messages) {
+      if (message.t === "event") stream.write(`{${message.body}}\n`);
+      else if (message.t === "gap") stream.write(`{"gap":{${message.body}}}\n`);
+    }
+  };
+  const lines: ViewSink = {
+    write,
+    blocked: () => stream.bufferedBytes > BUFFER_MAX,
+    failed: () => stream.end(),
+  };
+  const sink = type === SSE ? sseSink(stream, "") : lines;
+  const subscription = views.subscribe({ view: { kind: "events" }, from, sink });
+  stream.gone.addEventListener("abort", () => subscription.close());
+  subscription.begin();
+}
+
+/** With the sentence, for people who read it in a terminal. */
+function eventLine(entry: RingEntry): string {
+  return `{${entry.body},"text":${JSON.stringify(describeEvent(entry.e))}}\n`;
+}
+
+function openStream(request: FastifyRequest, reply: FastifyReply, parts: Parts, type: string = SSE): StreamReply {
+  const { streams, context } = parts;
+  if (streams.open >= streams.max) {
+    const detail = `this process has reached its limit of ${streams.max} live streams; retry later or use the WebSocket`;
+    rejectRequest({ status: 503, slug: "too-many-streams", title: "Too many streams", detail, retriable: true });
+  }
+  const stream = new StreamReply(request, reply, type);
+  streams.open++;
+  if (type === SSE) stream.write(`: connected\nretry: ${RETRY_MS}\n\n`);
+  const comment = setInterval(() => type === SSE && stream.write(": \n\n"), COMMENT_MS);
+  const end = () => stream.end();
+  context.closing.addEventListener("abort", end);
+  stream.gone.addEventListener("abort", () => {
+    streams.open--;
+    clearInterval(comment);
+    context.closing.removeEventListener("abort", end);
+  });
+  return stream;
+}
+
+function sseSink(stream: StreamReply, name: string): ViewSink {
+  return {
+    write: (messages: readonly ViewMessage[]) => {
+      stream.write(messages.map((message) => sseText(message, name)).join(""));
+    },
+    blocked: () => stream.bufferedBytes > BUFFER_MAX,
+    failed: (error) =>
+      void stream.write(`event: error\ndata: {${name}"problem":${JSON.stringify(toProblem(error))}}\n\n`),
+  };
+}
+
+function sseText(message: ViewMessage, name: string): string {
+  const id = message.next === null ? "" : `id: ${message.next}\n`;
+  return `event: ${message.t}\n${id}data: {${name}"seq":${message.seq},${message.body}}\n\n`;
+}
+
+/** Last-Event-ID, else `?from=`; undefined: from now. */
+function cursorOf(request: FastifyRequest, query: Query): string | undefined {
+  const header = request.headers["last-event-id"];
+  const text = typeof header === "string" && header !== "" ? header : query.one("from");
+  if (text !== undefined && !request.live.isEventCursor(text)) refuse(badEventCursor(text));
+  return text;
+}
+
+/** Parameters as they came, strictly: unknown names are refused. */
+class Query {
+  readonly #values: Readonly<Record<string, string | string[] | undefined>>;
+
+  constructor(request: FastifyRequest, names: readonly string[]) {
+    this.#values = request.query as Record<string, string | string[] | undefined>;
+    const unknown = Object.keys(this.#values).filter((name) => !names.includes(name));
+    if (unknown.length === 0) return;
+    refuse(
+      parameterProblem(
+        unknown.map((name) => ({
+          pointer: `?${name}`,
+          detail: "is not a known parameter",
+          hint: `this endpoint accepts ${names.join(", ")}`,
+        })),
+      ),
+    );
+  }
+
+  all(name: string): readonly string[] {
+    const value = ownValue(this.#values, name);
+    if (value === undefined) return [];
+    return Array.isArray(value) ? value : [value];
+  }
+
+  one(name: string): string | undefined {
+    const values = this.all(name);
+    if (values.length > 1) rejectParameter(`?${name}`, "is specified more than once");
+    return values[0];
+  }
+
+  flag(name: string): boolean {
+    const text = this.one(name) ?? "0";
+    if (!["1", "true", "", "0", "false"].includes(text)) rejectParameter(`?${name}`, "must be 1 or 0");
+    return ["1", "true", ""].includes(text);
+  }
+
+  number(name: string, min: number, max: number): number | undefined {
+    const text = this.one(name);
+    if (text === undefined) return undefined;
+    const value = Number(text);
+    if (text === "" || !(value >= min && value <= max))
+      rejectParameter(`?${name}`, `must be a number from ${min} to ${max}`);
+    return value;
+  }
+}

@@ -1,0 +1,152 @@
+/** HTTP API metrics for /metrics (OpenMetrics): requests by route and status, durations and bytes in flight. */
+import type { Engine } from "@vitrine/engine";
+import type { FastifyInstance } from "fastify";
+import { Counter, Gauge, Histogram } from "prom-client";
+import { isCatchingUp } from "../access/catching-up.ts";
+import { isPassedOn } from "../clusters/pass-on.ts";
+import type { HttpContext } from "../options.ts";
+
+export interface HttpGauges {
+  readonly produceQueueBytes: () => number;
+  readonly openTails: () => number;
+}
+
+export function instrument(app: FastifyInstance, context: HttpContext): void {
+  const { registry } = context;
+  const requests = new Counter({
+    name: "vitrine_http_requests",
+    help: "Completed HTTP requests",
+    labelNames: ["method", "route", "status"],
+    registers: [registry],
+  });
+  const durations = new Histogram({
+    name: "vitrine_http_request_duration_seconds",
+    help: "HTTP request duration, excluding tails and streams",
+    labelNames: ["method", "route"],
+    buckets: [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
+    registers: [registry],
+  });
+  app.addHook("onResponse", (request, reply, done) => {
+    if (isPassedOn(request)) return done();
+    const route = request.routeOptions.url ?? "unknown";
+    requests.inc({ method: request.method, route, status: String(reply.statusCode) });
+    if (reply.elapsedTime < 60_000) durations.observe({ method: request.method, route }, reply.elapsedTime / 1000);
+    done();
+  });
+}
+
+/** Gauges of the cluster as this process knows it, read when /metrics is asked. One that cannot be read is NaN, and the others stand. */
+export function clusterGauges(context: HttpContext, engine: Engine, gauges: HttpGauges): void {
+  const { registry, errors } = context;
+  const gauge = (name: string, help: string, read: () => number) =>
+    new Gauge({
+      name,
+      help,
+      registers: [registry],
+      collect() {
+        this.set(errors.run("metric", name, read) ?? Number.NaN);
+      },
+    });
+  // Zero would be taken for a fact.
+  const ofMetadata = (name: string, help: string, read: () => number) =>
+    gauge(name, help, () => (isCatchingUp(engine) ? Number.NaN : read()));
+  const count =
+    (test: (partition: { leader: number; isr: readonly number[]; replicas: readonly number[] }) => boolean) => () => {
+      let total = 0;
+      for (const topic of engine.topics()) for (const partition of topic.partitions) if (test(partition)) total += 1;
+      return total;
+    };
+  ofMetadata(
+    "vitrine_brokers_active",
+    "Brokers that are not fenced",
+    () => engine.brokers().filter((broker) => !broker.fenced).length,
+  );
+  ofMetadata("vitrine_brokers_registered", "Registered brokers", () => engine.brokers().length);
+  ofMetadata("vitrine_topics", "Topics", () => [...engine.topics()].length);
+  ofMetadata(
+    "vitrine_partitions",
+    "Partitions",
+    count(() => true),
+  );
+  ofMetadata(
+    "vitrine_partitions_under_replicated",
+    "Partitions with fewer in-sync replicas than replicas",
+    count((p) => p.isr.length < p.replicas.length),
+  );
+  ofMetadata(
+    "vitrine_partitions_leaderless",
+    "Partitions without a leader",
+    count((p) => p.leader === -1),
+  );
+  gauge("vitrine_controller_quorum", "1 if a majority of the controllers is reachable", () =>
+    engine.hasQuorum() ? 1 : 0,
+  );
+  gauge(
+    "vitrine_metadata_offset",
+    "Metadata log offset applied by this process",
+    () => engine.metadataPosition().offset,
+  );
+  gauge("vitrine_http_produce_queue_bytes", "Produce bytes queued or in flight", gauges.produceQueueBytes);
+  gauge("vitrine_http_open_tails", "Open long polls and tails", gauges.openTails);
+  new Counter({
+    name: "vitrine_contained_errors",
+    help: "Contained errors, each affecting only one response, view, metric or notification; see the log for details",
+    labelNames: ["lost"],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const [lost, count] of errors.counts) this.inc({ lost }, count);
+    },
+  });
+  processMetrics(gauge, registry);
+}
+
+/** Removes the series whose `topic` or `group` label names something that the caller may not see. */
+export function visibleSeries(exposition: string, { visibility }: Engine): string {
+  if (visibility === undefined) return exposition;
+  const isVisible = (line: string) =>
+    // Clients label their own metrics freely, usually with topics and groups.
+    !line.startsWith("vitrine_client_metric{") &&
+    line.matchAll(/[{,](topic|group)="((?:[^"\\]|\\.)*)"/gs).every(([, type, escaped = ""]) => {
+      const name = escaped.replaceAll(/\\(.)/g, (_escape, character: string) => (character === "n" ? "\n" : character));
+      return visibility.canSee(type === "topic" ? "topic" : "group", name);
+    });
+  return exposition.split("\n").filter(isVisible).join("\n");
+}
+
+/** Under the names that Prometheus' dashboards look for. */
+function processMetrics(
+  gauge: (name: string, help: string, read: () => number) => void,
+  registry: HttpContext["registry"],
+): void {
+  new Counter({
+    name: "process_cpu_seconds",
+    help: "CPU time used",
+    registers: [registry],
+    collect() {
+      const { user, system } = process.cpuUsage();
+      this.reset();
+      this.inc((user + system) / 1e6);
+    },
+  });
+  gauge("process_resident_memory_bytes", "Resident memory", () => process.memoryUsage.rss());
+  const startSeconds = Date.now() / 1000 - process.uptime();
+  gauge("process_start_time_seconds", "Process start time in seconds since 1970", () => startSeconds);
+  gauge("nodejs_heap_size_used_bytes", "JavaScript heap in use", () => process.memoryUsage().heapUsed);
+  gauge("nodejs_heap_size_total_bytes", "JavaScript heap allocated by V8", () => process.memoryUsage().heapTotal);
+  gauge(
+    "nodejs_external_memory_bytes",
+    "Memory held by JavaScript objects outside the heap, including buffers",
+    () => process.memoryUsage().external,
+  );
+  new Gauge({
+    name: "nodejs_active_resources",
+    help: "Sockets, timers and other resources that keep the event loop alive",
+    labelNames: ["type"],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const type of process.getActiveResourcesInfo()) this.inc({ type });
+    },
+  });
+}
