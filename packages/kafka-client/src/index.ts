@@ -51,11 +51,5 @@ export {
 // Single fetches, for searches and point reads
 export { type PartitionChunk, fetchFromLeader } from "./read/fetch-leader.ts";
 export type { LogRecord, RecordHeader } from "./read/log-record.ts";
-export {
-  type TailStart,
-  earlierPositions,
-  isForGood,
-  startPositions,
-  unreadable,
-  isFaultOfBatch,
-} from "./read/start-position.ts";
+export { isBatchError, isPermanentReadError, unreadable } from "./read/read-failures.ts";
+export { type TailStart, earlierPositions, startPositions } from "./read/start-position.ts";

@@ -11,7 +11,7 @@ import {
   earlierPositions,
   EARLIEST,
   fetchFromLeader,
-  isForGood,
+  isPermanentReadError,
   LATEST,
   type LogRecord,
   type PartitionChunk,
@@ -123,7 +123,7 @@ class ClosedRead {
       } else {
         await this.#round(open, 0);
         if (this.#failed.size > 0) {
-          const hopeless = [...this.#failed.values()].every(isForGood);
+          const hopeless = [...this.#failed.values()].every(isPermanentReadError);
           if (hopeless || performance.now() >= retryDeadlineMs || this.#count > 0) break;
           await sleep(Math.min(100, retryDeadlineMs - performance.now()), undefined, this.#engine);
         }

@@ -5,7 +5,7 @@ import type { TopicPartition } from "@vitrine/group-member";
 import { type FetchTopic, fetchTopicsFromLeader, type PartitionChunk } from "../read/fetch-leader.ts";
 import { EARLIEST, LATEST } from "../read/list-offsets.ts";
 import { offsetsOfLeader } from "../read/offsets-of-leader.ts";
-import { isForGood, unreadable } from "../read/start-position.ts";
+import { isPermanentReadError, unreadable } from "../read/read-failures.ts";
 import { isAnyRecreated } from "../metadata/topic-ids.ts";
 import type { ConsumerOptions, Isolation } from "./options.ts";
 import type { ConsumerState, Request, Response } from "./state/consumer-state.ts";
@@ -155,7 +155,7 @@ export class Fetcher {
       bytes: terms.maxBytes,
       isolation: terms.isolation,
       recordsMax: terms.maxRecords,
-      besideWrites: this.#options.dedicatedConnection === true,
+      dedicatedConnection: this.#options.dedicatedConnection === true,
       signal: abort.signal,
     });
     if (!outcome.ok) return (request: Request) => this.#error(request, outcome.reason);
@@ -165,8 +165,8 @@ export class Fetcher {
         return (request: Request) => this.#error(request, "INCONSISTENT_TOPIC_ID");
     }
     const chunks = new Map<string, PartitionChunk>();
-    for (const row of outcome.topics)
-      for (const chunk of row.chunks) chunks.set(partitionKey(row.topic, chunk.partition), chunk);
+    for (const [at, { topic }] of topics.entries())
+      for (const chunk of outcome.topics[at]!.chunks) chunks.set(partitionKey(topic.name, chunk.partition), chunk);
     this.#drained.add(leader);
     return (request: Request): Response => {
       const chunk = chunks.get(partitionKey(request.topic, request.partition));
@@ -194,7 +194,7 @@ export class Fetcher {
   }
 
   #error(request: Request, error: ErrorName | CallFailure): Response {
-    if (!isForGood(error)) return { type: "error", error };
+    if (!isPermanentReadError(error)) return { type: "error", error };
     const failure = unreadable(this.#engine, request.topic, request.partition, error, positionOf(request)?.offset);
     return { type: "error", error, failure };
   }

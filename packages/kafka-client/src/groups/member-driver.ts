@@ -3,8 +3,7 @@
  * timer for its deadlines, wakes it on metadata changes, and reports assignment changes through hooks.
  */
 import { randomInt } from "node:crypto";
-import type { ErrorName, SideEffects } from "@vitrine/core";
-import { errorFromCode } from "@vitrine/core";
+import { errorFromCode, type ErrorName, type SideEffects } from "@vitrine/core";
 import type { Engine, Target } from "@vitrine/engine";
 import {
   GroupMember,
@@ -26,7 +25,7 @@ import { sleep } from "../backoff.ts";
 
 export interface MemberHooks {
   /** The assignment is now `partitions`. Those in `added` start at their committed offsets. */
-  assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[], generation: number): void;
+  assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): void;
   /** Finish with these partitions and call `revoked()`. After `leftMs` the member releases them anyway. */
   revoke(partitions: readonly TopicPartition[], leftMs: number): void;
   lost(partitions: readonly TopicPartition[], reason: string): void;
@@ -62,7 +61,7 @@ export class MemberDriver {
   readonly #engine: Engine;
   readonly #hooks: MemberHooks;
   readonly #stopMetadata: () => void;
-  #timer: ReturnType<typeof setTimeout> | null = null;
+  #timer: ReturnType<typeof setTimeout> | undefined;
   /** The leave request, which a process awaits before it exits. */
   #leaving: Promise<void> = Promise.resolve();
   #nextBroker = 0;
@@ -126,13 +125,8 @@ export class MemberDriver {
     const { member, settings } = this;
     const { generation } = member;
     if (member.commitFence(offsets) !== fence) return { error: "ILLEGAL_GENERATION" as const, topic, partition };
-    if (member.coordinator === null || !member.canCommit)
-      return {
-        error:
-          member.coordinator === null ? ("COORDINATOR_NOT_AVAILABLE" as const) : ("REBALANCE_IN_PROGRESS" as const),
-        topic,
-        partition,
-      };
+    if (member.coordinator === null) return { error: "COORDINATOR_NOT_AVAILABLE" as const, topic, partition };
+    if (!member.canCommit) return { error: "REBALANCE_IN_PROGRESS" as const, topic, partition };
     // The coordinator accepts a commit with the current generation or epoch for any partition.
     const owned = new Set(member.owned.map(partitionId));
     const lost = offsets.find((at) => !owned.has(partitionId(at)));
@@ -144,19 +138,16 @@ export class MemberDriver {
       groupInstanceId: settings.instanceId,
       topics: commitTopics(offsets),
     });
-    const to = { node: member.coordinator };
-    const result = await this.#engine.call(ApiKey.OffsetCommit, body, {
-      to,
-      timeoutMs: COMMIT_CALL_MS,
-    });
+    const options = { to: { node: member.coordinator }, timeoutMs: COMMIT_CALL_MS };
+    const result = await this.#engine.call(ApiKey.OffsetCommit, body, options);
     if (!result.ok) {
       attempts.record(result.reason);
       return { error: "COORDINATOR_NOT_AVAILABLE" as const, topic, partition };
     }
     const failed = firstError(result.body);
     if (failed === null) return null;
-    const passing = retriableErrorOf(result.body);
-    const error = passing === 0 ? failed.error : errorFromCode(passing).name;
+    const retriable = retriableErrorOf(result.body);
+    const error = retriable === 0 ? failed.error : errorFromCode(retriable).name;
     attempts.record(error);
     this.#step({ type: "commitRejected", error, generation });
     return {
@@ -191,7 +182,7 @@ export class MemberDriver {
         void this.#call(effect);
         return;
       case "assigned":
-        this.#hooks.assigned(effect.partitions, effect.added, effect.generation);
+        this.#hooks.assigned(effect.partitions, effect.added);
         return;
       case "revoke":
         this.#hooks.revoke(effect.partitions, Math.max(0, effect.deadlineMs - nowMs));
@@ -259,9 +250,8 @@ export class MemberDriver {
   }
 
   #schedule(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer);
+    clearTimeout(this.#timer);
     const { wakeAtMs } = this.member;
-    this.#timer = null;
     if (wakeAtMs === null) return;
     this.#timer = setTimeout(() => this.#step({ type: "tick" }), Math.max(1, wakeAtMs - performance.now()));
     this.#timer.unref();

@@ -9,7 +9,7 @@ import { findGroup, type GroupDescription } from "../admin/groups.ts";
 const CLIENTS_SHOWN = 3;
 const CLIENT_ID_CHARS = 100;
 
-/** Asks the coordinator. Fails where it does not answer. */
+/** Throws if the coordinator does not respond. */
 export async function whyInconsistent(
   engine: Engine,
   groupId: string,
@@ -19,7 +19,6 @@ export async function whyInconsistent(
   return group === null ? "the group no longer exists; join again" : inconsistency(group, offered);
 }
 
-/** The sentence. */
 export function inconsistency(
   group: Pick<GroupDescription, "protocolType" | "protocol" | "members">,
   offered: readonly AssignorName[],
@@ -31,7 +30,7 @@ export function inconsistency(
   if (shown.length < clients.length || shown.length === 0) shown.push("the other clients");
   const others = shown.join(", ");
   const change = `configure ${others} with ${offered.join(" or ")} (partition.assignment.strategy; partitionAssigners in kafkajs)`;
-  // While it rebalances it has none.
+  // A rebalancing group has no assignor.
   if (group.protocol === null) return `the group's members support none of this member's assignors; ${change}`;
   const known = assignorOf(group.protocol);
   const shares = `the group uses the assignor ${group.protocol}`;

@@ -7,15 +7,15 @@ import { compressionOf, ProtocolError, readControlBatch, readRecords, splitBatch
 import type { BatchError, BatchSlice, Compression, StoredRecord } from "@vitrine/protocol";
 import type { FetchResponseAbortedTransaction } from "@vitrine/protocol/types";
 
-export interface Decoded {
+interface Decoded {
   readonly records: StoredRecord[];
-  /** How the records were packed; "none" where all of them lay as they are. */
+  /** The codec of the first compressed batch. */
   readonly compression: Compression;
-  /** After all that the bytes hold, shown or not. */
+  /** After the last decoded batch, including skipped ones. */
   readonly next: Position;
 }
 
-/** Brokers of others take and keep what ours refuse: old formats, and times in nanoseconds. */
+/** Apache Kafka stores batches that Vitrine rejects: old formats, and timestamps in nanoseconds. */
 const ERROR_NAMES: Readonly<Record<BatchError["reason"], ErrorName>> = {
   magic: "UNSUPPORTED_FOR_MESSAGE_FORMAT",
   number: "INVALID_TIMESTAMP",
@@ -25,8 +25,8 @@ const ERROR_NAMES: Readonly<Record<BatchError["reason"], ErrorName>> = {
 };
 
 /**
- * Decodes until about `recordsMax` records; the rest is fetched again when it is wanted. Ends before a batch that cannot be read; throws ProtocolError
- * where that is the first.
+ * Stops after the batch that reaches `recordsMax`, or before an unreadable batch. Throws a ProtocolError if that is the
+ * first one.
  */
 export function decodeRecords(
   bytes: Uint8Array,
@@ -58,7 +58,7 @@ export function decodeRecords(
   return { records, next, compression };
 }
 
-/** Follows a committed reader's rule (KIP-98): from its first offset on, an aborted producer's batches are hidden, up to its abort marker. */
+/** `read_committed` (KIP-98): hides a producer's batches from an aborted transaction's first offset to its marker. */
 class AbortedFilter {
   readonly #pending: FetchResponseAbortedTransaction[];
   readonly #open = new Set<number>();

@@ -1,81 +1,75 @@
-/** Sends one Fetch request to a leader and decodes the response. Every HTTP read of the log goes through here. */
-import { errorCode, errorFromCode, type Position } from "@vitrine/core";
-import type { ErrorName, NodeId } from "@vitrine/core";
+/** Sends one Fetch request to a leader and decodes the response. */
+import { errorCode, errorFromCode, type ErrorName, type NodeId, type Position } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { type Compression, ProtocolError } from "@vitrine/protocol";
-import { newFetchRequest, newFetchRequestFetchPartition } from "@vitrine/protocol/types";
+import { ApiKey, newFetchRequest, newFetchRequestFetchPartition } from "@vitrine/protocol/types";
 import type { FetchResponsePartitionData } from "@vitrine/protocol/types";
 import { decodeRecords } from "./decode.ts";
-import { DECOMPRESSION_ERRORS } from "./decompression-errors.ts";
 import { QUOTA_WAIT_MS_MAX } from "../quota-wait.ts";
 import type { LogRecord } from "./log-record.ts";
+import { DECODE_ERRORS } from "./read-failures.ts";
 
-const FETCH = 1;
-/** Answers of a broker in a row that only say how long to wait. */
+/** Consecutive responses that have only a throttle time. */
 const THROTTLED_MAX = 3;
-/** Beyond the wait itself: how long the answer may take. */
-const ANSWER_MS = 5_000;
+/** Added to the time that the leader may wait for records. */
+const RESPONSE_TIMEOUT_MS = 5_000;
 
 interface FetchTerms {
   readonly leader: NodeId;
   readonly waitMs: number;
+  /** The limit for the whole response. */
   readonly bytes: number;
-  /** Of one partition; default `bytes`. */
+  /** The limit for one partition. Default: `bytes`. */
   readonly partitionBytes?: number;
   readonly isolation: "committed" | "uncommitted";
   readonly signal?: AbortSignal;
-  /** Not behind the writes of this process, each of which its leader answers before it looks at what comes next on the connection. */
-  readonly besideWrites?: boolean;
+  /** A broker handles a connection's requests in order, so a shared one makes the fetch wait for produce requests. */
+  readonly dedicatedConnection?: boolean;
   /** Decoding of a partition stops at the batch that reaches it. */
   readonly recordsMax?: number;
   readonly rackId?: string;
 }
 
-/** Partitions of a topic to where reading begins. */
+/** The fetch position of each partition. */
 export interface FetchTopic {
   readonly topic: TopicInfo;
   readonly positions: ReadonlyMap<number, Position>;
 }
 
-export type FetchPlan = FetchTerms & FetchTopic;
-
 export interface PartitionChunk {
   readonly partition: number;
   readonly error: ErrorName;
-  /** Where the log of the reader's epoch ends, when it diverged (KIP-595): position before it is good. */
+  /** The offset from which the leader's log differs from what the reader has seen (KIP-595). */
   readonly divergesAt: number | null;
   readonly records: readonly LogRecord[];
-  /** How the records were packed; "none" where all of them lay as they are. */
+  /** The codec of the first compressed batch. */
   readonly compression: Compression;
-  /** After all that was received, also what is not shown (control batches). */
+  /** After everything that was decoded, including control batches and aborted records. */
   readonly next: Position;
-  /** Readers may read below it: the high watermark, or the last stable offset. */
+  /** The high watermark, or the last stable offset. */
   readonly end: number;
   readonly highWatermark: number;
   readonly logStart: number;
 }
 
-export type FetchOutcome =
-  | { readonly ok: true; readonly chunks: readonly PartitionChunk[] }
+type Outcome<Result> =
+  | ({ readonly ok: true } & Result)
   | { readonly ok: false; readonly reason: CallFailure | ErrorName };
 
-export async function fetchFromLeader(engine: Engine, plan: FetchPlan): Promise<FetchOutcome> {
+interface TopicChunks {
+  readonly chunks: readonly PartitionChunk[];
+}
+
+export async function fetchFromLeader(engine: Engine, plan: FetchTerms & FetchTopic): Promise<Outcome<TopicChunks>> {
   const outcome = await fetchTopicsFromLeader(engine, { ...plan, topics: [plan] });
   return outcome.ok ? { ok: true, chunks: outcome.topics[0]?.chunks ?? [] } : outcome;
 }
 
-export type TopicsOutcome =
-  | {
-      readonly ok: true;
-      readonly topics: readonly { readonly topic: string; readonly chunks: readonly PartitionChunk[] }[];
-    }
-  | { readonly ok: false; readonly reason: CallFailure | ErrorName };
-
-/** One Fetch for several topics; `bytes` bounds the answer as a whole. */
+/** The result has the topics in the order of the request. */
 export async function fetchTopicsFromLeader(
   engine: Engine,
   plan: FetchTerms & { readonly topics: readonly FetchTopic[] },
-): Promise<TopicsOutcome> {
+): Promise<Outcome<{ readonly topics: readonly TopicChunks[] }>> {
   const request = newFetchRequest({
     maxWaitMs: plan.waitMs,
     minBytes: plan.waitMs > 0 ? 1 : 0,
@@ -97,14 +91,14 @@ export async function fetchTopicsFromLeader(
     })),
   });
   const call = () =>
-    engine.call(FETCH, request, {
+    engine.call(ApiKey.Fetch, request, {
       to: { node: plan.leader },
-      timeoutMs: plan.waitMs + ANSWER_MS,
-      longPoll: plan.waitMs > 0 || plan.besideWrites === true,
+      timeoutMs: plan.waitMs + RESPONSE_TIMEOUT_MS,
+      longPoll: plan.waitMs > 0 || plan.dedicatedConnection === true,
       ...(plan.signal === undefined ? {} : { signal: plan.signal }),
     });
   let result = await call();
-  // A quota is used up: the engine waits before it asks again.
+  // The engine waits for the throttle time before it sends the next request.
   for (let n = 1; result.ok && result.body.throttleTimeMs > 0 && result.body.responses.length === 0; n++) {
     if (n === THROTTLED_MAX || result.body.throttleTimeMs > QUOTA_WAIT_MS_MAX)
       return { ok: false, reason: "THROTTLING_QUOTA_EXCEEDED" };
@@ -113,49 +107,50 @@ export async function fetchTopicsFromLeader(
   if (!result.ok) return result;
   if (result.body.errorCode !== 0) return { ok: false, reason: errorFromCode(result.body.errorCode).name };
   const topics = plan.topics.map(({ topic, positions }) => {
-    const answer = result.body.responses.find((row) => row.topic === topic.name || row.topicId === topic.topicId);
+    const response = result.body.responses.find((row) => row.topic === topic.name || row.topicId === topic.topicId);
     const chunks: PartitionChunk[] = [];
-    for (const row of answer?.partitions ?? []) {
+    for (const row of response?.partitions ?? []) {
       const position = positions.get(row.partitionIndex);
       if (position !== undefined) chunks.push(chunkOf(row, position, plan));
     }
-    return { topic: topic.name, chunks };
+    return { chunks };
   });
   return { ok: true, topics };
 }
 
-/** The broker has checked the bytes, so a batch that cannot be unpacked here is as it was written: on every replica. */
-function chunkOf(answer: FetchResponsePartitionData, from: Position, terms: FetchTerms): PartitionChunk {
+/** The broker has verified the checksum, so a batch that cannot be decoded is the same on every replica. */
+function chunkOf(response: FetchResponsePartitionData, from: Position, terms: FetchTerms): PartitionChunk {
   try {
-    return decodedChunk(answer, from, terms);
+    return decodedChunk(response, from, terms);
   } catch (failure) {
     if (!(failure instanceof ProtocolError)) throw failure;
-    // Damage it is not, whatever the decoder calls it.
-    const error = DECOMPRESSION_ERRORS.has(failure.errorName) ? failure.errorName : "INVALID_RECORD";
-    return decodedChunk({ ...answer, errorCode: errorCode(error), records: null }, from, terms);
+    // The batch is not damaged, even if the decoder reports CORRUPT_MESSAGE.
+    const error = DECODE_ERRORS.has(failure.errorName) ? failure.errorName : "INVALID_RECORD";
+    return decodedChunk({ ...response, errorCode: errorCode(error), records: null }, from, terms);
   }
 }
 
 function decodedChunk(
-  answer: FetchResponsePartitionData,
+  response: FetchResponsePartitionData,
   from: Position,
   { isolation, recordsMax }: FetchTerms,
 ): PartitionChunk {
-  const error = errorFromCode(answer.errorCode).name;
-  const diverges = answer.divergingEpoch.endOffset >= 0 ? Math.min(answer.divergingEpoch.endOffset, from.offset) : null;
-  const bytes = error === "NONE" && diverges === null ? answer.records : null;
+  const error = errorFromCode(response.errorCode).name;
+  const diverges =
+    response.divergingEpoch.endOffset >= 0 ? Math.min(response.divergingEpoch.endOffset, from.offset) : null;
+  const bytes = error === "NONE" && diverges === null ? response.records : null;
   const decoded =
     bytes === null || bytes.length === 0
       ? { records: [], next: from, compression: "none" as const }
-      : decodeRecords(bytes, from, isolation === "committed" ? (answer.abortedTransactions ?? []) : [], recordsMax);
-  const stable = answer.lastStableOffset < 0 ? answer.highWatermark : answer.lastStableOffset;
+      : decodeRecords(bytes, from, isolation === "committed" ? (response.abortedTransactions ?? []) : [], recordsMax);
+  const stable = response.lastStableOffset < 0 ? response.highWatermark : response.lastStableOffset;
   return {
-    partition: answer.partitionIndex,
+    partition: response.partitionIndex,
     error,
     divergesAt: diverges,
     ...decoded,
-    end: isolation === "committed" ? stable : answer.highWatermark,
-    highWatermark: answer.highWatermark,
-    logStart: Math.max(0, answer.logStartOffset),
+    end: isolation === "committed" ? stable : response.highWatermark,
+    highWatermark: response.highWatermark,
+    logStart: Math.max(0, response.logStartOffset),
   };
 }

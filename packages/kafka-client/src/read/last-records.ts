@@ -1,7 +1,7 @@
 /** The factor by which a window may grow when the previous one contained too few records. */
 const GROWTH = 16;
-/** Looks at one partition. Beyond it what is missing is counted in offsets, so that fewer records come. */
-const LOOKS_MAX = 32;
+/** After this many reads the search gives up, which may yield fewer records than requested. */
+const READS_MAX = 32;
 
 /**
  * Finds the offset at which the last `count` records of a partition start. Subtracting offsets does not work, because
@@ -12,7 +12,7 @@ const LOOKS_MAX = 32;
 export class LastRecords {
   readonly #count: number;
   readonly #logStart: number;
-  /** No look is needed below it: `#below` has the last records there, as many as were missing. */
+  /** No read is needed below this offset, because `#below` has enough of the last records there. */
   #floor: number;
   #below: readonly number[] = [];
   /** From here to the end all records are counted. */
@@ -24,7 +24,7 @@ export class LastRecords {
   #seen = 0;
   /** Offsets of the last records of the window, as many as are missing. */
   #last: number[] = [];
-  #looks = 0;
+  #reads = 0;
   #start: number | null = null;
 
   /** `end`: exclusive; what is appended later is not counted. */
@@ -39,26 +39,26 @@ export class LastRecords {
     else this.#open(count);
   }
 
-  /** The offset of the first of them; null: not found yet. */
+  /** The result; null until it is found. */
   get start(): number | null {
     return this.#start;
   }
 
-  /** Where the next look begins. */
+  /** Where the next read starts. */
   get at(): number {
     return this.#at;
   }
 
-  /** A look at `at` gave the records with these offsets, and all that there is before `next`. */
+  /** A read from `at` returned these offsets, which are all that exist before `next`. */
   take(offsets: readonly number[], next: number): void {
-    this.#looks++;
+    this.#reads++;
     const inside = offsets.filter((offset) => offset < this.#high);
     this.#seen += inside.length;
     this.#last = [...this.#last, ...inside].slice(-this.#missing);
     this.#at = next;
     if (next >= this.#high) this.#close();
     else this.#skip();
-    if (this.#start === null && this.#looks >= LOOKS_MAX) this.giveUp();
+    if (this.#start === null && this.#reads >= READS_MAX) this.giveUp();
   }
 
   /** There is nothing between `at` and the end of the window. */
@@ -66,7 +66,7 @@ export class LastRecords {
     this.take([], this.#high);
   }
 
-  /** Does with what is known: the rest is counted in offsets, of which there are never fewer than records. Gives the start. */
+  /** Estimates the start by assuming that the missing records have no gaps, so it never includes too many. */
   giveUp(): number {
     this.#start ??= Math.max(this.#logStart, this.#high - this.#missing);
     return this.#start;
@@ -95,7 +95,7 @@ export class LastRecords {
     else this.#open(Math.min(width * GROWTH, this.#widthFor(this.#seen / width)));
   }
 
-  /** The window holds far more than is missing: only its end matters, and what was seen if there is nothing. */
+  /** If the window has far more records than needed, jumps to its end. The records seen so far are the fallback. */
   #skip(): void {
     if (this.#seen < 2 * this.#missing) return;
     const width = this.#widthFor(this.#seen / (this.#at - this.#low));
@@ -105,7 +105,7 @@ export class LastRecords {
     this.#open(width);
   }
 
-  /** Offsets that hold what is missing, and some more, where so many of them are records. */
+  /** The width that holds the missing records at this density, with a margin. */
   #widthFor(density: number): number {
     return density === 0 ? Number.MAX_SAFE_INTEGER : Math.ceil((1.5 * this.#missing) / density);
   }

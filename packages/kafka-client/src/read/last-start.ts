@@ -3,23 +3,22 @@ import type { Engine, TopicInfo } from "@vitrine/engine";
 import { fetchFromLeader } from "./fetch-leader.ts";
 import { LastRecords } from "./last-records.ts";
 
-/** Bytes of one look at the partitions of a leader together, and of one of many partitions at least. */
-const LOOK_BYTES = 1024 * 1024;
+/** The limit for a leader's response, and the smallest share of it that a partition gets. */
+const FETCH_BYTES = 1024 * 1024;
 const PARTITION_BYTES_MIN = 64 * 1024;
 
-export interface LastQuestion {
+interface LastQuery {
   readonly topic: TopicInfo;
-  /** Partition to where its log begins and ends. */
   readonly logs: ReadonlyMap<number, { readonly logStart: number; readonly end: number }>;
   readonly count: number;
   readonly isolation: "committed" | "uncommitted";
-  /** performance.now() at which what was found must do. */
+  /** The `performance.now()` at which the search ends with an estimate. */
   readonly deadline: number;
 }
 
-/** Partition to the offset of the first of its last N records. Where a leader does not answer in time, what is missing is counted in offsets. */
-export async function lastStarts(engine: Engine, question: LastQuestion): Promise<ReadonlyMap<number, number>> {
-  const { topic, logs, count, deadline } = question;
+/** If a leader does not respond in time, the records that were not found are assumed to have no gaps. */
+export async function lastStarts(engine: Engine, query: LastQuery): Promise<ReadonlyMap<number, number>> {
+  const { topic, logs, count, deadline } = query;
   const searches = new Map(
     Array.from(logs, ([partition, { logStart, end }]) => [partition, new LastRecords(count, logStart, end)]),
   );
@@ -27,14 +26,14 @@ export async function lastStarts(engine: Engine, question: LastQuestion): Promis
     const open = [...searches].filter(([, search]) => search.start === null);
     if (open.length === 0) break;
     const byLeader = Map.groupBy(open, ([partition]) => topic.partitions[partition]?.leader ?? -1);
-    await Promise.all(Array.from(byLeader, ([leader, group]) => look(engine, question, leader, new Map(group))));
+    await Promise.all(Array.from(byLeader, ([leader, group]) => fetchWindows(engine, query, leader, new Map(group))));
   }
   return new Map(Array.from(searches, ([partition, search]) => [partition, search.start ?? search.giveUp()]));
 }
 
-async function look(
+async function fetchWindows(
   engine: Engine,
-  { topic, isolation }: LastQuestion,
+  { topic, isolation }: LastQuery,
   leader: number,
   searches: ReadonlyMap<number, LastRecords>,
 ): Promise<void> {
@@ -43,8 +42,8 @@ async function look(
     leader,
     positions: new Map(Array.from(searches, ([partition, { at }]) => [partition, { offset: at, epoch: -1 }])),
     waitMs: 0,
-    bytes: LOOK_BYTES,
-    partitionBytes: Math.max(PARTITION_BYTES_MIN, Math.floor(LOOK_BYTES / searches.size)),
+    bytes: FETCH_BYTES,
+    partitionBytes: Math.max(PARTITION_BYTES_MIN, Math.floor(FETCH_BYTES / searches.size)),
     isolation,
   });
   const chunks = new Map(outcome.ok ? outcome.chunks.map((chunk) => [chunk.partition, chunk]) : []);
@@ -57,7 +56,7 @@ async function look(
         chunk.records.map((record) => record.offset),
         chunk.next.offset,
       );
-    // Of many partitions those that found no room in the answer are asked again; where it is empty there is nothing.
+    // A partition may have found no room in the response. Only an empty response shows that it has no records.
     else if (moved.length === 0) search.nothing();
   }
 }

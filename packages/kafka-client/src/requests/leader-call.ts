@@ -6,7 +6,7 @@ import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/type
 import { adminBackoff } from "./admin-call.ts";
 import type { Attempts } from "./attempts.ts";
 import { fail } from "../failure.ts";
-import { unreadable } from "../read/start-position.ts";
+import { unreadable } from "../read/read-failures.ts";
 
 /** -1 if the partition has no leader or does not exist. */
 export function leaderOf(engine: Engine, { topic, partition }: TopicPartition): NodeId {

@@ -4,7 +4,7 @@
 import { FilteredRecord, type RecordFilter, type RecordPlaces } from "@vitrine/api";
 import type { ErrorName, Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import { Backoff, fetchFromLeader, isFaultOfBatch, type LogRecord, type PartitionChunk } from "@vitrine/kafka-client";
+import { Backoff, fetchFromLeader, isBatchError, type LogRecord, type PartitionChunk } from "@vitrine/kafka-client";
 import { DecodedMatches } from "./decoded-matches.ts";
 import { learnKeyRanges, type PartitionFailure } from "./key-ranges.ts";
 import { NewestKeys } from "./newest-keys.ts";
@@ -280,7 +280,7 @@ export class TopicSearch {
       return null;
     }
     // The batch cannot be decoded.
-    if (isFaultOfBatch(chunk.error)) {
+    if (isBatchError(chunk.error)) {
       scan.skipped += scan.range.until - scan.next.offset;
       scan.next = end;
       return null;
