@@ -42,6 +42,8 @@ export class Consumer {
   #lookup: Promise<void> | null = null;
   /** `poll` has started a lookup, which is in progress or backing off. */
   #isLookingUp = false;
+  /** False once a poll has found no partition to look up, so that later polls need not scan them all. */
+  #mayNeedLookup = true;
   /** Set while the consumer fetches: from the first poll on, or without prefetching during each poll. */
   #stopMetadata: (() => void) | null = null;
   #polls = 0;
@@ -153,6 +155,7 @@ export class Consumer {
   /** Discards the partition's buffered records. A named target is looked up by the next poll. */
   seek(partition: TopicPartition, target: number | SeekTarget): void {
     this.#assigned(partition).seek(typeof target === "number" ? { offset: target, epoch: -1 } : target);
+    if (target === "committed") this.#mayNeedLookup = true;
     this.#changed.all();
   }
 
@@ -175,6 +178,11 @@ export class Consumer {
   lag(): number {
     const lags = this.#state.all.map(({ position, log }) => log && lagOf(position?.offset ?? null, log));
     return lags.reduce<number>((sum, lag) => sum + (lag ?? 0), 0);
+  }
+
+  /** Whether every position has reached the end offset that its leader last reported. */
+  isCaughtUp(): boolean {
+    return !this.#state.some(({ position, log }) => log === null || position!.offset < log.end);
   }
 
   /**
@@ -261,7 +269,8 @@ export class Consumer {
       for (const state of this.#state.all) if (state.lastError === "LEADER_NOT_AVAILABLE") state.retryAtMs = 0;
       this.#changed.all();
     });
-    if (!this.#isLookingUp && this.#needsLookup()) void this.#lookUpInBackground();
+    this.#mayNeedLookup &&= this.#needsLookup();
+    if (this.#mayNeedLookup && !this.#isLookingUp) void this.#lookUpInBackground();
   }
 
   /** Returns null while it waits for leaders that respond at once, so that the result includes all of them (CO13). */
@@ -271,7 +280,7 @@ export class Consumer {
     const maxBytes = Math.max(FETCH_BYTES_MIN, options.maxBytes ?? this.#options.fetchMaxBytes);
     if (isFirst) for (const state of this.#state.all) state.retryAtMs = 0;
     else if (this.#fetcher.awaitsResponse) return null;
-    const isDone = !isFirst && (remainingMs <= 0 || this.#state.bufferedBytes > 0);
+    const isDone = !isFirst && (remainingMs <= 0 || this.#state.hasBuffered());
     const terms = { isolation, maxWaitMs: isFirst ? 0 : remainingMs, maxBytes, maxRecords };
     this.#state.hasProgress = false;
     // A position that turned out to be out of range gets one attempt at its reset, even after the timeout.
@@ -282,8 +291,9 @@ export class Consumer {
 
   #prefetch(): void {
     const { isolation, prefetchBytes, fetchMaxBytes: maxBytes, fetchMaxWaitMs: maxWaitMs } = this.#options;
+    if (prefetchBytes === 0 || this.#stopMetadata === null) return;
     // A new failure lets the buffer drain, so that busy partitions cannot keep it from being thrown.
-    if (this.#stopMetadata === null || this.#state.hasNewFailure || this.#state.bufferedBytes >= prefetchBytes) return;
+    if (this.#state.hasNewFailure || this.#state.hasBuffered(prefetchBytes)) return;
     this.#fetcher.send(isolation, { isolation, maxWaitMs, maxBytes, maxRecords: Infinity });
   }
 
@@ -305,7 +315,7 @@ export class Consumer {
   }
 
   #needsLookup(): boolean {
-    return this.#state.active.some(({ step }) => step.kind === "committed");
+    return this.#state.some((state) => state.step.kind === "committed" && state.isActive);
   }
 
   async #lookUpStarts(): Promise<void> {
@@ -338,6 +348,7 @@ export class Consumer {
   }
 
   #onChange(): void {
+    this.#mayNeedLookup = true;
     this.#prefetch();
     this.#changed.all();
   }

@@ -195,9 +195,9 @@ export class RecordTail {
   #add(batch: ConsumerBatch | undefined): void {
     if (batch !== undefined) this.#events.push(this.#eventOf(batch));
     if (batch?.reset === null) this.#isCaughtUp = false;
-    if (this.#isCaughtUp || (batch !== undefined && batch.next.offset < (batch.log?.end ?? Infinity))) return;
-    this.#isCaughtUp = this.#consumer.assignment().every((at) => at.log && at.position!.offset >= at.log.end);
-    if (this.#isCaughtUp) this.#events.push({ type: "caught-up" });
+    if (this.#isCaughtUp || !this.#consumer.isCaughtUp()) return;
+    this.#isCaughtUp = true;
+    this.#events.push({ type: "caught-up" });
   }
 
   #eventOf(batch: ConsumerBatch): TailEvent {

@@ -39,7 +39,7 @@ test("CO1 the position follows what was returned, and the next fetch what was re
   expect(position()).toBe(20);
   expect([take({ maxRecords: 2 }), position()]).toEqual([[[20, 22]], 23]);
   expect(request().step).toEqual({ kind: "fetch", from: { offset: 26, epoch: 2, topic: "first" } });
-  expect([take(), position(), state.bufferedBytes]).toEqual([[[25]], 26, 0]);
+  expect([take(), position(), state.hasBuffered()]).toEqual([[[25]], 26, false]);
 });
 
 test("CO1 a byte limit spans partitions, and lets one larger record through", () => {
@@ -76,10 +76,10 @@ test("CO3 a response is ignored after a seek, a reassignment or an earlier respo
 test("CO4 CO10 a paused partition keeps its records across an assignment, outside the limit", () => {
   const { state, respond, take } = start();
   respond(fetched([20]));
-  expect(state.bufferedBytes).toBeGreaterThan(0);
+  expect(state.hasBuffered()).toBe(true);
   state.get(A)!.isPaused = true;
   expect(state.assign([A])).toEqual([]);
-  expect([take(), state.bufferedBytes]).toEqual([[], 0]);
+  expect([take(), state.hasBuffered()]).toEqual([[], false]);
   state.get(A)!.isPaused = false;
   expect(take()).toEqual([[20]]);
 });

@@ -48,11 +48,16 @@ export class ConsumerState {
     return this.all.filter((state) => state.isActive);
   }
 
-  /** Of active partitions only, so that a paused partition does not stop the others (CO4). */
-  get bufferedBytes(): number {
+  /** Does not copy the partitions as `all` does, because a tail calls it for every batch. */
+  some(test: (state: PartitionState) => boolean): boolean {
+    for (const state of this.#partitions.values()) if (test(state)) return true;
+    return false;
+  }
+
+  /** Counts active partitions only, so that a paused partition does not stop the others (CO4). */
+  hasBuffered(minBytes = 1): boolean {
     let sum = 0;
-    for (const state of this.#partitions.values()) if (state.isActive) sum += state.bufferedBytes;
-    return sum;
+    return this.some((state) => state.isActive && (sum += state.bufferedBytes) >= minBytes);
   }
 
   get(partition: TopicPartition): PartitionState | undefined {
