@@ -24,7 +24,7 @@ test("CN31 an offset whose write failed is not stored after a newer one", async 
         stored.push(offsets[0]![1]);
       },
     },
-    spec: { framework: { source: {} } },
+    spec: { framework: { source: {}, pipeline: { errors: {} } } },
     thread: {
       ended: Promise.withResolvers().promise,
       calls: { call: async (name: string) => (name === "poll" ? (poll = Promise.withResolvers()).promise : false) },
