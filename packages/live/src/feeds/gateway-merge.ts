@@ -270,6 +270,6 @@ function baseUrlOf(broker: BrokerInfo): string {
 
 /** The columns of a broker's own row that it knows best. */
 function reportOf(row: Row): NodeReport {
-  const reported = Object.entries(nodeColumns.fields(row)).filter(([name]) => name in NO_REPORT);
+  const reported = Object.entries(nodeColumns.fields(row)).filter(([name]) => Object.hasOwn(NO_REPORT, name));
   return Object.fromEntries(reported) as NodeReport;
 }
