@@ -42,6 +42,8 @@ const untilHalved = (before: number) => until(() => dataBytes() < before * 0.6);
 
 test("L84 a deleted topic leaves the disk although another one stays in all of its files", async () => {
   const store = await filled({ leftoverMs: 40 });
+  // Batches that are still in a write-ahead log are not counted, which would make the target unreachable.
+  await until(() => dataBytes() >= 2 * COUNT * SIZE);
   const before = dataBytes();
   store.store.remove(descriptor(GOING).key);
   await store.commit();
