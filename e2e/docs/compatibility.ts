@@ -88,15 +88,7 @@ function testedWith(row: ApiRow): string {
 function testsOf(row: ApiRow, sources: ReadonlyMap<string, string>): string {
   const names = new RegExp(`\\bApiKey\\.${row.name}\\b|\\bnew${row.name}Request\\b`);
   const folders = [...sources].filter(([, source]) => names.test(source)).map(([path]) => folderOf(path));
-  if (servesHttp(row)) folders.push("the curl tour");
   return [...new Set(folders)].join(", ") || "none";
-}
-
-/** Whether the HTTP API sends this request. The curl tour covers all of that API except the ephemeral reset. */
-function servesHttp(row: ApiRow): boolean {
-  return filesUnder(join(ROOT, "packages/http-api/src"))
-    .filter((path) => !path.endsWith("/reset-cluster.ts"))
-    .some((path) => readFileSync(path, "utf8").includes(`new${row.name}Request(`));
 }
 
 /** `packages/broker/test/reading.test.ts` is `broker`. */
@@ -108,7 +100,7 @@ function folderOf(path: string): string {
 /** The source of every test file and test helper, by path. */
 function testSources(): ReadonlyMap<string, string> {
   const isTest = (path: string) =>
-    /\.(?:test|contract)\.ts$/.test(path) || /\/(?:test|processes|fixtures)\/[^/]+\.ts$/.test(path);
+    /\.(?:test|contract)\.ts$/.test(path) || /\/(?:test|processes|fixtures|client-contract)\/[^/]+\.ts$/.test(path);
   const files = [...filesUnder(join(ROOT, "packages")), ...filesUnder(join(ROOT, "e2e"))];
   return new Map(files.filter(isTest).map((path) => [relative(ROOT, path), readFileSync(path, "utf8")]));
 }
