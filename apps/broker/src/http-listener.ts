@@ -1,9 +1,8 @@
 /** A broker's HTTP listener: the engine over the in-process broker, and live views of its partitions. Loaded lazily. */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { VERSION } from "@vitrine/core";
+import { VERSION, type ConnectedClient } from "@vitrine/core";
 import type { Broker, HostPort } from "@vitrine/broker";
-import type { ConnectedClient } from "@vitrine/kafka-listener";
 import { type SharedEngine, sharedCluster } from "@vitrine/engine";
 import { BrokerPositionFeed, KeptMinutes, LiveCluster, type NodePositions } from "@vitrine/live";
 import {

@@ -14,6 +14,8 @@ import {
   type NodeId,
   type Offset,
   type Principal,
+  type CompactionReport,
+  type PushingClient,
 } from "@vitrine/core";
 import type { LogEvent } from "@vitrine/log";
 import { effectiveBrokerValue, type MetadataDelta, type MetadataImage } from "@vitrine/metadata";
@@ -31,7 +33,6 @@ import type { GroupObserver } from "./groups/groups.ts";
 import { TOPICS_KEY } from "./handlers/03-metadata.ts";
 import { IsrChannel } from "./replicas/isr-channel.ts";
 import { Lifecycle } from "./controller/lifecycle.ts";
-import type { TopicCompaction } from "./log/compaction-stats.ts";
 import { type CleanerReport, LogCleaner } from "./log/log-cleaner.ts";
 import type { MetadataHistory } from "./quorum/metadata-history.ts";
 import { MetadataLog } from "./quorum/metadata-log.ts";
@@ -44,7 +45,6 @@ import type { ApiRequest, PeerEvent, Reply, RequestContext } from "./ports.ts";
 import { Quorum } from "./quorum/quorum.ts";
 import type { QuotaName } from "./quotas/client-limits.ts";
 import { ConnectionQuotas } from "./quotas/connection-quotas.ts";
-import type { PushingClient } from "./telemetry/pushed-metrics.ts";
 import { ReplicaFetcher } from "./replicas/replica-fetcher.ts";
 import type { BrokerParts } from "./requests/request.ts";
 import { Retention } from "./log/retention.ts";
@@ -217,7 +217,7 @@ export class Broker {
   }
 
   /** The compaction backlog and results of the partitions that this broker leads. */
-  compactions(): readonly TopicCompaction[] {
+  compactions(): readonly CompactionReport[] {
     return this.#cleaner.byTopic();
   }
 

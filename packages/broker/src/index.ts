@@ -14,6 +14,5 @@ export type { BrokerParts } from "./requests/request.ts";
 export type { Reply } from "./ports.ts";
 export type { Logger, LogLevel } from "./runtime/runtime.ts";
 export type { RecordListener, RecordMark } from "./write-stages/record-traces.ts";
-export type { PushedSeries, PushingClient } from "./telemetry/pushed-metrics.ts";
 export { readSettings, type BrokerSettings } from "./config/settings.ts";
 export { hasNoEffect, parseStaticProperties } from "./config/static-properties.ts";

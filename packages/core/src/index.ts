@@ -17,6 +17,7 @@ export * from "./invariant.ts";
 export * from "./lag.ts";
 export * from "./lag-probe.ts";
 export * from "./listener-names.ts";
+export type * from "./node-reports.ts";
 export * from "./offset.ts";
 export * from "./position.ts";
 export * from "./principal.ts";

@@ -1,13 +1,8 @@
 /** A gateway's live state, merged from each broker's reports on the partitions it leads. */
+import type { PartitionPositions } from "@vitrine/core";
 import { openNodeLine } from "@vitrine/live-client";
 import { partitionColumns } from "@vitrine/api";
-import {
-  BrokerPositionFeed,
-  GatewayMerge,
-  LiveCluster,
-  type NodePositions,
-  type PartitionPositions,
-} from "@vitrine/live";
+import { BrokerPositionFeed, GatewayMerge, LiveCluster, type NodePositions } from "@vitrine/live";
 import { afterEach, expect, test } from "vitest";
 import { liveServer, until } from "./live-server.ts";
 import { ViewEngine, nodeReport } from "../../live/test/view-engine.ts";

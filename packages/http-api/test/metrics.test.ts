@@ -1,4 +1,5 @@
 /** A broker's /metrics: OpenMetrics format, the names and types that dashboards expect, and bounded cardinality. */
+import type { Uuid } from "@vitrine/core";
 import { expect, test } from "vitest";
 import type { BrokerReading } from "../src/index.ts";
 import { serve } from "./harness.ts";
@@ -136,7 +137,7 @@ test("what clients push stands under one family, and their names stay text", asy
     { metric: "vitrine_broker_connections", attributes: "", kind: "sum", total: 9, points: [1] },
   ] as const;
   const client = {
-    instanceId: "i",
+    instanceId: "i" as Uuid,
     clientId: "billing\n",
     host: "127.0.0.1",
     remote: "127.0.0.1:1",

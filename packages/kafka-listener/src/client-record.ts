@@ -1,5 +1,6 @@
+import type { ConnectedClient } from "@vitrine/core";
 import { ApiKey, apiName, type ApiVersionsRequest, type RequestNumbers } from "@vitrine/protocol";
-import { type ConnectedClient, shortText } from "./connected-client.ts";
+import { shortText } from "./connected-client.ts";
 
 /** Details of the client on one connection. */
 export class ClientRecord {

@@ -2,38 +2,7 @@
  * Connected clients, for the console and metrics. Filled from request headers and ApiVersions; every field is bounded.
  */
 import type { Socket } from "node:net";
-import { ANONYMOUS, principalText } from "@vitrine/core";
-
-/** An open connection to a listener, or a closed one that was rejected. */
-export interface ConnectedClient {
-  /** Unique within the process: `client-17`. */
-  readonly connectionId: string;
-  /** `127.0.0.1:51234`. */
-  readonly remote: string;
-  /** From the last request; null before the first request, or if the client has none. */
-  readonly clientId: string | null;
-  /** From ApiVersions v3+ (KIP-511): `apache-kafka-java`, `librdkafka`. null if the client does not send it. */
-  readonly softwareName: string | null;
-  readonly softwareVersion: string | null;
-  /** Wall clock, milliseconds since 1970. */
-  readonly connectedSinceMs: number;
-  /** Wall clock; null before the first request. */
-  readonly lastRequestMs: number | null;
-  readonly requests: number;
-  readonly bytesIn: number;
-  readonly bytesOut: number;
-  /** `User:ANONYMOUS` without authentication. */
-  readonly principal: string;
-  /** Kafka's name of the last request, as `Fetch`. */
-  readonly lastApi: string | null;
-  readonly lastApiVersion: number | null;
-  /** Why the last request or the connection was rejected; null if nothing was. */
-  readonly refusal: string | null;
-  /** The number of rejections with this host, client ID and reason. */
-  readonly refusals: number;
-  /** Wall clock; null while connected. Only rejected connections are retained after they close. */
-  readonly closedMs: number | null;
-}
+import { ANONYMOUS, principalText, type ConnectedClient } from "@vitrine/core";
 
 /** Text of a client that is kept for show; the rest is cut. */
 const TEXT_MAX = 256;

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { RequestContext } from "@vitrine/broker";
-import { ANONYMOUS, principalText } from "@vitrine/core";
+import { ANONYMOUS, principalText, type ConnectedClient } from "@vitrine/core";
 import { FrameCutter, FrameError, type FrameMemory, FrameTooLarge, type Logger } from "@vitrine/kafka-connections";
 import {
   ApiKey,
@@ -18,7 +18,7 @@ import {
   type SaslHandshakeRequest,
 } from "@vitrine/protocol";
 import { ClientRecord } from "./client-record.ts";
-import { type ConnectedClient, remoteOf } from "./connected-client.ts";
+import { remoteOf } from "./connected-client.ts";
 import type { BorrowedReads } from "./borrowed-reads.ts";
 import type { IncomingRequests } from "./incoming-requests.ts";
 import type { Receiver } from "./receiving-memory.ts";

@@ -1,9 +1,10 @@
+import type { ConnectedClient } from "@vitrine/core";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import type { FrameMemory, Logger } from "@vitrine/kafka-connections";
 import { ApiKey, CLIENT_ADVERTISED, PEER_ADVERTISED, type Advertised } from "@vitrine/protocol/types";
 import { Arrivals } from "./arrivals.ts";
-import { type ConnectedClient, hostOf, RefusedClients, refusedArrival } from "./connected-client.ts";
+import { hostOf, RefusedClients, refusedArrival } from "./connected-client.ts";
 import { Connection, type ConnectionSettings } from "./connection.ts";
 import { BorrowedReads } from "./borrowed-reads.ts";
 import { IncomingRequests } from "./incoming-requests.ts";

@@ -1,4 +1,5 @@
 /** The `clients` and `producers` tables: a broker's reports, the gateway's merge of them, and their views. */
+import type { ProducerReport, PushingClient, Uuid } from "@vitrine/core";
 import {
   clientColumns,
   clientMetricColumns,
@@ -16,7 +17,7 @@ import { ClientRows } from "./nodes/client-rows.ts";
 import { ProducerMerge } from "./producers/producer-merge.ts";
 import { ProducerRows } from "./producers/producer-rows.ts";
 import { viewQuery } from "./views/view-query.ts";
-import type { ClientReport, NodePositions, ProducerReport, PushingClientReport } from "./source.ts";
+import type { ClientReport, NodePositions } from "./source.ts";
 
 const report = (change: Partial<ClientReport> = {}): ClientReport => ({
   connectionId: "client-1",
@@ -108,8 +109,8 @@ describe("the connections of a broker", () => {
 });
 
 describe("what clients push about themselves", () => {
-  const pushing = (pushedAtMs: number, ...metrics: readonly string[]): PushingClientReport => ({
-    instanceId: "i",
+  const pushing = (pushedAtMs: number, ...metrics: readonly string[]): PushingClient => ({
+    instanceId: "i" as Uuid,
     clientId: "billing",
     host: "127.0.0.1",
     remote: "127.0.0.1:50001",

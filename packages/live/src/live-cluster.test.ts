@@ -1,3 +1,4 @@
+import type { PartitionPositions } from "@vitrine/core";
 import {
   type ClusterView,
   type DeltaFrame,
@@ -15,7 +16,7 @@ import { LiveCluster } from "./live-cluster.ts";
 import { BrokerPositionFeed } from "./feeds/position-feed.ts";
 import { ViewHub, type ViewMessage, type ViewSubscription } from "./views/view-hub.ts";
 import { viewQuery } from "./views/view-query.ts";
-import type { NodePositions, PartitionPositions } from "./source.ts";
+import type { NodePositions } from "./source.ts";
 import { ViewEngine, nodeReport } from "../test/view-engine.ts";
 
 const VIEWS = ["clusters", "cluster", "metrics", "topics", "topic:a", "topic:*", "partition:b/1", "quorum", "events"];

@@ -3,8 +3,16 @@
  * `LiveCluster` implements `LiveSource` on brokers and on the gateway. A broker fills it from `NodePositions`, and the
  * gateway from all brokers' `node` views.
  */
-import type { GroupState, LiveTables, QuorumRole, ViewSpec } from "@vitrine/api";
-import type { NodeId } from "@vitrine/core";
+import type { GroupState, LiveTables, ViewSpec } from "@vitrine/api";
+import type {
+  NodeId,
+  PartitionPositions,
+  ProducerReport,
+  QuorumReport,
+  CompactionReport,
+  ConnectedClient,
+  PushingClient,
+} from "@vitrine/core";
 import type { PastCluster } from "@vitrine/engine";
 import type { KeptMinutes } from "./charts/kept-minutes.ts";
 import type { EventRing } from "./events/event-ring.ts";
@@ -32,30 +40,6 @@ export interface LiveSource {
   past?(past: PastCluster): LiveSource;
 }
 
-/** Where one replica stands, as the leader knows it; -1: not known yet. */
-export interface ReplicaPositions {
-  readonly node: NodeId;
-  readonly logEnd: number;
-  /** End of what is on its disk. */
-  readonly durableEnd: number;
-}
-
-/** A partition that this node leads. */
-export interface PartitionPositions {
-  readonly topic: string;
-  readonly partition: number;
-  /** The epoch it leads in. */
-  readonly leaderEpoch: number;
-  readonly logStart: number;
-  readonly highWatermark: number;
-  readonly lastStableOffset: number;
-  /** All replicas, the leader's own log included. */
-  readonly replicas: readonly ReplicaPositions[];
-  readonly sizeBytes: number;
-  /** Bytes appended here since the process began; rates are made of its growth. */
-  readonly bytesIn: number;
-}
-
 /** How the process is. Counters run since its start; null where it cannot be known. */
 export interface NodeMetrics {
   readonly pid: number;
@@ -79,92 +63,7 @@ export interface NodeMetrics {
   readonly bytesOut: number;
 }
 
-/** A connection to the client listener, or one that was refused and is gone. Counters run since it began; times are wall clock. */
-export interface ClientReport {
-  /** Unique within the process. */
-  readonly connectionId: string;
-  readonly remote: string;
-  readonly clientId: string | null;
-  readonly softwareName: string | null;
-  readonly softwareVersion: string | null;
-  readonly connectedSinceMs: number;
-  readonly lastRequestMs: number | null;
-  readonly lastApi: string | null;
-  readonly requests: number;
-  readonly bytesIn: number;
-  readonly bytesOut: number;
-  readonly principal: string;
-  readonly refusal: string | null;
-  /** null while it is connected. */
-  readonly closedMs: number | null;
-}
-
-/** A compacted topic, as far as this node leads it. Bytes won and the last run are since the process began. */
-export interface CompactionReport {
-  readonly topic: string;
-  readonly partitions: number;
-  readonly cleanBytes: number;
-  readonly dirtyBytes: number;
-  readonly dueRatio: number;
-  readonly wonBytes: number;
-  /** Wall clock. */
-  readonly lastRunMs: number | null;
-  readonly uncleanable: number;
-}
-
-/** A client that pushes metrics of its own to this broker (KIP-714). */
-export interface PushingClientReport {
-  readonly instanceId: string;
-  readonly clientId: string;
-  readonly host: string;
-  /** Of the connection that the last report came by. */
-  readonly remote: string;
-  /** Wall clock. */
-  readonly pushedAtMs: number;
-  readonly series: readonly {
-    readonly metric: string;
-    readonly attributes: string;
-    readonly kind: "sum" | "gauge";
-    readonly total: number;
-    readonly points: readonly number[];
-  }[];
-}
-
-/** An idempotent producer as a partition's log remembers it; -1 where only a marker of a transaction is known. */
-export interface ProducerReport {
-  readonly producerId: number;
-  readonly epoch: number;
-  readonly lastSequence: number;
-  readonly lastOffset: number;
-  readonly lastTimestampMs: number;
-}
-
-/** What the active controller knows of another voter or observer. */
-export interface QuorumPeer {
-  readonly node: NodeId;
-  readonly voter: boolean;
-  readonly logEnd: number;
-  /** Milliseconds since its last fetch. */
-  readonly fetchAgeMs: number | null;
-}
-
-/** This node's part in the metadata quorum. */
-export interface QuorumReport {
-  readonly node: NodeId;
-  readonly role: QuorumRole;
-  readonly voter: boolean;
-  readonly epoch: number;
-  /** -1: nobody. */
-  readonly votedFor: NodeId;
-  readonly leader: NodeId;
-  readonly logEnd: number;
-  readonly durableEnd: number;
-  readonly highWatermark: number;
-  /** -1: none. */
-  readonly snapshotEnd: number;
-  /** Empty unless it leads. */
-  readonly peers: readonly QuorumPeer[];
-}
+export type ClientReport = Omit<ConnectedClient, "lastApiVersion" | "refusals">;
 
 /** A group that this node coordinates. */
 export interface CoordinatedGroup {
@@ -248,7 +147,7 @@ export interface NodePositions {
   /** Whoever is connected to Kafka's port, and who was refused lately. */
   clients(): readonly ClientReport[];
   /** Whoever pushes metrics of its own. */
-  clientMetrics?(): readonly PushingClientReport[];
+  clientMetrics?(): readonly PushingClient[];
   /** Topics that are compacted and of which it leads a partition. */
   compactions?(): readonly CompactionReport[];
   /** Producers of a partition that this node leads, the newest batch first, at most `limit`; null where it leads it no more. */

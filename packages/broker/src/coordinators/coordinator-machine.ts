@@ -5,20 +5,9 @@
  * for one leader epoch and is never rolled back: after a failed append, a new instance replays the log.
  */
 import type { ErrorName, Offset } from "@vitrine/core";
+import type { At } from "@vitrine/transaction-coordinator";
 
-/** The moment of a decision. */
-export interface At {
-  /** Monotonic milliseconds: deadlines. */
-  readonly nowMs: number;
-  /** Wall clock: what is written into records. */
-  readonly wallMs: number;
-  /** Where the next entry will stand in the partition. */
-  readonly nextOffset: Offset;
-  /** Why the partition takes nothing at the moment; null = it does. */
-  readonly writeError: ErrorName | null;
-  /** Of the coordinator's partition; Kafka calls it the coordinator epoch. */
-  readonly leaderEpoch: number;
-}
+export type { At };
 
 /** Names a request until it is answered. */
 export type Token = number;

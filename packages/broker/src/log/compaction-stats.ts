@@ -1,26 +1,9 @@
 /** Compaction statistics per topic: the backlog, and the work done since the process started. Pure. */
+import type { CompactionReport } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";
 
-/** Of the partitions of a topic that this broker leads; each replica compacts for itself, and the leader's speaks for them. */
-export interface TopicCompaction {
-  readonly topic: string;
-  readonly partitions: number;
-  /** Compacted before. */
-  readonly cleanBytes: number;
-  /** Written since, and closed: the next compaction takes it. */
-  readonly dirtyBytes: number;
-  /** `min.cleanable.dirty.ratio`: the dirty share above which it begins. */
-  readonly dueRatio: number;
-  /** Taken away since the process began. */
-  readonly wonBytes: number;
-  /** Wall clock at the end of the last one; null: none since the process began. */
-  readonly lastRunMs: number | null;
-  /** Partitions that cannot be compacted, because a batch is damaged or cannot be unpacked. */
-  readonly uncleanable: number;
-}
-
-type Looked = Pick<TopicCompaction, "cleanBytes" | "dirtyBytes" | "dueRatio">;
-type LogFigures = Looked & Pick<TopicCompaction, "wonBytes" | "lastRunMs">;
+type Looked = Pick<CompactionReport, "cleanBytes" | "dirtyBytes" | "dueRatio">;
+type LogFigures = Looked & Pick<CompactionReport, "wonBytes" | "lastRunMs">;
 
 const NONE: LogFigures = { cleanBytes: 0, dirtyBytes: 0, dueRatio: 0, wonBytes: 0, lastRunMs: null };
 
@@ -49,8 +32,8 @@ export class CompactionStats {
   }
 
   /** Sums of the logs for which `topicOf` gives a topic. */
-  byTopic(topicOf: (key: LogKey) => string | null, uncleanable: ReadonlySet<LogKey>): TopicCompaction[] {
-    const topics = new Map<string, TopicCompaction>();
+  byTopic(topicOf: (key: LogKey) => string | null, uncleanable: ReadonlySet<LogKey>): CompactionReport[] {
+    const topics = new Map<string, CompactionReport>();
     for (const [key, log] of this.#logs) {
       const topic = topicOf(key);
       if (topic === null) continue;

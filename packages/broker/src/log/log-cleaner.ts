@@ -4,7 +4,7 @@
  * at a time and in steps. The cleaner thread reads and compresses. This class installs each resulting piece and
  * requests the next once that piece is committed.
  */
-import type { Offset } from "@vitrine/core";
+import type { Offset, CompactionReport } from "@vitrine/core";
 import {
   type Cleanable,
   cleanableOf,
@@ -23,7 +23,7 @@ import {
 } from "@vitrine/log";
 import type { MetadataDelta, TopicConfig } from "@vitrine/metadata";
 import type { Partition } from "@vitrine/replication";
-import { CompactionStats, type TopicCompaction } from "./compaction-stats.ts";
+import { CompactionStats } from "./compaction-stats.ts";
 import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
 import type { CleanAnswer, Runtime } from "../runtime/runtime.ts";
 
@@ -128,7 +128,7 @@ export class LogCleaner {
   }
 
   /** B97: of the topics that are compacted, those with a partition led here that was looked at. */
-  byTopic(): readonly TopicCompaction[] {
+  byTopic(): readonly CompactionReport[] {
     return this.#figures.byTopic((key) => {
       const partition = this.#partitions.byKey(key);
       return partition?.isLeader && this.#configOf(partition).cleanupPolicy.compact ? partition.topicName : null;

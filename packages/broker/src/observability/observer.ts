@@ -2,67 +2,19 @@
  * The console's view of this node. State machines only mark partitions as changed, and the live views read the marked
  * partitions once per tick.
  */
-import type { NodeId, PartitionIndex } from "@vitrine/core";
+import type { NodeId, PartitionIndex, PartitionPositions, ProducerReport, QuorumReport } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";
 import type { Partition } from "@vitrine/replication";
 import { partitionLogKey } from "../replicas/partitions.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import type { RecordListener } from "../write-stages/record-traces.ts";
 
-export interface ObservedReplica {
-  readonly node: NodeId;
-  /** -1: no fetch in this leader epoch. */
-  readonly logEnd: number;
-  readonly durableEnd: number;
-}
-
 /** The current state of a partition that this node leads. */
-export interface ObservedPartition {
-  readonly topic: string;
-  readonly partition: PartitionIndex;
-  readonly leaderEpoch: number;
-  readonly logStart: number;
-  readonly highWatermark: number;
-  readonly lastStableOffset: number;
+export interface ObservedPartition extends PartitionPositions {
   /**
    * The leader's view, which may be ahead of this node's applied metadata because of the last AlterPartition response.
    */
   readonly isr: readonly NodeId[];
-  readonly replicas: readonly ObservedReplica[];
-  readonly sizeBytes: number;
-  /** Bytes appended here since the process began. */
-  readonly bytesIn: number;
-}
-
-/** An idempotent producer's state in a partition's log. */
-export interface ObservedProducer {
-  readonly producerId: number;
-  readonly epoch: number;
-  /** From its newest batch; -1 if only a transaction marker is known. */
-  readonly lastSequence: number;
-  readonly lastOffset: number;
-  readonly lastTimestampMs: number;
-}
-
-export interface ObservedQuorumPeer {
-  readonly node: NodeId;
-  readonly voter: boolean;
-  readonly logEnd: number;
-  readonly fetchAgeMs: number | null;
-}
-
-export interface ObservedQuorum {
-  readonly node: NodeId;
-  readonly role: "leader" | "follower" | "candidate" | "prospective" | "unattached" | "resigned" | "observer";
-  readonly voter: boolean;
-  readonly epoch: number;
-  readonly votedFor: NodeId;
-  readonly leader: NodeId;
-  readonly logEnd: number;
-  readonly durableEnd: number;
-  readonly highWatermark: number;
-  readonly snapshotEnd: number;
-  readonly peers: readonly ObservedQuorumPeer[];
 }
 
 export class Observer {
@@ -97,7 +49,7 @@ export class Observer {
   }
 
   /** Up to `limit` producers of a partition, most recent first; null if this node is not its leader. */
-  producers(topicName: string, index: PartitionIndex, limit: number): readonly ObservedProducer[] | null {
+  producers(topicName: string, index: PartitionIndex, limit: number): readonly ProducerReport[] | null {
     const topic = this.#parts.image().topicsByName.get(topicName);
     const partition = topic && this.#parts.partitions.get(topic.id, index);
     if (!partition?.isLeader) return null;
@@ -142,7 +94,7 @@ export class Observer {
     return (mark) => this.#parts.runtime.errors.run("news", "a record trace listener", () => tell(mark));
   }
 
-  quorum(): ObservedQuorum {
+  quorum(): QuorumReport {
     const { quorum, runtime } = this.#parts;
     const view = quorum.raft.view();
     const nowMs = this.#now();

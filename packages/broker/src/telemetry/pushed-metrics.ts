@@ -2,32 +2,8 @@
  * The metrics that clients pushed recently, for the console and /metrics. Bounded per client and in total.
  * Client-supplied strings are truncated and treated as plain text.
  */
-import type { Uuid } from "@vitrine/core";
+import type { Uuid, PushedSeries, PushingClient } from "@vitrine/core";
 import type { ClientMetric } from "@vitrine/protocol";
-
-/** One metric series of one client, over its latest reports. */
-export interface PushedSeries {
-  readonly metric: string;
-  /** `partition=0,topic=orders`; empty without any. */
-  readonly attributes: string;
-  readonly kind: ClientMetric["kind"];
-  /** For a sum, the total since its first report to this broker. For a gauge, the last value. */
-  readonly total: number;
-  /** Oldest first: a sum's rate per second, or a gauge's value. */
-  readonly points: readonly number[];
-}
-
-export interface PushingClient {
-  readonly instanceId: Uuid;
-  readonly clientId: string;
-  /** Address without port. */
-  readonly host: string;
-  /** The address and port of the connection that sent the last report. */
-  readonly remote: string;
-  /** Wall clock. */
-  readonly pushedAtMs: number;
-  readonly series: readonly PushedSeries[];
-}
 
 interface Held extends PushingClient {
   readonly pushedMs: number;

@@ -2,9 +2,8 @@
  * A broker's OpenMetrics families: traffic, disk, the partitions it leads and its quorum role. Values are read on each
  * scrape of /metrics.
  */
-import type { ContainedErrors } from "@vitrine/core";
+import type { ContainedErrors, PushingClient } from "@vitrine/core";
 import { Counter, Gauge } from "prom-client";
-import type { PushingClientReport } from "@vitrine/live";
 import { type HistogramReading, readHistogram } from "./read-histogram.ts";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 
@@ -50,7 +49,7 @@ export interface BrokerReading {
   /** Where the time of writes went, by stage. */
   readonly writeStages: ReadonlyMap<string, HistogramReading>;
   /** What clients push about themselves (KIP-714). */
-  readonly pushing?: readonly PushingClientReport[];
+  readonly pushing?: readonly PushingClient[];
   /** Compaction, by Kafka's names. */
   readonly cleaner: {
     readonly maxDirtyPercent: number;

@@ -1,4 +1,4 @@
-import { partitionKey } from "@vitrine/core";
+import { partitionKey, type PartitionPositions } from "@vitrine/core";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
 import { ClientMetricRows } from "../nodes/client-metric-rows.ts";
 import { ClientRows } from "../nodes/client-rows.ts";
@@ -8,7 +8,7 @@ import type { NodeReport } from "../nodes/node-board.ts";
 import { ProducerRows } from "../producers/producer-rows.ts";
 import { RecentWrites } from "../nodes/recent-writes.ts";
 import { quorumFieldsOf } from "../nodes/quorum-board.ts";
-import type { NodeMetrics, NodePositions, PartitionPositions } from "../source.ts";
+import type { NodeMetrics, NodePositions } from "../source.ts";
 
 interface Tracked {
   positions: PartitionPositions;

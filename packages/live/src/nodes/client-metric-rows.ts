@@ -1,6 +1,5 @@
 import { clientMetricColumns, type LiveTables, type Row } from "@vitrine/api";
-import type { NodeId } from "@vitrine/core";
-import type { PushingClientReport } from "../source.ts";
+import type { NodeId, PushingClient } from "@vitrine/core";
 
 type Shown = Map<string, { readonly pushedAtMs: number; readonly keys: ReadonlySet<string> }>;
 
@@ -20,7 +19,7 @@ export class ClientMetricRows {
   }
 
   /** Shows these clients and no others. */
-  second(clients: readonly PushingClientReport[]): void {
+  second(clients: readonly PushingClient[]): void {
     const shown: Shown = new Map();
     for (const client of clients) {
       const before = this.#shown.get(client.instanceId);
@@ -39,7 +38,7 @@ export class ClientMetricRows {
     this.#shown = shown;
   }
 
-  #row(client: PushingClientReport, series: PushingClientReport["series"][number]): Row {
+  #row(client: PushingClient, series: PushingClient["series"][number]): Row {
     const { metric, attributes, kind, total, points } = series;
     return clientMetricColumns.row({
       id: `${this.#selfId}/${client.instanceId}/${metric} ${attributes}`,

@@ -1,6 +1,5 @@
 import { type LiveTables, quorumColumns, type QuorumFields, type Row } from "@vitrine/api";
-import type { NodeId } from "@vitrine/core";
-import type { QuorumReport } from "../source.ts";
+import type { NodeId, QuorumReport } from "@vitrine/core";
 
 /**
  * Rows of the `quorum` table, assembled from node reports. Each node knows its own role, epoch, vote and log; only the

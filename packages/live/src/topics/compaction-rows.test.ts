@@ -1,10 +1,10 @@
 /** Compaction in the live views: one broker's rows, and the gateway's merge of all brokers' rows. */
+import type { CompactionReport } from "@vitrine/core";
 import { LiveTables } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { BrokerRows } from "../nodes/broker-rows.ts";
 import { CompactionRows, topicCompaction } from "./compaction-rows.ts";
 import { NodeBoard } from "../nodes/node-board.ts";
-import type { CompactionReport } from "../source.ts";
 
 const report = (change: Partial<CompactionReport> = {}): CompactionReport => ({
   topic: "prices",

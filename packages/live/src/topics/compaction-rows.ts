@@ -7,8 +7,7 @@ import {
   type LiveTables,
   nodeColumns,
 } from "@vitrine/api";
-import type { NodeId } from "@vitrine/core";
-import type { CompactionReport } from "../source.ts";
+import type { NodeId, CompactionReport } from "@vitrine/core";
 
 /** Rows of a broker's `compactions` table: the compacted topics for which it leads a partition. */
 export class CompactionRows {

@@ -1,7 +1,6 @@
-import { partitionKey } from "@vitrine/core";
+import { partitionKey, type PartitionPositions } from "@vitrine/core";
 import { LiveTables, maskOf, partitionColumns, type Row } from "@vitrine/api";
 import type { PartitionInfo } from "@vitrine/engine";
-import type { PartitionPositions } from "../source.ts";
 
 /** Positions as they are shown: those that a leader reported, and how fast they grow. */
 export type ShownPositions = Omit<PartitionPositions, "topic" | "partition" | "bytesIn"> & {

@@ -3,13 +3,14 @@
  * are no longer in memory. There are in-memory and SQLite implementations. QueuedStore (store/queued-store.ts) builds a
  * LogStore on either, so the broker runs the same code on both.
  */
-import type { Offset, Uuid } from "@vitrine/core";
-import type { CleanError, CleanRequest, CleanStep } from "../compaction/cleaning-run.ts";
-import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
-import type { KeyPlaces, KeySearch } from "./key-search.ts";
+import type { Uuid } from "@vitrine/core";
+import type { CleanRequest } from "../compaction/cleaning-run.ts";
+import type { OffsetRange } from "../types.ts";
+import type { KeySearch } from "./key-search.ts";
 import type { HandOver, LoadedLog, SizeReport } from "./log-op.ts";
 import type {
   CommitSpan,
+  LogEvent,
   LogKey,
   QuorumStateRecord,
   ReadSpec,
@@ -17,7 +18,7 @@ import type {
   StoreHealth,
   Ticket,
 } from "../partition-log.ts";
-import type { Survey, SurveySpec } from "../compaction/virtual-segments.ts";
+import type { SurveySpec } from "../compaction/virtual-segments.ts";
 
 /** The contents of a disk when it was opened. */
 export interface LoadedDisk {
@@ -37,32 +38,7 @@ export type DiskReport =
       readonly sizes: readonly SizeReport[];
       readonly span?: CommitSpan;
     }
-  /** Fail-stop: nothing after this will be committed. */
-  | { readonly type: "failed"; readonly reason: string }
-  | {
-      readonly type: "read";
-      readonly id: number;
-      readonly batches: readonly Batch[];
-      /** The aborted transactions in the data on disk, if requested. */
-      readonly aborted?: readonly AbortedTransaction[];
-    }
-  | {
-      readonly type: "read-failed";
-      readonly id: number;
-      readonly error: "CORRUPT_MESSAGE" | "OFFSET_OUT_OF_RANGE" | "KAFKA_STORAGE_ERROR";
-      readonly reason: string;
-    }
-  | { readonly type: "found"; readonly id: number; readonly batch: Batch | null }
-  | { readonly type: "kept"; readonly id: number; readonly offset: Offset | null }
-  | { readonly type: "key-found"; readonly id: number; readonly places: KeyPlaces }
-  | { readonly type: "surveyed"; readonly id: number; readonly survey: Survey }
-  | { readonly type: "cleaned"; readonly id: number; readonly step: CleanStep }
-  | {
-      readonly type: "clean-failed";
-      readonly id: number;
-      readonly error: CleanError;
-      readonly reason: string;
-    };
+  | Exclude<LogEvent, { readonly type: "committed" }>;
 
 export interface LogDisk {
   readonly loaded: LoadedDisk;

@@ -1,0 +1,134 @@
+/** What a broker reports about itself to the live views. */
+import type { NodeId, Uuid } from "./ids.ts";
+
+/** A replica's offsets as its leader knows them; -1 before its first fetch in this leader epoch. */
+export interface ReplicaPositions {
+  readonly node: NodeId;
+  readonly logEnd: number;
+  /** End of what is on its disk. */
+  readonly durableEnd: number;
+}
+
+/** A partition that this node leads. */
+export interface PartitionPositions {
+  readonly topic: string;
+  readonly partition: number;
+  readonly leaderEpoch: number;
+  readonly logStart: number;
+  readonly highWatermark: number;
+  readonly lastStableOffset: number;
+  /** All replicas, the leader's own log included. */
+  readonly replicas: readonly ReplicaPositions[];
+  readonly sizeBytes: number;
+  /** Bytes appended here since the process began; rates are derived from it. */
+  readonly bytesIn: number;
+}
+
+/** An idempotent producer as a partition's log remembers it; -1 where only a marker of a transaction is known. */
+export interface ProducerReport {
+  readonly producerId: number;
+  readonly epoch: number;
+  readonly lastSequence: number;
+  readonly lastOffset: number;
+  readonly lastTimestampMs: number;
+}
+
+/** What the active controller knows of another voter or observer. */
+export interface QuorumPeer {
+  readonly node: NodeId;
+  readonly voter: boolean;
+  readonly logEnd: number;
+  /** Milliseconds since its last fetch. */
+  readonly fetchAgeMs: number | null;
+}
+
+/** This node's part in the metadata quorum. */
+export interface QuorumReport {
+  readonly node: NodeId;
+  readonly role: "leader" | "follower" | "candidate" | "prospective" | "unattached" | "resigned" | "observer";
+  readonly voter: boolean;
+  readonly epoch: number;
+  /** -1: nobody. */
+  readonly votedFor: NodeId;
+  readonly leader: NodeId;
+  readonly logEnd: number;
+  readonly durableEnd: number;
+  readonly highWatermark: number;
+  /** -1: none. */
+  readonly snapshotEnd: number;
+  /** Empty unless it leads. */
+  readonly peers: readonly QuorumPeer[];
+}
+
+/** Covers the partitions of a topic that this broker leads. Every replica compacts its own log. */
+export interface CompactionReport {
+  readonly topic: string;
+  readonly partitions: number;
+  /** Already compacted. */
+  readonly cleanBytes: number;
+  /** Closed segments that the next compaction will process. */
+  readonly dirtyBytes: number;
+  /** `min.cleanable.dirty.ratio`: the dirty share above which it begins. */
+  readonly dueRatio: number;
+  /** Removed since the process began. */
+  readonly wonBytes: number;
+  /** Wall clock at the end of the last one; null: none since the process began. */
+  readonly lastRunMs: number | null;
+  /** Partitions that cannot be compacted, because a batch is damaged or cannot be decompressed. */
+  readonly uncleanable: number;
+}
+
+/** An open connection to a listener, or a closed one that was rejected. */
+export interface ConnectedClient {
+  /** Unique within the process: `client-17`. */
+  readonly connectionId: string;
+  /** `127.0.0.1:51234`. */
+  readonly remote: string;
+  /** From the last request; null before the first request, or if the client has none. */
+  readonly clientId: string | null;
+  /** From ApiVersions v3+ (KIP-511): `apache-kafka-java`, `librdkafka`. null if the client does not send it. */
+  readonly softwareName: string | null;
+  readonly softwareVersion: string | null;
+  /** Wall clock, milliseconds since 1970. */
+  readonly connectedSinceMs: number;
+  /** Wall clock; null before the first request. */
+  readonly lastRequestMs: number | null;
+  readonly requests: number;
+  readonly bytesIn: number;
+  readonly bytesOut: number;
+  /** `User:ANONYMOUS` without authentication. */
+  readonly principal: string;
+  /** Kafka's name of the last request, as `Fetch`. */
+  readonly lastApi: string | null;
+  readonly lastApiVersion: number | null;
+  /** Why the last request or the connection was rejected; null if nothing was. */
+  readonly refusal: string | null;
+  /** The number of rejections with this host, client ID and reason. */
+  readonly refusals: number;
+  /** Wall clock; null while connected. Only rejected connections are retained after they close. */
+  readonly closedMs: number | null;
+}
+
+/** One metric series of one client, over its latest reports. */
+export interface PushedSeries {
+  readonly metric: string;
+  /** `partition=0,topic=orders`; empty without any. */
+  readonly attributes: string;
+  readonly kind: "sum" | "gauge";
+  /** For a sum, the total since its first report to this broker. For a gauge, the last value. */
+  readonly total: number;
+  /** Oldest first: a sum's rate per second, or a gauge's value. */
+  readonly points: readonly number[];
+}
+
+export interface PushingClient {
+  readonly instanceId: Uuid;
+  readonly clientId: string;
+  /** Address without port. */
+  readonly host: string;
+  /** The address and port of the connection that sent the last report. */
+  readonly remote: string;
+  /** Wall clock. */
+  readonly pushedAtMs: number;
+  readonly series: readonly PushedSeries[];
+}
