@@ -48,7 +48,7 @@ export interface QuorumReport {
   readonly role: "leader" | "follower" | "candidate" | "prospective" | "unattached" | "resigned" | "observer";
   readonly voter: boolean;
   readonly epoch: number;
-  /** -1: nobody. */
+  /** -1 if it has not voted in this epoch. */
   readonly votedFor: NodeId;
   readonly leader: NodeId;
   readonly logEnd: number;

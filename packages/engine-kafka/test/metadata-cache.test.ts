@@ -48,7 +48,7 @@ test("a stale broker does not restore the previous leader", () => {
   cache.applyMetadata(metadata({ leaderId: 2, leaderEpoch: 4 }), null);
   expect(cache.applyMetadata(metadata(), null)).toBe(false);
   expect(cache.topics.get("orders")?.partitions[0]).toMatchObject({ leader: 2, leaderEpoch: 4 });
-  // Another topic of the name begins anew.
+  // A recreated topic restarts its leader epochs.
   cache.applyMetadata(metadata({ topicId: SECOND }), null);
   expect(cache.topics.get("orders")?.partitions[0]).toMatchObject({ leader: 1, leaderEpoch: 3 });
 });

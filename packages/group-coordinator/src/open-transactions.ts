@@ -47,6 +47,6 @@ export interface OffsetEntry {
   pending: number;
   /** Where in the log the latest value stands, as a count of offsets written. */
   latestOrder: number;
-  /** Transactions that have committed this offset and are open: whoever wants what is stable has to wait. */
+  /** Open transactions with a pending commit for this partition. Requests for stable offsets must wait for them. */
   openTransactions: number;
 }

@@ -3,9 +3,10 @@
 export type VerdictLevel = "ok" | "warning" | "critical";
 
 /**
- * caught_up: nothing waits, or nothing but what came a moment ago. draining: behind, and the lag shrinks. behind: it neither shrinks nor grows.
- * growing: commits move, the lag grows. stalled: it has a reader, but no commit moved. stopped: records wait and nobody is there to read them.
- * rewound: a committed offset went back. rebalancing: partitions change hands. idle: no reader, nothing waits. unknown: not seen for long enough.
+ * caught_up: no lag, or only very recent records. draining: the lag is shrinking. behind: the lag is constant.
+ * growing: commits advance, but the lag grows. stalled: it has a consumer, but commits do not advance.
+ * stopped: lag and no consumer. rewound: a committed offset decreased. rebalancing: partitions are being reassigned.
+ * idle: no consumer and no lag. unknown: not observed for long enough.
  */
 export const GROUP_VERDICTS = [
   "caught_up",

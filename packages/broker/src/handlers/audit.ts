@@ -10,7 +10,7 @@ const NOTE_TIMEOUT_MS = 10_000;
 
 const SOFTWARE_CHARACTERS_MAX = 200;
 
-/** Who acts by a request; null: a node of ours, by itself. */
+/** The actor of a request; null for a node's own requests. */
 export function actorOf({ clientId }: ApiRequest, from: RequestContext): Actor | null {
   if (from.actor !== undefined) return from.actor;
   if (from.listener !== "client") return null;

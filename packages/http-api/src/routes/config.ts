@@ -110,7 +110,7 @@ function sendConfigs(
   return page(request, reply, shown, (row) => row.name);
 }
 
-/** The version of what is set on a topic itself; a topic that was made anew has another. */
+/** The entity tag of a topic's config overrides. It changes when the topic is recreated. */
 function configTag({ topicId, config }: TopicInfo): string {
   return tagOf([topicId, ...[...config].toSorted(([a], [b]) => (a < b ? -1 : 1))]);
 }

@@ -11,7 +11,7 @@ export interface RecordSocket {
   send(text: string): void;
   /** Too much data is buffered in this socket, or in all sockets together. */
   blocked(): boolean;
-  /** The subscription ended by itself. */
+  /** The subscription ended with an error. */
   ended(id: SubId, problem: Problem): void;
 }
 

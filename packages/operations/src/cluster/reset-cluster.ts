@@ -3,7 +3,7 @@ import type { Admin, ConfigSource } from "@vitrine/kafka-client";
 
 /** The only dynamic config of a new cluster (KIP-966). */
 const MIN_ISR = "min.insync.replicas";
-/** Running producers keep their transactional ids. Without this topic, their next transaction would fail for good. */
+/** Without this topic, the next transaction of every running producer would fail permanently. */
 const TRANSACTION_STATE = "__transaction_state";
 
 /** Deletes all topics, groups, configs, quotas and credentials. Topics that are created meanwhile remain. */

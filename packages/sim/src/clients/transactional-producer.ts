@@ -209,7 +209,7 @@ export class TransactionalProducer {
 
   #giveUp(identity: Identity): void {
     this.#ask(endTransaction(identity, this.#flow, false), producerError, (error, body) => {
-      // Nobody else has the transactional id.
+      // No other producer uses this transactional id.
       if (error === "PRODUCER_FENCED")
         return this.#ports.broken(new Error(`S55 ${this.id} was fenced although no producer replaced it`));
       if (error !== "NONE") return this.#init();
