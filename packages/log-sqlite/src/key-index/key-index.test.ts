@@ -25,6 +25,12 @@ const KEYS = [
 const TEXTS = [...new Set(KEYS.map(([, text]) => text)), "nowhere"];
 const ORDERS = ["newest", "oldest"] as const;
 
+/**
+ * An empty file already exceeds this size, so every commit gets its own. Such files look mostly dead, and maintenance
+ * would keep replacing them with unindexed copies.
+ */
+const FILE_PER_COMMIT = { segmentBytes: 20_000, copyForwardBelow: 0 };
+
 let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));
 
@@ -166,20 +172,20 @@ test("L80 the places of a key are those where a reader finds it, through appends
 }, 120_000);
 
 test("L81 files of a version without an index get one, and a damaged one is thrown away", async () => {
-  const before = await open({ segmentBytes: 20_000, indexesKeys: false });
+  const before = await open({ ...FILE_PER_COMMIT, indexesKeys: false });
   for (let at = 0; at < 300; at += 30)
     await before.append(LOG, ...Array.from({ length: 30 }, (_, i) => put(at + i, [KEYS[(at + i) % 3]![0]])));
   expect(indexes()).toEqual([]);
   expect((await findAll(before, "7", "newest")).indexed).toBe(0);
   await before.close();
-  const indexing = await open({ segmentBytes: 20_000, maintenanceIntervalMs: 2 });
+  const indexing = await open({ ...FILE_PER_COMMIT, maintenanceIntervalMs: 2 });
   await whenIndexed();
   await indexing.close();
   // Without maintenance, no file is rotated, deleted or indexed while the test damages the indexes.
-  const after = await open({ segmentBytes: 20_000, maintenanceIntervalMs: 600_000 });
+  const after = await open({ ...FILE_PER_COMMIT, maintenanceIntervalMs: 600_000 });
   const { spans, indexed } = await findAll(after, "7", "newest");
   expect(spans).toHaveLength(100);
-  expect(indexed).toBeGreaterThan(200);
+  expect(indexed).toBe(300);
   const damaged = indexes();
   for (const name of damaged) {
     const path = join(dir, name);
@@ -194,7 +200,7 @@ test("L81 files of a version without an index get one, and a damaged one is thro
 });
 
 test("L81 a log whose keys are not wanted is left out, and looked through", async () => {
-  const store = await open({ segmentBytes: 20_000, maintenanceIntervalMs: 2 });
+  const store = await open({ ...FILE_PER_COMMIT, maintenanceIntervalMs: 2 });
   store.store.indexKeys(LOG.key, false);
   for (let at = 0; at < 100; at += 20) {
     const batches = Array.from({ length: 20 }, (_, i) => put(at + i, ["a"]));
@@ -204,11 +210,11 @@ test("L81 a log whose keys are not wanted is left out, and looked through", asyn
   await whenIndexed();
   const [left, other] = [await findAll(store, "a", "oldest"), await findAll(store, "a", "oldest", OTHER)];
   expect(left).toEqual({ spans: other.spans, indexed: 0 });
-  expect(other.indexed).toBeGreaterThan(50);
+  expect(other.indexed).toBe(100);
 });
 
 test("L81 an index goes with its file, and one without a file, or of the file that is written, goes at the next start", async () => {
-  const store = await open({ segmentBytes: 20_000, maintenanceIntervalMs: 2 });
+  const store = await open({ ...FILE_PER_COMMIT, maintenanceIntervalMs: 2 });
   for (let at = 0; at < 200; at += 20)
     await store.append(LOG, ...Array.from({ length: 20 }, (_, i) => put(at + i, ["a"])));
   await whenIndexed();
