@@ -15,6 +15,7 @@ catalog:
   "@msgpack/msgpack": 3.1.3
   "@node-rs/crc32": 1.10.8
   "@node-rs/xxhash": 1.7.8
+  "@peculiar/x509": 3.1.0
   "@platformatic/kafka": 2.12.1
   "@playwright/test": 1.65.1
   "@redis/client": 6.4.0
@@ -46,6 +47,7 @@ catalog:
   hdr-histogram-js: 3.0.1
   hyparquet: 1.31.5
   hyparquet-writer: 0.17.0
+  jose: 6.3.1
   kafkajs: 2.2.4
   lucide-react: 1.73.0
   lz4-napi: 2.10.0
@@ -54,6 +56,7 @@ catalog:
   mqtt: 5.17.0
   mqtt-packet: 10.0.0
   node-rdkafka: 3.6.1
+  openid-client: 6.9.1
   pbf: 5.2.1
   pg: 8.23.1
   pino: 10.4.0
@@ -64,6 +67,7 @@ catalog:
   react: 19.3.1
   react-dom: 19.3.1
   recharts: 3.10.1
+  reflect-metadata: 0.2.2
   rolldown: 1.2.19
   snappy: 7.4.3
   sonner: 2.0.8

@@ -13,12 +13,15 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/core": [],
   "packages/api": ["@vitrine/core"],
+  "packages/security": ["@vitrine/core"],
+  "packages/authentication": ["@vitrine/core", "@vitrine/security"],
+  "packages/certificates": ["@vitrine/core"],
   "packages/log": ["@vitrine/core"],
   "packages/protocol": ["@vitrine/core"],
   // Its cleaner thread looks into records.
   "packages/log-sqlite": ["@vitrine/core", "@vitrine/log", "@vitrine/protocol", "@vitrine/protocol/copy-into"],
   "packages/raft": ["@vitrine/core", "@vitrine/log", "@vitrine/protocol/types", "@vitrine/protocol/batch"],
-  "packages/metadata": ["@vitrine/core", "@vitrine/protocol/types"],
+  "packages/metadata": ["@vitrine/core", "@vitrine/security", "@vitrine/protocol/types"],
   "packages/replication": ["@vitrine/core", "@vitrine/log", "@vitrine/protocol/types", "@vitrine/protocol/batch"],
   "packages/group-coordinator": ["@vitrine/core", "@vitrine/protocol/types"],
   "packages/transaction-coordinator": ["@vitrine/core", "@vitrine/protocol/types"],
@@ -34,6 +37,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "protocol/types",
     "protocol/batch",
     "protocol/copy-into",
+    "security",
     "api",
   ].map((name) => `@vitrine/${name}`),
   "packages/group-member": ["@vitrine/core", "@vitrine/protocol", "@vitrine/protocol/types"],
@@ -67,10 +71,14 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/live": ["core", "api", "engine", "group-member", "kafka-client", "operations", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
-  "packages/http-server": ["@vitrine/core", "@vitrine/api"],
+  "packages/http-server": ["core", "api", "security", "authentication", "certificates"].map(
+    (name) => `@vitrine/${name}`,
+  ),
   "packages/http-api": [
     "core",
     "api",
+    "security",
+    "authentication",
     "http-server",
     "engine",
     "live-client",
@@ -95,6 +103,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/kafka-listener": [
     "core",
     "broker",
+    "security",
+    "authentication",
+    "certificates",
     "kafka-connections",
     "protocol",
     "protocol/types",
@@ -128,7 +139,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "protocol/types",
     "protocol/batch",
   ].map((name) => `@vitrine/${name}`),
-  "apps/console": ["@vitrine/core", "@vitrine/api", "@vitrine/live-client"],
+  "apps/console": ["@vitrine/core", "@vitrine/api", "@vitrine/security", "@vitrine/live-client"],
 };
 
 /**

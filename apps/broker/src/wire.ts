@@ -1,9 +1,10 @@
 /** Wires a node: log store, network, state machines, Kafka listeners and HTTP. */
+import { scramKeys } from "@vitrine/authentication";
 import { Broker, type BrokerConfig } from "@vitrine/broker";
 import type { SharedEngine } from "@vitrine/engine";
 import { embeddedEngine } from "@vitrine/engine-embedded";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
-import { listen, type Listener, scramKeys } from "@vitrine/kafka-listener";
+import { listen, type Listener } from "@vitrine/kafka-listener";
 import { openSqliteLogStore } from "@vitrine/log-sqlite";
 import { CheckThreads } from "./batch-checks/check-threads.ts";
 import { schemaRefusal } from "./batch-checks/registered-schemas.ts";

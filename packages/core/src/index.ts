@@ -1,3 +1,4 @@
+export * from "./acl.ts";
 export * from "./action.ts";
 export type { BatchFacts } from "./batch-facts.ts";
 export type { Brand } from "./brand.ts";
@@ -14,6 +15,7 @@ export * from "./exact-json.ts";
 export * from "./group-partition.ts";
 export * from "./ids.ts";
 export * from "./invariant.ts";
+export * from "./ip-address.ts";
 export * from "./lag.ts";
 export * from "./lag-probe.ts";
 export * from "./listener-names.ts";

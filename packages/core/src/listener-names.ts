@@ -11,3 +11,6 @@ export const DEFAULT_CLIENT_LISTENER = "CLIENT";
 export function isReservedListener(name: string): boolean {
   return name === PEER_LISTENER || name === HTTP_LISTENER || name === INTERNAL_LISTENER;
 }
+
+/** A name in every node certificate. The cluster's own processes send it (SNI) to get that certificate on HTTP ports. */
+export const INTERNAL_SERVER_NAME = "node.vitrine.internal";

@@ -1,12 +1,28 @@
+import type { Grant } from "./acl.ts";
+
 /** The identity of a requester, in Kafka's format: `User:alice`. */
 export interface Principal {
   /** `User` for people and programs. */
   readonly type: string;
   readonly name: string;
+  /** The requester's IP address, as `canonicalAddress` writes it. Without it, only ACLs for the host `*` apply. */
+  readonly host?: string;
+  /** Set by a limited token: an operation must be in the scope, and the ACLs must allow it too. */
+  readonly scope?: readonly Grant[];
 }
 
 /** The principal of an unauthenticated requester. */
 export const ANONYMOUS: Principal = { type: "User", name: "ANONYMOUS" };
+
+/** The cluster's own processes, which may do everything. Clients cannot claim it, because they get the type `User`. */
+export const NODE_PRINCIPAL: Principal = { type: "Node", name: "vitrine" };
+
+/** Equal for principals that have the same permissions. Use it to key anything that is shared between requests. */
+export function principalKey(principal: Principal): string {
+  const { host, scope } = principal;
+  const text = principalText(principal);
+  return host === undefined && scope === undefined ? text : JSON.stringify([text, host, scope]);
+}
 
 /** Formats a principal as in ACLs, logs and the console: `User:alice`. */
 export function principalText({ type, name }: Principal): string {

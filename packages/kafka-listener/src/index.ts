@@ -1,4 +1,3 @@
 /** A broker's TCP listeners for the Kafka protocol. */
 export { listen, type Listener, type ListenerOptions } from "./listener.ts";
 export { DEFAULT_LIMITS, type ListenerLimits, type ReplyBody, type RequestHandler } from "./types.ts";
-export { scramKeys } from "./scram-keys.ts";

@@ -1,6 +1,6 @@
 import { pbkdf2Sync } from "node:crypto";
 import { expect, test } from "vitest";
-import { scramKeys } from "../src/index.ts";
+import { scramKeys } from "./passwords.ts";
 
 test("the keys of RFC 7677's example are derived", () => {
   const salt = Buffer.from("W22ZaJ0SNY7soEsUEjb6gQ==", "base64");

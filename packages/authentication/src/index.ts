@@ -1,0 +1,5 @@
+/** Verifies passwords and JWTs, for the Kafka and HTTP listeners. */
+export * from "./jwt-validator.ts";
+export * from "./passwords.ts";
+export * from "./node-requests.ts";
+export * from "./signed-claims.ts";

@@ -1,0 +1,65 @@
+/** HTTP requests between the cluster's own processes. */
+import type { IncomingMessage } from "node:http";
+import { Readable } from "node:stream";
+import { INTERNAL_SERVER_NAME, NODE_PRINCIPAL, type Principal } from "@vitrine/core";
+import { type Expiring, signClaims, verifyClaims } from "./signed-claims.ts";
+
+export interface NodeCredentials {
+  /** The cluster secret. */
+  readonly secret: string;
+  /** The cluster's own CA, in PEM. */
+  readonly ca: string;
+}
+
+interface Assertion extends Expiring {
+  readonly principal: Principal;
+}
+
+const SCHEME = "VitrineNode ";
+const PURPOSE = "node-assertion";
+/** Long enough for the clocks of two hosts to differ. */
+const VALID_MS = 5 * 60_000;
+
+/** An `Authorization` value with which a process acts as itself, or for a caller that it has authenticated. */
+export function nodeAuthorization(secret: string, principal: Principal = NODE_PRINCIPAL): string {
+  const assertion: Assertion = { principal, expiresMs: Date.now() + VALID_MS };
+  return SCHEME + signClaims(secret, PURPOSE, assertion);
+}
+
+/** null unless the value is a valid result of `nodeAuthorization`. */
+export function principalOfNodeAuthorization(secret: string, value: string): Principal | null {
+  if (!value.startsWith(SCHEME)) return null;
+  return (verifyClaims(secret, PURPOSE, value.slice(SCHEME.length)) as Assertion | null)?.principal ?? null;
+}
+
+/** TLS options that make a server present its node certificate, whichever certificate it shows to users. */
+export function nodeTlsOptions({ ca }: Pick<NodeCredentials, "ca">): {
+  readonly ca: string;
+  readonly servername: string;
+} {
+  return { ca, servername: INTERNAL_SERVER_NAME };
+}
+
+/**
+ * A `fetch` for the cluster's own HTTPS ports; the global one takes no TLS options. It acts as the node unless the
+ * request has an `Authorization` header, buffers the request body and follows no redirects.
+ */
+export function nodeFetch(credentials: NodeCredentials): typeof fetch {
+  return async (input, init) => {
+    const { request } = await import("node:https");
+    const { url, method, headers, signal, body } = new Request(input, init);
+    const bytes = body === null ? undefined : Buffer.from(await new Response(body).arrayBuffer());
+    const allHeaders = { authorization: nodeAuthorization(credentials.secret), ...Object.fromEntries(headers) };
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const options = { ...nodeTlsOptions(credentials), method, headers: allHeaders, signal: init?.signal ?? signal };
+      request(url, options, resolve).on("error", reject).end(bytes);
+    });
+    const status = response.statusCode!;
+    const pairs = Object.entries(response.headersDistinct).flatMap(([name, values = []]) =>
+      values.map((value): [string, string] => [name, value]),
+    );
+    const isEmpty = status === 204 || status === 205 || status === 304;
+    if (isEmpty) response.resume();
+    return new Response(isEmpty ? null : Readable.toWeb(response), { status, headers: pairs });
+  };
+}

@@ -1,0 +1,25 @@
+/** Validates ACLs and selects them by filter. */
+import { type Acl, type AclFilter, CLUSTER_RESOURCE } from "@vitrine/core";
+import { covers } from "./patterns.ts";
+
+/** Why the ACL cannot be stored, or null (AC10). */
+export function aclError({ resourceType, resourceName, principal }: Acl): string | null {
+  if (resourceName === "") return "The resource name of an ACL must not be empty; use * for all resources.";
+  if (resourceType === "CLUSTER" && resourceName !== CLUSTER_RESOURCE)
+    return `The only valid name for the CLUSTER resource is ${CLUSTER_RESOURCE}, not ${resourceName}.`;
+  if (!principal.includes(":")) return `The principal ${principal} has no type; write it as User:${principal}.`;
+  return null;
+}
+
+/** AC11. */
+export function matchesFilter(acl: Acl, filter: AclFilter): boolean {
+  const { resourceType, resourceName, patternType, principal, host, operation, permission } = filter;
+  if (resourceType === undefined ? acl.resourceType === "SUBJECT" : resourceType !== acl.resourceType) return false;
+  if (principal !== undefined && principal !== acl.principal) return false;
+  if (host !== undefined && host !== acl.host) return false;
+  if (operation !== undefined && operation !== acl.operation) return false;
+  if (permission !== undefined && permission !== acl.permission) return false;
+  if (patternType === "MATCH") return resourceName === undefined || covers(acl, resourceName);
+  if (patternType !== undefined && patternType !== acl.patternType) return false;
+  return resourceName === undefined || resourceName === acl.resourceName;
+}

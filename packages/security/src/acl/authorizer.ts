@@ -1,0 +1,142 @@
+/** Kafka's StandardAuthorizer, extended by subjects and token scopes. The rules are in SPEC.md. */
+import {
+  type Acl,
+  type AclOperation,
+  type AclResourceType,
+  NODE_PRINCIPAL,
+  type Principal,
+  principalText,
+} from "@vitrine/core";
+import { AclIndex, type IndexedAcl } from "./acl-index.ts";
+import { covers, coversAll, includesOperation, isInScope, topicOfSubject } from "./patterns.ts";
+
+export interface AuthorizerSettings {
+  /** `super.users`, such as `User:admin`. */
+  readonly superUsers: ReadonlySet<string>;
+  /** `allow.everyone.if.no.acl.found`. */
+  readonly allowIfNoAcl: boolean;
+}
+
+export const DECISION_REASONS = ["super-user", "acl", "no-acl", "token-scope"] as const;
+
+export interface Decision {
+  readonly isAllowed: boolean;
+  /** "no-acl": no ACL matched, so the default applied. "token-scope": the operation is outside the token's scope. */
+  readonly reason: (typeof DECISION_REASONS)[number];
+  /** The deciding ACL. */
+  readonly acl: Acl | null;
+}
+
+/** Everything that decides one principal's requests, so that another process can evaluate them (AC12). */
+export interface PermissionRules {
+  readonly isSuperUser: boolean;
+  readonly allowIfNoAcl: boolean;
+  readonly acls: readonly Acl[];
+}
+
+const ALL_USERS = "User:*";
+const SUPER_USER: Decision = { isAllowed: true, reason: "super-user", acl: null };
+const OUT_OF_SCOPE: Decision = { isAllowed: false, reason: "token-scope", acl: null };
+const DENIED_BY_DEFAULT: Decision = { isAllowed: false, reason: "no-acl", acl: null };
+const ALLOWED_BY_DEFAULT: Decision = { isAllowed: true, reason: "no-acl", acl: null };
+/** Kafka checks a resource with this name before it searches the ACLs (AC7). */
+const PROBE_NAME = "hardcode";
+
+/** Immutable: a change of ACLs creates a new one. */
+export class Authorizer {
+  readonly #index: AclIndex;
+  readonly #settings: AuthorizerSettings;
+
+  constructor(acls: Iterable<Acl>, settings: AuthorizerSettings) {
+    this.#index = new AclIndex(acls);
+    this.#settings = settings;
+  }
+
+  /** AC1. A token's scope still limits a super user. */
+  isSuperUser(principal: Principal): boolean {
+    return principal.type === NODE_PRINCIPAL.type || this.#settings.superUsers.has(principalText(principal));
+  }
+
+  decide(principal: Principal, operation: AclOperation, type: AclResourceType, name: string): Decision {
+    if (principal.scope && !isInScope(principal.scope, operation, type, name)) return OUT_OF_SCOPE;
+    return this.isSuperUser(principal) ? SUPER_USER : this.#decideByAcls(principal, operation, type, name);
+  }
+
+  allows(principal: Principal, operation: AclOperation, type: AclResourceType, name: string): boolean {
+    return this.decide(principal, operation, type, name).isAllowed;
+  }
+
+  /** Whether the operation is allowed on at least one resource of the type (AC7). */
+  allowsAny(principal: Principal, operation: AclOperation, type: AclResourceType): boolean {
+    const { scope } = principal;
+    if (scope?.some((grant) => grant.resourceType === type && includesOperation(grant.operation, operation)) === false)
+      return false;
+    if (this.isSuperUser(principal) || this.#decideByAcls(principal, operation, type, PROBE_NAME).isAllowed)
+      return true;
+    const acls = this.#aclsOf(principal).filter((acl) => acl.resourceType === type && namesOperation(acl, operation));
+    const denials = acls.filter((acl) => acl.permission === "DENY");
+    const cancels = (deny: Acl, allow: Acl) => {
+      if (coversAll(deny)) return true;
+      if (coversAll(allow)) return false;
+      return covers(deny, allow.resourceName) && (deny.patternType === "PREFIXED" || allow.patternType === "LITERAL");
+    };
+    return acls.some((acl) => acl.permission === "ALLOW" && !denials.some((deny) => cancels(deny, acl)));
+  }
+
+  /** True only if the operation is allowed on every resource of the type, so that a list needs no filtering. */
+  allowsAll(principal: Principal, operation: AclOperation, type: AclResourceType): boolean {
+    const isWildcard = (grant: Acl | NonNullable<Principal["scope"]>[number]) =>
+      grant.resourceType === type && coversAll(grant) && includesOperation(grant.operation, operation);
+    if (principal.scope?.some(isWildcard) === false) return false;
+    if (this.isSuperUser(principal)) return true;
+    const acls = this.#aclsOf(principal);
+    if (acls.some((acl) => acl.permission === "DENY" && acl.resourceType === type && namesOperation(acl, operation)))
+      return false;
+    return acls.some((acl) => acl.permission === "ALLOW" && isWildcard(acl));
+  }
+
+  rulesFor(principal: Principal): PermissionRules {
+    const { allowIfNoAcl } = this.#settings;
+    if (this.isSuperUser(principal)) return { isSuperUser: true, allowIfNoAcl, acls: [] };
+    // Any ACL turns the default off for its resources, so the patterns of other principals matter too.
+    const others = allowIfNoAcl ? Array.from(this.#index.patterns(), anonymized) : [];
+    return { isSuperUser: false, allowIfNoAcl, acls: [...this.#aclsOf(principal), ...others] };
+  }
+
+  #decideByAcls(principal: Principal, operation: AclOperation, type: AclResourceType, name: string): Decision {
+    const patterns = this.#index.covering(type, name);
+    const text = principalText(principal);
+    let allowing: Acl | null = null;
+    for (const pattern of patterns)
+      for (const entries of [pattern.get(text), pattern.get(ALL_USERS)])
+        for (const entry of entries ?? []) {
+          if (!isForHost(entry, principal)) continue;
+          const { acl } = entry;
+          if (acl.permission === "ALLOW") allowing ??= includesOperation(acl.operation, operation) ? acl : null;
+          else if (namesOperation(acl, operation)) return { isAllowed: false, reason: "acl", acl };
+        }
+    if (allowing !== null) return { isAllowed: true, reason: "acl", acl: allowing };
+    const topic = type === "SUBJECT" ? topicOfSubject(name) : null;
+    const inherited = topic === null ? null : this.#decideByAcls(principal, operation, "TOPIC", topic);
+    if (inherited !== null && inherited !== ALLOWED_BY_DEFAULT) return inherited;
+    return this.#settings.allowIfNoAcl && patterns.length === 0 ? ALLOWED_BY_DEFAULT : DENIED_BY_DEFAULT;
+  }
+
+  #aclsOf(principal: Principal): Acl[] {
+    const entries = [...this.#index.ofPrincipal(principalText(principal)), ...this.#index.ofPrincipal(ALL_USERS)];
+    return entries.filter((entry) => isForHost(entry, principal)).map(({ acl }) => acl);
+  }
+}
+
+function isForHost({ host }: IndexedAcl, principal: Principal): boolean {
+  return host === "*" || host === principal.host;
+}
+
+function namesOperation(acl: Acl, operation: AclOperation): boolean {
+  return acl.operation === operation || acl.operation === "ALL";
+}
+
+/** Keeps only the resource pattern; the result matches no principal. */
+function anonymized(acl: Acl): Acl {
+  return { ...acl, principal: "Other:", host: "*", operation: "ALL", permission: "ALLOW" };
+}

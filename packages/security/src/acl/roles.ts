@@ -1,0 +1,54 @@
+/** Roles are presets of ordinary ACLs; nothing else stores them (AC14). */
+import { type Acl, aclKey, type AclOperation, type AclResourceType, CLUSTER_RESOURCE } from "@vitrine/core";
+
+/** From the fewest permissions to the most. */
+export const ROLES = ["viewer", "operator", "admin"] as const;
+export type Role = (typeof ROLES)[number];
+
+/** Holds connector secrets, and writing to it creates connectors. */
+const CONNECT_CONFIG_TOPIC = "connect-configs";
+
+const INSPECT: readonly AclOperation[] = ["DESCRIBE", "DESCRIBE_CONFIGS"];
+const ALL: readonly AclOperation[] = ["ALL"];
+
+const ALLOWED: Readonly<Record<Role, Readonly<Partial<Record<AclResourceType, readonly AclOperation[]>>>>> = {
+  viewer: {
+    TOPIC: ["READ", "DESCRIBE_CONFIGS"],
+    GROUP: INSPECT,
+    TRANSACTIONAL_ID: ["DESCRIBE"],
+    SUBJECT: ["READ"],
+    CLUSTER: INSPECT,
+  },
+  operator: { TOPIC: ALL, GROUP: ALL, TRANSACTIONAL_ID: ALL, SUBJECT: ALL, CLUSTER: INSPECT },
+  admin: { TOPIC: ALL, GROUP: ALL, TRANSACTIONAL_ID: ALL, SUBJECT: ALL, CLUSTER: ALL },
+};
+
+export function aclsOfRole(role: Role, principal: string): Acl[] {
+  const common = { principal, host: "*", patternType: "LITERAL" } as const;
+  const entries = Object.entries(ALLOWED[role]) as [AclResourceType, readonly AclOperation[]][];
+  const acls = entries.flatMap(([resourceType, operations]) => {
+    const resourceName = resourceType === "CLUSTER" ? CLUSTER_RESOURCE : "*";
+    return operations.map((operation): Acl => ({
+      ...common,
+      resourceType,
+      resourceName,
+      operation,
+      permission: "ALLOW",
+    }));
+  });
+  if (role !== "admin")
+    acls.push({
+      ...common,
+      resourceType: "TOPIC",
+      resourceName: CONNECT_CONFIG_TOPIC,
+      operation: "ALL",
+      permission: "DENY",
+    });
+  return acls;
+}
+
+/** The highest role whose ACLs the principal all has, or null. */
+export function roleOf(acls: readonly Acl[], principal: string): Role | null {
+  const keys = new Set(acls.filter((acl) => acl.principal === principal).map(aclKey));
+  return ROLES.findLast((role) => aclsOfRole(role, principal).every((acl) => keys.has(aclKey(acl)))) ?? null;
+}
