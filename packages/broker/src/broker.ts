@@ -201,6 +201,11 @@ export class Broker {
     return this.#metadata.image;
   }
 
+  /** The authorizer and the recent denials. */
+  get access(): BrokerParts["access"] {
+    return this.#parts.access;
+  }
+
   /** The cluster's earlier states. */
   get history(): MetadataHistory {
     return this.#metadata.history;

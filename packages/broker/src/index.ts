@@ -16,3 +16,4 @@ export type { Logger, LogLevel } from "./runtime/runtime.ts";
 export type { RecordListener, RecordMark } from "./write-stages/record-traces.ts";
 export { readSettings, type BrokerSettings } from "./config/settings.ts";
 export { hasNoEffect, parseStaticProperties } from "./config/static-properties.ts";
+export { apiTokenRequest } from "./controller/api-token-requests.ts";

@@ -5,6 +5,7 @@
 import { ANONYMOUS, randomBelow } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { FetchSessions } from "@vitrine/replication";
+import { AccessControl } from "./authorization/access-control.ts";
 import { ArrivingBatches } from "./log/arriving-batches.ts";
 import { BrokerCalls } from "./requests/broker-calls.ts";
 import type { BrokerOptions } from "./broker-options.ts";
@@ -73,6 +74,7 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
   });
   const parts: BrokerParts = {
     runtime,
+    access: new AccessControl(runtime, image),
     quorum: node.quorum,
     channel,
     partitions,

@@ -1,5 +1,6 @@
 /** The types exchanged between the active controller and its driver. */
 import type { ActionChange, ActionType, Actor, NodeId, Offset, PartitionIndex, Principal, Uuid } from "@vitrine/core";
+import type { ApiTokenChange } from "./api-tokens.ts";
 import type { MetadataRecord } from "./image/records.ts";
 import type * as wire from "@vitrine/protocol/types";
 
@@ -122,6 +123,9 @@ export interface CommandTable {
     ask: { request: wire.AlterUserScramCredentialsRequest; scramKeys: ScramKeys | null };
     reply: wire.AlterUserScramCredentialsResponse;
   };
+  createAcls: { ask: { request: wire.CreateAclsRequest }; reply: wire.CreateAclsResponse };
+  deleteAcls: { ask: { request: wire.DeleteAclsRequest }; reply: wire.DeleteAclsResponse };
+  alterApiToken: { ask: ApiTokenChange; reply: { errorCode: number; errorMessage: string | null } };
   updateFeatures: { ask: { request: wire.UpdateFeaturesRequest }; reply: wire.UpdateFeaturesResponse };
   allocateProducerIds: { ask: { request: wire.AllocateProducerIdsRequest }; reply: wire.AllocateProducerIdsResponse };
   /** An action on records, groups or processes that another node performed, for the audit log. */

@@ -11,8 +11,10 @@
 import type { Random } from "@vitrine/core";
 import { invariant } from "@vitrine/core";
 import { logAction } from "./actions/log-action.ts";
+import { createAcls, deleteAcls } from "./control/acls.ts";
 import { becameActive } from "./control/activation.ts";
 import { alterPartition } from "./control/alter-partition.ts";
+import { alterApiToken } from "./control/api-tokens.ts";
 import { BrokerSessions } from "./control/broker-sessions.ts";
 import { expireSessions, fenceBroker, registerBroker, unregisterBroker } from "./control/brokers.ts";
 import { alterClientQuotas } from "./control/client-quotas.ts";
@@ -107,6 +109,9 @@ export class Controller {
     alterConfigs,
     alterClientQuotas,
     alterUserScramCredentials,
+    createAcls,
+    deleteAcls,
+    alterApiToken,
     updateFeatures,
     electLeaders,
     allocateProducerIds,

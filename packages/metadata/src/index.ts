@@ -3,7 +3,7 @@ export * from "./image/apply.ts";
 export * from "./configs/broker-configs.ts";
 export * from "./configs/client-metrics-configs.ts";
 export * from "./configs/client-quotas.ts";
-export { canonicalAddress } from "./configs/ip-address.ts";
+export * from "./api-tokens.ts";
 export * from "./controller-settings.ts";
 export * from "./controller-types.ts";
 export * from "./controller.ts";

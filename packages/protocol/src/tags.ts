@@ -19,6 +19,12 @@ export const RETENTION_TAG = FIRST_PRIVATE_TAG + 3;
 /** On a ListOffsets partition and its response: a key search (`key-search-tags.ts`). */
 export const KEY_SEARCH_TAG = FIRST_PRIVATE_TAG + 4;
 
+/** On a NoOpRecord of the metadata log, and on a request that alters no configs: a change of API tokens. */
+export const API_TOKEN_TAG = FIRST_PRIVATE_TAG + 5;
+
+/** On DescribeAcls: the response lists the broker's recent denials instead of ACLs. */
+export const DENIALS_TAG = FIRST_PRIVATE_TAG + 6;
+
 /** The bytes of a tag, or null when the struct does not carry it. */
 export function tagData(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): Uint8Array | null {
   return struct.unknownTags?.find((entry) => entry.tag === tag)?.data ?? null;

@@ -14,6 +14,7 @@ import {
   newIncrementalAlterConfigsResponse,
   newUnregisterBrokerResponse,
 } from "@vitrine/protocol/types";
+import { apiTokenChangeIn } from "./api-token-requests.ts";
 import { noteOf } from "./audit-entries.ts";
 import type { ActiveController } from "./active-controller.ts";
 import { actedBy, onBehalf } from "../requests/forwarding.ts";
@@ -32,6 +33,8 @@ const COMMANDS: ReadonlyMap<number, CommandType> = new Map<number, CommandType>(
   [ApiKey.ListPartitionReassignments, "listPartitionReassignments"],
   [ApiKey.AlterClientQuotas, "alterClientQuotas"],
   [ApiKey.AlterUserScramCredentials, "alterUserScramCredentials"],
+  [ApiKey.CreateAcls, "createAcls"],
+  [ApiKey.DeleteAcls, "deleteAcls"],
   [ApiKey.UpdateFeatures, "updateFeatures"],
   [ApiKey.AlterPartition, "alterPartition"],
   [ApiKey.BrokerRegistration, "registerBroker"],
@@ -160,8 +163,17 @@ export class ControllerChannel {
     else active.execute({ type, request: body, ...extras, ...this.#sourceOf(asker) } as Command, onReply);
   }
 
-  /** True where a request of one of our own nodes only tells what was done elsewhere; it is answered like one that alters nothing. */
+  /** Handles an audit log entry or an API token change from one of our own nodes. False for any other request. */
   takeNote(apiKey: number, body: unknown, onReply: (body: object | null) => void, asker: Asker): boolean {
+    const change = apiTokenChangeIn(apiKey, body);
+    if (change !== null && this.#active) {
+      this.#active.execute<"alterApiToken">({ type: "alterApiToken", ...change, ...this.#sourceOf(asker) }, (reply) =>
+        onReply(
+          reply && newIncrementalAlterConfigsResponse({ responses: [{ ...reply, resourceType: 0, resourceName: "" }] }),
+        ),
+      );
+      return true;
+    }
     const note = noteOf(apiKey, body);
     if (note === null || !this.#active) return false;
     this.#active.execute<"noteAction">({ type: "noteAction", ...note, ...this.#sourceOf(asker) }, (reply) =>

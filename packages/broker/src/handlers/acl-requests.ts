@@ -1,30 +1,56 @@
 /**
- * DescribeAcls, CreateAcls and DeleteAcls, versions 1 to 3: return SECURITY_DISABLED, as Kafka does without an
- * authorizer. Clients handle that error, whereas a missing API key would close the connection.
+ * DescribeAcls, CreateAcls and DeleteAcls, versions 1 to 3. Without an authorizer they return SECURITY_DISABLED, as in
+ * Kafka. Changes go to the controller.
  */
-import { errorCode } from "@vitrine/core";
+import { aclCodes, aclFilterOfCodes, errorCode } from "@vitrine/core";
 import {
-  newCreateAclsResponse,
-  newDeleteAclsResponse,
+  DENIALS_TAG,
+  type DescribeAclsRequest,
+  type DescribeAclsResponse,
+  jsonTag,
   newDescribeAclsResponse,
-  type CreateAclsRequest,
-  type DeleteAclsRequest,
+  tagData,
 } from "@vitrine/protocol/types";
+import { matchesFilter } from "@vitrine/security";
 import type { Handler } from "../requests/request.ts";
+import { refusalOf } from "./controller-refusals.ts";
+import { controllerRequest } from "./controller-requests.ts";
 
-const NO_AUTHORIZER = {
-  errorCode: errorCode("SECURITY_DISABLED"),
-  errorMessage: "no authorizer is configured: all operations are allowed",
-} as const;
+const NO_AUTHORIZER = "no authorizer is configured: all operations are allowed";
 
-export const describeAcls: Handler = (_parts, _request, _from, reply) => reply(newDescribeAclsResponse(NO_AUTHORIZER));
+type Resource = DescribeAclsResponse["resources"][number];
 
-export const createAcls: Handler = (_parts, request, _from, reply) => {
-  const { creations } = request.body as CreateAclsRequest;
-  reply(newCreateAclsResponse({ results: creations.map(() => NO_AUTHORIZER) }));
+export const describeAcls: Handler = (parts, request, _from, reply) => {
+  const body = request.body as DescribeAclsRequest;
+  if (!parts.access.isEnabled)
+    return reply(newDescribeAclsResponse({ errorCode: errorCode("SECURITY_DISABLED"), errorMessage: NO_AUTHORIZER }));
+  if (tagData(body, DENIALS_TAG) !== null)
+    return reply(newDescribeAclsResponse({ unknownTags: [jsonTag(DENIALS_TAG, parts.access.denials.list())] }));
+  const filter = aclFilterOfCodes({
+    ...body,
+    resourceType: body.resourceTypeFilter,
+    resourceName: body.resourceNameFilter,
+    patternType: body.patternTypeFilter,
+    principal: body.principalFilter,
+    host: body.hostFilter,
+  });
+  if (filter === null) {
+    const errorMessage = "The filter has an unknown resource type, pattern, operation or permission.";
+    return reply(newDescribeAclsResponse({ errorCode: errorCode("INVALID_REQUEST"), errorMessage }));
+  }
+  const resources = new Map<string, Resource & { acls: Resource["acls"][number][] }>();
+  for (const acl of parts.image().acls.values()) {
+    if (!matchesFilter(acl, filter)) continue;
+    const { resourceType, resourceName, patternType, ...entry } = aclCodes(acl);
+    const key = `${resourceType} ${patternType} ${resourceName}`;
+    if (!resources.has(key)) resources.set(key, { resourceType, resourceName, patternType, acls: [] });
+    resources.get(key)!.acls.push(entry);
+  }
+  reply(newDescribeAclsResponse({ resources: [...resources.values()] }));
 };
 
-export const deleteAcls: Handler = (_parts, request, _from, reply) => {
-  const { filters } = request.body as DeleteAclsRequest;
-  reply(newDeleteAclsResponse({ filterResults: filters.map(() => ({ ...NO_AUTHORIZER, matchingAcls: [] })) }));
+/** CreateAcls and DeleteAcls. */
+export const alterAcls: Handler = (parts, request, from, reply) => {
+  if (parts.access.isEnabled) controllerRequest(parts, request, from, reply);
+  else reply(refusalOf(request.apiKey, request.body, "SECURITY_DISABLED", NO_AUTHORIZER));
 };

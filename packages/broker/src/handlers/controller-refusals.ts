@@ -9,9 +9,11 @@ import {
   newAlterConfigsResponse,
   newAlterPartitionReassignmentsResponse,
   newAlterUserScramCredentialsResponse,
+  newCreateAclsResponse,
   newCreatePartitionsResponse,
   newCreateTopicsResponse,
   newCreateTopicsResponseCreatableTopicResult,
+  newDeleteAclsResponse,
   newDeleteTopicsResponse,
   newDeleteTopicsResponseDeletableTopicResult,
   newElectLeadersResponse,
@@ -22,8 +24,10 @@ import {
   type AlterClientQuotasRequest,
   type AlterConfigsRequest,
   type AlterUserScramCredentialsRequest,
+  type CreateAclsRequest,
   type CreatePartitionsRequest,
   type CreateTopicsRequest,
+  type DeleteAclsRequest,
   type DeleteTopicsRequest,
   type IncrementalAlterConfigsRequest,
   type UpdateFeaturesRequest,
@@ -73,6 +77,12 @@ export function refusalOf(apiKey: number, body: unknown, error: ErrorName, messa
       const users = new Set([...deletions, ...upsertions].map(({ name }) => name));
       return newAlterUserScramCredentialsResponse({ results: [...users].map((user) => ({ user, ...why })) });
     }
+    case ApiKey.CreateAcls:
+      return newCreateAclsResponse({ results: (body as CreateAclsRequest).creations.map(() => why) });
+    case ApiKey.DeleteAcls:
+      return newDeleteAclsResponse({
+        filterResults: (body as DeleteAclsRequest).filters.map(() => ({ ...why, matchingAcls: [] })),
+      });
     case ApiKey.UnregisterBroker:
       return newUnregisterBrokerResponse(why);
     case ApiKey.UpdateFeatures:

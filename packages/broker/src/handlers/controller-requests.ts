@@ -31,6 +31,8 @@ const CLIENT_KEYS: ReadonlySet<number> = new Set<number>([
   ApiKey.ListPartitionReassignments,
   ApiKey.AlterClientQuotas,
   ApiKey.AlterUserScramCredentials,
+  ApiKey.CreateAcls,
+  ApiKey.DeleteAcls,
   ApiKey.UpdateFeatures,
   ApiKey.UnregisterBroker,
 ]);

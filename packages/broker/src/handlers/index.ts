@@ -40,7 +40,7 @@ import { getTelemetrySubscriptions } from "./71-get-telemetry-subscriptions.ts";
 import { pushTelemetry } from "./72-push-telemetry.ts";
 import { listConfigResources } from "./74-list-config-resources.ts";
 import { describeTopicPartitions } from "./75-describe-topic-partitions.ts";
-import { createAcls, deleteAcls, describeAcls } from "./acl-requests.ts";
+import { alterAcls, describeAcls } from "./acl-requests.ts";
 import { controllerRequest } from "./controller-requests.ts";
 import { raftRequest } from "./raft-requests.ts";
 import { saslAuthenticate, saslHandshake } from "./sasl-requests.ts";
@@ -71,8 +71,6 @@ export const HANDLERS: ReadonlyMap<number, Handler> = new Map<number, Handler>([
   [ApiKey.WriteTxnMarkers, writeTxnMarkers],
   [ApiKey.TxnOffsetCommit, txnOffsetCommit],
   [ApiKey.DescribeAcls, describeAcls],
-  [ApiKey.CreateAcls, createAcls],
-  [ApiKey.DeleteAcls, deleteAcls],
   [ApiKey.DescribeConfigs, describeConfigs],
   [ApiKey.DescribeLogDirs, describeLogDirs],
   [ApiKey.SaslAuthenticate, saslAuthenticate],
@@ -96,6 +94,8 @@ export const HANDLERS: ReadonlyMap<number, Handler> = new Map<number, Handler>([
   [ApiKey.ListConfigResources, listConfigResources],
   [ApiKey.DescribeTopicPartitions, describeTopicPartitions],
   ...[...CONTROLLER_APIS].map((key): [number, Handler] => [key, controllerRequest]),
+  [ApiKey.CreateAcls, alterAcls],
+  [ApiKey.DeleteAcls, alterAcls],
 ]);
 
 /** What changes nothing, neither here nor, but for topics that it may have made, at the controller: an error in one of these costs its answer only. */

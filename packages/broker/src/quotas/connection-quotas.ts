@@ -11,8 +11,9 @@
  * - Q16: no wait is longer than one quota window.
  * - Q17: new limits apply immediately. Connections above a lowered `max.connections` are closed, longest idle first.
  */
+import { canonicalAddress } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
-import { canonicalAddress, quotaKey } from "@vitrine/metadata";
+import { quotaKey } from "@vitrine/metadata";
 import { Recent } from "./recent.ts";
 import { SampledRate, throttleTimeMs, type RateWindows } from "./sampled-rate.ts";
 

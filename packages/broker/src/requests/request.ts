@@ -5,6 +5,7 @@
 import type { CompileTopicRegex } from "@vitrine/group-coordinator";
 import type { MetadataImage, ScramKeys } from "@vitrine/metadata";
 import type { FetchSessions } from "@vitrine/replication";
+import type { AccessControl } from "../authorization/access-control.ts";
 import type { ArrivingBatches } from "../log/arriving-batches.ts";
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { Groups } from "../groups/groups.ts";
@@ -26,6 +27,7 @@ import type { WriteStages } from "../write-stages/write-stages.ts";
 /** The parts of a broker that handlers use. */
 export interface BrokerParts {
   readonly runtime: Runtime;
+  readonly access: AccessControl;
   readonly quorum: Quorum;
   readonly channel: ControllerChannel;
   readonly partitions: Partitions;

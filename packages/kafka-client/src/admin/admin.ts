@@ -2,7 +2,7 @@
  * The admin client. It keeps no state, so one can be created for every request. Methods retry for up to ten seconds and
  * then throw a `KafkaError`. Those marked "best effort" send one request per broker and omit what got no response.
  */
-import type { NodeId, Uuid } from "@vitrine/core";
+import type { Acl, AclFilter, NodeId, Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import type { TopicPartition } from "@vitrine/group-member";
 import { awaitMetadata, type ChangeOptions } from "../requests/admin-call.ts";
@@ -11,6 +11,7 @@ import type { OffsetToCommit } from "../groups/commit-offsets.ts";
 import { committedOffsets, stableOffsets, type StableOffsetsQuery } from "../groups/fetch-offsets.ts";
 import { listOffsets, type OffsetsQuery } from "../read/list-offsets.ts";
 import { type LeaderQuery, offsetsOfLeader } from "../read/offsets-of-leader.ts";
+import * as acls from "./acls.ts";
 import * as clients from "./clients.ts";
 import * as configs from "./configs.ts";
 import * as groupOffsets from "./group-offsets.ts";
@@ -252,6 +253,24 @@ export class Admin {
 
   deleteClientQuotas(quotas: readonly clients.ClientQuota[]) {
     return clients.deleteClientQuotas(this.engine, quotas);
+  }
+
+  describeAcls(filter: AclFilter = {}) {
+    return acls.describeAcls(this.engine, filter);
+  }
+
+  createAcls(created: readonly Acl[]) {
+    return acls.createAcls(this.engine, created);
+  }
+
+  /** Returns the deleted ACLs. */
+  deleteAcls(filters: readonly AclFilter[]) {
+    return acls.deleteAcls(this.engine, filters);
+  }
+
+  /** Sets passwords. A request can change one mechanism per user. */
+  upsertScramCredentials(upsertions: readonly clients.ScramUpsertion[]) {
+    return clients.upsertScramCredentials(this.engine, upsertions);
   }
 
   listScramCredentials() {

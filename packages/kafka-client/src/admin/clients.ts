@@ -1,4 +1,4 @@
-/** Lists and removes client quotas and SCRAM credentials. */
+/** Lists and changes client quotas and SCRAM credentials. */
 import type { Engine } from "@vitrine/engine";
 import {
   ApiKey,
@@ -16,6 +16,12 @@ export interface ScramCredential {
   readonly name: string;
   /** 1 is SCRAM-SHA-256 and 2 is SCRAM-SHA-512. */
   readonly mechanism: number;
+}
+
+export interface ScramUpsertion extends ScramCredential {
+  readonly iterations: number;
+  readonly salt: Uint8Array;
+  readonly saltedPassword: Uint8Array;
 }
 
 export async function listClientQuotas(engine: Engine): Promise<readonly ClientQuota[]> {
@@ -36,10 +42,18 @@ export async function deleteClientQuotas(engine: Engine, quotas: readonly Client
 
 export async function listScramCredentials(engine: Engine): Promise<ScramCredential[]> {
   const request = newDescribeUserScramCredentialsRequest({ users: null });
-  const { results } = await brokerCall(engine, ApiKey.DescribeUserScramCredentials, request, anyBroker(engine));
-  return results.flatMap(({ user, credentialInfos }) =>
+  const response = await brokerCall(engine, ApiKey.DescribeUserScramCredentials, request, anyBroker(engine));
+  check(response.errorCode, response.errorMessage, "the users cannot be listed");
+  return response.results.flatMap(({ user, credentialInfos }) =>
     credentialInfos.map(({ mechanism }) => ({ name: user, mechanism })),
   );
+}
+
+export async function upsertScramCredentials(engine: Engine, upsertions: readonly ScramUpsertion[]): Promise<void> {
+  const request = newAlterUserScramCredentialsRequest({ upsertions });
+  const response = await controllerCall(engine, ApiKey.AlterUserScramCredentials, request, (body) => body.results[0]);
+  for (const { user, errorCode, errorMessage } of response.results)
+    check(errorCode, errorMessage, `the password of ${user} cannot be set`);
 }
 
 export async function deleteScramCredentials(engine: Engine, deletions: readonly ScramCredential[]): Promise<void> {

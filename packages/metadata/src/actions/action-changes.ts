@@ -1,5 +1,6 @@
 /** Describes the changes in a decision's records for the audit log, with the old and new values. */
-import type { ActionChange, NodeId, Uuid } from "@vitrine/core";
+import { type ActionChange, aclOfCodes, aclText, type NodeId, type Uuid } from "@vitrine/core";
+import { apiTokenChangeOf } from "../api-tokens.ts";
 import { brokerConfigDef } from "../configs/broker-configs.ts";
 import { quotaEntity } from "../configs/client-quotas.ts";
 import { type MetadataImage, type ResourceType, configOf, quotaKey, scramKey } from "../image/image.ts";
@@ -54,6 +55,19 @@ function changesOfRecord(before: MetadataImage, record: MetadataRecord): readonl
       const had = before.scramCredentials.has(scramKey(name, mechanism));
       const next = record.type === "UserScramCredentialRecord" ? "set" : null;
       return [{ ...change("user", name, MECHANISMS.get(mechanism) ?? "SCRAM", had ? "set" : null, next), isCut: true }];
+    }
+    case "AccessControlEntryRecord":
+      return [change("acl", record.principal, "rule", null, aclText(aclOfCodes(record)!))];
+    case "RemoveAccessControlEntryRecord": {
+      const acl = before.acls.get(record.id);
+      return acl ? [change("acl", acl.principal, "rule", aclText(acl), null)] : [];
+    }
+    case "NoOpRecord": {
+      const changed = apiTokenChangeOf(record);
+      const old = changed && before.apiTokens.get(changed.id);
+      const token = changed?.token ?? old;
+      if (!changed || !token) return [];
+      return [change("user", token.owner, `API token ${token.id}`, old?.name ?? null, changed.token?.name ?? null)];
     }
     case "FeatureLevelRecord": {
       const level = before.features.get(record.name) ?? 0;

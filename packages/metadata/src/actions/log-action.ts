@@ -22,6 +22,9 @@ const ACTIONS: ReadonlyMap<CommandType, ActionType> = new Map<CommandType, Actio
   ["electLeaders", "elect-leaders"],
   ["alterClientQuotas", "alter-client-quotas"],
   ["alterUserScramCredentials", "alter-user-scram-credentials"],
+  ["createAcls", "create-acls"],
+  ["deleteAcls", "delete-acls"],
+  ["alterApiToken", "alter-api-tokens"],
   ["updateFeatures", "update-features"],
   ["unregisterBroker", "unregister-broker"],
 ]);

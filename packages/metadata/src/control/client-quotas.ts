@@ -1,9 +1,9 @@
 /** AlterClientQuotas (KIP-546, KIP-612). Each entity changes atomically, and only changed values are written. */
+import { canonicalAddress } from "@vitrine/core";
 import type { AlterClientQuotasRequestEntryData } from "@vitrine/protocol/types";
 import { CLIENT_QUOTAS, IP_QUOTAS, isQuotaEntityType, type QuotaKind, wireEntity } from "../configs/client-quotas.ts";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { type QuotaEntity, type QuotaEntityType, quotaKey } from "../image/image.ts";
-import { canonicalAddress } from "../configs/ip-address.ts";
 import { type MetadataRecord, clientQuotaRecord } from "../image/records.ts";
 import type { Control, Refusal } from "./draft.ts";
 import { Draft, errorFields, refuse } from "./draft.ts";

@@ -8,8 +8,9 @@ import type {
   AlterUserScramCredentialsResponseAlterUserScramCredentialsResult,
 } from "@vitrine/protocol/types";
 import type { Command, ReplyOf, ScramKeys } from "../controller-types.ts";
-import { type MetadataImage, scramKey } from "../image/image.ts";
+import { hasScramCredential, type MetadataImage, scramKey } from "../image/image.ts";
 import { type MetadataRecord, removeUserScramCredentialRecord, userScramCredentialRecord } from "../image/records.ts";
+import { removeApiTokens } from "./api-tokens.ts";
 import type { Control, Draft, Refusal } from "./draft.ts";
 import { errorFields, refuse } from "./draft.ts";
 
@@ -50,6 +51,8 @@ export function alterUserScramCredentials(
     if (!refusal && record) draft.add([record()]);
     results.push({ user, ...errorFields(refusal) });
   }
+  // Otherwise a new user with the same name would inherit the tokens.
+  if (request.deletions.length > 0) removeApiTokens(draft, ({ owner }) => !hasScramCredential(draft.image, owner));
   return { throttleTimeMs: 0, results };
 }
 

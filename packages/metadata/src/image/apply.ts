@@ -4,8 +4,9 @@
  * with incomplete state (KAFKA-14275).
  */
 import type { Offset } from "@vitrine/core";
-import { InvariantViolation, invariant } from "@vitrine/core";
+import { aclOfCodes, InvariantViolation, invariant } from "@vitrine/core";
 import { actionOf } from "../actions/action-record.ts";
+import { apiTokenChangeOf } from "../api-tokens.ts";
 import { quotaEntity } from "../configs/client-quotas.ts";
 import type { MetadataDelta } from "./delta.ts";
 import { deltaOf } from "./diff.ts";
@@ -80,11 +81,21 @@ export function applyRecord(draft: ImageDraft, record: MetadataRecord): void {
     }
     case "RemoveUserScramCredentialRecord":
       return draft.removeScramCredential(record.name, record.mechanism);
+    case "AccessControlEntryRecord": {
+      // Skipping an unknown ACL could drop a DENY.
+      const acl = aclOfCodes(record);
+      invariant(acl, `ACL ${record.id} was written by a newer version of Vitrine; start that version`);
+      return draft.setAcl(record.id, acl);
+    }
+    case "RemoveAccessControlEntryRecord":
+      return draft.setAcl(record.id, null);
     case "ProducerIdsRecord":
       return draft.setNextProducerId(record.nextProducerId);
     case "NoOpRecord": {
       const action = actionOf(record);
       if (action !== null) draft.addAction(action);
+      const change = apiTokenChangeOf(record);
+      if (change !== null) draft.setApiToken(change.id, change.token);
       return;
     }
     case "BeginTransactionRecord":

@@ -2,7 +2,7 @@
  * A mutable copy of an image. Each map is copied on its first write, and the touched entries are recorded for the
  * delta.
  */
-import type { Action, NodeId, PartitionIndex, Uuid } from "@vitrine/core";
+import type { Acl, Action, ApiToken, NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import { invariant } from "@vitrine/core";
 import type {
   BrokerRegistration,
@@ -37,6 +37,8 @@ export class ImageDraft {
   #features: Map<string, number> | null = null;
   #clientQuotas: Map<string, ClientQuota> | null = null;
   #scramCredentials: Map<string, ScramCredential> | null = null;
+  #acls: Map<Uuid, Acl> | null = null;
+  #apiTokens: Map<string, ApiToken> | null = null;
   #nextProducerId: number;
   #actions: Action[] | null = null;
   readonly #topicDrafts = new Map<Uuid, TopicDraft>();
@@ -65,6 +67,8 @@ export class ImageDraft {
       features: this.#features ?? this.#base.features,
       clientQuotas: this.#clientQuotas ?? this.#base.clientQuotas,
       scramCredentials: this.#scramCredentials ?? this.#base.scramCredentials,
+      acls: this.#acls ?? this.#base.acls,
+      apiTokens: this.#apiTokens ?? this.#base.apiTokens,
       nextProducerId: this.#nextProducerId,
       actions: this.#actions ?? this.#base.actions,
     };
@@ -168,6 +172,20 @@ export class ImageDraft {
   removeScramCredential(user: string, mechanism: number): void {
     this.#scramCredentials ??= new Map(this.#base.scramCredentials);
     this.#scramCredentials.delete(scramKey(user, mechanism));
+  }
+
+  /** null removes the ACL. */
+  setAcl(id: Uuid, acl: Acl | null): void {
+    this.#acls ??= new Map(this.#base.acls);
+    if (acl === null) this.#acls.delete(id);
+    else this.#acls.set(id, acl);
+  }
+
+  /** null removes the token. */
+  setApiToken(id: string, token: ApiToken | null): void {
+    this.#apiTokens ??= new Map(this.#base.apiTokens);
+    if (token === null) this.#apiTokens.delete(id);
+    else this.#apiTokens.set(id, token);
   }
 
   setNextProducerId(next: number): void {

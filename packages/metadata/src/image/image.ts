@@ -2,7 +2,7 @@
  * The state of the cluster at one offset of the metadata log. An image is immutable: `applyRecords` returns a new one
  * that shares the unchanged parts, so a reader may hold an image indefinitely.
  */
-import type { Action, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
+import type { Acl, Action, ApiToken, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 import { Offset as offset } from "@vitrine/core";
 import type { PartitionImage, PartitionMap } from "./partition-map.ts";
 
@@ -87,6 +87,10 @@ export interface MetadataImage {
   readonly clientQuotas: ReadonlyMap<string, ClientQuota>;
   /** By `scramKey`. */
   readonly scramCredentials: ReadonlyMap<string, ScramCredential>;
+  /** By the id of their record. The map is replaced only when an ACL changes. */
+  readonly acls: ReadonlyMap<Uuid, Acl>;
+  /** By id. */
+  readonly apiTokens: ReadonlyMap<string, ApiToken>;
   /** The first unallocated producer id. */
   readonly nextProducerId: number;
   /** The audit log: the last ACTIONS_MAX entries, oldest first. */
@@ -115,6 +119,8 @@ export function emptyImage(clusterId: string): MetadataImage {
     features: new Map(),
     clientQuotas: new Map(),
     scramCredentials: new Map(),
+    acls: new Map(),
+    apiTokens: new Map(),
     nextProducerId: 0,
     actions: [],
   };
@@ -138,6 +144,11 @@ export function quotaKey(entity: QuotaEntity): string {
 /** The key of a SCRAM credential in the image. */
 export function scramKey(user: string, mechanism: number): string {
   return `${mechanism}:${user}`;
+}
+
+/** Whether the user has a password, for either mechanism. */
+export function hasScramCredential({ scramCredentials }: MetadataImage, user: string): boolean {
+  return scramCredentials.has(scramKey(user, 1)) || scramCredentials.has(scramKey(user, 2));
 }
 
 /** The dynamic settings of a resource. */

@@ -2,7 +2,7 @@
  * The records of the metadata log (Kafka's `__cluster_metadata` schemas). The types come from the protocol tables, and
  * the codec serializes them. These constructors fill in every field, so that tests can compare whole record lists.
  */
-import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
+import { type Acl, aclCodes, type NodeId, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type {
   BrokerRegistrationChangeRecord,
   ClientQuotaRecord,
@@ -144,4 +144,12 @@ export function removeUserScramCredentialRecord(
   fields: RemoveUserScramCredentialRecord,
 ): RecordOf<"RemoveUserScramCredentialRecord"> {
   return { type: "RemoveUserScramCredentialRecord", version: 0, ...fields };
+}
+
+export function aclRecord(id: Uuid, acl: Acl): RecordOf<"AccessControlEntryRecord"> {
+  return { type: "AccessControlEntryRecord", version: 0, id, ...aclCodes(acl) };
+}
+
+export function removeAclRecord(id: Uuid): RecordOf<"RemoveAccessControlEntryRecord"> {
+  return { type: "RemoveAccessControlEntryRecord", version: 0, id };
 }

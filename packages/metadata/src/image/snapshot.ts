@@ -1,5 +1,6 @@
 /** Converts an image to records and back. Replaying a snapshot on an empty image yields an equal image. */
 import { actionRecord } from "../actions/action-record.ts";
+import { apiTokenRecord } from "../api-tokens.ts";
 import type { AppliedTo } from "./apply.ts";
 import { applyRecords } from "./apply.ts";
 import type { BrokerRegistration, MetadataImage, TopicImage } from "./image.ts";
@@ -7,6 +8,7 @@ import { wireEntity } from "../configs/client-quotas.ts";
 import { emptyImage, resourceOf } from "./image.ts";
 import type { MetadataRecord } from "./records.ts";
 import {
+  aclRecord,
   clientQuotaRecord,
   configRecord,
   featureLevelRecord,
@@ -18,7 +20,7 @@ import {
   userScramCredentialRecord,
 } from "./records.ts";
 
-/** Everything the image holds, in an order that can be replayed: features, brokers, topics, settings, quotas, credentials, producer ids, actions. */
+/** Everything the image holds, in an order that can be replayed. */
 export function snapshotRecords(image: MetadataImage): MetadataRecord[] {
   const records: MetadataRecord[] = [];
   for (const [name, featureLevel] of image.features) records.push(featureLevelRecord({ name, featureLevel }));
@@ -34,6 +36,8 @@ export function snapshotRecords(image: MetadataImage): MetadataRecord[] {
       records.push(clientQuotaRecord({ entity: wireEntity(entity), key, value, remove: false }));
   for (const { user, ...credential } of image.scramCredentials.values())
     records.push(userScramCredentialRecord({ name: user, ...credential }));
+  for (const [id, acl] of image.acls) records.push(aclRecord(id, acl));
+  for (const [id, token] of image.apiTokens) records.push(apiTokenRecord({ id, token }));
   if (image.nextProducerId > 0)
     records.push(producerIdsRecord({ brokerId: -1, brokerEpoch: -1, nextProducerId: image.nextProducerId }));
   for (const action of image.actions) records.push(actionRecord(action));

@@ -1,6 +1,6 @@
 /** Sockets, requests and threads. */
+import { canonicalAddress } from "@vitrine/core";
 import type { ConfigDef } from "@vitrine/core";
-import { canonicalAddress } from "../ip-address.ts";
 import { INT_MAX, int, long, text } from "./notation.ts";
 
 function wrongOverrides(value: string): string | null {

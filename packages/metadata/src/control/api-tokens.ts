@@ -1,0 +1,35 @@
+/** Creates and revokes API tokens. The node that sends the command has checked that the caller may. */
+import type { ApiToken } from "@vitrine/core";
+import { apiTokenRecord } from "../api-tokens.ts";
+import type { Command, ReplyOf } from "../controller-types.ts";
+import { hasScramCredential, type MetadataImage } from "../image/image.ts";
+import { type Control, type Draft, errorFields, type Refusal, refuse } from "./draft.ts";
+
+const TOKENS_PER_USER_MAX = 100;
+
+/** Both directions are idempotent, so that the command can be retried. */
+export function alterApiToken(
+  _control: Control,
+  draft: Draft,
+  { id, token }: Command<"alterApiToken">,
+): ReplyOf<"alterApiToken"> {
+  if (draft.image.apiTokens.has(id) === (token !== null)) return errorFields(null);
+  // The controller has no wall clock, so the time of a new token determines which ones have expired.
+  if (token) removeApiTokens(draft, ({ owner, expiresMs }) => owner === token.owner && expiresMs <= token.createdMs);
+  const rejection = token && rejectionOf(draft.image, token);
+  if (rejection === null) draft.add([apiTokenRecord({ id, token })]);
+  return errorFields(rejection);
+}
+
+export function removeApiTokens(draft: Draft, isRemoved: (token: ApiToken) => boolean): void {
+  const removed = [...draft.image.apiTokens.values()].filter(isRemoved);
+  draft.add(removed.map(({ id }) => apiTokenRecord({ id, token: null })));
+}
+
+function rejectionOf(image: MetadataImage, { owner }: ApiToken): Refusal | null {
+  if (!hasScramCredential(image, owner))
+    return refuse("INVALID_REQUEST", `Only users with a password can have API tokens, and ${owner} has none.`);
+  const count = [...image.apiTokens.values()].filter((token) => token.owner === owner).length;
+  if (count < TOKENS_PER_USER_MAX) return null;
+  return refuse("INVALID_REQUEST", `${owner} has ${count} API tokens, which is the limit; revoke one first.`);
+}
