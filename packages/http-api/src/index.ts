@@ -6,3 +6,4 @@ export { servedCluster } from "./routes/clusters.ts";
 export { liveEndpoints } from "./live/live-endpoints.ts";
 export type { LiveEndpointsOptions } from "./live/ws.ts";
 export { asyncApiDocument } from "./docs/asyncapi.ts";
+export type * from "./security/api-security.ts";

@@ -3,13 +3,14 @@ import type { ServiceAddresses } from "./services/service-routes.ts";
 import type { Compaction } from "@vitrine/api";
 import type { ContainedErrors, Principal } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/engine";
-import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { FastifyInstance } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 import type { Lab, ProcessControl } from "@vitrine/operations";
 import type { BrokerReading } from "./metrics/broker-metrics.ts";
 import type { MemberRoom } from "./groups/member-sessions.ts";
 import type { ServedClusters } from "./clusters/pass-on.ts";
 import type { ControlGuard, GuardOptions } from "./access/control-guard.ts";
+import type { ApiSecurity } from "./security/api-security.ts";
 import type { SchemaValues } from "./schemas/schema-values.ts";
 import type { RecordFollower } from "./trace/record-follower.ts";
 
@@ -85,8 +86,8 @@ export type HttpExtension = (app: FastifyInstance, context: HttpContext) => void
 
 export interface HttpApiOptions {
   readonly cluster: Cluster;
-  /** Identifies the sender of a request that passed the guard. Default: always `User:ANONYMOUS`. */
-  readonly authenticate?: (request: FastifyRequest) => Principal;
+  /** Absent: every caller is `User:ANONYMOUS` and may do everything. */
+  readonly security?: ApiSecurity | undefined;
   readonly role: "broker" | "gateway";
   readonly guard: GuardOptions;
   /** Version of Vitrine, for the index and OpenAPI. */

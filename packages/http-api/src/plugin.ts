@@ -83,7 +83,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   });
   guardRequests(app, {
     access: options.guard,
-    authenticate: options.authenticate,
+    security: options.security,
     reject: sendProblem,
     rejectWrite: cluster.internal.isReadOnly === true ? rejectWrite : undefined,
     offersWebSocket,

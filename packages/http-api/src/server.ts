@@ -18,6 +18,7 @@ export async function createHttpServer(options: HttpApiOptions): Promise<Fastify
   const { pathPrefix = "" } = options;
   const app = createServer({
     rewriteUrl: ({ url = "/" }) => withoutPrefix(url, pathPrefix),
+    security: options.security,
     genReqId: requestId,
     http: { shouldUpgradeCallback: (request) => isUpgrade(request, pathPrefix) },
     routerOptions: { maxParamLength: 2_048, querystringParser: parseQueryString },

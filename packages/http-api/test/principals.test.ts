@@ -1,4 +1,5 @@
 /** Two principals on a real broker. Alice sees everything; Bob may not see the topic and the group named "secret". */
+import { type HttpSecurity, UNSECURED } from "@vitrine/http-server";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -22,10 +23,12 @@ const VIEWS = [
   ..."topic:orders partition:orders/0 group:billing client-metrics:vitrine-http".split(" "),
 ];
 const bobSees: Visibility = { canSee: (_type, name) => !name.startsWith("secret") };
-const authenticate = ({ headers }: { headers: { authorization?: string | undefined } }) => ({
-  type: "User",
-  name: /^User (.+)/.exec(headers.authorization ?? "")?.[1] ?? "ANONYMOUS",
-});
+const security: HttpSecurity = {
+  authenticate: ({ headers }) => ({
+    ...UNSECURED,
+    principal: { type: "User", name: /^User (.+)/.exec(headers.authorization ?? "")?.[1] ?? "ANONYMOUS" },
+  }),
+};
 
 const node = await startBroker();
 const { broker, engine } = node;
@@ -74,7 +77,7 @@ const collectRoutes = (message: unknown) =>
 subscribe("fastify.initialization", collectRoutes);
 const app = await createHttpServer({
   cluster: sharedCluster(engine, ({ name }) => (name === "bob" ? bobSees : undefined)),
-  authenticate,
+  security,
   role: "gateway",
   guard: { clusterId: engine.clusterId, token: null },
   live: liveEndpoints(live),
@@ -278,7 +281,7 @@ test("a trace omits the commits of hidden groups", async () => {
 test("a forwarded request carries the caller's credentials, but never the start-up token", async () => {
   const holder = createServer(({ headers }, response) => response.end(headers.authorization ?? "none"));
   await new Promise<void>((resolve) => holder.listen(0, "127.0.0.1", resolve));
-  const gateway = await serve({ authenticate });
+  const gateway = await serve({ security });
   const address = { host: "127.0.0.1", httpPort: (holder.address() as AddressInfo).port };
   vi.spyOn(gateway.engine, "broker").mockReturnValue({ ...gateway.engine.brokers()[1]!, ...address });
   const forwarded = async (authorization: string) => {

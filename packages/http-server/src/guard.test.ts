@@ -1,6 +1,7 @@
 import type { InjectOptions } from "fastify";
 import { expect, test } from "vitest";
 import { type GuardOptions, guardRequests } from "./guard.ts";
+import { UNSECURED } from "./security.ts";
 import { createServer } from "./server.ts";
 
 const PAGE = "http://localhost:5173";
@@ -12,14 +13,19 @@ function serve(options: Partial<GuardOptions> = {}) {
     reject: (reply, { status, type }) => void reply.code(status).send(type),
     ...options,
   });
-  app.route({ method: ["GET", "PUT"], url: "/name", handler: ({ principal }) => principal.name });
+  const config = { permission: { checkedBy: "nothing" } };
+  app.route({ method: ["GET", "PUT"], url: "/name", config, handler: ({ principal }) => principal.name });
   app.post("/search", { config: { allowedWhenReadOnly: true } }, () => "found");
   return app;
 }
 
 test("the principal is anonymous, unless `authenticate` returns another", async () => {
   expect((await serve().inject("/name")).body).toBe("ANONYMOUS");
-  const app = serve({ authenticate: ({ headers }) => ({ type: "User", name: String(headers["from"]) }) });
+  const app = serve({
+    security: {
+      authenticate: ({ headers }) => ({ ...UNSECURED, principal: { type: "User", name: String(headers["from"]) } }),
+    },
+  });
   expect((await app.inject({ url: "/name", headers: { from: "alice" } })).body).toBe("alice");
 });
 
@@ -32,7 +38,7 @@ test.each<[string, InjectOptions, number]>([
     204,
   ],
 ])("%s is handled before authentication, with the security headers", async (_name, request, status) => {
-  const app = serve({ authenticate: () => expect.unreachable() });
+  const app = serve({ security: { authenticate: () => expect.unreachable() } });
   const { statusCode, headers } = await app.inject(request);
   expect([statusCode, headers["x-frame-options"], headers.vary]).toEqual([status, "DENY", "Origin"]);
   expect(headers["access-control-allow-origin"]).toBe(status === 204 ? PAGE : undefined);

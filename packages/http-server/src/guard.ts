@@ -1,18 +1,25 @@
 /** The checks that every request passes before it reaches a route, on every port. */
 import type { IncomingMessage } from "node:http";
-import type { Problem } from "@vitrine/api";
-import { ANONYMOUS, type Principal } from "@vitrine/core";
+import { httpProblem, type Problem } from "@vitrine/api";
+import type { Principal } from "@vitrine/core";
+import { Authorizer, permissionsOf } from "@vitrine/security";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { firstDenial } from "./authorize-route.ts";
 import { corsHeaders, preflightHeaders } from "./cors.ts";
 import { type AccessOptions, accessRules, checkHostAndOrigin } from "./host-and-origin.ts";
+import { type Authentication, type HttpSecurity, type Identity, type RoutePermission, UNSECURED } from "./security.ts";
 
 declare module "fastify" {
   interface FastifyRequest {
-    /** The authenticated caller. */
+    /** The authenticated caller. On a public route without valid credentials, it is `SIGNED_OUT`. */
+    identity: Identity;
+    /** Short for `identity.principal`. */
     principal: Principal;
   }
 
   interface FastifyContextConfig {
+    /** Who may call the route. A server with security rejects all requests to a route without it. */
+    readonly permission?: RoutePermission;
     /** A read-only server accepts this route although its method is not GET, HEAD or OPTIONS. */
     readonly allowedWhenReadOnly?: boolean;
   }
@@ -20,8 +27,8 @@ declare module "fastify" {
 
 export interface GuardOptions {
   readonly access: AccessOptions;
-  /** Identifies the caller of a request that passed the Host and Origin check. Default: always `User:ANONYMOUS`. */
-  readonly authenticate?: ((request: FastifyRequest) => Principal) | undefined;
+  /** Absent: every caller is `User:ANONYMOUS` and may do everything. */
+  readonly security?: HttpSecurity | undefined;
   /** Sends a rejection in the server's error format. */
   readonly reject: (reply: FastifyReply, problem: Problem) => void;
   /** Set on a read-only server: sends the rejection of a request that would change something. */
@@ -41,13 +48,43 @@ const SECURITY_HEADERS: Readonly<Record<string, string>> = {
   "cross-origin-opener-policy": "same-origin",
 };
 
+const NO_ACLS = new Authorizer([], { superUsers: new Set(), allowIfNoAcl: false });
+/** The empty scope makes brokers reject its requests too. */
+const NO_USER: Principal = { ...UNSECURED.principal, scope: [] };
+
+/** The caller of a public route who has no valid credentials. */
+export const SIGNED_OUT: Identity = {
+  ...UNSECURED,
+  principal: NO_USER,
+  permissions: permissionsOf(NO_USER, () => NO_ACLS),
+};
+
+const UNDECLARED = httpProblem({
+  status: 403,
+  slug: "no-permission-declared",
+  title: "Forbidden",
+  detail: "this route declares no permission, so a secured server does not serve it; please report this as a bug",
+});
+
 const READ_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 
 /** Applies to all routes of the instance and to unknown paths, before the request body is read. */
 export function guardRequests(app: FastifyInstance, options: GuardOptions): void {
-  const { authenticate = () => ANONYMOUS, reject, rejectWrite, offersWebSocket } = options;
+  const { security, reject, rejectWrite, offersWebSocket } = options;
   const rules = accessRules(options.access);
+  app.decorateRequest("identity");
   app.decorateRequest("principal");
+  const admit = (request: FastifyRequest, reply: FastifyReply, result: Authentication, done: () => void) => {
+    const isRejected = "problem" in result;
+    if (isRejected && request.routeOptions.config.permission !== "public")
+      return reject(reply.headers(result.headers ?? {}), result.problem);
+    request.identity = isRejected ? SIGNED_OUT : result;
+    request.principal = request.identity.principal;
+    const denial = security === undefined ? null : routeDenial(request);
+    if (denial !== null) return reject(reply, denial);
+    if (rejectWrite !== undefined && isWrite(request)) return rejectWrite(request, reply);
+    done();
+  };
   app.addHook("onRequest", (request, reply, done) => {
     const { method, headers } = request;
     reply.headers(SECURITY_HEADERS).headers(corsHeaders(rules, headers));
@@ -56,10 +93,16 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
     // Browsers send no credentials with a preflight request, so it is handled before authentication.
     const preflight = preflightHeaders(method, headers);
     if (preflight !== null) return void reply.code(204).headers(preflight).send();
-    request.principal = authenticate(request);
-    if (rejectWrite !== undefined && isWrite(request)) return rejectWrite(request, reply);
-    done();
+    const result = security === undefined ? UNSECURED : security.authenticate(request);
+    if (result instanceof Promise) result.then((resolved) => admit(request, reply, resolved, done)).catch(done);
+    else admit(request, reply, result, done);
   });
+}
+
+function routeDenial(request: FastifyRequest): Problem | null {
+  const { permission } = request.routeOptions.config;
+  if (permission === undefined) return request.is404 ? null : UNDECLARED;
+  return permission === "public" || "checkedBy" in permission ? null : firstDenial(request, permission);
 }
 
 /** A request without a route is not a write, so that it gets its 404 or 405. */

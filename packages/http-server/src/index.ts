@@ -1,6 +1,8 @@
 /** What all HTTP servers share: limits, the guard and authentication. */
 export type { FastifyInstance as HttpInstance } from "fastify";
-export { guardRequests } from "./guard.ts";
+export { denialOf } from "./authorize-route.ts";
+export { guardRequests, SIGNED_OUT } from "./guard.ts";
+export * from "./security.ts";
 export { type AccessOptions, isFromOwnPage, isSameOriginOrNoPage } from "./host-and-origin.ts";
 export { discardRest, lingerBeforeClose } from "./linger.ts";
 export { CONNECTIONS_MAX, createServer } from "./server.ts";

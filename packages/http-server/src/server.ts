@@ -1,6 +1,11 @@
 /** Creates a Fastify instance with the limits that all HTTP servers share. */
 import type { Server } from "node:http";
+import type { Server as HttpsServer } from "node:https";
+import { createSecureContext, type SecureContext, type TlsOptions } from "node:tls";
+import type { TlsSource } from "@vitrine/certificates";
+import { INTERNAL_SERVER_NAME } from "@vitrine/core";
 import Fastify, { type FastifyContextConfig, type FastifyHttpOptions, type FastifyInstance } from "fastify";
+import type { HttpSecurity } from "./security.ts";
 
 declare module "fastify" {
   interface FastifyInstance {
@@ -21,6 +26,7 @@ export const HEADER_BYTES_MAX = 16 * 1024;
 /** Longer than a load balancer's usual 60 s, so that the load balancer is the one that closes idle connections. */
 export const KEEP_ALIVE_MS = 75_000;
 
+type ServerTls = Pick<HttpSecurity, "tls" | "nodeTls">;
 type ServerOptions = FastifyHttpOptions<Server>;
 type Compilers = NonNullable<NonNullable<ServerOptions["schemaController"]>["compilersFactory"]>;
 
@@ -31,7 +37,12 @@ const NO_COMPILERS = {
 } as unknown as Compilers;
 
 /** The instance has no content type parsers and no guard; call `guardRequests` before adding routes. */
-export function createServer(options: ServerOptions): FastifyInstance {
+export function createServer({
+  security,
+  ...options
+}: ServerOptions & { readonly security?: ServerTls | undefined }): FastifyInstance {
+  const { tls, nodeTls } = security ?? {};
+  const http = { headersTimeout: 10_000, maxHeaderSize: HEADER_BYTES_MAX, ...options.http };
   const app = Fastify({
     logger: false,
     // `tail -f | curl -T -` may run for days, so each server limits the idle time within a body instead.
@@ -40,8 +51,15 @@ export function createServer(options: ServerOptions): FastifyInstance {
     forceCloseConnections: "idle",
     schemaController: { compilersFactory: NO_COMPILERS },
     ...options,
-    http: { headersTimeout: 10_000, maxHeaderSize: HEADER_BYTES_MAX, ...options.http },
+    // An HTTPS server has the same interface, so routes need no second type.
+    ...(tls === undefined
+      ? { http }
+      : ({ https: { ...http, ...tls.options, ...nodeCertificate(nodeTls), handshakeTimeout: 10_000 } } as object)),
   });
+  if (tls !== undefined) {
+    const stopWatching = tls.onChange(() => (app.server as unknown as HttpsServer).setSecureContext(tls.options));
+    app.addHook("onClose", async () => stopWatching());
+  }
   app.server.maxConnections = CONNECTIONS_MAX;
   app.removeAllContentTypeParsers();
   const routes: RegisteredRoute[] = [];
@@ -50,4 +68,17 @@ export function createServer(options: ServerOptions): FastifyInstance {
     for (const method of [methods].flat()) routes.push({ method, url, config });
   });
   return app;
+}
+
+function nodeCertificate(nodeTls: TlsSource | undefined): TlsOptions {
+  if (nodeTls === undefined) return {};
+  const contexts = new WeakMap<object, SecureContext>();
+  return {
+    SNICallback(name, select) {
+      if (name !== INTERNAL_SERVER_NAME) return select(null);
+      const { options } = nodeTls;
+      if (!contexts.has(options)) contexts.set(options, createSecureContext(options));
+      select(null, contexts.get(options));
+    },
+  };
 }

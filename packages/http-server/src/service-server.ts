@@ -6,7 +6,7 @@ import { discardRest, lingerBeforeClose } from "./linger.ts";
 import { createServer, HEADER_BYTES_MAX, KEEP_ALIVE_MS } from "./server.ts";
 
 /** Who may call a service. */
-export type ServiceAccess = Pick<GuardOptions, "access" | "authenticate">;
+export type ServiceAccess = Pick<GuardOptions, "access" | "security">;
 
 interface ServiceServerOptions extends ServiceAccess, Pick<GuardOptions, "rejectWrite"> {
   readonly bodyBytesMax: number;
@@ -32,6 +32,7 @@ export function createServiceServer(options: ServiceServerOptions): FastifyInsta
       const { pathname, search } = parseTarget(url);
       return options.routedPath(pathname) + search;
     },
+    security: options.security,
     routerOptions: {
       // Only the header size limits a name. `routedPath` may replace each character with an escape sequence.
       maxParamLength: 3 * HEADER_BYTES_MAX,

@@ -8,5 +8,6 @@ export * from "./history.ts";
 export * from "./process-control.ts";
 export * from "./reassignments.ts";
 export * from "./records.ts";
+export * from "./security.ts";
 export * from "./topics.ts";
 export * from "./transactions.ts";

@@ -21,10 +21,10 @@ export interface ConnectServerOptions extends ConnectRoutesOptions, ServiceAcces
 
 /** The server is not listening yet. */
 export function createConnectServer(options: ConnectServerOptions): FastifyInstance {
-  const { access, authenticate, onError, worker, levels } = options;
+  const { access, security, onError, worker, levels } = options;
   const app = createServiceServer({
     access,
-    authenticate,
+    security,
     bodyBytesMax: BODY_BYTES_MAX,
     contentType: "application/json",
     // Source offsets may contain integers of any length.

@@ -1,5 +1,5 @@
 /** The stateful services that a principal's requests share. Different principals share none of them. */
-import { type Principal, principalText } from "@vitrine/core";
+import { type Principal, principalKey } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/engine";
 import { Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
 import { CommittedTimes, Reassignments } from "@vitrine/operations";
@@ -47,7 +47,7 @@ export class PrincipalServices {
   }
 
   of(principal: Principal, nowMs = performance.now()): Services {
-    const key = principalText(principal);
+    const key = principalKey(principal);
     const services = this.#held.get(key)?.services ?? this.#create(principal);
     this.#held.delete(key);
     this.#evict(nowMs);

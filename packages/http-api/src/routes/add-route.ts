@@ -1,4 +1,5 @@
 /** Registers a route whose handler is typed by its own parameter schemas. */
+import type { RoutePermission } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyReply, FastifyRequest, FastifySchema, RouteShorthandOptions } from "fastify";
 import type { Static, TSchema } from "typebox";
 
@@ -6,6 +7,7 @@ type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 
 /** The route's OpenAPI description and its handler. */
 interface Route<Params extends TSchema, Query extends TSchema> extends FastifySchema {
+  readonly permission?: RoutePermission;
   readonly params?: Params;
   readonly querystring?: Query;
   /** Fastify's route options, such as hooks. */
@@ -20,7 +22,15 @@ export function addRoute<Params extends TSchema, Query extends TSchema>(
   app: FastifyInstance,
   method: Method,
   url: string,
-  { options, handler, ...schema }: Route<Params, Query>,
+  { permission, options, handler, ...schema }: Route<Params, Query>,
 ): void {
-  app.route<{ Params: Static<Params>; Querystring: Static<Query> }>({ ...options, method, url, schema, handler });
+  const config = { ...options?.config, ...(permission && { permission }) };
+  app.route<{ Params: Static<Params>; Querystring: Static<Query> }>({
+    ...options,
+    config,
+    method,
+    url,
+    schema,
+    handler,
+  });
 }

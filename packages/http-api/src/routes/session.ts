@@ -1,4 +1,5 @@
 /** Browser session routes: check process control access, issue a single-use ticket for another window, and sign out. */
+import { SessionReply } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { refuse, rejectRequest } from "@vitrine/operations";
@@ -10,9 +11,6 @@ const TICKET_MS = 30_000;
 const TicketReply = Type.Object({
   ticket: Type.String({ description: "single-use; open /?ticket=... within 30 s" }),
   expires_ms: Type.Integer(),
-});
-const SessionReply = Type.Object({
-  control: Type.Boolean({ description: "whether the caller may control processes" }),
 });
 
 export function sessionRoutes(app: FastifyInstance, context: HttpContext): void {

@@ -21,10 +21,10 @@ export interface RegistryServerOptions extends RegistryRoutesOptions, ServiceAcc
 
 /** The server is not listening yet. */
 export function createRegistryServer(options: RegistryServerOptions): FastifyInstance {
-  const { access, authenticate, isReadOnly = false, registry, clusterId } = options;
+  const { access, security, isReadOnly = false, registry, clusterId } = options;
   const app = createServiceServer({
     access,
-    authenticate,
+    security,
     rejectWrite: isReadOnly ? rejectWrite : undefined,
     bodyBytesMax: BODY_BYTES_MAX,
     // Older clients reject a response whose type is plain application/json.
