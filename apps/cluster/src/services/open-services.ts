@@ -6,6 +6,7 @@ import { readWorkerProperties } from "../connect/worker-properties.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { portSentence } from "../layout/ports.ts";
 import { acceptedHosts, type HttpAccessOptions } from "../up/up-options.ts";
+import type { ServiceStart } from "./service-messages.ts";
 import { ServicePort } from "./service-port.ts";
 import type { ServicePlan } from "./service-process.ts";
 
@@ -49,7 +50,7 @@ const SERVICES: readonly Service[] = [
 /** Where each service is; null: its port could not be had. */
 export type ServiceAddresses = Readonly<Partial<Record<ServiceName, string | null>>>;
 
-export interface ServicesRequest {
+export interface ServicesRequest extends Pick<ServiceStart, "security" | "secret" | "apiUrls"> {
   /** Of the gateway, as it was asked for; 0: the services take any free ones too. */
   readonly port: number;
   readonly host: string;
@@ -84,6 +85,9 @@ export async function openServices(request: ServicesRequest): Promise<OpenServic
     commandConfig,
     readOnly,
     connectConfig,
+    ...(request.security && { security: request.security }),
+    ...(request.secret !== undefined && { secret: request.secret }),
+    ...(request.apiUrls && { apiUrls: request.apiUrls }),
     access: { allowedHosts: acceptedHosts({ host, httpAccess }), allowedOrigins: httpAccess.allowedOrigins },
   };
   const ports = new Map<Service, ServicePort>();

@@ -17,6 +17,12 @@ export interface ServiceStart {
   /** The port that the service has; with the name of the machine it is known by that to others. */
   readonly port: number;
   readonly access: AccessOptions;
+  /** The nodes' security settings, with the `gateway` certificate. Absent if nothing is secured. */
+  readonly security?: Readonly<Record<string, string>>;
+  /** The cluster secret. Present with `security`. */
+  readonly secret?: string;
+  /** HTTP addresses of the gateway, then of the brokers. Present with `security`. */
+  readonly apiUrls?: readonly string[];
 }
 
 export type ToService =

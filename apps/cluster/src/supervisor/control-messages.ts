@@ -33,6 +33,8 @@ export interface GatewayStart {
   readonly token: string | null;
   readonly ticket: string | null;
   readonly insecure: boolean;
+  /** The nodes' security settings, with the `gateway` certificate. Absent if nothing is secured. */
+  readonly security?: Readonly<Record<string, string>>;
   /** The cluster's data is deleted on exit. */
   readonly ephemeral: boolean;
   /** State to restore after a reset. */
