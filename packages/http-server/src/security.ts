@@ -52,6 +52,8 @@ export type RequiredOperation =
 export type RoutePermission = "public" | readonly RequiredOperation[] | { readonly checkedBy: string };
 
 export const ADMINISTRATOR_ONLY: RoutePermission = [{ operation: "ALTER", on: "CLUSTER" }];
+/** Like `ADMINISTRATOR_ONLY`, but the start-up token is accepted too. The guard compares it by identity. */
+export const PROCESS_CONTROL: RoutePermission = [{ operation: "ALTER", on: "CLUSTER" }];
 
 /** Every caller of a server without security. */
 export const UNSECURED: Identity = {
