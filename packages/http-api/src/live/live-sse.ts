@@ -75,6 +75,7 @@ export function registerLiveRoutes(app: FastifyInstance, context: HttpContext, p
       hide,
       tags: ["cluster"],
       operationId: "live",
+      permission: { checkedBy: "each view has its own permission, and includes only what the caller may DESCRIBE" },
       summary: "Live views, as SSE or one snapshot",
       querystring: LiveQuery,
       response: replies(
@@ -88,6 +89,7 @@ export function registerLiveRoutes(app: FastifyInstance, context: HttpContext, p
       hide,
       tags: ["cluster"],
       operationId: "clusterEvents",
+      permission: { checkedBy: "includes only the events of resources that the caller may DESCRIBE" },
       summary: "Cluster events, as SSE, NDJSON or a list",
       description:
         "As text/event-stream, this is the `events` view: first a snap, whose id is the cursor to resume " +

@@ -65,6 +65,7 @@ export function serveWebSocket(app: FastifyInstance, context: HttpContext, optio
     app.route({
       method: "GET",
       url,
+      config: { permission: { checkedBy: "each frame has its own permission" } },
       // Parameters in a socket's address are its client's own.
       schema: { hide: true, querystring: { type: "object", additionalProperties: true } },
       preHandler(request, reply, done) {

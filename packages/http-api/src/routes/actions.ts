@@ -22,6 +22,7 @@ export function actionRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/actions", {
     tags: ["cluster"],
     operationId: "listActions",
+    permission: { checkedBy: "includes only the changes to resources that the caller may DESCRIBE" },
     summary: "Read the audit log, newest first, with values before and after each change",
     description:
       "The last 1,000 changes requested over HTTP, in the console or through Kafka admin requests. They are " +

@@ -2,12 +2,13 @@
 import type { RoutePermission } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyReply, FastifyRequest, FastifySchema, RouteShorthandOptions } from "fastify";
 import type { Static, TSchema } from "typebox";
+import { permissionText } from "../access/permissions.ts";
 
 type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 
 /** The route's OpenAPI description and its handler. */
 interface Route<Params extends TSchema, Query extends TSchema> extends FastifySchema {
-  readonly permission?: RoutePermission;
+  readonly permission: RoutePermission;
   readonly params?: Params;
   readonly querystring?: Query;
   /** Fastify's route options, such as hooks. */
@@ -24,13 +25,15 @@ export function addRoute<Params extends TSchema, Query extends TSchema>(
   url: string,
   { permission, options, handler, ...schema }: Route<Params, Query>,
 ): void {
-  const config = { ...options?.config, ...(permission && { permission }) };
+  const config = { ...options?.config, permission };
+  const needs = `Permission on a secured cluster: ${permissionText(permission)}.`;
+  const description = schema.description === undefined ? needs : `${schema.description}\n\n${needs}`;
   app.route<{ Params: Static<Params>; Querystring: Static<Query> }>({
     ...options,
     config,
     method,
     url,
-    schema,
+    schema: { ...schema, description },
     handler,
   });
 }

@@ -6,6 +6,7 @@ import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/engine";
 import { rejectAs } from "@vitrine/operations";
 import Type from "typebox";
+import { VISIBLE_TOPICS } from "../access/permissions.ts";
 import type { RequestContext } from "../options.ts";
 import { AtQuery, clusterAt, contextAt, contextOf } from "../past/cluster-at.ts";
 import { querySchema } from "../http/query.ts";
@@ -22,6 +23,7 @@ export function brokerRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/brokers", {
     tags: ["cluster"],
     operationId: "listBrokers",
+    permission: VISIBLE_TOPICS,
     summary: "List brokers with state, epoch, leader count and, if this server manages it, the process",
     querystring: PageQuery,
     response: replies({ 200: BrokerList }, [410, 422, 503]),
@@ -34,6 +36,7 @@ export function brokerRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/brokers/:id", {
     tags: ["cluster"],
     operationId: "describeBroker",
+    permission: VISIBLE_TOPICS,
     summary: "Describe a broker",
     params: NodeParams,
     querystring: MomentQuery,
@@ -54,6 +57,7 @@ export function brokerRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/cluster", {
     tags: ["cluster"],
     operationId: "describeCluster",
+    permission: VISIBLE_TOPICS,
     summary: "Describe the cluster",
     querystring: MomentQuery,
     response: replies({ 200: ClusterReply }, [410, 422, 503]),
@@ -68,6 +72,7 @@ export function brokerRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/metadata", {
     tags: ["cluster"],
     operationId: "metadata",
+    permission: VISIBLE_TOPICS,
     summary: "Get routing metadata: partition leaders and broker addresses",
     response: replies({ 200: Type.Object({}, { additionalProperties: true }) }, []),
     handler: (request, reply) => reply.header("cache-control", "no-store").send(metadata(request.engine)),

@@ -6,6 +6,7 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { type ChartRow, CLUSTER_SERIES, GROUP_SERIES, MINUTE_MS, TOPIC_SERIES } from "@vitrine/live";
 import { rejectRequest } from "@vitrine/operations";
+import { onCluster, onGroup, onTopic } from "../access/permissions.ts";
 import { negotiate } from "../http/negotiation.ts";
 import { DURATION, durationMs, querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
@@ -48,6 +49,7 @@ export function chartRoutes(app: FastifyInstance, prefix: string): void {
 
   addRoute(app, "GET", `${prefix}/cluster/metrics`, {
     ...schema("clusterMetrics", "cluster", "Get cluster rates, lag and health per minute for the last hour or day"),
+    permission: onCluster("DESCRIBE"),
     handler(request, reply) {
       const lastMs = lastOf(request.query);
       const fromMs = Date.now() - lastMs;
@@ -62,6 +64,7 @@ export function chartRoutes(app: FastifyInstance, prefix: string): void {
   });
   addRoute(app, "GET", `${prefix}/topics/:topic/metrics`, {
     ...schema("topicMetrics", "topics", "Get a topic's traffic per minute"),
+    permission: onTopic("DESCRIBE"),
     params: TopicParams,
     handler(request, reply) {
       const rows =
@@ -72,6 +75,7 @@ export function chartRoutes(app: FastifyInstance, prefix: string): void {
   });
   addRoute(app, "GET", `${prefix}/groups/:group/metrics`, {
     ...schema("groupMetrics", "groups", "Get a group's consumer lag per minute"),
+    permission: onGroup("DESCRIBE"),
     params: GroupParams,
     handler(request, reply) {
       const rows =

@@ -4,12 +4,13 @@ import { readFile } from "node:fs/promises";
 import type { FastifyInstance } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import { refuse } from "@vitrine/operations";
+import { PUBLIC } from "../access/permissions.ts";
 import { isNotModified } from "../http/etag.ts";
 
 /** Serves the built file; it is read once, for a process outlives no build of its own. */
 export function clientFileRoute(app: FastifyInstance, path: string): void {
   let file: { readonly bytes: Buffer; readonly etag: string } | null = null;
-  app.get("/client.js", { schema: { hide: true } }, async (request, reply) => {
+  app.get("/client.js", { config: PUBLIC, schema: { hide: true } }, async (request, reply) => {
     if (file === null) {
       const bytes = await readFile(path).catch(() => refuse(notBuilt()));
       file = { bytes, etag: `"${createHash("sha256").update(bytes).digest("base64url").slice(0, 16)}"` };

@@ -3,6 +3,7 @@ import { ClusterReply, LabelClusterBody, httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import { refuse } from "@vitrine/operations";
 import { refuseWhereAttached } from "../access/attached.ts";
+import { onCluster } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { addRoute } from "./add-route.ts";
@@ -23,6 +24,7 @@ export function clusterLabelRoutes(app: FastifyInstance, context: HttpContext): 
   addRoute(app, "PATCH", "/cluster", {
     tags: ["cluster"],
     operationId: "labelCluster",
+    permission: onCluster("ALTER_CONFIGS"),
     summary: "Set the cluster's display name and colour for all users; null clears a value",
     description: "Stored as the cluster-wide broker settings `vitrine.cluster.name` and `vitrine.cluster.colour`.",
     body: bodies({ "application/json": LabelClusterBody }),

@@ -23,6 +23,7 @@ export function clusterListRoutes(app: FastifyInstance, context: HttpContext, op
   addRoute(app, "GET", "/clusters", {
     tags: ["cluster"],
     operationId: "listClusters",
+    permission: { checkedBy: "shows only names, states and broker counts" },
     summary: "List the clusters on this server, each under its own path; the first is at the root",
     querystring: ClustersQuery,
     response: replies({ 200: ServedClusterList }, [422]),
@@ -30,7 +31,10 @@ export function clusterListRoutes(app: FastifyInstance, context: HttpContext, op
   });
   app.get(
     "/clusters/*",
-    { schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) } },
+    {
+      config: { permission: { checkedBy: "always responds with 404" } },
+      schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
+    },
     (request) =>
       rejectRequest({
         status: 404,

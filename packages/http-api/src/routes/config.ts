@@ -8,6 +8,7 @@ import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { Admin, findTopic } from "@vitrine/kafka-client";
 import { alterTopicConfig, configEntries, rejectRequest, withSideEffects, wouldDelete } from "@vitrine/operations";
+import { onCluster, onTopic } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import type { HttpContext } from "../options.ts";
@@ -34,6 +35,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "GET", "/topics/:topic/config", {
     tags: ["topics"],
     operationId: "describeTopicConfig",
+    permission: onTopic("DESCRIBE", "DESCRIBE_CONFIGS"),
     summary: "List a topic's settings with value, source and description",
     params: TopicParams,
     querystring: TopicConfigQuery,
@@ -50,6 +52,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "GET", "/brokers/:id/config", {
     tags: ["cluster"],
     operationId: "describeBrokerConfig",
+    permission: onCluster("DESCRIBE_CONFIGS"),
     summary: "List a broker's settings with value, source and description",
     params: NodeParams,
     querystring: ConfigQuery,
@@ -63,6 +66,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "PATCH", "/topics/:topic/config", {
     tags: ["topics"],
     operationId: "alterTopicConfig",
+    permission: onTopic("ALTER_CONFIGS", "DESCRIBE"),
     summary: "Change settings; null restores a setting's default",
     description: "Send the ETag from GET .../config as If-Match to apply only if the topic's overrides are unchanged.",
     params: TopicParams,

@@ -7,10 +7,12 @@ import { readFile, stat } from "node:fs/promises";
 import { extname, join } from "node:path";
 import { pipeline } from "node:stream";
 import { createGzip } from "node:zlib";
+import { SIGNED_OUT } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import Type from "typebox";
+import { PUBLIC } from "../access/permissions.ts";
 import { sendProblem, type RouteTable } from "../errors/error-reply.ts";
 import { isNotModified } from "../http/etag.ts";
 import type { RouteOptions, HttpContext } from "../options.ts";
@@ -56,7 +58,7 @@ export function consoleRoutes(
   const { consoleDir } = options;
   app.get<{ Querystring: { ticket?: string } }>(
     "/",
-    { schema: { hide: true, querystring: RootQuery } },
+    { config: PUBLIC, schema: { hide: true, querystring: RootQuery } },
     async (request, reply) => {
       const { ticket } = request.query;
       if (ticket !== undefined) {
@@ -68,6 +70,8 @@ export function consoleRoutes(
       }
       reply.header("vary", "Accept, Origin");
       if (consoleDir !== undefined && wantsHtml(request)) return sendShell(reply, consoleDir);
+      // Only the console's page is public: the index names the cluster and the version.
+      if (request.identity === SIGNED_OUT) return sendProblem(reply, credentialsRequired());
       return reply.header("cache-control", "no-store").send(indexDocument(request.context));
     },
   );
@@ -76,11 +80,12 @@ export function consoleRoutes(
     app.get(
       path,
       {
+        config: PUBLIC,
         schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
       },
       (_request, reply) => sendShell(reply, consoleDir),
     );
-  app.get<{ Params: { "*": string } }>("/assets/*", { schema: { hide: true } }, (request, reply) =>
+  app.get<{ Params: { "*": string } }>("/assets/*", { config: PUBLIC, schema: { hide: true } }, (request, reply) =>
     sendFile(
       request,
       reply,
@@ -88,9 +93,19 @@ export function consoleRoutes(
       table,
     ),
   );
-  app.get<{ Params: { file: string } }>("/:file", { schema: { hide: true } }, (request, reply) =>
+  app.get<{ Params: { file: string } }>("/:file", { config: PUBLIC, schema: { hide: true } }, (request, reply) =>
     sendFile(request, reply, { dir: consoleDir, name: request.params.file, cache: "no-cache" }, table),
   );
+}
+
+function credentialsRequired(): Problem {
+  return httpProblem({
+    status: 401,
+    slug: "unauthenticated",
+    title: "Authentication required",
+    detail: "the API index requires valid credentials",
+    hint: "send a user name and password (curl -u USER:PASSWORD) or a token, or open this address in a browser",
+  });
 }
 
 function wantsHtml(request: FastifyRequest): boolean {

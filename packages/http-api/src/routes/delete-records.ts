@@ -4,6 +4,7 @@ import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { fail, findTopic, LATEST, noPartition } from "@vitrine/kafka-client";
 import { deleteRecords } from "@vitrine/operations";
+import { onTopic } from "../access/permissions.ts";
 import { addRoute } from "./add-route.ts";
 import { PartitionParams, TopicParams, replies } from "./schemas.ts";
 
@@ -19,6 +20,7 @@ export function deleteRecordsRoutes(app: FastifyInstance): void {
   addRoute(app, "DELETE", "/topics/:topic/partitions/:partition/records", {
     tags: ["records"],
     operationId: "deleteRecords",
+    permission: onTopic("DELETE"),
     summary: "Delete the records below an offset",
     params: PartitionParams,
     querystring: BeforeQuery,
@@ -37,6 +39,7 @@ export function deleteRecordsRoutes(app: FastifyInstance): void {
   addRoute(app, "DELETE", "/topics/:topic/records", {
     tags: ["records"],
     operationId: "emptyTopic",
+    permission: onTopic("DELETE"),
     summary: "Delete all records of a topic; the topic remains and offsets are not reset",
     params: TopicParams,
     response: replies({ 200: EmptyTopicReply }, [404, 422, 503, 504]),

@@ -6,13 +6,14 @@ import { problemSlug } from "@vitrine/api";
 import { ERRORS } from "@vitrine/core";
 import { rejectRequest } from "@vitrine/operations";
 import Type from "typebox";
+import { PUBLIC } from "../access/permissions.ts";
 import { apiPage } from "../docs/api-page.ts";
 import { QUERY_CHARS_MAX } from "../docs/html.ts";
 import type { Manual } from "../docs/manual.ts";
 import { openApiText } from "../docs/openapi.ts";
 import type { RouteOptions } from "../options.ts";
 
-const hidden = { schema: { hide: true } };
+const hidden = { config: PUBLIC, schema: { hide: true } };
 const IMAGE = /^[\w-]+\.(png|jpg|svg|webp)$/;
 const IMAGE_TYPES = new Map(
   Object.entries({
@@ -42,7 +43,7 @@ export function documentRoutes(app: FastifyInstance, options: RouteOptions): voi
 
   app.get<{ Params: { slug: string } }>(
     "/problems/:slug",
-    { schema: { hide: true, params: Type.Object({ slug: Type.String({ maxLength: 100 }) }) } },
+    { config: PUBLIC, schema: { hide: true, params: Type.Object({ slug: Type.String({ maxLength: 100 }) }) } },
     (request) => {
       const { slug } = request.params;
       const error = ERRORS.find((row) => problemSlug(row.name) === slug);
@@ -70,14 +71,18 @@ function manualRoutes(app: FastifyInstance, docsDir: string): void {
     reply.type("text/html; charset=utf-8").header("cache-control", "no-cache").send(html);
 
   const querystring = Type.Object({ q: Type.Optional(Type.String({ maxLength: QUERY_CHARS_MAX })) });
-  app.get<{ Querystring: { q?: string } }>("/docs", { schema: { hide: true, querystring } }, async (request, reply) => {
-    const query = request.query.q?.trim() ?? "";
-    const site = await manual();
-    return sendPage(reply, await (query === "" ? site.home() : site.search(query)));
-  });
+  app.get<{ Querystring: { q?: string } }>(
+    "/docs",
+    { config: PUBLIC, schema: { hide: true, querystring } },
+    async (request, reply) => {
+      const query = request.query.q?.trim() ?? "";
+      const site = await manual();
+      return sendPage(reply, await (query === "" ? site.home() : site.search(query)));
+    },
+  );
   app.get<{ Params: { page: string } }>(
     "/docs/:page",
-    { schema: { hide: true, params: Type.Object({ page: Type.String({ maxLength: 100 }) }) } },
+    { config: PUBLIC, schema: { hide: true, params: Type.Object({ page: Type.String({ maxLength: 100 }) }) } },
     async (request, reply) => {
       const name = request.params.page.replace(/\.md$/, "");
       if (!IMAGE.test(name)) return sendPage(reply, (await (await manual()).page(name)) ?? noPage(name));

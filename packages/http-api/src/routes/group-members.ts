@@ -11,6 +11,7 @@ import {
 } from "@vitrine/api";
 import Type from "typebox";
 import type { Static } from "typebox";
+import { authorize, onGroup } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import { findTopic } from "@vitrine/kafka-client";
 import { asOffsets, groupDetail } from "@vitrine/operations";
@@ -55,6 +56,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
   addRoute(app, "POST", "/groups/:group/members", {
     tags: ["groups"],
     operationId: "joinGroup",
+    permission: onGroup("READ"),
     summary: "Join a group; the response has the member's name and partitions",
     description:
       "This process acts as the member and sends heartbeats as long as the caller keeps polling. 202 means the " +
@@ -66,6 +68,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
     response: replies({ 200: MemberReply, 201: MemberReply, 202: MemberReply }, [400, 404, 409, 415, 422, 503]),
     async handler(request, reply) {
       const body = await readJson(request.raw, JoinGroupBody, { idleMs });
+      authorize(request.identity, "READ", "TOPIC", body.topics);
       for (const topic of body.topics) await findTopic(request.engine, topic);
       const { session, created } = request.services.sessions.join(request.params.group, body);
       const waitMs = request.query.wait === undefined ? JOIN_WAIT_MS : (durationMs(request.query.wait) ?? 0);
@@ -82,6 +85,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
   addRoute(app, "GET", "/groups/:group/members", {
     tags: ["groups"],
     operationId: "listMembers",
+    permission: onGroup("DESCRIBE"),
     summary: "List a group's members and their assignments",
     params: GroupParams,
     response: replies({ 200: Type.Object({ data: Type.Array(GroupMember), next: Type.Null() }) }, [404, 422, 503]),
@@ -94,6 +98,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
   addRoute(app, "GET", "/groups/:group/members/:member/records", {
     tags: ["groups"],
     operationId: "pollMember",
+    permission: onGroup("READ"),
     summary: "Poll for the next records of the member's partitions; also keeps the member alive",
     params: MemberParams,
     querystring: PollQuery,
@@ -132,6 +137,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
     addRoute(app, method, "/groups/:group/members/:member/commit", {
       tags: ["groups"],
       operationId: method === "POST" ? "commitMember" : "putMemberCommit",
+      permission: onGroup("READ"),
       summary: "Commit as the member: {} for all delivered records, or offsets by topic and partition",
       params: MemberParams,
       body: bodies({ "application/json": CommitOffsetsBody }),
@@ -150,6 +156,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
   addRoute(app, "DELETE", "/groups/:group/members/:member", {
     tags: ["groups"],
     operationId: "leaveGroup",
+    permission: onGroup("READ"),
     summary: "Leave the group; the member's partitions are reassigned immediately",
     params: MemberParams,
     response: replies({ 200: LeaveReply }, [404, 422, 502, 503]),

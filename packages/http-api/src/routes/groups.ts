@@ -16,6 +16,7 @@ import {
 import type { Engine } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
+import { onGroup } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import { type Admin, type Committed, fail, findTopic, type OffsetToCommit, unknownGroup } from "@vitrine/kafka-client";
 import {
@@ -70,6 +71,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "GET", "/groups", {
     tags: ["groups"],
     operationId: "listGroups",
+    permission: { checkedBy: "includes only the groups that the caller may DESCRIBE" },
     summary: "List consumer groups by id",
     querystring: ListGroupsQuery,
     response: replies({ 200: GroupList }, [422]),
@@ -91,6 +93,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "GET", "/groups/:group", {
     tags: ["groups"],
     operationId: "describeGroup",
+    permission: onGroup("DESCRIBE"),
     summary: "Describe a group: state, members, assignment, coordinator and total lag",
     params: GroupParams,
     response: replies({ 200: GroupDetail }, [404, 422, 503]),
@@ -105,6 +108,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "GET", "/groups/:group/lag", {
     tags: ["groups"],
     operationId: "groupLag",
+    permission: onGroup("DESCRIBE"),
     summary: "Get consumer lag per partition, in records and seconds",
     params: GroupParams,
     response: replies({ 200: GroupLagReply }, [404, 422, 503]),
@@ -115,6 +119,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "GET", "/groups/:group/offsets", {
     tags: ["groups"],
     operationId: "groupOffsets",
+    permission: onGroup("DESCRIBE"),
     summary: "Get committed offsets; `offsets` has the format that PUT accepts, and the ETag is for If-Match",
     params: GroupParams,
     querystring: OffsetsQuery,
@@ -142,6 +147,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "PUT", "/groups/:group/offsets", {
     tags: ["groups"],
     operationId: "commitOffsets",
+    permission: onGroup("READ"),
     summary: "Commit offsets for an empty group, or for partitions of a member hosted by this process",
     description:
       "As in Kafka, only its members can commit offsets for an active group. If a partition belongs to a member " +
@@ -162,6 +168,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "POST", "/groups/:group/offsets/reset", {
     tags: ["groups"],
     operationId: "resetOffsets",
+    permission: onGroup("READ"),
     summary: "Reset an empty group's offsets to earliest, latest, an offset or a time, or shift them",
     description: "dry_run=1 returns the plan and an ETag; with If-Match, the reset fails if the offsets changed.",
     params: GroupParams,
@@ -187,6 +194,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "DELETE", "/groups/:group/offsets", {
     tags: ["groups"],
     operationId: "deleteOffsets",
+    permission: onGroup("DELETE"),
     summary: "Delete committed offsets: partitions by topic, [] for a whole topic, or no body for all",
     params: GroupParams,
     headers: IfMatchHeaders,
@@ -203,6 +211,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "DELETE", "/groups/:group", {
     tags: ["groups"],
     operationId: "deleteGroup",
+    permission: onGroup("DELETE"),
     summary: "Delete an empty group and its offsets",
     params: GroupParams,
     querystring: DeleteQuery,

@@ -1,8 +1,9 @@
-/** Liveness, readiness and metrics endpoints. They require no token, are cheap, and are never cached. */
+/** Liveness, readiness and metrics endpoints. They are cheap and never cached. */
 import type { Engine } from "@vitrine/engine";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { isCatchingUp } from "../access/catching-up.ts";
+import { mayDescribeCluster, onCluster } from "../access/permissions.ts";
 import { visibleSeries } from "../metrics/metrics.ts";
 import type { HealthCheck, RouteOptions, HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
@@ -17,6 +18,7 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
   for (const path of ["/livez", "/healthy"])
     addRoute(app, "GET", path, {
       tags: ["health"],
+      permission: "public",
       summary: "Liveness check: this process's event loop is running",
       response: replies({ 200: Text }, []),
       handler: (_request, reply) =>
@@ -25,6 +27,7 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
   for (const path of ["/readyz", "/ready", "/status/ready"])
     addRoute(app, "GET", path, {
       tags: ["health"],
+      permission: "public",
       summary: "Readiness check: this process can serve requests",
       querystring: VerboseQuery,
       response: replies({ 200: Text, 503: Text }, [422]),
@@ -36,10 +39,12 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
         );
         const checks = [...known, ...own];
         const ready = checks.every((check) => check.ok);
-        const lines = checks.map((check) => `[${check.ok ? "+" : "-"}] ${check.name}: ${check.detail}\n`).join("");
+        const hasDetails = mayDescribeCluster(request.identity);
+        const textOf = ({ name, detail }: HealthCheck) => (hasDetails ? `${name}: ${detail}\n` : `${name}\n`);
+        const lines = checks.map((check) => `[${check.ok ? "+" : "-"}] ${textOf(check)}`).join("");
         const failing = checks
           .filter((check) => !check.ok)
-          .map((check) => `${check.name}: ${check.detail}\n`)
+          .map(textOf)
           .join("");
         return reply
           .code(ready ? 200 : 503)
@@ -56,6 +61,7 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
     });
   addRoute(app, "GET", "/metrics", {
     tags: ["health"],
+    permission: onCluster("DESCRIBE"),
     summary: "OpenMetrics",
     response: replies({ 200: Metrics }, []),
     handler: async (request, reply) =>

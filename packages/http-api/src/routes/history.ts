@@ -25,6 +25,7 @@ export function historyRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/cluster/history", {
     tags: ["cluster"],
     operationId: "clusterHistory",
+    permission: { checkedBy: "includes only the events that the caller may see in the live views" },
     summary: "List cluster history: points in time for ?at= and the changes at each",
     querystring: HistoryQuery,
     response: replies({ 200: HistoryReply }, [422]),

@@ -79,7 +79,8 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
 
 /** The index for programs, also at /v1. */
 export function v1Index(app: FastifyInstance): void {
-  app.get("", { schema: { hide: true } }, (request, reply) =>
+  const permission = { checkedBy: "shows only the cluster id, the version and links" };
+  app.get("", { config: { permission }, schema: { hide: true } }, (request, reply) =>
     reply.header("cache-control", "no-store").send(indexDocument(request.context)),
   );
 }

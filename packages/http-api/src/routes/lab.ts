@@ -11,16 +11,18 @@ import {
   labScenario,
   type LabScenarioName,
 } from "@vitrine/api";
+import { PROCESS_CONTROL } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { closest } from "@vitrine/core";
 import { type Lab, refuse, rejectRequest } from "@vitrine/operations";
+import { onCluster } from "../access/permissions.ts";
 import type { HttpContext, RequestContext, RouteOptions } from "../options.ts";
 import { querySchema } from "../http/query.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import { addRoute } from "./add-route.ts";
-import { preflightOf, topicDefaults } from "./process-control.ts";
+import { preflightOf, requireStartupToken, topicDefaults } from "./process-control.ts";
 import { InTypes, NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 
 const LabParams = Type.Object({ scenario: Type.String({ description: LAB_SCENARIO_NAMES.join(", ") }) });
@@ -50,6 +52,7 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
   addRoute(app, "GET", "/lab", {
     tags: ["lab"],
     operationId: "listScenarios",
+    permission: onCluster("DESCRIBE"),
     summary: "List the failure scenarios",
     response: replies({ 200: Scenarios }, [501]),
     handler(_request, reply) {
@@ -61,6 +64,7 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
   addRoute(app, "POST", "/lab/:scenario", {
     tags: ["lab"],
     operationId: "playScenario",
+    permission: PROCESS_CONTROL,
     summary: "Run a scenario and stream its progress; ?dry_run=1 reports what it would do",
     description:
       "Each line has a `lab` field: begins, step, counts or ends. Disconnecting stops the scenario. The cluster " +
@@ -73,7 +77,7 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
       const name = scenarioOf(request.params.scenario);
       const outlook = await outlookOf(request.context, theLab(), name, topicRates?.() ?? new Map());
       if (request.query.dry_run === true) return reply.header("cache-control", "no-store").send(outlook);
-      if (!context.guard.mayControl(request.headers)) refuse(context.guard.controlProblem());
+      requireStartupToken(request, context);
       // Asked again: something else may have begun meanwhile.
       const { hindrance } = theLab().prognosis(name, request.engine);
       if (hindrance !== null) refuse(cannot(name, hindrance));
@@ -85,11 +89,12 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
   addRoute(app, "DELETE", "/lab", {
     tags: ["lab"],
     operationId: "stopScenario",
+    permission: PROCESS_CONTROL,
     summary: "Stop the running scenario; its stream reports when the cluster has recovered",
     security: [{ token: [] }],
     response: replies({ 204: NO_CONTENT_SCHEMA }, [401, 501]),
     handler(request, reply) {
-      if (!context.guard.mayControl(request.headers)) refuse(context.guard.controlProblem());
+      requireStartupToken(request, context);
       theLab().stop();
       return reply.code(204).send();
     },

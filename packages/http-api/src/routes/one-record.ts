@@ -5,6 +5,7 @@ import { findTopic, startPositions, type LogRecord } from "@vitrine/kafka-client
 import type { FastifyInstance, FastifyReply } from "fastify";
 import Type from "typebox";
 import { refuse, rejectAs } from "@vitrine/operations";
+import { onTopic } from "../access/permissions.ts";
 import { isJson } from "../body/json-scanner.ts";
 import { attributesOut } from "../http/cloud-events.ts";
 import { isNotModified } from "../http/etag.ts";
@@ -34,6 +35,7 @@ export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
   addRoute(app, "GET", "/topics/:topic/partitions/:partition/records/:offset", {
     tags: ["records"],
     operationId: "readRecord",
+    permission: onTopic("READ"),
     summary: "Read one record",
     params: OffsetParams,
     querystring: OneQuery,
@@ -54,6 +56,7 @@ export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
   addRoute(app, "GET", "/topics/:topic/partitions/:partition/records/:offset/value", {
     tags: ["records"],
     operationId: "readRawValue",
+    permission: onTopic("READ"),
     summary: "Read one value with its original bytes and content type, plus any CloudEvents attributes (binary mode)",
     params: OffsetParams,
     response: replies(

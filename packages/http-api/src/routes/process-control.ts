@@ -1,7 +1,8 @@
 /**
  * Process actions: POST /brokers/{id}/{verb} and /controllers/{id}/{verb}. `?dry_run=1` returns the preflight report.
- * Requires the start-up token.
+ * Requires the start-up token, or an administrator on a secured cluster.
  */
+import { PROCESS_CONTROL } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { PROCESS_ACTIONS, ProcessReply, httpProblem, preflight } from "@vitrine/api";
 import type { PreflightNode, PreflightReport, PreflightTopic, ProcessRow, ProcessAction } from "@vitrine/api";
@@ -40,6 +41,7 @@ export function processControlRoutes(app: FastifyInstance, context: HttpContext)
     addRoute(app, "POST", `/${kind}s/:id/:verb`, {
       tags: ["process control"],
       operationId: `${kind}Verb`,
+      permission: PROCESS_CONTROL,
       summary: `Stop, kill, restart, freeze, unfreeze, isolate or rejoin a ${kind} process; ?dry_run=1 reports the effect`,
       security: [{ token: [] }],
       params: ActionParams,
@@ -86,13 +88,18 @@ async function act(
   const unsupported = row.unsupported[verb];
   if (unsupported !== undefined)
     refuse(refusal({ ok: false, reason: "unsupported", detail: unsupported }, kind, id, verb));
-  if (!context.guard.mayControl(request.headers)) refuse(context.guard.controlProblem());
+  requireStartupToken(request, context);
   const result = await control.run({ verb, kind, id });
   if (!result.ok) refuse(refusal(result, kind, id, verb));
   request.engine.noteAction("control-process", [
     { of: kind, name: String(id), field: "process", before: row.state, after: result.reply.process.state },
   ]);
   return reply.header("cache-control", "no-store").send(result.reply);
+}
+
+/** Where callers are not authenticated, the route's permission admits everyone, so only the token protects it. */
+export function requireStartupToken({ identity, headers }: FastifyRequest, { guard }: HttpContext): void {
+  if (identity.method === "none" && !guard.mayControl(headers)) refuse(guard.controlProblem());
 }
 
 function actionOf(word: string): ProcessAction {

@@ -4,6 +4,7 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ProduceReply, ReceiptLine, RecordEnvelope } from "@vitrine/api";
+import { onTopic } from "../access/permissions.ts";
 import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
 import { mediaType } from "../body/media-type.ts";
@@ -48,6 +49,7 @@ export function produceRoutes(app: FastifyInstance): void {
     addRoute(app, "POST", `${path}/values`, {
       tags: ["records"],
       operationId: `produceValues${suffix}`,
+      permission: onTopic("WRITE"),
       summary: "Produce bare values: the whole body, or each line, JSON item or CSV row of a stream",
       params,
       querystring: ValuesQuery,
@@ -66,6 +68,7 @@ export function produceRoutes(app: FastifyInstance): void {
     addRoute(app, "POST", `${path}/records`, {
       tags: ["records"],
       operationId: `produceRecords${suffix}`,
+      permission: onTopic("WRITE"),
       summary: 'Produce envelopes: one, an array, {"records": [...]}, one per NDJSON line, or CSV rows',
       params,
       querystring: WriteQuery,

@@ -10,6 +10,7 @@ import {
 } from "@vitrine/api";
 import Type from "typebox";
 import type { Static } from "typebox";
+import { onCluster } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import { fail, noPartition, findTopic } from "@vitrine/kafka-client";
 import { rejectAs } from "@vitrine/operations";
@@ -29,6 +30,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
   addRoute(app, "POST", "/reassignments", {
     tags: ["cluster"],
     operationId: "reassignPartitions",
+    permission: onCluster("ALTER"),
     summary: "Reassign partitions to other brokers, or change their replication factor",
     description:
       "With dry_run=1, the response is a plan: the moves, the bytes to copy, each broker's load before and " +
@@ -50,6 +52,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
   addRoute(app, "GET", "/reassignments", {
     tags: ["cluster"],
     operationId: "listReassignments",
+    permission: onCluster("DESCRIBE"),
     summary: "List reassignments in progress, with remaining bytes, rate and estimated time",
     response: replies({ 200: ReassignmentsUnderWay }, [503, 504]),
     handler: async (request, reply) =>
@@ -59,6 +62,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
   addRoute(app, "DELETE", "/reassignments", {
     tags: ["cluster"],
     operationId: "cancelReassignments",
+    permission: onCluster("ALTER"),
     summary: "Cancel reassignments; partitions keep their original replicas",
     querystring: ScopeQuery,
     response: replies({ 200: CancelledReassignments }, [404, 422, 503, 504]),
@@ -71,6 +75,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
   addRoute(app, "POST", "/elections", {
     tags: ["cluster"],
     operationId: "electPreferredLeaders",
+    permission: onCluster("ALTER"),
     summary: "Elect preferred leaders (the first replica of each partition)",
     querystring: ElectionQuery,
     response: replies({ 200: ElectionReply }, [404, 422, 503, 504]),

@@ -3,6 +3,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, ReadReply, strictObject } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
+import { onTopic } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import { earlierPositions, findTopic, refreshTopic } from "@vitrine/kafka-client";
 import { isNotModified } from "../http/etag.ts";
@@ -55,6 +56,7 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
     addRoute(app, "GET", `${path}/records`, {
       tags: ["records"],
       operationId: `readRecords${suffix}`,
+      permission: onTopic("READ"),
       summary: "Read records by offset, time, cursor or key; long poll with wait; tail as SSE, or NDJSON with follow=1",
       params,
       querystring: RecordsQuery,
@@ -67,6 +69,7 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
     addRoute(app, "GET", `${path}/values`, {
       tags: ["records"],
       operationId: `readValues${suffix}`,
+      permission: onTopic("READ"),
       summary: "Read bare values as lines, as NDJSON, or concatenated with raw=1",
       description:
         "As text/plain, every value ends with LF, including the last, so a file without a final newline that was " +
@@ -111,6 +114,7 @@ function cursorInBody(app: FastifyInstance, context: HttpContext, route: CursorR
   addRoute(app, "POST", `/topics/:topic/${route.path}/read`, {
     tags: ["records"],
     operationId: route.operationId,
+    permission: onTopic("READ"),
     summary: `Same as GET /topics/{topic}/${route.path}, for cursors that are too long for a URL`,
     params: TopicParams,
     querystring: querySchema(rest),

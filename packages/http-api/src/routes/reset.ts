@@ -1,4 +1,5 @@
 /** POST /reset: returns an ephemeral cluster to its initial state in milliseconds, without a restart. */
+import { ADMINISTRATOR_ONLY } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
 import { rejectRequest, resetCluster, withSideEffects } from "@vitrine/operations";
 import type { RouteOptions } from "../options.ts";
@@ -10,6 +11,7 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
   addRoute(app, "POST", "/reset", {
     tags: ["cluster"],
     operationId: "resetCluster",
+    permission: ADMINISTRATOR_ONLY,
     summary: "Delete all topics, records, groups, settings, quotas and user accounts",
     description:
       "Only for ephemeral clusters (`vitrine up --ephemeral`), on the gateway. State declared with " +

@@ -2,6 +2,7 @@
 import { DecodeBody, DecodeReply, EncodeBody, EncodeReply } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import { refuse } from "@vitrine/operations";
+import { onTopic } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
 import { encodingProblem, registryOf, writerOf } from "../schemas/write-with-schema.ts";
@@ -17,6 +18,7 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
   addRoute(app, "POST", "/topics/:topic/decode", {
     tags: ["records"],
     operationId: "decodeWithSchema",
+    permission: onTopic("READ"),
     summary: "Decode keys or values into JSON text that can be edited and encoded again",
     params: TopicParams,
     body: bodies({ "application/json": DecodeBody }),
@@ -33,6 +35,7 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
   addRoute(app, "POST", "/topics/:topic/encode", {
     tags: ["records"],
     operationId: "encodeWithSchema",
+    permission: onTopic("DESCRIBE"),
     summary: "Encode JSON text with a schema, for key_b64 or value_b64 of an envelope",
     params: TopicParams,
     body: bodies({ "application/json": EncodeBody }),

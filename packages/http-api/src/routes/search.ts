@@ -4,6 +4,7 @@ import { formatCursor, kafkaProblem, strictObject } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
+import { onTopic } from "../access/permissions.ts";
 import { problemText } from "../errors/error-reply.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { checkQuota } from "../access/quota.ts";
@@ -82,6 +83,7 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
   addRoute(app, "GET", "/topics/:topic/search", {
     tags: ["records"],
     operationId: "searchRecords",
+    permission: onTopic("READ"),
     summary: "Search a topic for records that match a filter, newest first",
     description:
       "Streams one record per line. Lines whose only field is `search` report progress: `state` is looking, done, " +
@@ -96,6 +98,7 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
   addRoute(app, "POST", "/topics/:topic/search", {
     tags: ["records"],
     operationId: "searchRecordsFrom",
+    permission: onTopic("READ"),
     summary: "Same as GET, for parameters that are too long for a URL",
     params: TopicParams,
     querystring: querySchema(inAddress),

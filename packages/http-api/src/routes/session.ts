@@ -1,5 +1,6 @@
 /** Browser session routes: check process control access, issue a single-use ticket for another window, and sign out. */
 import { SessionReply } from "@vitrine/api";
+import { PROCESS_CONTROL } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { refuse, rejectRequest } from "@vitrine/operations";
@@ -18,6 +19,7 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
   addRoute(app, "POST", "/tickets", {
     tags: ["process control"],
     operationId: "createTicket",
+    permission: PROCESS_CONTROL,
     summary: "Create a single-use ticket for a browser session",
     security: [{ token: [] }],
     response: replies({ 201: TicketReply }, [401, 501]),
@@ -38,6 +40,7 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
   addRoute(app, "GET", "/session", {
     tags: ["process control"],
     operationId: "session",
+    permission: "public",
     summary: "Check whether the caller may control processes",
     response: replies({ 200: SessionReply }, []),
     handler: (request, reply) =>
@@ -48,6 +51,7 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
   addRoute(app, "DELETE", "/session", {
     tags: ["process control"],
     operationId: "logout",
+    permission: "public",
     summary: "End the browser session",
     response: replies({ 204: Type.Null() }, []),
     options: { config: { allowedWhenReadOnly: true } },

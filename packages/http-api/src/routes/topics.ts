@@ -7,6 +7,7 @@ import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { Admin, checkName, findTopic, unknownTopic } from "@vitrine/kafka-client";
 import { leaderEpochs, logBounds, putTopic, rejectAs, withSideEffects } from "@vitrine/operations";
+import { authorize, authorizeOnTopicOrCluster, onTopic, VISIBLE_TOPICS } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
@@ -49,6 +50,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "PUT", "/topics/:topic", {
     tags: ["topics"],
     operationId: "createTopic",
+    permission: { checkedBy: "needs CREATE on the topic or the cluster, and DESCRIBE on the topic" },
     summary: "Create a topic, or verify that the existing topic matches",
     params: TopicParams,
     querystring: ChangeQuery,
@@ -59,6 +61,8 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     ),
     async handler(request, reply) {
       const name = request.params.topic;
+      authorizeOnTopicOrCluster(request.identity, "CREATE", name);
+      authorize(request.identity, "DESCRIBE", "TOPIC", [name]);
       checkName(name);
       const body = await readJson(request.raw, CreateTopicBody, { idleMs, empty: {} });
       if (body.assignments !== undefined && (body.partitions !== undefined || body.replication !== undefined))
@@ -77,6 +81,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "GET", "/topics", {
     tags: ["topics"],
     operationId: "listTopics",
+    permission: VISIBLE_TOPICS,
     summary: "List topics by name",
     querystring: ListTopicsQuery,
     response: replies({ 200: TopicList }, [410, 422, 503]),
@@ -92,6 +97,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "GET", "/topics/:topic", {
     tags: ["topics"],
     operationId: "describeTopic",
+    permission: onTopic("DESCRIBE"),
     summary: "Describe a topic: partitions, leaders, in-sync replicas, epochs, offsets and configuration",
     params: TopicParams,
     querystring: MomentQuery,
@@ -106,6 +112,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "GET", "/topics/:topic/epochs", {
     tags: ["topics"],
     operationId: "listLeaderEpochs",
+    permission: onTopic("DESCRIBE"),
     summary: "List each partition's leader epochs and their start offsets",
     params: TopicParams,
     querystring: EpochsQuery,
@@ -123,6 +130,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "PATCH", "/topics/:topic", {
     tags: ["topics"],
     operationId: "growTopic",
+    permission: onTopic("ALTER"),
     summary: "Add partitions; the count can only increase, and keys may then map to different partitions",
     params: TopicParams,
     querystring: ChangeQuery,
@@ -143,6 +151,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "DELETE", "/topics/:topic", {
     tags: ["topics"],
     operationId: "deleteTopic",
+    permission: { checkedBy: "needs DELETE on the topic or the cluster" },
     summary: "Delete a topic with all its records",
     params: TopicParams,
     querystring: DeleteQuery,
@@ -150,6 +159,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     async handler(request, reply) {
       const { engine } = request;
       const name = request.params.topic;
+      authorizeOnTopicOrCluster(request.identity, "DELETE", name);
       checkName(name);
       if (isInternalTopic(name))
         rejectAs("TOPIC_AUTHORIZATION_FAILED", `${name} is an internal topic and cannot be deleted`, { topic: name });

@@ -6,6 +6,7 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable, noPartition, findTopic } from "@vitrine/kafka-client";
 import { refuse, rejectRequest } from "@vitrine/operations";
+import { onTopic } from "../access/permissions.ts";
 import { HOP, passToBroker } from "../groups/member-forward.ts";
 import type { RouteOptions, RequestContext } from "../options.ts";
 import { credentialsOf } from "../http/pass-on.ts";
@@ -44,6 +45,7 @@ export function traceRoutes(app: FastifyInstance, { followRecords: follower }: R
   addRoute(app, "GET", "/topics/:topic/partitions/:partition/trace", {
     tags: ["records"],
     operationId: "traceRecord",
+    permission: onTopic("READ"),
     summary: "Trace the next record: log append, each replica's disk, the response, consumer fetches and group commits",
     description:
       "Streams one line per stage; `ms` is measured from when the leader received the complete request. The first " +

@@ -23,6 +23,10 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
   addRoute(app, "POST", "/transactions::run", {
     tags: ["transactions"],
     operationId: "runTransaction",
+    permission: {
+      checkedBy:
+        "needs WRITE on each topic and on the transactional id prefix vitrine-http-USER:, and READ on each group and its topics",
+    },
     summary: "Atomically produce records to several topics and commit group offsets",
     description:
       'The body is {"records":[{"topic":"orders","key":"7","value":{...}}],' +

@@ -22,6 +22,7 @@ import {
   transactionOf,
   withPositions,
 } from "@vitrine/operations";
+import { onCluster, onTopic, onTransaction } from "../access/permissions.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
@@ -53,6 +54,7 @@ export function transactionRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/transactions", {
     tags: ["transactions"],
     operationId: "listTransactions",
+    permission: { checkedBy: "includes only the transactional ids that the caller may DESCRIBE" },
     summary: "List transactional ids with their last transaction",
     querystring: ListTransactionsQuery,
     response: replies({ 200: TransactionList }, [422]),
@@ -78,6 +80,7 @@ export function transactionRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/transactions/:transaction", {
     tags: ["transactions"],
     operationId: "describeTransaction",
+    permission: onTransaction("DESCRIBE"),
     summary: "Describe a transaction: state, producer, and per partition its first offset and the offsets it blocks",
     params: TransactionParams,
     response: replies({ 200: Transaction }, [404, 422, 503]),
@@ -92,6 +95,7 @@ export function transactionRoutes(app: FastifyInstance): void {
   addRoute(app, "POST", "/transactions/:transaction/abort", {
     tags: ["transactions"],
     operationId: "abortTransaction",
+    permission: onTransaction("WRITE"),
     summary: "Abort a transactional id's open transaction and fence its producer",
     description:
       "Initializes a new producer with the id, like Kafka's fenceProducers: an open transaction is aborted, and " +
@@ -113,6 +117,7 @@ export function transactionRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/topics/:topic/partitions/:partition/producers", {
     tags: ["transactions"],
     operationId: "listProducers",
+    permission: onTopic("READ"),
     summary: "List a partition's active producers and their open transactions",
     params: PartitionParams,
     querystring: ListQuery,
@@ -129,6 +134,7 @@ export function transactionRoutes(app: FastifyInstance): void {
   addRoute(app, "POST", "/topics/:topic/partitions/:partition/producers/:producer/abort", {
     tags: ["transactions"],
     operationId: "abortHangingTransaction",
+    permission: [...onCluster("ALTER"), ...onTopic("READ")],
     summary: "Abort a hanging transaction, one that is open in a partition but unknown to every coordinator",
     description:
       "Writes the marker that the coordinator would have written. Returns 409 if a coordinator knows the " +

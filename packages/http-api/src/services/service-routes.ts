@@ -20,7 +20,7 @@ export function serviceRoutes(app: FastifyInstance, addresses: () => ServiceAddr
     method: ["GET", "POST", "PUT", "PATCH", "DELETE"],
     url: "/services/:name/*",
     // The service rejects writes itself.
-    config: { allowedWhenReadOnly: true },
+    config: { allowedWhenReadOnly: true, permission: { checkedBy: "the service authorizes the request" } },
     schema: { hide: true, querystring: Type.Object({}, { additionalProperties: true }) },
     handler(request, reply) {
       const { name } = request.params;

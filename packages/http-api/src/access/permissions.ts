@@ -1,0 +1,59 @@
+/** The permissions that routes declare, and the checks for resources that a request names outside its path. */
+import { type AclOperation, type AclResourceType, CLUSTER_RESOURCE } from "@vitrine/core";
+import { denialOf, type Identity, type RequiredOperation, type RoutePermission } from "@vitrine/http-server";
+import { refuse } from "@vitrine/operations";
+
+/** The operations on the topic that the path names. */
+export function onTopic(...operations: AclOperation[]): RequiredOperation[] {
+  return operations.map((operation) => ({ operation, on: "TOPIC", param: "topic" }));
+}
+
+export function onGroup(operation: AclOperation): RequiredOperation[] {
+  return [{ operation, on: "GROUP", param: "group" }];
+}
+
+export function onTransaction(operation: AclOperation): RequiredOperation[] {
+  return [{ operation, on: "TRANSACTIONAL_ID", param: "transaction" }];
+}
+
+export function onCluster(operation: AclOperation): RequiredOperation[] {
+  return [{ operation, on: "CLUSTER" }];
+}
+
+/** Like Kafka's Metadata request. */
+export const VISIBLE_TOPICS: RoutePermission = { checkedBy: "includes only the topics that the caller may DESCRIBE" };
+
+/** Route options for health checks and static files. */
+export const PUBLIC = { permission: "public" } as const;
+
+/** Rejects the request with 403 unless the operation is allowed on all of the named resources. */
+export function authorize(
+  identity: Identity,
+  operation: AclOperation,
+  type: AclResourceType,
+  names: Iterable<string>,
+): void {
+  for (const name of names) {
+    const problem = denialOf(identity, operation, type, name);
+    if (problem !== null) refuse(problem);
+  }
+}
+
+/** As in Kafka, CREATE and DELETE on the cluster apply to every topic. */
+export function authorizeOnTopicOrCluster(identity: Identity, operation: "CREATE" | "DELETE", topic: string): void {
+  if (!identity.permissions.allows(operation, "CLUSTER", CLUSTER_RESOURCE))
+    authorize(identity, operation, "TOPIC", [topic]);
+}
+
+export function mayDescribeCluster({ permissions }: Identity): boolean {
+  return permissions.allows("DESCRIBE", "CLUSTER", CLUSTER_RESOURCE);
+}
+
+/** For the API description. */
+export function permissionText(permission: RoutePermission): string {
+  if (permission === "public") return "none; no credentials are needed";
+  if ("checkedBy" in permission) return `any authenticated caller; ${permission.checkedBy}`;
+  return permission
+    .map(({ operation, on }) => `${operation} on the ${on.toLowerCase().replace("_", " ")}`)
+    .join(" and ");
+}
