@@ -37,16 +37,23 @@ export interface NodeConfig extends NodeListeners {
 /** Settings of a node that Kafka does not have. */
 const OWN_NAMES: ReadonlySet<string> = new Set([
   "cluster.id",
+  "vitrine.admin.file",
   "vitrine.cluster.secret.file",
   "vitrine.durability",
   "vitrine.ephemeral",
   "vitrine.http.allowed.hosts",
   "vitrine.http.allowed.origins",
+  "vitrine.http.authentication.enable",
   "vitrine.http.path.prefix",
   "vitrine.key.index.enable",
   "vitrine.log.file",
   "vitrine.log.level",
 ]);
+
+/** Settings without a definition of Kafka's. DescribeConfigs never returns them. */
+function isOwnName(name: string): boolean {
+  return OWN_NAMES.has(name) || name.startsWith("vitrine.oidc.");
+}
 
 export type ConfigResult =
   | { readonly ok: true; readonly config: NodeConfig }
@@ -79,7 +86,7 @@ export function parseNodeConfig(
   const built = build(spelled.ok ? spelled.properties : properties, source);
   if (!built.ok) return built;
   if (!spelled.ok) return refuse(`${source}: ${spelled.message}.`);
-  const unknown = spelled.unknown.filter((name) => !OWN_NAMES.has(name));
+  const unknown = spelled.unknown.filter((name) => !isOwnName(name));
   return { ok: true, config: { ...built.config, unknown } };
 }
 
@@ -96,7 +103,7 @@ export function environmentSettings(env: Readonly<Record<string, string | undefi
 /** The `VITRINE_SET_` variables that match no setting. Nodes log them too, but test runs never show a node's log. */
 export function unknownVariables(env: Readonly<Record<string, string | undefined>>): readonly string[] {
   const spelled = parseStaticProperties(environmentSettings(env));
-  const unknown = new Set(spelled.ok ? spelled.unknown.filter((name) => !OWN_NAMES.has(name)) : []);
+  const unknown = new Set(spelled.ok ? spelled.unknown.filter((name) => !isOwnName(name)) : []);
   return Object.keys(env).filter((variable) => unknown.has(settingOf(variable) ?? ""));
 }
 
@@ -108,7 +115,7 @@ export type SettingCheck =
 export function checkSetting(name: string, value: string): SettingCheck {
   const parsed = parseStaticProperties(new Map([[name, value]]));
   if (!parsed.ok) return parsed;
-  if (parsed.unknown.length > 0 && !OWN_NAMES.has(name)) return { ok: true, effect: "unknown" };
+  if (parsed.unknown.length > 0 && !isOwnName(name)) return { ok: true, effect: "unknown" };
   return { ok: true, effect: hasNoEffect(name) ? "none" : "applied" };
 }
 

@@ -17,6 +17,7 @@ import type { openSqliteLogStore } from "@vitrine/log-sqlite";
 import type { ProcessControl } from "@vitrine/operations";
 import type { NodeConfig } from "./config.ts";
 import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
+import type { NodeSecurity } from "./security/node-security.ts";
 
 type LogStore = Awaited<ReturnType<typeof openSqliteLogStore>>;
 
@@ -37,6 +38,9 @@ export interface EmbeddedGateway extends Pick<HttpApiOptions, "aroundReset"> {
 
 export interface HttpListenerParts {
   readonly config: NodeConfig;
+  /** The cluster secret. */
+  readonly secret: string;
+  readonly nodeSecurity: NodeSecurity;
   readonly broker: Broker;
   readonly engine: () => SharedEngine;
   readonly schemas: () => Promise<SchemaValues>;

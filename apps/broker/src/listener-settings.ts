@@ -5,9 +5,9 @@
 import { isIPv4, isIPv6 } from "node:net";
 import type { HostPort, NamedEndpoint } from "@vitrine/broker";
 import { DEFAULT_CLIENT_LISTENER, isReservedListener, PEER_LISTENER } from "@vitrine/core";
+import { ListenerSettingError, listOf, type Properties, protocolOf, readProtocolMap } from "./security/protocols.ts";
 
-/** An invalid listener setting. The message names the setting, the value and the fix. */
-export class ListenerSettingError extends Error {}
+export { ListenerSettingError };
 
 export interface ListenerSettings {
   /** Empty if `listeners` is not set. An empty host means every interface. */
@@ -22,10 +22,6 @@ export interface ListenerSettings {
   readonly usesOwnNamesOnly: boolean;
 }
 
-type Properties = ReadonlyMap<string, string>;
-
-const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
-const PROTOCOL_MAP = "listener.security.protocol.map";
 const ENDPOINT = /^([^\s:/]+):\/\/(?:\[([\w.:%]+)\]|([\w.:%-]*)):(\d{1,5})$/;
 const PORT_MAX = 65_535;
 
@@ -33,16 +29,13 @@ const PORT_MAX = 65_535;
 export function readListenerSettings(properties: Properties): ListenerSettings {
   const listeners = readEndpoints(properties, "listeners");
   const advertised = readEndpoints(properties, "advertised.listeners");
-  const protocols = readProtocolMap(properties);
+  readProtocolMap(properties);
   const endpoints = [...listeners, ...advertised];
   const usesOwnNamesOnly =
     endpoints.every(({ name }) => isOwnName(name)) &&
     (listeners.length === 0 || listeners.some(({ name }) => name === PEER_LISTENER));
   const controllerNames = usesOwnNamesOnly ? [] : listOf(properties, "controller.listener.names").map(upperCase);
-  for (const name of [...endpoints.map((endpoint) => endpoint.name), ...controllerNames]) {
-    const isPlaintextByDefault = isOwnName(name) || (protocols === null && controllerNames.includes(name));
-    checkProtocol(name, protocols, isPlaintextByDefault);
-  }
+  for (const name of [...endpoints.map((endpoint) => endpoint.name), ...controllerNames]) protocolOf(properties, name);
   if (usesOwnNamesOnly) return { listeners, advertised, controllerNames, interBrokerName: null, usesOwnNamesOnly };
 
   checkPorts(listeners);
@@ -100,37 +93,6 @@ function readEndpoints(properties: Properties, setting: string): NamedEndpoint[]
   return endpoints;
 }
 
-/** null if the setting is absent. */
-function readProtocolMap(properties: Properties): Map<string, string> | null {
-  const items = listOf(properties, PROTOCOL_MAP);
-  if (items.length === 0) return null;
-  const protocols = new Map<string, string>();
-  for (const item of items) {
-    const [name = "", protocol = "", ...rest] = item.split(":").map((part) => upperCase(part.trim()));
-    if (name === "" || rest.length > 0 || !PROTOCOLS.includes(protocol)) {
-      throw new ListenerSettingError(
-        `${PROTOCOL_MAP} has the invalid entry ${item}; use NAME:PROTOCOL with one of ${PROTOCOLS.join(", ")}`,
-      );
-    }
-    protocols.set(name, protocol);
-  }
-  return protocols;
-}
-
-function checkProtocol(name: string, protocols: Properties | null, isPlaintextByDefault: boolean): void {
-  const mapped = protocols === null ? PROTOCOLS.find((protocol) => protocol === name) : protocols.get(name);
-  const protocol = mapped ?? (isPlaintextByDefault ? "PLAINTEXT" : null);
-  if (protocol === null)
-    throw new ListenerSettingError(
-      `listener ${name} has no security protocol; add ${name}:PLAINTEXT to ${PROTOCOL_MAP}`,
-    );
-  if (protocol !== "PLAINTEXT") throw unsupportedProtocol(`listener ${name} uses ${protocol}`);
-}
-
-function unsupportedProtocol(subject: string): ListenerSettingError {
-  return new ListenerSettingError(`${subject}, but Vitrine does not support TLS or SASL yet; use PLAINTEXT`);
-}
-
 function checkPorts(listeners: readonly NamedEndpoint[]): void {
   for (const [index, listener] of listeners.entries()) {
     if (listener.port === 0)
@@ -169,8 +131,6 @@ function readInterBrokerName(properties: Properties, settings: Omit<ListenerSett
   const protocol = properties.get("security.inter.broker.protocol")?.trim();
   if (name !== "" && protocol !== undefined)
     throw new ListenerSettingError("set only one of inter.broker.listener.name and security.inter.broker.protocol");
-  if (protocol !== undefined && upperCase(protocol) !== "PLAINTEXT")
-    throw unsupportedProtocol(`security.inter.broker.protocol is ${protocol}`);
   if (name === "") return null;
   if (settings.controllerNames.includes(name))
     throw new ListenerSettingError(`inter.broker.listener.name is ${name}, which is a controller listener`);
@@ -185,11 +145,6 @@ function readInterBrokerName(properties: Properties, settings: Omit<ListenerSett
     );
   }
   return name;
-}
-
-function listOf(properties: Properties, setting: string): string[] {
-  const items = (properties.get(setting) ?? "").split(",");
-  return items.map((item) => item.trim()).filter((item) => item !== "");
 }
 
 const isOwnName = (name: string) => name === DEFAULT_CLIENT_LISTENER || isReservedListener(name);

@@ -14,6 +14,7 @@ import type { NodeConfig } from "./config.ts";
 import type { EmbeddedGateway, HttpListenerParts } from "./http-listener.ts";
 import { type NodeLogger, openLogger } from "./logger.ts";
 import { realClock, realRandom, realScheduler, uniqueUuid } from "./real-time.ts";
+import { type NodeSecurity, openNodeSecurity } from "./security/node-security.ts";
 import { compileTopicRegex } from "./topic-regex.ts";
 
 export interface NodeOptions {
@@ -48,6 +49,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const logger = openLogger({ file: config.logFile, level: config.logLevel, node: config.nodeId });
   for (const name of config.unknown)
     logger.write("warn", `unknown setting ${name} is ignored; GET /brokers/N/config lists the known settings`);
+  const nodeSecurity = openNodeSecurity(config.properties, logger.write);
   // The HTTP API is most of a node's code, so it loads while the storage thread opens the files.
   const httpListener = config.listen.http ? import("./http-listener.ts") : null;
   const opened = await openStore(config, logger);
@@ -56,6 +58,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const network = new TcpPeerNetwork({
     clientId: `node-${config.nodeId}`,
     auth: { user: `node-${config.nodeId}`, secret },
+    tls: nodeSecurity.peerTls,
     allocate: (sizeBytes) => store.allocate(sizeBytes),
     logger: logger.write,
   });
@@ -94,6 +97,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const parts = {
     config,
     secret,
+    nodeSecurity,
     broker,
     engine,
     schemas,
@@ -161,6 +165,7 @@ async function openStore(
 interface ListenerParts {
   readonly config: NodeConfig;
   readonly secret: string;
+  readonly nodeSecurity: NodeSecurity;
   readonly broker: Broker;
   readonly engine: () => SharedEngine;
   readonly schemas: () => Promise<SchemaValues>;

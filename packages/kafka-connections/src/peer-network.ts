@@ -24,8 +24,8 @@ export interface PeerNetworkOptions {
   readonly auth: ChannelAuth;
   /** The client software name and version, sent to client listeners. */
   readonly software?: Software;
-  /** Default: no TLS. */
-  readonly tls?: TlsChoice;
+  /** Default: no TLS. A function is called for each new connection, so that it uses reloaded certificates. */
+  readonly tls?: TlsChoice | (() => TlsChoice);
   /** The API versions that the remote side supports; other requests fail with "not-sent". Defaults to all. */
   readonly advertised?: Advertised;
   readonly logger?: Logger;

@@ -10,7 +10,7 @@ export interface PeerNodeSettings {
   readonly clientId: string;
   readonly auth: ChannelAuth;
   readonly software: Software | null;
-  readonly tls: TlsChoice;
+  readonly tls: TlsChoice | (() => TlsChoice);
   readonly connectTimeoutMs: number;
   readonly frameBytesMax: number;
   readonly frameMemory?: FrameMemory;
@@ -185,7 +185,7 @@ export class PeerNode {
       clientId,
       auth,
       software,
-      tls,
+      tls: typeof tls === "function" ? tls() : tls,
       connectTimeoutMs,
       frameBytesMax,
       ...memory,

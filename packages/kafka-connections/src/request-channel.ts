@@ -1,5 +1,5 @@
 import { connect, isIP, type Socket } from "node:net";
-import { connect as connectTls, type ConnectionOptions } from "node:tls";
+import { connect as connectTls, type ConnectionOptions, type SecureContextOptions } from "node:tls";
 import {
   ApiKey,
   decodeResponse,
@@ -20,7 +20,7 @@ export type ChannelAuth = SaslCredentials | null;
 /** Trusted certificates and the client certificate, as Node TLS options; null for plaintext. */
 export type TlsChoice = Pick<
   ConnectionOptions,
-  "ca" | "cert" | "key" | "pfx" | "passphrase" | "checkServerIdentity" | "rejectUnauthorized"
+  keyof SecureContextOptions | "checkServerIdentity" | "rejectUnauthorized" | "servername"
 > | null;
 
 /** The client software name and version (KIP-511). */

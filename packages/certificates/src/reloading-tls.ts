@@ -1,0 +1,134 @@
+/**
+ * A listener's certificates, reloaded when their files or settings change. The files are polled and compared by
+ * content, because watching misses replaced symbolic links, which is how Kubernetes and certbot renew them.
+ */
+import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import type { SecureContextOptions } from "node:tls";
+import { type LoadedTls, loadTls, type StoreFiles } from "./stores.ts";
+import { TlsSettingError, type TlsSettings } from "./tls-settings.ts";
+import type { TlsSource } from "./tls-source.ts";
+
+export interface ReloadingTlsOptions {
+  /** For log messages: `listener CLIENT`. */
+  readonly name: string;
+  readonly settings: TlsSettings;
+  readonly logger: (level: "info" | "warn" | "error", message: string) => void;
+  /** Throws TlsSettingError for stores that are valid but unsuitable for this listener. */
+  readonly check?: (loaded: LoadedTls) => void;
+  readonly pollMs?: number;
+}
+
+const POLL_MS = 1_000;
+const EXPIRY_WARNING_MS = 14 * 86_400_000;
+const STORES = ["keystore", "truststore"] as const;
+
+export class ReloadingTls implements TlsSource {
+  readonly #options: ReloadingTlsOptions;
+  readonly #listeners = new Set<() => void>();
+  #settings: TlsSettings;
+  #loaded: LoadedTls;
+  /** The files' content at the last poll, and at the last attempt to load them. */
+  #polled: string;
+  #attempted: string;
+  #timer: NodeJS.Timeout | null = null;
+
+  /** Throws TlsSettingError. */
+  constructor(options: ReloadingTlsOptions) {
+    this.#options = options;
+    this.#settings = options.settings;
+    const files = readFiles(options.settings);
+    this.#loaded = loadTls(options.settings, files);
+    options.check?.(this.#loaded);
+    this.#attempted = this.#polled = contentOf([files.keystore, files.truststore]);
+    if (this.expiresMs - Date.now() < EXPIRY_WARNING_MS)
+      options.logger("warn", `the certificate of ${options.name} is valid only until ${this.#expiry()}; renew it`);
+    this.#schedulePoll();
+  }
+
+  get options(): SecureContextOptions {
+    return this.#loaded.options;
+  }
+
+  /** When the current certificate expires, by the wall clock. */
+  get expiresMs(): number {
+    return this.#loaded.certificate.validToDate.getTime();
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Reloads with these settings from now on. If they are unusable, the current certificates stay in use. */
+  reconfigure(settings: TlsSettings): void {
+    this.#settings = settings;
+    this.#reload();
+  }
+
+  close(): void {
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#timer = null;
+  }
+
+  #schedulePoll(): void {
+    this.#timer = setTimeout(() => void this.#poll(), this.#options.pollMs ?? POLL_MS).unref();
+  }
+
+  async #poll(): Promise<void> {
+    const paths = STORES.map((kind) => this.#settings(`ssl.${kind}.location`));
+    const content = contentOf(await Promise.all(paths.map(async (path) => (path ? tryRead(path) : null))));
+    if (this.#timer === null) return;
+    this.#schedulePoll();
+    // A file that is still being written differs between two polls.
+    const isSettled = content === this.#polled;
+    this.#polled = content;
+    if (!isSettled || content === this.#attempted) return;
+    this.#attempted = content;
+    this.#reload();
+  }
+
+  #reload(): void {
+    const { name, logger, check } = this.#options;
+    try {
+      const loaded = loadTls(this.#settings, readFiles(this.#settings));
+      if (JSON.stringify(loaded.options) === JSON.stringify(this.options)) return;
+      if (loaded.certificate.validToDate.getTime() < Date.now())
+        throw new TlsSettingError("the new certificate has expired");
+      if (loaded.options.ca === undefined && this.options.ca !== undefined)
+        throw new TlsSettingError("the trust store cannot be removed without a restart");
+      check?.(loaded);
+      this.#loaded = loaded;
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      logger("error", `cannot reload the certificates of ${name}: ${reason}; the previous ones stay in use`);
+      return;
+    }
+    logger("info", `reloaded the certificates of ${name}; valid until ${this.#expiry()}`);
+    for (const listener of this.#listeners) listener();
+  }
+
+  #expiry(): string {
+    return new Date(this.expiresMs).toISOString();
+  }
+}
+
+function readFiles(settings: TlsSettings): StoreFiles {
+  const read = (setting: string) => {
+    const path = settings(setting);
+    try {
+      return path ? readFileSync(path) : null;
+    } catch (error) {
+      throw new TlsSettingError(`${setting} ${path} cannot be read (${(error as NodeJS.ErrnoException).code})`);
+    }
+  };
+  return { keystore: read("ssl.keystore.location"), truststore: read("ssl.truststore.location") };
+}
+
+function tryRead(path: string): Promise<Buffer | null> {
+  return readFile(path).catch(() => null);
+}
+
+function contentOf(files: readonly (Buffer | null)[]): string {
+  return files.map((file) => file?.toString("base64")).join(" ");
+}
