@@ -1,90 +1,106 @@
 /** Reads the connection settings from a Kafka client properties file (`--command-config`), as Kafka's tools do. */
 import { readFileSync } from "node:fs";
-import { parseProperties } from "@vitrine/core";
-import { type ChannelAuth, SASL_MECHANISMS, type TlsChoice } from "@vitrine/kafka-connections";
+import { errorMessageOf, parseProperties } from "@vitrine/core";
+import {
+  type ChannelAuth,
+  PASSWORD_MECHANISMS,
+  type PasswordMechanism,
+  type TlsChoice,
+} from "@vitrine/kafka-connections";
+import { type GetSetting, hasCredentials, readCredentials, readMechanism, SettingError } from "./sasl-properties.ts";
 
 export interface ClientProperties {
   readonly auth: ChannelAuth;
   readonly tls: TlsChoice;
 }
 
-export type ReadProperties =
-  | { readonly ok: true; readonly value: ClientProperties }
+/** The settings of a server whose users connect to the cluster with their own credentials. */
+export interface SignInProperties {
+  /** The server's own user; null if the file has no credentials. */
+  readonly configured: ClientProperties | null;
+  readonly passwordMechanism: PasswordMechanism;
+  /** Verifies the brokers, and has no client certificate. */
+  readonly userTls: TlsChoice;
+}
+
+export type ReadProperties<Value = ClientProperties> =
+  | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly sentence: string };
 
 const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
+const PASSWORD_MECHANISM = "vitrine.password.mechanism";
 
-/** The same for the text of a properties file. */
+/** `clientPropertiesOf` for the text of a properties file. */
 export function readClientProperties(text: string): ReadProperties {
   return clientPropertiesOf(parseProperties(text));
 }
 
 /** Returns the connection settings, or an error message. Messages never contain secrets. */
 export function clientPropertiesOf(properties: ReadonlyMap<string, string>): ReadProperties {
-  const get: Get = (name, missing = "") => properties.get(name)?.trim() ?? missing;
-  const protocol = (get("security.protocol") || "PLAINTEXT").toUpperCase();
-  if (!PROTOCOLS.includes(protocol))
-    return refused(`security.protocol must be one of ${PROTOCOLS.join(", ")}, not ${protocol}.`);
-  const auth = protocol.startsWith("SASL_") ? readAuth(get) : { ok: true as const, value: null };
-  if (!auth.ok) return auth;
-  const tls = protocol.endsWith("SSL") ? readTls(get) : { ok: true as const, value: null };
-  if (!tls.ok) return tls;
-  return { ok: true, value: { auth: auth.value, tls: tls.value } };
+  return attempt(properties, readClient);
 }
 
-type Get = (name: string, missing?: string) => string;
-type Part<Value> = { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly sentence: string };
-
-function refused(sentence: string): { readonly ok: false; readonly sentence: string } {
-  return { ok: false, sentence };
+export function readSignInProperties(text: string): ReadProperties<SignInProperties> {
+  return attempt(parseProperties(text), (get) => {
+    const protocol = readProtocol(get);
+    if (!protocol.startsWith("SASL_"))
+      throw new SettingError(
+        `security.protocol is ${protocol}, so the cluster cannot identify the users who sign in; ` +
+          "attach to a listener with SASL_SSL or SASL_PLAINTEXT.",
+      );
+    const mechanism = readMechanism(get);
+    const wanted = get(PASSWORD_MECHANISM) || (mechanism === "OAUTHBEARER" ? "SCRAM-SHA-512" : mechanism);
+    const passwordMechanism = PASSWORD_MECHANISMS.find((known) => known === wanted);
+    if (passwordMechanism === undefined)
+      throw new SettingError(`${PASSWORD_MECHANISM} must be one of ${PASSWORD_MECHANISMS.join(", ")}, not ${wanted}.`);
+    return {
+      configured: hasCredentials(get) ? readClient(get) : null,
+      passwordMechanism,
+      userTls: protocol === "SASL_SSL" ? { ...trusted(get), ...nameCheck(get) } : null,
+    };
+  });
 }
 
-function readAuth(get: Get): Part<ChannelAuth> {
-  const configured = get("sasl.mechanism") || "GSSAPI";
-  const mechanism = SASL_MECHANISMS.find((known) => known === configured);
-  if (mechanism === undefined)
-    return refused(`sasl.mechanism ${configured} is not supported; use one of ${SASL_MECHANISMS.join(", ")}.`);
-  const jaas = get("sasl.jaas.config");
-  const user = jaasOption(jaas, "username");
-  const secret = jaasOption(jaas, "password");
-  if (user === null || secret === null)
-    return refused('sasl.jaas.config must contain username="..." and password="...".');
-  return { ok: true, value: { mechanism, user, secret } };
-}
-
-/** An option of a login module: `username="alice"`, with \" inside. */
-function jaasOption(jaas: string, name: string): string | null {
-  const found = new RegExp(`(?:^|\\s)${name}\\s*=\\s*(?:"((?:[^"\\\\]|\\\\.)*)"|([^\\s;"]+))`).exec(jaas);
-  if (found === null) return null;
-  return found[1] === undefined ? found[2]! : found[1].replaceAll(/\\(.)/g, "$1");
-}
-
-function readTls(get: Get): Part<TlsChoice> {
+function attempt<Value>(
+  properties: ReadonlyMap<string, string>,
+  read: (get: GetSetting) => Value,
+): ReadProperties<Value> {
   try {
-    return { ok: true, value: { ...trusted(get), ...identity(get), ...nameCheck(get) } };
+    return { ok: true, value: read((name, missing = "") => properties.get(name)?.trim() ?? missing) };
   } catch (error) {
-    if (error instanceof StoreError) return refused(error.message);
-    const reason = error instanceof Error ? error.message : String(error);
-    return refused(`A file named in the client properties cannot be read: ${reason}.`);
+    if (error instanceof SettingError) return { ok: false, sentence: error.message };
+    return { ok: false, sentence: `A file named in the client properties cannot be read: ${errorMessageOf(error)}.` };
   }
 }
 
-class StoreError extends Error {}
+function readProtocol(get: GetSetting): string {
+  const protocol = (get("security.protocol") || "PLAINTEXT").toUpperCase();
+  if (PROTOCOLS.includes(protocol)) return protocol;
+  throw new SettingError(`security.protocol must be one of ${PROTOCOLS.join(", ")}, not ${protocol}.`);
+}
 
-function trusted(get: Get): { readonly ca?: string } {
+function readClient(get: GetSetting): ClientProperties {
+  const protocol = readProtocol(get);
+  return {
+    auth: protocol.startsWith("SASL_") ? readCredentials(get) : null,
+    tls: protocol.endsWith("SSL") ? { ...trusted(get), ...identity(get), ...nameCheck(get) } : null,
+  };
+}
+
+function trusted(get: GetSetting): { readonly ca?: string } {
   const certificates = get("ssl.truststore.certificates");
   if (certificates !== "") return { ca: certificates };
   const file = get("ssl.truststore.location");
-  if (file === "") return {};
+  if (file === "") return get("ssl.ca.location") === "" ? {} : { ca: readFileSync(get("ssl.ca.location"), "utf8") };
   if (get("ssl.truststore.type") !== "PEM")
-    throw new StoreError(
+    throw new SettingError(
       `The truststore ${file} must be a PEM file, with ssl.truststore.type=PEM. To export a certificate from a Java ` +
         `keystore, run: keytool -exportcert -rfc -alias ALIAS -keystore ${file}`,
     );
   return { ca: readFileSync(file, "utf8") };
 }
 
-function identity(get: Get): {
+function identity(get: GetSetting): {
   readonly cert?: string;
   readonly key?: string;
   readonly pfx?: Buffer;
@@ -99,7 +115,7 @@ function identity(get: Get): {
   const type = get("ssl.keystore.type");
   if (type === "PKCS12") return { pfx: readFileSync(file), ...secret };
   if (type !== "PEM")
-    throw new StoreError(
+    throw new SettingError(
       `The keystore ${file} must be PEM or PKCS12, with ssl.keystore.type set to match. To convert a Java keystore, ` +
         `run: keytool -importkeystore -srckeystore ${file} -destkeystore client.p12 -deststoretype PKCS12`,
     );
@@ -108,6 +124,6 @@ function identity(get: Get): {
 }
 
 /** An empty value disables host name verification; the certificate chain is still verified. */
-function nameCheck(get: Get): { readonly checkServerIdentity?: () => undefined } {
+function nameCheck(get: GetSetting): { readonly checkServerIdentity?: () => undefined } {
   return get("ssl.endpoint.identification.algorithm", "https") === "" ? { checkServerIdentity: () => undefined } : {};
 }

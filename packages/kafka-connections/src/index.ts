@@ -5,4 +5,5 @@ export type { Logger } from "./logger.ts";
 export { TcpPeerNetwork, type PeerNetworkOptions } from "./peer-network.ts";
 export type { ConnectionError } from "./peer-node.ts";
 export type { ChannelAuth, Software, TlsChoice } from "./request-channel.ts";
-export { SASL_MECHANISMS, type SaslMechanism } from "./sasl-client.ts";
+export { PASSWORD_MECHANISMS, type PasswordMechanism, type SaslCredentials, type TokenSource } from "./sasl-client.ts";
+export { tryLogin, type LoginResult } from "./try-login.ts";

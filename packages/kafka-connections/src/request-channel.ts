@@ -1,5 +1,6 @@
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls, type ConnectionOptions, type SecureContextOptions } from "node:tls";
+import { errorMessageOf } from "@vitrine/core";
 import {
   ApiKey,
   decodeResponse,
@@ -12,7 +13,7 @@ import {
   type SaslHandshakeResponse,
 } from "@vitrine/protocol";
 import { FrameCutter, FrameError, type FrameMemory } from "./frame-cutter.ts";
-import { type SaslClient, saslClient, type SaslCredentials, SaslError } from "./sasl-client.ts";
+import { type SaslClient, saslClient, type SaslCredentials } from "./sasl-client.ts";
 
 /** Credentials for a peer listener or a SASL listener; null for listeners without authentication. */
 export type ChannelAuth = SaslCredentials | null;
@@ -209,7 +210,7 @@ export class RequestChannel {
     this.#call(ApiKey.SaslHandshake, 1, newSaslHandshakeRequest({ mechanism }), (handshake) => {
       const { errorCode, mechanisms } = handshake as SaslHandshakeResponse;
       const client = saslClient(auth);
-      if (errorCode === 0) this.#say(client, client.begin());
+      if (errorCode === 0) this.#continueSasl(client, client.begin());
       else
         this.#fail(
           "auth",
@@ -218,19 +219,25 @@ export class RequestChannel {
     });
   }
 
-  #say(client: SaslClient, authBytes: Uint8Array): void {
-    this.#call(ApiKey.SaslAuthenticate, 2, newSaslAuthenticateRequest({ authBytes }), (answer) => {
-      const { errorCode, errorMessage, authBytes: told, sessionLifetimeMs } = answer as SaslAuthenticateResponse;
+  /** The channel may end while a step derives a key or fetches a token. */
+  #continueSasl(client: SaslClient, step: Promise<Uint8Array | null>): void {
+    step.then(
+      (authBytes) => {
+        if (this.#state === "ended" || this.#silent) return;
+        if (authBytes === null) this.#opened();
+        else this.#sendSasl(client, authBytes);
+      },
+      (error: unknown) => this.#fail("auth", errorMessageOf(error)),
+    );
+  }
+
+  #sendSasl(client: SaslClient, authBytes: Uint8Array): void {
+    const sentMs = performance.now();
+    this.#call(ApiKey.SaslAuthenticate, 2, newSaslAuthenticateRequest({ authBytes }), (body) => {
+      const { errorCode, errorMessage, authBytes: challenge, sessionLifetimeMs } = body as SaslAuthenticateResponse;
       if (errorCode !== 0) return this.#fail("auth", errorMessage ?? "invalid username or password");
-      if (sessionLifetimeMs > 0) this.#worksUntilMs = performance.now() + sessionLifetimeMs * SESSION_SHARE;
-      try {
-        const next = client.next(told);
-        if (next === null) this.#opened();
-        else this.#say(client, next);
-      } catch (error) {
-        if (!(error instanceof SaslError)) throw error;
-        this.#fail("auth", error.message);
-      }
+      if (sessionLifetimeMs > 0) this.#worksUntilMs = sentMs + sessionLifetimeMs * SESSION_SHARE;
+      this.#continueSasl(client, client.next(challenge));
     });
   }
 

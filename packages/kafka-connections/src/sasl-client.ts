@@ -1,27 +1,39 @@
-/** The client side of Kafka's SASL mechanisms: PLAIN (RFC 4616) and SCRAM (RFC 5802, RFC 7677). */
-import { createHash, createHmac, pbkdf2Sync, randomBytes, timingSafeEqual } from "node:crypto";
+/** The client side of Kafka's SASL mechanisms: PLAIN (RFC 4616), SCRAM (RFC 5802, 7677) and OAUTHBEARER (RFC 7628). */
+import { createHash, createHmac, pbkdf2, randomBytes, timingSafeEqual } from "node:crypto";
+import { promisify } from "node:util";
 
-export const SASL_MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] as const;
-export type SaslMechanism = (typeof SASL_MECHANISMS)[number];
+export const PASSWORD_MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] as const;
+export type PasswordMechanism = (typeof PASSWORD_MECHANISMS)[number];
 
-export interface SaslCredentials {
+export interface PasswordCredentials {
   /** Default: PLAIN. */
-  readonly mechanism?: SaslMechanism;
+  readonly mechanism?: PasswordMechanism;
   readonly user: string;
   readonly secret: string;
 }
 
-/** The client's side of a SASL exchange. */
-export interface SaslClient {
-  /** The initial message. */
-  begin(): Uint8Array;
-  /** The next message, or null once the exchange has succeeded. Throws `SaslError` if the server cannot be verified. */
-  next(challenge: Uint8Array): Uint8Array | null;
+export interface TokenSource {
+  /** Called for each new connection. Rejects with a message that contains no secret. */
+  get(): Promise<string>;
+  /** A broker rejected the token, so it should not be reused. */
+  discard?(token: string): void;
 }
 
-/** The server violated the mechanism's protocol or failed to prove that it knows the password. */
-export class SaslError extends Error {
-  override readonly name = "SaslError";
+export interface BearerCredentials {
+  readonly mechanism: "OAUTHBEARER";
+  readonly tokens: TokenSource;
+  /** SASL extensions (KIP-342). */
+  readonly extensions?: ReadonlyMap<string, string>;
+}
+
+export type SaslCredentials = PasswordCredentials | BearerCredentials;
+
+/** The client's side of a SASL exchange. A rejection fails the authentication. */
+export interface SaslClient {
+  /** The initial message. */
+  begin(): Promise<Uint8Array>;
+  /** The next message, or null once the exchange has succeeded. */
+  next(challenge: Uint8Array): Promise<Uint8Array | null>;
 }
 
 /** `nonce` is random, unless a test supplies one from a known exchange. */
@@ -29,52 +41,89 @@ export function saslClient(
   credentials: SaslCredentials,
   nonce: string = randomBytes(18).toString("base64"),
 ): SaslClient {
+  if (credentials.mechanism === "OAUTHBEARER") return bearerClient(credentials);
   const { mechanism = "PLAIN" } = credentials;
   if (mechanism === "PLAIN") {
     const token = Buffer.from(`\0${credentials.user}\0${credentials.secret}`);
-    return { begin: () => token, next: () => null };
+    return { begin: () => Promise.resolve(token), next: () => Promise.resolve(null) };
   }
   return new ScramClient(mechanism === "SCRAM-SHA-256" ? "sha256" : "sha512", credentials, nonce);
 }
 
-/** More than any broker asks for (Kafka: 4,096 to 16,384); the work is ours. */
+/** RFC 6750. Any other character could end the field and start an extension. */
+const BEARER_TOKEN = /^[\w.~+/-]+=*$/;
+const SEPARATOR = "\u0001";
+const STATUS_CHARACTERS_MAX = 200;
+
+function bearerClient({ tokens, extensions = new Map<string, string>() }: BearerCredentials): SaslClient {
+  let token = "";
+  return {
+    async begin() {
+      token = await tokens.get();
+      if (!BEARER_TOKEN.test(token)) throw new Error("the token contains characters that a bearer token cannot have");
+      const fields = [`auth=Bearer ${token}`, ...Array.from(extensions, ([name, value]) => `${name}=${value}`)];
+      return Buffer.from(["n,,", ...fields, "", ""].join(SEPARATOR));
+    },
+    async next(challenge) {
+      if (challenge.length === 0) return null;
+      tokens.discard?.(token);
+      const status = Buffer.from(challenge).toString("utf8").replaceAll(token, "[hidden]");
+      throw new Error(`the broker rejected the token: ${status.slice(0, STATUS_CHARACTERS_MAX)}`);
+    },
+  };
+}
+
+/** Bounds the work that a broker can demand. Kafka uses 4,096 to 16,384. */
 const ITERATIONS_MAX = 100_000;
 
+type Hash = "sha256" | "sha512";
+
+/** All brokers send the same salt, so the connections of one user share one key derivation. */
+const saltedPasswords = new WeakMap<PasswordCredentials, { readonly input: string; readonly key: Promise<Buffer> }>();
+
+function saltedPassword(credentials: PasswordCredentials, hash: Hash, salt: string, iterations: number) {
+  const input = `${iterations},${salt}`;
+  const cached = saltedPasswords.get(credentials);
+  if (cached?.input === input) return cached.key;
+  const length = hash === "sha256" ? 32 : 64;
+  const key = promisify(pbkdf2)(credentials.secret, Buffer.from(salt, "base64"), iterations, length, hash);
+  saltedPasswords.set(credentials, { input, key });
+  return key;
+}
+
 class ScramClient implements SaslClient {
-  readonly #hash: "sha256" | "sha512";
-  readonly #secret: string;
+  readonly #hash: Hash;
+  readonly #credentials: PasswordCredentials;
   readonly #nonce: string;
   readonly #firstBare: string;
-  /** What the other side has to sign with, once it was asked to. */
+  /** The server signature; null until the proof is sent. */
   #expected: Buffer | null = null;
 
-  constructor(hash: "sha256" | "sha512", { user, secret }: SaslCredentials, nonce: string) {
+  constructor(hash: Hash, credentials: PasswordCredentials, nonce: string) {
     this.#hash = hash;
     this.#nonce = nonce;
-    this.#secret = secret;
-    this.#firstBare = `n=${user.replaceAll("=", "=3D").replaceAll(",", "=2C")},r=${this.#nonce}`;
+    this.#credentials = credentials;
+    this.#firstBare = `n=${credentials.user.replaceAll("=", "=3D").replaceAll(",", "=2C")},r=${this.#nonce}`;
   }
 
-  begin(): Uint8Array {
-    return Buffer.from(`n,,${this.#firstBare}`);
+  begin(): Promise<Uint8Array> {
+    return Promise.resolve(Buffer.from(`n,,${this.#firstBare}`));
   }
 
-  next(challenge: Uint8Array): Uint8Array | null {
+  async next(challenge: Uint8Array): Promise<Uint8Array | null> {
     const text = Buffer.from(challenge).toString("utf8");
-    return this.#expected === null ? this.#prove(text) : this.#believe(text, this.#expected);
+    return this.#expected === null ? this.#prove(text) : verifyServer(text, this.#expected);
   }
 
-  #prove(serverFirst: string): Uint8Array {
+  async #prove(serverFirst: string): Promise<Uint8Array> {
     const fields = fieldsOf(serverFirst);
     const nonce = fields.get("r") ?? "";
-    const salt = fields.get("s") ?? "";
     const iterations = Number(fields.get("i"));
     if (!nonce.startsWith(this.#nonce) || nonce === this.#nonce)
-      throw new SaslError("the broker's nonce does not start with the client's nonce");
+      throw new Error("the broker's nonce does not start with the client's nonce");
     if (!Number.isInteger(iterations) || iterations < 1 || iterations > ITERATIONS_MAX)
-      throw new SaslError(`the broker sent an invalid SCRAM iteration count: ${fields.get("i") ?? "none"}`);
-    const length = this.#hash === "sha256" ? 32 : 64;
-    const salted = pbkdf2Sync(this.#secret, Buffer.from(salt, "base64"), iterations, length, this.#hash);
+      throw new Error(`the broker sent an invalid SCRAM iteration count: ${fields.get("i") ?? "none"}`);
+    const salted = await saltedPassword(this.#credentials, this.#hash, fields.get("s") ?? "", iterations);
     const hmac = (key: Uint8Array, data: string) => createHmac(this.#hash, key).update(data).digest();
     const clientKey = hmac(salted, "Client Key");
     const storedKey = createHash(this.#hash).update(clientKey).digest();
@@ -85,16 +134,16 @@ class ScramClient implements SaslClient {
     this.#expected = hmac(hmac(salted, "Server Key"), signed);
     return Buffer.from(`${finalBare},p=${proof.toString("base64")}`);
   }
+}
 
-  #believe(serverFinal: string, expected: Buffer): null {
-    const fields = fieldsOf(serverFinal);
-    const error = fields.get("e");
-    if (error !== undefined) throw new SaslError(error);
-    const told = Buffer.from(fields.get("v") ?? "", "base64");
-    if (told.length !== expected.length || !timingSafeEqual(told, expected))
-      throw new SaslError("the broker's SCRAM signature is invalid, so its identity cannot be verified");
-    return null;
-  }
+function verifyServer(serverFinal: string, expected: Buffer): null {
+  const fields = fieldsOf(serverFinal);
+  const error = fields.get("e");
+  if (error !== undefined) throw new Error(error);
+  const received = Buffer.from(fields.get("v") ?? "", "base64");
+  if (received.length !== expected.length || !timingSafeEqual(received, expected))
+    throw new Error("the broker's SCRAM signature is invalid, so its identity cannot be verified");
+  return null;
 }
 
 function fieldsOf(message: string): Map<string, string> {

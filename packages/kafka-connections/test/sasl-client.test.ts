@@ -8,40 +8,75 @@ describe("SCRAM", () => {
   /** The conversation of RFC 7677. */
   const NONCE = "rOprNGfwEbeRWgbNEkqO";
   const SERVER_FIRST = "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096";
-  const begin = () => {
+  const begin = async () => {
     const client = saslClient({ mechanism: "SCRAM-SHA-256", user: "user", secret: "pencil" }, NONCE);
-    expect(text(client.begin())).toBe(`n,,n=user,r=${NONCE}`);
+    expect(text(await client.begin())).toBe(`n,,n=user,r=${NONCE}`);
     return client;
   };
 
-  test("says what RFC 7677 says, and believes its server", () => {
-    const client = begin();
-    expect(text(client.next(bytes(SERVER_FIRST)))).toBe(
+  test("says what RFC 7677 says, and believes its server", async () => {
+    const client = await begin();
+    expect(text(await client.next(bytes(SERVER_FIRST)))).toBe(
       "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=",
     );
-    expect(client.next(bytes("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="))).toBeNull();
+    expect(await client.next(bytes("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="))).toBeNull();
   });
 
   test.each([
     ["another signature", "v=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", /signature is invalid/],
     ["none", "x", /signature is invalid/],
     ["a refusal", "e=invalid-proof", /invalid-proof/],
-  ])("does not believe a server with %s", (_what, last, reason) => {
-    const client = begin();
-    client.next(bytes(SERVER_FIRST));
-    expect(() => client.next(bytes(last))).toThrow(reason);
+  ])("does not believe a server with %s", async (_what, last, reason) => {
+    const client = await begin();
+    await client.next(bytes(SERVER_FIRST));
+    await expect(client.next(bytes(last))).rejects.toThrow(reason);
   });
 
   test.each([
     ["without our nonce", "r=other,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096", /nonce/],
     ["with nothing added to it", `r=${NONCE},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096`, /nonce/],
     ["with work without end", `r=${NONCE}x,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=2000000000`, /iteration count/],
-  ])("refuses a first answer %s", (_what, first, reason) => {
-    expect(() => begin().next(bytes(first))).toThrow(reason);
+  ])("refuses a first answer %s", async (_what, first, reason) => {
+    await expect((await begin()).next(bytes(first))).rejects.toThrow(reason);
   });
 
-  test("a comma in a name does not end it", () => {
+  test("a comma in a name does not end it", async () => {
     const client = saslClient({ mechanism: "SCRAM-SHA-512", user: "a,b=c", secret: "x" }, "n");
-    expect(text(client.begin())).toBe("n,,n=a=2Cb=3Dc,r=n");
+    expect(text(await client.begin())).toBe("n,,n=a=2Cb=3Dc,r=n");
+  });
+
+  test("connections share a salted password only while the salt stays the same", async () => {
+    const credentials = { mechanism: "SCRAM-SHA-256", user: "user", secret: "pencil" } as const;
+    const proof = async (of: typeof credentials, first: string) => text(await saslClient(of, NONCE).next(bytes(first)));
+    const resalted = SERVER_FIRST.replace("s=W", "s=X");
+    expect(await proof(credentials, SERVER_FIRST)).toBe(await proof(credentials, SERVER_FIRST));
+    expect(await proof(credentials, resalted)).toBe(await proof({ ...credentials }, resalted));
+  });
+});
+
+describe("OAUTHBEARER", () => {
+  const clientOf = (token: string, discard = (_token: string) => {}) =>
+    saslClient({
+      mechanism: "OAUTHBEARER",
+      tokens: { get: () => Promise.resolve(token), discard },
+      extensions: new Map([["pool", "p1"]]),
+    });
+
+  test("sends the token and the extensions as in RFC 7628", async () => {
+    const client = clientOf("a.b.c");
+    expect(text(await client.begin())).toBe("n,,\u0001auth=Bearer a.b.c\u0001pool=p1\u0001\u0001");
+    expect(await client.next(bytes(""))).toBeNull();
+  });
+
+  test("a challenge is a rejection, and discards the token", async () => {
+    const discarded: string[] = [];
+    const client = clientOf("a.b.c", (token) => void discarded.push(token));
+    await client.begin();
+    await expect(client.next(bytes('{"status":"invalid_token"}'))).rejects.toThrow(/rejected the token.*invalid_token/);
+    expect(discarded).toEqual(["a.b.c"]);
+  });
+
+  test("a token with a field separator is not sent", async () => {
+    await expect(clientOf("a\u0001pool=p2").begin()).rejects.toThrow(/characters that a bearer token cannot have/);
   });
 });

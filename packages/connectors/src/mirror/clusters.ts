@@ -18,11 +18,35 @@ const CLIENT = {
     default: "PLAINTEXT",
     oneOf: ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"],
   },
-  "sasl.mechanism": { type: "string", doc: "PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512.", default: null },
+  "sasl.mechanism": { type: "string", doc: "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER.", default: null },
   "sasl.jaas.config": {
     type: "password",
-    doc: "The user and password, in the JAAS format of Kafka clients.",
+    doc: "The user and password, or the OAuth client and extensions, in the JAAS format of Kafka clients.",
     default: null,
+  },
+  "sasl.oauthbearer.token.endpoint.url": {
+    type: "string",
+    doc: "For OAUTHBEARER: the token endpoint, or the file: URL of a token.",
+    default: null,
+    importance: "low",
+  },
+  "sasl.oauthbearer.client.credentials.client.id": {
+    type: "string",
+    doc: "The OAuth client ID; overrides clientId in sasl.jaas.config.",
+    default: null,
+    importance: "low",
+  },
+  "sasl.oauthbearer.client.credentials.client.secret": {
+    type: "password",
+    doc: "The OAuth client secret; overrides clientSecret in sasl.jaas.config.",
+    default: null,
+    importance: "low",
+  },
+  "sasl.oauthbearer.scope": {
+    type: "string",
+    doc: "The OAuth scope to request; overrides scope in sasl.jaas.config.",
+    default: null,
+    importance: "low",
   },
   "ssl.truststore.location": {
     type: "string",
@@ -188,8 +212,8 @@ export async function openCluster(end: End, config: object): Promise<KafkaEngine
     ownValue(config as Readonly<Record<string, unknown>>, `${end}.cluster.${name}`) ?? null;
   const servers = value("bootstrap.servers") as readonly string[];
   const settings = new Map([["ssl.truststore.type", "PEM"]]);
-  for (const name of ["security.protocol", "sasl.mechanism", "sasl.jaas.config", "ssl.truststore.location"])
-    if (value(name) !== null) settings.set(name, value(name) as string);
+  for (const name of Object.keys(CLIENT))
+    if (typeof value(name) === "string") settings.set(name, value(name) as string);
   const properties = clientPropertiesOf(settings);
   if (!properties.ok) throw new Error(`the settings of the ${end} cluster: ${properties.sentence}`);
   try {
