@@ -47,8 +47,12 @@ export function aclsOfRole(role: Role, principal: string): Acl[] {
   return acls;
 }
 
-/** The highest role whose ACLs the principal all has, or null. */
-export function roleOf(acls: readonly Acl[], principal: string): Role | null {
+export function hasRole(acls: readonly Acl[], principal: string, role: Role): boolean {
   const keys = new Set(acls.filter((acl) => acl.principal === principal).map(aclKey));
-  return ROLES.findLast((role) => aclsOfRole(role, principal).every((acl) => keys.has(aclKey(acl)))) ?? null;
+  return aclsOfRole(role, principal).every((acl) => acl.resourceType === "SUBJECT" || keys.has(aclKey(acl)));
+}
+
+/** The highest role that the principal has, or null. */
+export function roleOf(acls: readonly Acl[], principal: string): Role | null {
+  return ROLES.findLast((role) => hasRole(acls, principal, role)) ?? null;
 }
