@@ -20,6 +20,7 @@ import {
 const READS: ReadonlySet<number> = new Set([
   ApiKey.ApiVersions,
   ApiKey.ConsumerGroupDescribe,
+  ApiKey.DescribeAcls,
   ApiKey.DescribeClientQuotas,
   ApiKey.DescribeCluster,
   ApiKey.DescribeConfigs,

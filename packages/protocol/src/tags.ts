@@ -25,6 +25,9 @@ export const API_TOKEN_TAG = FIRST_PRIVATE_TAG + 5;
 /** On DescribeAcls: the response lists the broker's recent denials instead of ACLs. */
 export const DENIALS_TAG = FIRST_PRIVATE_TAG + 6;
 
+/** On DescribeAcls: the response has the metadata offset that the node has applied instead of ACLs. */
+export const APPLIED_OFFSET_TAG = FIRST_PRIVATE_TAG + 7;
+
 /** The bytes of a tag, or null when the struct does not carry it. */
 export function tagData(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): Uint8Array | null {
   return struct.unknownTags?.find((entry) => entry.tag === tag)?.data ?? null;

@@ -4,6 +4,7 @@
  */
 import { aclCodes, aclFilterOfCodes, errorCode } from "@vitrine/core";
 import {
+  APPLIED_OFFSET_TAG,
   DENIALS_TAG,
   type DescribeAclsRequest,
   type DescribeAclsResponse,
@@ -22,6 +23,8 @@ type Resource = DescribeAclsResponse["resources"][number];
 
 export const describeAcls: Handler = (parts, request, _from, reply) => {
   const body = request.body as DescribeAclsRequest;
+  if (tagData(body, APPLIED_OFFSET_TAG) !== null)
+    return reply(newDescribeAclsResponse({ unknownTags: [jsonTag(APPLIED_OFFSET_TAG, parts.image().offset)] }));
   if (!parts.access.isEnabled)
     return reply(newDescribeAclsResponse({ errorCode: errorCode("SECURITY_DISABLED"), errorMessage: NO_AUTHORIZER }));
   if (tagData(body, DENIALS_TAG) !== null)

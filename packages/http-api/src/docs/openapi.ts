@@ -29,6 +29,7 @@ export async function addOpenApi(app: FastifyInstance, context: HttpContext): Pr
         },
         { name: "lab", description: "Guided failure scenarios; requires the start-up token" },
         { name: "live", description: "Live views and events as SSE" },
+        { name: "security", description: "Sign-in, users, ACLs and tokens" },
         { name: "health", description: "Health and metrics" },
       ],
       components: {

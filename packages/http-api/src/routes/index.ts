@@ -26,6 +26,9 @@ import { schemaCodecRoutes } from "./schema-codec.ts";
 import { searchRoutes } from "./search.ts";
 import { sessionRoutes } from "./session.ts";
 import { topicRoutes } from "./topics.ts";
+import { aclRoutes } from "../security/admin/acl-routes.ts";
+import { decisionRoutes } from "../security/admin/decision-routes.ts";
+import { userRoutes } from "../security/admin/user-routes.ts";
 import { serviceRoutes } from "../services/service-routes.ts";
 import { traceRoutes } from "./trace.ts";
 import { transactionRoutes } from "./transactions.ts";
@@ -73,6 +76,9 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   historyRoutes(app);
   clusterLabelRoutes(app, context);
   actionRoutes(app);
+  userRoutes(app, context, options.security?.local);
+  aclRoutes(app, context);
+  decisionRoutes(app, context, options.security?.local);
   labRoutes(app, context, options);
   resetRoutes(app, options);
 }

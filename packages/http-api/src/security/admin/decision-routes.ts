@@ -1,0 +1,212 @@
+/** GET /acls/check and /denials: why a request is allowed or denied. */
+import {
+  AccessCheckReply,
+  aclRow,
+  DenialList,
+  type DenialRow,
+  OperationSchema,
+  ResourceTypeSchema,
+} from "@vitrine/api";
+import {
+  type AclOperation,
+  type AclResourceType,
+  aclText,
+  canonicalAddress,
+  CLUSTER_RESOURCE,
+  type NodeId,
+  NODE_PRINCIPAL,
+  type Principal,
+  readPrincipal,
+} from "@vitrine/core";
+import type { Engine } from "@vitrine/engine";
+import { rejectAs, rejectRequest } from "@vitrine/operations";
+import { ApiKey, DENIALS_TAG, jsonTag, newDescribeAclsRequest, tagJson } from "@vitrine/protocol/types";
+import { type Decision, type Denial, mergeDenials } from "@vitrine/security";
+import type { FastifyInstance } from "fastify";
+import Type from "typebox";
+import { refuseWhereAttached } from "../../access/attached.ts";
+import { readJson } from "../../body/read-json.ts";
+import { querySchema } from "../../http/query.ts";
+import type { HttpContext } from "../../options.ts";
+import { addRoute } from "../../routes/add-route.ts";
+import { ListQuery, pageOf } from "../../routes/page.ts";
+import { replies } from "../../routes/schemas.ts";
+import type { LocalAuthorizer } from "../api-security.ts";
+import {
+  DESCRIBE_CLUSTER,
+  NameParameter,
+  OperationParameter,
+  ResourceTypeParameter,
+  withPrincipalType,
+} from "./acl-routes.ts";
+
+const DENIALS_TIMEOUT_MS = 2_000;
+
+const CheckQuery = Type.Object(
+  {
+    principal: NameParameter("billing or User:billing"),
+    operation: OperationParameter,
+    resource_type: ResourceTypeParameter,
+    resource_name: Type.Optional(NameParameter("required except for CLUSTER")),
+    host: Type.Optional(NameParameter("the client's IP address; without it, only ACLs for all hosts apply")),
+  },
+  { additionalProperties: false },
+);
+
+const ReportedDenial = Type.Object({
+  principal: Type.Object({ type: Type.String(), name: Type.String() }),
+  operation: OperationSchema,
+  resource_type: ResourceTypeSchema,
+  resource_name: Type.String(),
+  request: Type.String({ maxLength: 200 }),
+});
+
+interface Question {
+  readonly principal: string;
+  readonly operation: AclOperation;
+  readonly resourceType: AclResourceType;
+  readonly resourceName: string;
+}
+
+export function decisionRoutes(app: FastifyInstance, context: HttpContext, local: LocalAuthorizer | undefined): void {
+  const authorizerOf = (engine: Engine): LocalAuthorizer => {
+    refuseWhereAttached(engine, "Kafka does not report its authorization decisions");
+    if (local?.isEnabled !== true)
+      rejectAs("SECURITY_DISABLED", "no authorizer is configured: all operations are allowed");
+    return local;
+  };
+  addRoute(app, "GET", "/acls/check", {
+    permission: DESCRIBE_CLUSTER,
+    tags: ["security"],
+    operationId: "checkAccess",
+    summary: "Check whether a principal may perform an operation, and return the deciding ACL",
+    querystring: CheckQuery,
+    response: replies({ 200: AccessCheckReply }, [409, 422, 501]),
+    handler({ engine, query }, reply) {
+      const { authorizer } = authorizerOf(engine);
+      const resourceType = query.resource_type as AclResourceType;
+      const resourceName = resourceType === "CLUSTER" ? CLUSTER_RESOURCE : query.resource_name;
+      if (!resourceName) rejectParameter(`resource_name is required for ${resourceType}`);
+      const operation = query.operation as AclOperation;
+      if (operation === "ALL") rejectParameter("operation must be a single operation such as READ, not ALL");
+      const question = { principal: withPrincipalType(query.principal), operation, resourceType, resourceName };
+      const decision = authorizer.decide(
+        principalOf(question.principal, query.host),
+        operation,
+        resourceType,
+        resourceName,
+      );
+      const body: AccessCheckReply = {
+        allowed: decision.isAllowed,
+        reason: decision.reason,
+        acl: decision.acl && aclRow(decision.acl),
+        explanation: explain(question, decision),
+        suggested_acl: decision.isAllowed ? null : suggestedAcl(question, decision.reason),
+      };
+      return reply.header("cache-control", "no-store").send(body);
+    },
+  });
+  addRoute(app, "GET", "/denials", {
+    permission: DESCRIBE_CLUSTER,
+    tags: ["security"],
+    operationId: "listDenials",
+    summary: "List recent denials, newest first, each with the ACL that would allow it",
+    description:
+      "Each process keeps its last 500 distinct denials in memory. Only the gateway's list includes its own.",
+    querystring: querySchema(ListQuery.properties),
+    response: replies({ 200: DenialList }, [409, 422, 501]),
+    async handler({ engine, query }, reply) {
+      const own = authorizerOf(engine).denials.list();
+      const running = engine.brokers().flatMap(({ id, fenced }) => (fenced ? [] : [id]));
+      const nodes = [...new Set([...running, engine.controllerId()])].filter((id) => id >= 0 && id !== engine.selfId);
+      const lists = await Promise.all(nodes.map((node) => denialsOf(engine, node)));
+      const merged = mergeDenials([...own, ...lists.flatMap((list) => list ?? [])]);
+      const { data, next } = pageOf([...merged.entries()], ([index]) => String(index).padStart(8, "0"), query);
+      const fenced = engine.brokers().flatMap((broker) => (broker.fenced ? [broker.id] : []));
+      const missing = new Set([...fenced, ...nodes.filter((_, index) => lists[index] === null)]);
+      const body: DenialList = {
+        data: data.map(([, denial]) => denialRow(denial)),
+        next,
+        missing_brokers: [...missing],
+      };
+      return reply.header("cache-control", "no-store").send(body);
+    },
+  });
+  addRoute(app, "POST", "/denials", {
+    permission: [{ operation: "CLUSTER_ACTION", on: "CLUSTER" }],
+    hide: true,
+    async handler({ engine, principal: caller, raw }, reply) {
+      const access = authorizerOf(engine);
+      if (caller.type !== NODE_PRINCIPAL.type)
+        rejectAs("CLUSTER_AUTHORIZATION_FAILED", "only the cluster's own services report denials");
+      const body = await readJson(raw, ReportedDenial, { idleMs: context.limits.closedBodyIdleMs });
+      const { principal, operation, resource_type: resourceType, resource_name: resourceName } = body;
+      const decision = access.authorizer.decide(principal, operation, resourceType, resourceName);
+      if (!decision.isAllowed)
+        access.recordDenial({ principal, operation, resourceType, resourceName, decision }, body.request);
+      return reply.code(204).send();
+    },
+  });
+}
+
+/** null if the node did not respond. */
+async function denialsOf(engine: Engine, node: NodeId): Promise<readonly Denial[] | null> {
+  const request = newDescribeAclsRequest({ unknownTags: [jsonTag(DENIALS_TAG, true)] });
+  const result = await engine.call(ApiKey.DescribeAcls, request, { to: { node }, timeoutMs: DENIALS_TIMEOUT_MS });
+  return result.ok ? (tagJson(result.body, DENIALS_TAG) as Denial[] | null) : null;
+}
+
+function principalOf(text: string, address: string | undefined): Principal {
+  const principal = readPrincipal(text) ?? rejectParameter(`principal must look like User:billing, not ${text}`);
+  if (address === undefined || address === "*") return principal;
+  return {
+    ...principal,
+    host: canonicalAddress(address) ?? rejectParameter(`host must be an IP address, not ${address}`),
+  };
+}
+
+function explain({ principal, operation, resourceType, resourceName }: Question, decision: Decision): string {
+  const resource = resourceType === "CLUSTER" ? "the cluster" : `${resourceType} ${resourceName}`;
+  const outcome = `${principal} ${decision.isAllowed ? "may" : "may not"} ${operation} ${resource}`;
+  if (decision.acl !== null) return `${outcome}, because of the ACL "${aclText(decision.acl)}".`;
+  if (decision.reason === "super-user") return `${outcome}, because it is in super.users.`;
+  if (!decision.isAllowed) return `${outcome}, because no ACL allows it.`;
+  return `${outcome}, because the resource has no ACLs and allow.everyone.if.no.acl.found is set.`;
+}
+
+/** No ALLOW overrides a DENY or a token's scope. An ACL for a resource named `*` would cover all resources. */
+function suggestedAcl(question: Question, reason: Decision["reason"]) {
+  const { principal, operation, resourceType, resourceName } = question;
+  if (reason !== "no-acl" || resourceName === "" || resourceName === "*" || principal === "User:*") return null;
+  return aclRow({
+    principal,
+    operation,
+    resourceType,
+    resourceName,
+    patternType: "LITERAL",
+    permission: "ALLOW",
+    host: "*",
+  });
+}
+
+function denialRow(denial: Denial): DenialRow {
+  const { principal, host, operation, reason, request, count } = denial;
+  return {
+    principal,
+    host,
+    operation,
+    resource_type: denial.resourceType,
+    resource_name: denial.resourceName,
+    reason,
+    acl: denial.acl && aclRow(denial.acl),
+    suggested_acl: suggestedAcl(denial, reason),
+    request,
+    count,
+    first_ms: denial.firstMs,
+    last_ms: denial.lastMs,
+  };
+}
+
+function rejectParameter(detail: string): never {
+  return rejectRequest({ status: 422, slug: "invalid-parameter", title: "Invalid parameter", detail });
+}

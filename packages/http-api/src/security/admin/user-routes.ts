@@ -1,0 +1,185 @@
+/** /users. A user is a name with SCRAM credentials, ACLs or both; nothing else is stored. */
+import { PutUserBody, UserList, UserRow } from "@vitrine/api";
+import { saltPassword, SCRAM_MECHANISMS } from "@vitrine/authentication";
+import { type Acl, aclKey, ANONYMOUS, principalText } from "@vitrine/core";
+import { ADMINISTRATOR_ONLY } from "@vitrine/http-server";
+import { type Admin, KafkaError } from "@vitrine/kafka-client";
+import { rejectRequest } from "@vitrine/operations";
+import { aclsOfRole, hasRole, type Role, roleOf, ROLES } from "@vitrine/security";
+import type { FastifyInstance } from "fastify";
+import Type from "typebox";
+import { readJson } from "../../body/read-json.ts";
+import { querySchema } from "../../http/query.ts";
+import type { HttpContext } from "../../options.ts";
+import { addRoute } from "../../routes/add-route.ts";
+import { ListQuery, page } from "../../routes/page.ts";
+import { bodies, replies } from "../../routes/schemas.ts";
+import type { LocalAuthorizer } from "../api-security.ts";
+import { cursorKey, DESCRIBE_CLUSTER } from "./acl-routes.ts";
+import { deleteAcls, listAcls } from "./all-acls.ts";
+import { awaitPropagation } from "./propagation.ts";
+
+interface User {
+  readonly name: string;
+  /** Kafka's numbers. */
+  readonly mechanisms: number[];
+  readonly acls: Acl[];
+}
+
+const USER_TYPE = "User:";
+const NAME_CHARACTERS_MAX = 255;
+const UserParams = Type.Object({ name: Type.String({ description: "user name, without User:" }) });
+
+export function userRoutes(app: FastifyInstance, context: HttpContext, local: LocalAuthorizer | undefined): void {
+  const rowOf = ({ name, mechanisms, acls }: User): UserRow => ({
+    name,
+    principal: USER_TYPE + name,
+    mechanisms: mechanisms.map((mechanism) => (mechanism === 1 ? "SCRAM-SHA-256" : "SCRAM-SHA-512")).toSorted(),
+    role: roleOf(acls, USER_TYPE + name),
+    super_user: local?.isEnabled === true && local.authorizer.isSuperUser({ type: "User", name }),
+    acl_count: acls.length,
+  });
+  addRoute(app, "GET", "/users", {
+    permission: DESCRIBE_CLUSTER,
+    tags: ["security"],
+    operationId: "listUsers",
+    summary: "List the users that have a password or ACLs",
+    querystring: querySchema(ListQuery.properties),
+    response: replies({ 200: UserList }, [422, 503]),
+    async handler(request, reply) {
+      const users = await readUsers(request.admin);
+      return page(request, reply, Array.from(users.values(), rowOf), ({ name }) => cursorKey(name));
+    },
+  });
+  addRoute(app, "GET", "/users/:name", {
+    permission: DESCRIBE_CLUSTER,
+    tags: ["security"],
+    operationId: "describeUser",
+    summary: "Describe a user",
+    params: UserParams,
+    response: replies({ 200: UserRow }, [404, 503]),
+    async handler({ admin, params: { name } }, reply) {
+      const user = (await readUser(admin, name)) ?? rejectUnknown(name);
+      return reply.header("cache-control", "no-store").send(rowOf(user));
+    },
+  });
+  addRoute(app, "PUT", "/users/:name", {
+    permission: ADMINISTRATOR_ONLY,
+    tags: ["security"],
+    operationId: "putUser",
+    summary: "Create a user, or change its password or role",
+    description: "An omitted field is unchanged. With `If-None-Match: *`, an existing user is rejected with 412.",
+    params: UserParams,
+    body: bodies({ "application/json": PutUserBody }),
+    response: replies({ 200: UserRow, 201: UserRow }, [400, 409, 412, 415, 422, 503]),
+    async handler({ admin, raw, headers, params: { name } }, reply) {
+      const { password, role } = await readJson(raw, PutUserBody, { idleMs: context.limits.closedBodyIdleMs });
+      checkName(name, password !== undefined);
+      const before = await readUser(admin, name);
+      if (before !== undefined && headers["if-none-match"] === "*")
+        rejectRequest({
+          status: 412,
+          slug: "user-exists",
+          title: "User exists",
+          detail: `user ${name} already exists`,
+        });
+      if (before === undefined && password === undefined && !role)
+        rejectInvalid("a new user needs a password or a role");
+      // A cluster without an authorizer rejects this, and then the password must not have been set.
+      if (role) await admin.describeAcls({ principal: USER_TYPE + name });
+      if (password !== undefined) await setPassword(admin, name, password);
+      const acls = role === undefined ? (before?.acls ?? []) : await setRole(admin, name, before?.acls ?? [], role);
+      await awaitPropagation(admin);
+      const mechanisms = password === undefined ? (before?.mechanisms ?? []) : [...SCRAM_MECHANISMS];
+      return reply.code(before === undefined ? 201 : 200).send(rowOf({ name, mechanisms, acls }));
+    },
+  });
+  addRoute(app, "DELETE", "/users/:name", {
+    permission: ADMINISTRATOR_ONLY,
+    tags: ["security"],
+    operationId: "deleteUser",
+    summary: "Delete a user with its ACLs and API tokens, and close its connections",
+    params: UserParams,
+    response: replies({ 204: Type.Null() }, [404, 409, 503]),
+    async handler({ admin, principal, params: { name } }, reply) {
+      const user = (await readUser(admin, name)) ?? rejectUnknown(name);
+      if (principalText(principal) === USER_TYPE + name) {
+        const detail = `you are signed in as ${name}; sign in as another administrator to delete this user`;
+        rejectRequest({ status: 409, slug: "own-user", title: "Cannot delete your own user", detail });
+      }
+      // Kafka accepts one change per user in a request.
+      for (const mechanism of user.mechanisms) await admin.deleteScramCredentials([{ name, mechanism }]);
+      if (user.acls.length > 0) await deleteAcls(admin, { principal: USER_TYPE + name });
+      await awaitPropagation(admin);
+      return reply.code(204).send();
+    },
+  });
+}
+
+async function readUser(admin: Admin, name: string): Promise<User | undefined> {
+  return (await readUsers(admin, name)).get(name);
+}
+
+/** With `only`, other users' ACLs are not read. */
+async function readUsers(admin: Admin, only?: string): Promise<Map<string, User>> {
+  const [credentials, acls] = await Promise.all([
+    admin.listScramCredentials(),
+    listAcls(admin, only === undefined ? {} : { principal: USER_TYPE + only }).catch((error: unknown) => {
+      if (error instanceof KafkaError && error.failure.error === "SECURITY_DISABLED") return [];
+      throw error;
+    }),
+  ]);
+  const users = new Map<string, User>();
+  const userOf = (name: string) => users.get(name) ?? users.set(name, { name, mechanisms: [], acls: [] }).get(name)!;
+  for (const { name, mechanism } of credentials) userOf(name).mechanisms.push(mechanism);
+  for (const acl of acls)
+    if (acl.principal.startsWith(USER_TYPE) && acl.principal !== "User:*")
+      userOf(acl.principal.slice(USER_TYPE.length)).acls.push(acl);
+  return users;
+}
+
+async function setPassword(admin: Admin, name: string, password: string): Promise<void> {
+  for (const mechanism of SCRAM_MECHANISMS)
+    await admin.upsertScramCredentials([{ name, ...(await saltPassword(password, mechanism)) }]);
+}
+
+/** Replaces the ACLs of the user's roles and leaves its others. Returns the user's ACLs afterwards. */
+async function setRole(admin: Admin, name: string, acls: readonly Acl[], role: Role | null): Promise<Acl[]> {
+  const principal = USER_TYPE + name;
+  const isStorable = (acl: Acl) => acl.resourceType !== "SUBJECT" || admin.engine.isAttached !== true;
+  const wanted = role === null ? [] : aclsOfRole(role, principal).filter(isStorable);
+  const held = ROLES.filter((one) => hasRole(acls, principal, one)).flatMap((one) => aclsOfRole(one, principal));
+  const obsolete = new Set(held.map(aclKey)).difference(new Set(wanted.map(aclKey)));
+  // In this order, administrators who change their own role keep their permission until the last step.
+  await admin.createAcls(wanted);
+  await admin.deleteAcls(acls.filter((acl) => obsolete.has(aclKey(acl))));
+  const kept = acls.filter((acl) => !obsolete.has(aclKey(acl)));
+  return [...new Map([...kept, ...wanted].map((acl) => [aclKey(acl), acl])).values()];
+}
+
+function checkName(name: string, hasPassword: boolean): void {
+  const quoted = JSON.stringify(name.slice(0, NAME_CHARACTERS_MAX));
+  if (name === "" || name.length > NAME_CHARACTERS_MAX || name.trim() !== name || /\p{Cc}/u.test(name))
+    rejectInvalid(
+      `a user name has 1 to ${NAME_CHARACTERS_MAX} characters, without control characters or surrounding spaces, not ${quoted}`,
+    );
+  if (name === "*") rejectInvalid("* is not a user name; to give all users a permission, add an ACL for User:*");
+  if (name.startsWith(USER_TYPE)) rejectInvalid(`give the user name without the prefix ${USER_TYPE}, not ${quoted}`);
+  if (hasPassword && name === ANONYMOUS.name)
+    rejectInvalid("ANONYMOUS is the name of unauthenticated clients; choose another");
+  if (hasPassword && name.includes(":"))
+    rejectInvalid(`HTTP Basic authentication cannot send the user name ${quoted}; choose one without a colon`);
+}
+
+function rejectInvalid(detail: string): never {
+  return rejectRequest({ status: 422, slug: "invalid-user", title: "Invalid user", detail });
+}
+
+function rejectUnknown(name: string): never {
+  return rejectRequest({
+    status: 404,
+    slug: "unknown-user",
+    title: "Unknown user",
+    detail: `user ${name} does not exist`,
+  });
+}
