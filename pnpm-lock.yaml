@@ -168,6 +168,9 @@ catalogs:
     node-rdkafka:
       specifier: 3.6.1
       version: 3.6.1
+    openid-client:
+      specifier: 6.9.1
+      version: 6.9.1
     pbf:
       specifier: 5.2.1
       version: 5.2.1
@@ -320,6 +323,9 @@ importers:
       '@vitrine/http-api':
         specifier: workspace:*
         version: link:../../packages/http-api
+      '@vitrine/kafka-client':
+        specifier: workspace:*
+        version: link:../../packages/kafka-client
       '@vitrine/kafka-connections':
         specifier: workspace:*
         version: link:../../packages/kafka-connections
@@ -332,6 +338,9 @@ importers:
       '@vitrine/log-sqlite':
         specifier: workspace:*
         version: link:../../packages/log-sqlite
+      '@vitrine/metadata':
+        specifier: workspace:*
+        version: link:../../packages/metadata
       '@vitrine/operations':
         specifier: workspace:*
         version: link:../../packages/operations
@@ -945,6 +954,9 @@ importers:
       minisearch:
         specifier: 'catalog:'
         version: 7.2.0
+      openid-client:
+        specifier: 'catalog:'
+        version: 6.9.1
       prom-client:
         specifier: 'catalog:'
         version: 15.1.3
@@ -4602,6 +4614,9 @@ packages:
     engines: {node: ^18.17.0 || >=20.5.0}
     hasBin: true
 
+  oauth4webapi@3.8.9:
+    resolution: {integrity: sha512-gyn4jpaxyYFm1epl3mwqc1sFShLjT9eq/63JW+Nvk286Lz6FC72pVv/SyhJHxo+sQiHEcjIHs4TtFKX/+Md07A==}
+
   obliterator@2.0.5:
     resolution: {integrity: sha512-42CPE9AhahZRsMNslczq0ctAEtqk8Eka26QofnqC346BZdHDySk3LWka23LI7ULIw11NmltpiLagIq8gBozxTw==}
 
@@ -4618,6 +4633,9 @@ packages:
 
   openapi-types@12.1.3:
     resolution: {integrity: sha512-N4YtSYJqghVu4iek2ZUvcN/0aqH1kRDuNqzcycDxhOUpg7GdvLa2F3DgS6yBNhInhv2r/6I0Flkn7CqL8+nIcw==}
+
+  openid-client@6.9.1:
+    resolution: {integrity: sha512-wysSRjtNRRpu1S/HCVaQ7LRPSNc42lhS1szB1SihVTcA2kAarpzKyvAd+sjFX41ky7iDblGerORC8ASwpt3zqA==}
 
   oxc-parser@0.156.0:
     resolution: {integrity: sha512-7JhjgOfZjrIFJH5TlHrpRua864Si5GvwrPr5+eIRCY2sszhKXo6pyhP0HQKOGTtfO4UowwZ72XTGba0+lZphOQ==}
@@ -8283,6 +8301,8 @@ snapshots:
     dependencies:
       abbrev: 3.0.1
 
+  oauth4webapi@3.8.9: {}
+
   obliterator@2.0.5: {}
 
   obug@3.0.0: {}
@@ -8294,6 +8314,11 @@ snapshots:
       wrappy: 1.0.2
 
   openapi-types@12.1.3: {}
+
+  openid-client@6.9.1:
+    dependencies:
+      jose: 6.3.1
+      oauth4webapi: 3.8.9
 
   oxc-parser@0.156.0:
     dependencies:

@@ -16,7 +16,9 @@ import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 import type { openSqliteLogStore } from "@vitrine/log-sqlite";
 import type { ProcessControl } from "@vitrine/operations";
 import type { NodeConfig } from "./config.ts";
+import type { NodeLogger } from "./logger.ts";
 import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
+import { openHttpSecurity } from "./security/http-security.ts";
 import type { NodeSecurity } from "./security/node-security.ts";
 
 type LogStore = Awaited<ReturnType<typeof openSqliteLogStore>>;
@@ -41,6 +43,7 @@ export interface HttpListenerParts {
   /** The cluster secret. */
   readonly secret: string;
   readonly nodeSecurity: NodeSecurity;
+  readonly logger: NodeLogger;
   readonly broker: Broker;
   readonly engine: () => SharedEngine;
   readonly schemas: () => Promise<SchemaValues>;
@@ -61,6 +64,18 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   const { config, broker, schemas, store, address, connections, embeddedGateway } = parts;
   const engine = parts.engine();
   const cluster = sharedCluster(engine);
+  const security = await openHttpSecurity({
+    properties: config.properties,
+    nodeSecurity: parts.nodeSecurity,
+    broker,
+    cluster,
+    clusterId: config.clusterId,
+    secret: parts.secret,
+    host: address.host,
+    pathPrefix: config.pathPrefix,
+    ticket: embeddedGateway?.ticket ?? null,
+    logger: parts.logger.write,
+  });
   const live = new LiveCluster({
     engine: cluster.internal,
     version: VERSION,
@@ -85,6 +100,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   live.start();
   const app = await createHttpServer({
     cluster,
+    security,
     ...(embeddedGateway === null ? brokerRoutes(config, address) : openGatewayRoutes(config, embeddedGateway)),
     pathPrefix: config.pathPrefix,
     clientFile: join(import.meta.dirname, "client.js"),

@@ -1,7 +1,9 @@
 /** Wires the gateway: an observer of the metadata log, the engine on top of it, the HTTP API and the console. */
 import { randomBytes } from "node:crypto";
+import { openHttpSecurity } from "@vitrine/app-broker/http-security";
 import { openLogger } from "@vitrine/app-broker/logger";
 import { realClock, realRandom, realScheduler, uniqueUuid } from "@vitrine/app-broker/real-time";
+import { openNodeSecurity } from "@vitrine/app-broker/security";
 import { Broker, type Logger } from "@vitrine/broker";
 import { sharedCluster } from "@vitrine/engine";
 import { openNodeLine } from "@vitrine/live-client";
@@ -9,7 +11,13 @@ import { type ContainedErrors, VERSION } from "@vitrine/core";
 import { awaitKafkaEngine } from "@vitrine/engine-kafka";
 import { embeddedEngine } from "@vitrine/engine-embedded";
 import { GatewayMerge, KeptMinutes, LiveCluster } from "@vitrine/live";
-import { asyncApiDocument, createHttpServer, type HealthCheck, liveEndpoints } from "@vitrine/http-api";
+import {
+  type ApiSecurity,
+  asyncApiDocument,
+  createHttpServer,
+  type HealthCheck,
+  liveEndpoints,
+} from "@vitrine/http-api";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import { ClusterLab } from "@vitrine/lab";
@@ -34,6 +42,7 @@ export interface RunningGateway {
 
 /** An observer takes an id that no node has. */
 const OBSERVER_ID = 2_000_000_000;
+const AUTHORIZER_SETTINGS = new Set(["authorizer.class.name", "super.users", "allow.everyone.if.no.acl.found"]);
 
 export interface GatewayParts {
   readonly start: GatewayStart;
@@ -53,14 +62,12 @@ export async function openGateway({
 }: GatewayParts): Promise<RunningGateway> {
   const { spec } = start;
   const { write: logger } = openLogger({ file: start.logFile, level: "info", node: "gateway" });
-  const peers = new TcpPeerNetwork({ clientId: "gateway", auth: { user: "gateway", secret: start.secret }, logger });
-  const clients = new TcpPeerNetwork({
-    clientId: "gateway",
-    auth: null,
-    software: { name: "vitrine-http", version: VERSION },
-    advertised: GATEWAY_SPEAKS,
-    logger,
-  });
+  const properties = new Map(Object.entries(start.security ?? {}));
+  const nodeSecurity = openNodeSecurity(properties, logger);
+  const auth = { user: "gateway", secret: start.secret };
+  const peers = new TcpPeerNetwork({ clientId: "gateway", auth, tls: nodeSecurity.peerTls, logger });
+  // Only the peer listener accepts requests on behalf of a principal.
+  const clients = start.security === undefined ? anonymousClients(logger) : null;
   const nobody = { host: spec.host, port: 0 };
   const broker = new Broker({
     config: {
@@ -71,7 +78,10 @@ export async function openGateway({
       advertised: { clients: [], peer: nobody, http: null },
       rack: null,
       incarnationId: uniqueUuid(),
-      properties: new Map([["min.insync.replicas", String(spec.minInsyncReplicas)]]),
+      properties: new Map([
+        ["min.insync.replicas", String(spec.minInsyncReplicas)],
+        ...[...properties].filter(([name]) => AUTHORIZER_SETTINGS.has(name)),
+      ]),
     },
     clock: realClock,
     scheduler: realScheduler(),
@@ -81,8 +91,21 @@ export async function openGateway({
     logger,
     onFatal,
   });
-  const engine = embeddedEngine({ broker, peers, clients, nowMs: () => realClock.nowMs() });
+  const engine = embeddedEngine({ broker, peers, ...(clients && { clients }), nowMs: () => realClock.nowMs() });
   const cluster = sharedCluster(engine);
+  const security = await openHttpSecurity({
+    properties,
+    nodeSecurity,
+    broker,
+    cluster,
+    clusterId: spec.clusterId,
+    secret: start.secret,
+    host: spec.host,
+    pathPrefix: start.httpAccess.pathPrefix,
+    ticket: start.ticket,
+    logger,
+  });
+  const scheme = security?.tls === undefined ? "http" : "https";
   const live = new LiveCluster({
     engine: cluster.internal,
     version: VERSION,
@@ -95,15 +118,16 @@ export async function openGateway({
     }),
     errors: broker.errors,
   });
-  const merge = new GatewayMerge({ cluster: live, engine: cluster.internal, openLine: openNodeLine });
+  const merge = new GatewayMerge({ cluster: live, engine: cluster.internal, openLine: await nodeLines(security) });
   if (processControl) {
     live.applyProcesses(processControl.rows());
     processControl.onChange(() => live.applyProcesses(processControl.rows()));
   }
   const clusters = start.attached.length === 0 ? null : new ClusterList();
-  const ownUrl = `http://${hostPort(reachable(spec.host), spec.port)}`;
+  const ownUrl = `${scheme}://${hostPort(reachable(spec.host), spec.port)}`;
   const app = await createHttpServer({
     cluster,
+    security,
     ...(clusters === null ? {} : { clusters }),
     role: "gateway",
     guard: {
@@ -130,7 +154,8 @@ export async function openGateway({
     docsDir: start.docsDir,
     health: () => healthOf(broker),
   });
-  const attached = clusters === null ? [] : await serveBeside(start, clusters, broker.errors, logger);
+  const attached =
+    clusters === null ? [] : await serveBeside(start, clusters, { errors: broker.errors, logger, security });
   clusters?.add(OWN_NAME, { engine, instance: app, path: `${start.httpAccess.pathPrefix}/`, colour: OWN_COLOUR });
   await app.listen({ host: spec.host, port: spec.port });
   broker.start();
@@ -139,7 +164,7 @@ export async function openGateway({
   // Its turn ends the process by itself: what is thrown beside it is a timer's or a socket's.
   process.on("uncaughtException", (error) => broker.errors.take("callback", "a timer or a socket", error));
   return {
-    url: `http://${spec.host}:${spec.port}`,
+    url: `${scheme}://${spec.host}:${spec.port}`,
     following: follows(broker),
     async close() {
       merge.stop();
@@ -147,23 +172,46 @@ export async function openGateway({
       await Promise.all(attached.map((one) => one.close()));
       await app.close();
       peers.close();
-      clients.close();
+      clients?.close();
+      nodeSecurity.close();
     },
   };
 }
 
+function anonymousClients(logger: Logger): TcpPeerNetwork {
+  const software = { name: "vitrine-http", version: VERSION };
+  return new TcpPeerNetwork({ clientId: "gateway", auth: null, software, advertised: GATEWAY_SPEAKS, logger });
+}
+
+/** On a secured cluster, the gateway reads the brokers' live feeds as the node. */
+async function nodeLines(security: ApiSecurity | undefined): Promise<typeof openNodeLine> {
+  const calls = security?.nodeCalls;
+  if (calls === undefined) return openNodeLine;
+  const { nodeSocket } = await import("@vitrine/http-api/security");
+  return (baseUrl, handlers) => openNodeLine(baseUrl, handlers, (url, protocols) => nodeSocket(calls, url, protocols));
+}
+
 /** Each behind its name; one that is down is there as soon as it answers. */
-function serveBeside(
+async function serveBeside(
   { spec: { host }, httpAccess, attached }: GatewayStart,
   clusters: ClusterList,
-  errors: ContainedErrors,
-  logger: Logger,
+  { errors, logger, security: own }: { errors: ContainedErrors; logger: Logger; security: ApiSecurity | undefined },
 ): Promise<readonly AttachedCluster[]> {
+  const security = own && (await import("@vitrine/http-api/security")).administratorsOnly(own);
   return Promise.all(
     attached.map(async (one) => {
       const engine = awaitKafkaEngine(engineOptions(one, { errors, tell: (sentence) => logger("warn", sentence) }));
       const path = `/clusters/${one.name}`;
-      const served = await serveAttached({ engine, host, httpAccess, path, clusters, errors, services: () => ({}) });
+      const served = await serveAttached({
+        engine,
+        host,
+        httpAccess,
+        path,
+        clusters,
+        errors,
+        security,
+        services: () => ({}),
+      });
       clusters.add(one.name!, { engine, instance: served.instance, path: `${httpAccess.pathPrefix}${path}/` });
       return served;
     }),

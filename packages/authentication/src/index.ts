@@ -3,3 +3,4 @@ export * from "./jwt-validator.ts";
 export * from "./passwords.ts";
 export * from "./node-requests.ts";
 export * from "./signed-claims.ts";
+export * from "./packed-scope.ts";

@@ -2,6 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { INTERNAL_SERVER_NAME, NODE_PRINCIPAL, type Principal } from "@vitrine/core";
+import { type PackedScope, packScope, unpackScope } from "./packed-scope.ts";
 import { type Expiring, signClaims, verifyClaims } from "./signed-claims.ts";
 
 export interface NodeCredentials {
@@ -12,7 +13,8 @@ export interface NodeCredentials {
 }
 
 interface Assertion extends Expiring {
-  readonly principal: Principal;
+  readonly principal: Omit<Principal, "scope">;
+  readonly scope?: PackedScope;
 }
 
 const SCHEME = "VitrineNode ";
@@ -22,14 +24,20 @@ const VALID_MS = 5 * 60_000;
 
 /** An `Authorization` value with which a process acts as itself, or for a caller that it has authenticated. */
 export function nodeAuthorization(secret: string, principal: Principal = NODE_PRINCIPAL): string {
-  const assertion: Assertion = { principal, expiresMs: Date.now() + VALID_MS };
+  const { scope, ...rest } = principal;
+  const assertion: Assertion = {
+    principal: rest,
+    ...(scope && { scope: packScope(scope) }),
+    expiresMs: Date.now() + VALID_MS,
+  };
   return SCHEME + signClaims(secret, PURPOSE, assertion);
 }
 
 /** null unless the value is a valid result of `nodeAuthorization`. */
 export function principalOfNodeAuthorization(secret: string, value: string): Principal | null {
   if (!value.startsWith(SCHEME)) return null;
-  return (verifyClaims(secret, PURPOSE, value.slice(SCHEME.length)) as Assertion | null)?.principal ?? null;
+  const assertion = verifyClaims(secret, PURPOSE, value.slice(SCHEME.length)) as Assertion | null;
+  return assertion && { ...assertion.principal, ...(assertion.scope && { scope: unpackScope(assertion.scope) }) };
 }
 
 /** TLS options that make a server present its node certificate, whichever certificate it shows to users. */

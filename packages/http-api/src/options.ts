@@ -56,6 +56,7 @@ export const DEFAULT_LIMITS: HttpLimits = {
 export interface HttpContext {
   readonly role: "broker" | "gateway";
   readonly guard: ControlGuard;
+  readonly security: ApiSecurity | undefined;
   readonly limits: HttpLimits;
   readonly processControl: ProcessControl | null;
   /** Aborted when the server begins to close: tails end, sockets say goodbye. */

@@ -39,6 +39,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   const context: HttpContext = {
     role: options.role,
     guard: createControlGuard(options.guard, options.pathPrefix),
+    security: options.security,
     limits: { ...DEFAULT_LIMITS, ...options.limits },
     processControl: options.processControl ?? null,
     closing: closing.signal,
@@ -84,6 +85,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   guardRequests(app, {
     access: options.guard,
     security: options.security,
+    hasStartupToken: (headers) => context.guard.mayControl(headers),
     reject: sendProblem,
     rejectWrite: cluster.internal.isReadOnly === true ? rejectWrite : undefined,
     offersWebSocket,

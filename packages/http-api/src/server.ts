@@ -36,10 +36,11 @@ export async function createHttpServer(options: HttpApiOptions): Promise<Fastify
  */
 function closeSilentConnections(app: FastifyInstance): void {
   const open = new Set<Socket>();
-  app.server.on("connection", (socket: Socket) => {
-    open.add(socket);
-    socket.once("close", () => open.delete(socket));
-  });
+  for (const event of ["connection", "secureConnection"])
+    app.server.on(event, (socket: Socket) => {
+      open.add(socket);
+      socket.once("close", () => open.delete(socket));
+    });
   app.addHook("preClose", (done) => {
     for (const socket of open) if (socket.bytesRead === 0) socket.destroy();
     done();

@@ -11,7 +11,7 @@ import type { FastifyInstance } from "fastify";
 import { afterAll, expect, test, vi } from "vitest";
 import { startBroker } from "../../connect/test/one-broker.ts";
 import { nodeReport } from "../../live/test/view-engine.ts";
-import { createHttpServer, liveEndpoints } from "../src/index.ts";
+import { createHttpServer, liveEndpoints, type NodeCalls } from "../src/index.ts";
 import { serve, TOKEN } from "./harness.ts";
 import { Line } from "./live-server.ts";
 
@@ -278,16 +278,24 @@ test("a trace omits the commits of hidden groups", async () => {
   expect(texts.map((text) => text.includes("secret"))).toEqual([true, false]);
 });
 
-test("a forwarded request carries the caller's credentials, but never the start-up token", async () => {
+test("a forwarded request carries an assertion of the principal, and never the caller's credentials", async () => {
   const holder = createServer(({ headers }, response) => response.end(headers.authorization ?? "none"));
   await new Promise<void>((resolve) => holder.listen(0, "127.0.0.1", resolve));
-  const gateway = await serve({ security });
+  const nodeCalls: NodeCalls = {
+    isHttps: false,
+    authorization: (principal) => `asserts ${principal?.name}`,
+    tlsOptions: () => ({ ca: undefined }),
+  };
+  const gateway = await serve({ security: { ...security, nodeCalls } });
   const address = { host: "127.0.0.1", httpPort: (holder.address() as AddressInfo).port };
   vi.spyOn(gateway.engine, "broker").mockReturnValue({ ...gateway.engine.brokers()[1]!, ...address });
   const forwarded = async (authorization: string) => {
     const url = "/groups/g/members/broker2-0123456789/records";
     return (await gateway.app.inject({ url, headers: { host: "localhost", authorization } })).payload;
   };
-  expect([await forwarded("User bob"), await forwarded(`Bearer ${TOKEN}`)]).toEqual(["User bob", "none"]);
+  expect([await forwarded("User bob"), await forwarded(`Bearer ${TOKEN}`)]).toEqual([
+    "asserts bob",
+    "asserts ANONYMOUS",
+  ]);
   holder.close();
 });

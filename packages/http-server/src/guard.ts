@@ -1,13 +1,14 @@
 /** The checks that every request passes before it reaches a route, on every port. */
-import type { IncomingMessage } from "node:http";
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { httpProblem, type Problem } from "@vitrine/api";
-import type { Principal } from "@vitrine/core";
+import { NODE_PRINCIPAL, type Principal } from "@vitrine/core";
 import { Authorizer, permissionsOf } from "@vitrine/security";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { firstDenial } from "./authorize-route.ts";
 import { corsHeaders, preflightHeaders } from "./cors.ts";
 import { type AccessOptions, accessRules, checkHostAndOrigin } from "./host-and-origin.ts";
-import { type Authentication, type HttpSecurity, type Identity, type RoutePermission, UNSECURED } from "./security.ts";
+import type { Authentication, HttpSecurity, Identity, RoutePermission, Unauthenticated } from "./security.ts";
+import { PROCESS_CONTROL, UNSECURED } from "./security.ts";
 
 declare module "fastify" {
   interface FastifyRequest {
@@ -15,6 +16,8 @@ declare module "fastify" {
     identity: Identity;
     /** Short for `identity.principal`. */
     principal: Principal;
+    /** Why the caller of a public route is `SIGNED_OUT`; null for any other caller. */
+    authenticationFailure: Unauthenticated | null;
   }
 
   interface FastifyContextConfig {
@@ -29,6 +32,8 @@ export interface GuardOptions {
   readonly access: AccessOptions;
   /** Absent: every caller is `User:ANONYMOUS` and may do everything. */
   readonly security?: HttpSecurity | undefined;
+  /** Set on a server with process control. The token is accepted only by routes that declare `PROCESS_CONTROL`. */
+  readonly hasStartupToken?: (headers: IncomingHttpHeaders) => boolean;
   /** Sends a rejection in the server's error format. */
   readonly reject: (reply: FastifyReply, problem: Problem) => void;
   /** Set on a read-only server: sends the rejection of a request that would change something. */
@@ -59,6 +64,13 @@ export const SIGNED_OUT: Identity = {
   permissions: permissionsOf(NO_USER, () => NO_ACLS),
 };
 
+/** The lab creates its own topics and groups, so the token's holder acts as one of the cluster's processes. */
+const STARTUP_TOKEN: Identity = {
+  ...UNSECURED,
+  principal: { type: NODE_PRINCIPAL.type, name: "start-up-token" },
+  method: "node",
+};
+
 const UNDECLARED = httpProblem({
   status: 403,
   slug: "no-permission-declared",
@@ -70,14 +82,21 @@ const READ_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 
 /** Applies to all routes of the instance and to unknown paths, before the request body is read. */
 export function guardRequests(app: FastifyInstance, options: GuardOptions): void {
-  const { security, reject, rejectWrite, offersWebSocket } = options;
+  const { security, reject, rejectWrite, offersWebSocket, hasStartupToken } = options;
   const rules = accessRules(options.access);
   app.decorateRequest("identity");
   app.decorateRequest("principal");
+  app.decorateRequest("authenticationFailure", null);
+  const authenticate = (request: FastifyRequest) => {
+    if (security === undefined) return UNSECURED;
+    const isControl = request.routeOptions.config.permission === PROCESS_CONTROL;
+    return isControl && hasStartupToken?.(request.headers) === true ? STARTUP_TOKEN : security.authenticate(request);
+  };
   const admit = (request: FastifyRequest, reply: FastifyReply, result: Authentication, done: () => void) => {
     const isRejected = "problem" in result;
     if (isRejected && request.routeOptions.config.permission !== "public")
       return reject(reply.headers(result.headers ?? {}), result.problem);
+    if (isRejected) request.authenticationFailure = result;
     request.identity = isRejected ? SIGNED_OUT : result;
     request.principal = request.identity.principal;
     const denial = security === undefined ? null : routeDenial(request);
@@ -93,7 +112,7 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
     // Browsers send no credentials with a preflight request, so it is handled before authentication.
     const preflight = preflightHeaders(method, headers);
     if (preflight !== null) return void reply.code(204).headers(preflight).send();
-    const result = security === undefined ? UNSECURED : security.authenticate(request);
+    const result = authenticate(request);
     if (result instanceof Promise) result.then((resolved) => admit(request, reply, resolved, done)).catch(done);
     else admit(request, reply, result, done);
   });

@@ -18,6 +18,7 @@ export type { ConsumerBatch, PartitionStatus, TopicPosition } from "./consumer/s
 
 // Admin
 export { Admin } from "./admin/admin.ts";
+export { check, controllerCall } from "./requests/admin-call.ts";
 export type { ConfigChanges, ConfigResource, ConfigSource } from "./admin/configs.ts";
 export { type GroupDescription, type ListedGroup, unknownGroup } from "./admin/groups.ts";
 export type { EpochEnd } from "./admin/logs.ts";

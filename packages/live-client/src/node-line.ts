@@ -1,5 +1,8 @@
+import { WS_SUBPROTOCOL } from "@vitrine/api";
 import type { ViewMessageFrame } from "./live-types.ts";
 import { LiveSocket } from "./live-socket.ts";
+import type { OpenTransport } from "./transport.ts";
+import { socketTransport, webSocketUrl } from "./ws-transport.ts";
 
 /** What comes over a line to one broker. */
 export interface NodeLineHandlers {
@@ -10,8 +13,15 @@ export interface NodeLineHandlers {
 }
 
 /** Watches the `node` view of one broker, for the gateway's merge; comes back by itself until closed. */
-export function openNodeLine(baseUrl: string, handlers: NodeLineHandlers): { close(): void } {
-  const socket = new LiveSocket({ gateways: [baseUrl], client: "vitrine-gateway", transport: "websocket" });
+export function openNodeLine(
+  baseUrl: string,
+  handlers: NodeLineHandlers,
+  connect = (url: string, protocols: string[]) => new WebSocket(url, protocols),
+): { close(): void } {
+  const websocket: OpenTransport = (base, events) =>
+    socketTransport(connect(webSocketUrl(base), [WS_SUBPROTOCOL]), events);
+  const open = { websocket, sse: websocket };
+  const socket = new LiveSocket({ gateways: [baseUrl], client: "vitrine-gateway", transport: "websocket", open });
   socket.onStatus((status) => {
     if (status.state === "waiting" || status.state === "refused") handlers.down();
     // A broker has nobody to refuse us for good; whatever stood in the way may be gone in a while.

@@ -4,8 +4,15 @@ import type { Transport, TransportEvents } from "./transport.ts";
 
 /** A WebSocket of the platform, browser or Node. */
 export function openWebSocket(baseUrl: string, events: TransportEvents): Transport {
-  const url = `${baseUrl.replace(/^http/, "ws")}/v1/ws`;
-  const socket = new WebSocket(url, [WS_SUBPROTOCOL]);
+  return socketTransport(new WebSocket(webSocketUrl(baseUrl), [WS_SUBPROTOCOL]), events);
+}
+
+export function webSocketUrl(baseUrl: string): string {
+  return `${baseUrl.replace(/^http/, "ws")}/v1/ws`;
+}
+
+/** Takes over a WebSocket that is connecting. */
+export function socketTransport(socket: WebSocket, events: TransportEvents): Transport {
   let opened = false;
   let over = false;
   const finish = (code: number, reason: string) => {

@@ -3,7 +3,13 @@ import { randomBytes } from "node:crypto";
 import { type ContainedErrors, VERSION } from "@vitrine/core";
 import { sharedCluster } from "@vitrine/engine";
 import type { KafkaEngine, KafkaEngineOptions } from "@vitrine/engine-kafka";
-import { asyncApiDocument, createHttpServer, liveEndpoints, type ServedClusters } from "@vitrine/http-api";
+import {
+  type ApiSecurity,
+  asyncApiDocument,
+  createHttpServer,
+  liveEndpoints,
+  type ServedClusters,
+} from "@vitrine/http-api";
 import type { HttpInstance } from "@vitrine/http-server";
 import { KeptMinutes, LiveCluster, PolledFeed } from "@vitrine/live";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
@@ -21,6 +27,7 @@ export interface AttachedParts {
   readonly clusters: ServedClusters | null;
   readonly services: () => ServiceAddresses;
   readonly errors: ContainedErrors;
+  readonly security?: ApiSecurity | undefined;
 }
 
 export interface AttachedCluster {
@@ -64,6 +71,7 @@ export async function serveAttached(parts: AttachedParts): Promise<AttachedClust
   });
   const instance = await createHttpServer({
     cluster,
+    security: parts.security,
     role: "gateway",
     guard: {
       clusterId: engine.clusterId || path.replaceAll("/", "_"),

@@ -46,7 +46,7 @@ export function bindCallers(
   }));
 }
 
-function actorOf({ principal, headers, socket }: FastifyRequest): Actor {
+export function actorOf({ principal, headers, socket }: FastifyRequest): Actor {
   return {
     principal: principalText(principal),
     via: isFromOwnPage(headers) ? "console" : "http",

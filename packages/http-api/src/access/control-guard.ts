@@ -1,9 +1,12 @@
-/** Authorization for process control: the start-up token, and the tickets and console sessions derived from it. */
+/**
+ * Authorization for process control: the start-up token, and the tickets and console sessions derived from it. A server
+ * that authenticates its callers uses only the token; its tickets and sessions belong to users.
+ */
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
-import { type AccessOptions, isSameOriginOrNoPage } from "@vitrine/http-server";
+import { type AccessOptions, cookieValue, isSameOriginOrNoPage } from "@vitrine/http-server";
 
 export interface GuardOptions extends AccessOptions {
   /** Names the cookie: cookies ignore ports, so two clusters on one host need two names. */
@@ -90,13 +93,4 @@ export function createControlGuard(options: GuardOptions, pathPrefix = ""): Cont
 
 function digest(text: string): Buffer {
   return createHash("sha256").update(text).digest();
-}
-
-function cookieValue(header: string | undefined, name: string): string | undefined {
-  if (header === undefined) return undefined;
-  for (const part of header.split(";")) {
-    const eq = part.indexOf("=");
-    if (eq !== -1 && part.slice(0, eq).trim() === name) return part.slice(eq + 1).trim();
-  }
-  return undefined;
 }

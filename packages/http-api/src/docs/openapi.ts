@@ -17,6 +17,7 @@ export async function addOpenApi(app: FastifyInstance, context: HttpContext): Pr
         license: { name: "Apache-2.0", identifier: "Apache-2.0" },
       },
       servers: [{ url: context.pathPrefix || "/" }],
+      ...(context.security?.authenticator && { security: [{ password: [] }, { bearer: [] }] }),
       tags: [
         { name: "records", description: "Produce and consume records" },
         { name: "transactions", description: "Atomic writes and open transactions" },
@@ -35,6 +36,12 @@ export async function addOpenApi(app: FastifyInstance, context: HttpContext): Pr
       components: {
         securitySchemes: {
           token: { type: "http", scheme: "bearer", description: "start-up token, printed by `vitrine up`" },
+          password: { type: "http", scheme: "basic", description: "a user's name and password, on a secured cluster" },
+          bearer: {
+            type: "http",
+            scheme: "bearer",
+            description: "an API token, a page token or an OIDC provider's JWT",
+          },
         },
         schemas: { Problem: JSON.parse(JSON.stringify(ProblemSchema)) as object },
       },

@@ -20,8 +20,9 @@ export function sendProblem(
   problem: Problem,
   headers: Readonly<Record<string, string>> = {},
 ): FastifyReply {
-  if (RETRY_AFTER.has(problem.status)) reply.header("retry-after", "1");
-  if (problem.status === 401) reply.header("www-authenticate", 'Bearer realm="vitrine"');
+  if (RETRY_AFTER.has(problem.status) && !reply.hasHeader("retry-after")) reply.header("retry-after", "1");
+  if (problem.status === 401 && !reply.hasHeader("www-authenticate"))
+    reply.header("www-authenticate", 'Bearer realm="vitrine"');
   return (
     reply
       .code(problem.status)

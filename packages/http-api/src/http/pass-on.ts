@@ -1,8 +1,10 @@
 /** Proxies a request to another process unchanged and relays the response. */
-import { type IncomingMessage, request as httpRequest } from "node:http";
-import { ANONYMOUS, principalText } from "@vitrine/core";
+import { type ClientRequest, type IncomingMessage, request as httpRequest, type RequestOptions } from "node:http";
+import { request as httpsRequest } from "node:https";
 import { discardRest } from "@vitrine/http-server";
+import { ProblemError } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { CREDENTIALS_ENDED } from "../security/rejections.ts";
 
 const SENT_ON = ["accept", "content-type", "content-length", "transfer-encoding", "prefer"] as const;
 const GIVEN_BACK = [
@@ -14,7 +16,11 @@ const GIVEN_BACK = [
   "ratelimit-policy",
 ] as const;
 
+const REVALIDATE_MS = 1_000;
+
 export interface Onward {
+  /** Default: the protocol of the brokers' HTTP ports. */
+  readonly isHttps?: boolean;
   readonly hostname: string;
   readonly port: number;
   /** With its query. It is never put together with an address: one that begins with two slashes would name another host. */
@@ -52,17 +58,30 @@ export async function passOn(request: FastifyRequest, reply: FastifyReply, onwar
 }
 
 /**
- * The credentials for a request that is sent to another process for this caller. That process authenticates them
- * itself; no header asserts a principal. An anonymous caller's header is withheld, because it is the start-up token.
+ * Starts a request to another process of the cluster for this caller. It carries an assertion of the caller's principal
+ * and never the caller's credentials, so this process must end it when those become invalid (HA14).
  */
-export function credentialsOf({ principal, headers: { authorization } }: FastifyRequest): Record<string, string> {
-  return authorization === undefined || principalText(principal) === principalText(ANONYMOUS) ? {} : { authorization };
+export function requestAsCaller(
+  { identity, context }: FastifyRequest,
+  options: RequestOptions & { readonly headers: Readonly<Record<string, string>> },
+  isHttps = context.security?.nodeCalls?.isHttps === true,
+): ClientRequest {
+  const calls = context.security?.nodeCalls;
+  const headers = { ...options.headers, ...(calls && { authorization: calls.authorization(identity.principal) }) };
+  const outgoing = isHttps
+    ? httpsRequest({ ...options, ...calls?.tlsOptions(), headers })
+    : httpRequest({ ...options, headers });
+  if (context.security === undefined) return outgoing;
+  const timer = setInterval(() => {
+    if (!identity.isValid()) outgoing.destroy(new ProblemError(CREDENTIALS_ENDED.problem));
+  }, REVALIDATE_MS);
+  return outgoing.once("close", () => clearInterval(timer));
 }
 
 function ask(request: FastifyRequest, onward: Onward): Promise<IncomingMessage> {
   const { raw, method } = request;
   const { hostname, port, path, body, signal, silenceMs } = onward;
-  const headers: Record<string, string> = { ...credentialsOf(request), ...onward.headers };
+  const headers: Record<string, string> = { ...onward.headers };
   for (const name of SENT_ON) {
     const value = raw.headers[name];
     if (value !== undefined) headers[name] = String(value);
@@ -73,14 +92,17 @@ function ask(request: FastifyRequest, onward: Onward): Promise<IncomingMessage> 
   }
   return new Promise((resolve, reject) => {
     const options = { hostname, port, path, method, headers, timeout: silenceMs, ...(signal ? { signal } : {}) };
-    const outgoing = httpRequest(options, resolve);
+    const outgoing = requestAsCaller(request, options, onward.isHttps).once("response", resolve);
     let wasConnected = false;
     outgoing.once("socket", (socket) => {
-      if (socket.connecting) socket.once("connect", () => (wasConnected = true));
+      if (socket.connecting)
+        socket.once("encrypted" in socket ? "secureConnect" : "connect", () => (wasConnected = true));
       else wasConnected = true;
     });
     outgoing.once("timeout", () => outgoing.destroy(new Error(`no response within ${silenceMs / 1_000} s`)));
-    outgoing.on("error", (error) => reject(new NoAnswer(error.message, wasConnected)));
+    outgoing.on("error", (error) =>
+      reject(error instanceof ProblemError ? error : new NoAnswer(error.message, wasConnected)),
+    );
     if (body !== undefined) {
       outgoing.end(body);
       return;

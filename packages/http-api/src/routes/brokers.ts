@@ -96,6 +96,7 @@ function brokerRows(context: RequestContext): BrokerSummary[] {
       }
     }
   const ages = engine.ages();
+  const scheme = context.security?.nodeCalls?.isHttps === true ? "https" : "http";
   const processes = new Map<number, ProcessRow>();
   for (const row of context.processControl?.rows() ?? []) if (row.kind === "broker") processes.set(row.id, row);
   return engine.brokers().map((broker) => ({
@@ -104,7 +105,7 @@ function brokerRows(context: RequestContext): BrokerSummary[] {
     epoch: broker.epoch,
     host: broker.host,
     kafka: `${broker.host}:${broker.kafkaPort}`,
-    http: broker.httpPort === 0 ? null : `http://${broker.httpHost ?? broker.host}:${broker.httpPort}`,
+    http: broker.httpPort === 0 ? null : `${scheme}://${broker.httpHost ?? broker.host}:${broker.httpPort}`,
     rack: broker.rack,
     controller: engine.controllerId() === broker.id,
     leaders: at(broker.id).leaders,

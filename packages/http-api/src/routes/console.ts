@@ -7,7 +7,6 @@ import { readFile, stat } from "node:fs/promises";
 import { extname, join } from "node:path";
 import { pipeline } from "node:stream";
 import { createGzip } from "node:zlib";
-import { SIGNED_OUT } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
@@ -62,7 +61,10 @@ export function consoleRoutes(
     async (request, reply) => {
       const { ticket } = request.query;
       if (ticket !== undefined) {
-        const cookie = context.guard.redeem(ticket);
+        const authenticator = context.security?.authenticator;
+        const cookie = authenticator
+          ? authenticator.redeemTicket(request.headers, ticket)
+          : context.guard.redeem(ticket);
         if (cookie !== null) reply.header("set-cookie", cookie);
         // The ticket must not stay in the address bar, used or not. The console explains the fragment.
         const location = cookie === null ? "/#link-rejected" : "/";
@@ -71,7 +73,8 @@ export function consoleRoutes(
       reply.header("vary", "Accept, Origin");
       if (consoleDir !== undefined && wantsHtml(request)) return sendShell(reply, consoleDir);
       // Only the console's page is public: the index names the cluster and the version.
-      if (request.identity === SIGNED_OUT) return sendProblem(reply, credentialsRequired());
+      const failure = request.authenticationFailure;
+      if (failure !== null) return sendProblem(reply, failure.problem, failure.headers);
       return reply.header("cache-control", "no-store").send(indexDocument(request.context));
     },
   );
@@ -96,16 +99,6 @@ export function consoleRoutes(
   app.get<{ Params: { file: string } }>("/:file", { config: PUBLIC, schema: { hide: true } }, (request, reply) =>
     sendFile(request, reply, { dir: consoleDir, name: request.params.file, cache: "no-cache" }, table),
   );
-}
-
-function credentialsRequired(): Problem {
-  return httpProblem({
-    status: 401,
-    slug: "unauthenticated",
-    title: "Authentication required",
-    detail: "the API index requires valid credentials",
-    hint: "send a user name and password (curl -u USER:PASSWORD) or a token, or open this address in a browser",
-  });
 }
 
 function wantsHtml(request: FastifyRequest): boolean {

@@ -25,6 +25,8 @@ import { resetRoutes } from "./reset.ts";
 import { schemaCodecRoutes } from "./schema-codec.ts";
 import { searchRoutes } from "./search.ts";
 import { sessionRoutes } from "./session.ts";
+import { oidcRoutes } from "../security/oidc-routes.ts";
+import { tokenRoutes } from "../security/token-routes.ts";
 import { topicRoutes } from "./topics.ts";
 import { aclRoutes } from "../security/admin/acl-routes.ts";
 import { decisionRoutes } from "../security/admin/decision-routes.ts";
@@ -38,6 +40,8 @@ import { transactionRunRoutes } from "./transactions-run.ts";
 export function apiRoutes(app: FastifyInstance, context: HttpContext, options: RouteOptions, gate: TailGate): void {
   clusterListRoutes(app, context, options);
   sessionRoutes(app, context);
+  oidcRoutes(app, context);
+  tokenRoutes(app, context);
   healthRoutes(app, context, options);
   serviceRoutes(app, options.services ?? (() => ({})));
   // What needs the cluster.

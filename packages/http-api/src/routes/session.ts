@@ -1,60 +1,175 @@
-/** Browser session routes: check process control access, issue a single-use ticket for another window, and sign out. */
-import { SessionReply } from "@vitrine/api";
-import { PROCESS_CONTROL } from "@vitrine/http-server";
-import type { FastifyInstance } from "fastify";
-import Type from "typebox";
+/** The caller's session: who it is, signing in and out, changing the password, and tickets for another window. */
+import { aclRow, ChangePasswordBody, grantRow, SessionReply, type SessionUser, SignInBody } from "@vitrine/api";
+import { principalText } from "@vitrine/core";
+import { credentialsIn, type Identity, isSameOriginOrNoPage, SIGNED_OUT } from "@vitrine/http-server";
 import { refuse, rejectRequest } from "@vitrine/operations";
+import { isAdministrator, roleOf } from "@vitrine/security";
+import type { FastifyInstance, FastifyRequest } from "fastify";
+import Type from "typebox";
+import { actorOf } from "../access/caller.ts";
+import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
+import { passwordLoginOf } from "../security/accounts.ts";
+import {
+  authenticatorOf,
+  rejectMethod,
+  rejectUnauthenticated,
+  requirePasswordLogin,
+  unsupported,
+} from "../security/requirements.ts";
+import { affectsScope } from "../security/token-scope.ts";
 import { addRoute } from "./add-route.ts";
-import { replies } from "./schemas.ts";
+import { bodies, replies } from "./schemas.ts";
 
 const TICKET_MS = 30_000;
 const TicketReply = Type.Object({
   ticket: Type.String({ description: "single-use; open /?ticket=... within 30 s" }),
   expires_ms: Type.Integer(),
 });
+/** Anonymous callers can send these bodies, so the limits are tight. */
+const BODY_LIMITS = { bytesMax: 16 * 1024, idleMs: 10_000 };
+const READ_ONLY = { config: { allowedWhenReadOnly: true } };
 
 export function sessionRoutes(app: FastifyInstance, context: HttpContext): void {
-  const { guard } = context;
-  addRoute(app, "POST", "/tickets", {
-    tags: ["process control"],
-    operationId: "createTicket",
-    permission: PROCESS_CONTROL,
-    summary: "Create a single-use ticket for a browser session",
-    security: [{ token: [] }],
-    response: replies({ 201: TicketReply }, [401, 501]),
-    options: { config: { allowedWhenReadOnly: true } },
-    handler(request, reply) {
-      if (!guard.mayControl(request.headers)) refuse(guard.controlProblem());
-      const ticket = guard.issueTicket(TICKET_MS);
-      if (ticket === null)
-        rejectRequest({
-          status: 501,
-          slug: "no-token",
-          title: "Tickets not available",
-          detail: "this server has no start-up token; use the gateway",
-        });
-      return reply.code(201).header("cache-control", "no-store").send({ ticket, expires_ms: TICKET_MS });
+  const { guard, security } = context;
+
+  addRoute(app, "GET", "/session", {
+    permission: "public",
+    tags: ["security"],
+    operationId: "session",
+    summary: "Describe the caller: its principal, its permissions and whether it may control processes",
+    description: "Without credentials, `security.user` is null. An invalid Authorization header is rejected.",
+    security: [],
+    response: replies({ 200: SessionReply }, [401, 429, 503]),
+    handler({ headers, identity, authenticationFailure }, reply) {
+      if (authenticationFailure !== null && credentialsIn(headers) !== null && !guard.mayControl(headers))
+        rejectUnauthenticated(authenticationFailure);
+      return reply.header("cache-control", "no-store").send(sessionReply(context, { headers, identity }));
     },
   });
-  addRoute(app, "GET", "/session", {
-    tags: ["process control"],
-    operationId: "session",
+
+  addRoute(app, "POST", "/session", {
     permission: "public",
-    summary: "Check whether the caller may control processes",
-    response: replies({ 200: SessionReply }, []),
+    tags: ["security"],
+    operationId: "signIn",
+    summary: "Sign in with a password; sets the session cookie",
+    security: [],
+    body: bodies({ "application/json": SignInBody }),
+    response: replies({ 200: SessionReply }, [400, 401, 403, 415, 422, 429, 501, 503]),
+    options: READ_ONLY,
+    async handler(request, reply) {
+      const authenticator = authenticatorOf(context);
+      if (!isSameOriginOrNoPage(request.headers))
+        rejectMethod("pages from other origins cannot open a session; give them a token from POST /page-tokens");
+      const { username, password } = await readJson(request.raw, SignInBody, BODY_LIMITS);
+      const login = await authenticator.checkPassword(request, username, password);
+      if ("problem" in login) rejectUnauthenticated(login);
+      const { cookie, identity } = authenticator.signIn(request, login);
+      reply.headers({ "set-cookie": cookie, "cache-control": "no-store" });
+      return reply.send(sessionReply(context, { headers: request.headers, identity }));
+    },
+  });
+
+  addRoute(app, "DELETE", "/session", {
+    permission: "public",
+    tags: ["security"],
+    operationId: "logout",
+    summary: "End the browser session",
+    security: [],
+    response: replies({ 204: Type.Null() }, [403]),
+    options: READ_ONLY,
+    handler(request, reply) {
+      const cookie = security?.authenticator ? security.authenticator.signOut(request) : guard.logout(request.headers);
+      if (cookie === null) rejectMethod("a session can be ended only from this server's pages; send its Origin header");
+      return reply.code(204).header("set-cookie", cookie).send();
+    },
+  });
+
+  addRoute(app, "PUT", "/session/password", {
+    permission: { checkedBy: "requires the caller's current password" },
+    tags: ["security"],
+    operationId: "changePassword",
+    summary: "Change your password, which ends your other sessions and your page tokens",
+    body: bodies({ "application/json": ChangePasswordBody }),
+    response: replies({ 204: Type.Null() }, [400, 401, 403, 415, 422, 429, 501, 503, 504]),
+    async handler(request, reply) {
+      const authenticator = authenticatorOf(context);
+      const { accounts } = authenticator;
+      if (accounts.changePassword === undefined) unsupported("passwords are managed by the attached cluster");
+      const body = await readJson(request.raw, ChangePasswordBody, BODY_LIMITS);
+      const { user } = requirePasswordLogin(request.identity, "change a password");
+      const checked = await authenticator.checkPassword(request, user, body.current_password);
+      if ("problem" in checked) {
+        if (checked.problem.status !== 401) rejectUnauthenticated(checked);
+        // A 401 would tell the client that its session has ended.
+        const detail = "current_password is wrong";
+        rejectRequest({ status: 403, slug: "wrong-password", title: "Wrong password", detail });
+      }
+      await accounts.changePassword(user, body.password, actorOf(request));
+      const fingerprint = accounts.fingerprintOf(user);
+      if (request.identity.method === "session" && fingerprint !== null)
+        reply.header("set-cookie", authenticator.signIn(request, { user, fingerprint }).cookie);
+      return reply.code(204).send();
+    },
+  });
+
+  addRoute(app, "POST", "/tickets", {
+    permission: { checkedBy: "requires a password, or the start-up token on a server without authentication" },
+    tags: ["security"],
+    operationId: "createTicket",
+    summary: "Create a single-use ticket for a browser session",
+    security: [{ token: [] }, { password: [] }],
+    response: replies({ 201: TicketReply }, [401, 403, 501]),
+    options: READ_ONLY,
     handler: (request, reply) =>
       reply
+        .code(201)
         .header("cache-control", "no-store")
-        .send({ control: context.processControl !== null && guard.mayControl(request.headers) }),
+        .send({ ticket: issueTicket(context, request), expires_ms: TICKET_MS }),
   });
-  addRoute(app, "DELETE", "/session", {
-    tags: ["process control"],
-    operationId: "logout",
-    permission: "public",
-    summary: "End the browser session",
-    response: replies({ 204: Type.Null() }, []),
-    options: { config: { allowedWhenReadOnly: true } },
-    handler: (request, reply) => reply.code(204).header("set-cookie", guard.logout(request.headers)).send(),
-  });
+}
+
+function issueTicket({ guard, security }: HttpContext, { headers, identity }: FastifyRequest): string {
+  if (security?.authenticator) {
+    const login = requirePasswordLogin(identity, "open a session");
+    return security.authenticator.issueTicket(login, TICKET_MS, identity.expiresMs);
+  }
+  if (!guard.mayControl(headers)) refuse(guard.controlProblem());
+  const detail = "this server has no start-up token; use the gateway";
+  return (
+    guard.issueTicket(TICKET_MS) ??
+    rejectRequest({ status: 501, slug: "no-token", title: "Tickets not available", detail })
+  );
+}
+
+function sessionReply(context: HttpContext, caller: Pick<FastifyRequest, "headers" | "identity">): SessionReply {
+  const { identity, headers } = caller;
+  const isAdmitted = identity.method !== "none" && isAdministrator(identity.permissions);
+  const control = context.processControl !== null && (isAdmitted || context.guard.mayControl(headers));
+  const { authenticator, local } = context.security ?? {};
+  if (authenticator === undefined && local?.isEnabled !== true) return { control };
+  const methods = authenticator?.oidc ? (["password", "oidc"] as const) : (["password"] as const);
+  const user = identity === SIGNED_OUT ? null : sessionUser(identity, authenticator?.accounts.tokens !== undefined);
+  return { control, security: { sign_in: authenticator === undefined ? [] : [...methods], user } };
+}
+
+function sessionUser(identity: Identity, managesAccounts: boolean): SessionUser {
+  const { principal, method, expiresMs } = identity;
+  const { acls, isSuperUser, allowIfNoAcl } = identity.permissions.rules();
+  const text = principalText(principal);
+  // A page token is given to strangers, who must not learn the names of its creator's other resources.
+  const { scope } = principal;
+  const shown = scope === undefined ? acls : acls.filter((acl) => affectsScope(acl, scope));
+  return {
+    principal: text,
+    host: principal.host ?? null,
+    method,
+    expires_ms: expiresMs,
+    has_password: managesAccounts && passwordLoginOf(identity) !== null,
+    role: roleOf(shown, text),
+    super_user: isSuperUser,
+    allow_if_no_acl: allowIfNoAcl,
+    acls: shown.map(aclRow),
+    scope: scope?.map(grantRow) ?? null,
+  };
 }

@@ -9,7 +9,7 @@ import { refuse, rejectRequest } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
 import { HOP, passToBroker } from "../groups/member-forward.ts";
 import type { RouteOptions, RequestContext } from "../options.ts";
-import { credentialsOf } from "../http/pass-on.ts";
+import { requestAsCaller } from "../http/pass-on.ts";
 import { DURATION, durationMs, querySchema } from "../http/query.ts";
 import { StreamReply } from "../http/stream-reply.ts";
 import type { TailGate } from "../read/tail-gate.ts";
@@ -93,10 +93,15 @@ async function trace(
     const out = new StreamReply(request, reply, NDJSON);
     const times = { waitMs: timeOf(request.query.wait, WAIT_MS), quietMs: timeOf(request.query.quiet, QUIET_MS) };
     const signal = AbortSignal.any([out.gone, closing]);
-    await tellTrace({ caller: { engine, credentials: credentialsOf(request) }, follower, at }, begun, out, {
-      times,
-      signal,
-    });
+    await tellTrace(
+      { caller: { engine, send: (options) => requestAsCaller(request, options) }, follower, at },
+      begun,
+      out,
+      {
+        times,
+        signal,
+      },
+    );
   } finally {
     begun.stop();
   }

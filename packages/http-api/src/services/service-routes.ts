@@ -47,9 +47,10 @@ async function passToService(
 ): Promise<FastifyReply> {
   const { url } = request;
   const path = url.slice(url.indexOf(`/services/${name}/`) + `/services/${name}`.length);
-  const { hostname, port } = urlToHttpOptions(new URL(address));
+  const { protocol, hostname, port } = urlToHttpOptions(new URL(address));
   try {
     return await passOn(request, reply, {
+      isHttps: protocol === "https:",
       hostname: String(hostname),
       port: Number(port),
       path,

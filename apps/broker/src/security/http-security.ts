@@ -1,0 +1,73 @@
+/** The security of a node's or the gateway's HTTP port. Its implementation is loaded only if something is secured. */
+import { readFile } from "node:fs/promises";
+import type { Broker, Logger } from "@vitrine/broker";
+import { HTTP_LISTENER, PEER_LISTENER } from "@vitrine/core";
+import type { Cluster } from "@vitrine/engine";
+import type { ApiSecurity } from "@vitrine/http-api";
+import type { NodeSecurity } from "./node-security.ts";
+import { ListenerSettingError, type Properties } from "./protocols.ts";
+
+export interface HttpSecurityParts {
+  readonly properties: Properties;
+  readonly nodeSecurity: NodeSecurity;
+  readonly broker: Broker;
+  readonly cluster: Cluster;
+  readonly clusterId: string;
+  readonly secret: string;
+  /** The address that the port is bound to. */
+  readonly host: string;
+  readonly pathPrefix: string;
+  /** The ticket in the URL that is printed at start-up. */
+  readonly ticket: string | null;
+  readonly logger: Logger;
+}
+
+const ENABLE = "vitrine.http.authentication.enable";
+
+/** undefined without TLS, authentication and ACLs. Throws if the settings are invalid. */
+export async function openHttpSecurity(parts: HttpSecurityParts): Promise<ApiSecurity | undefined> {
+  const { properties, nodeSecurity, broker, cluster, host, ticket, logger } = parts;
+  const enable = properties.get(ENABLE)?.trim().toLowerCase() ?? "false";
+  if (enable !== "true" && enable !== "false")
+    throw new ListenerSettingError(`${ENABLE} must be true or false, not ${enable}`);
+  const requiresAuthentication = enable === "true";
+  const tls = nodeSecurity.tlsOf(HTTP_LISTENER);
+  if (!requiresAuthentication && tls === undefined && !broker.access.isEnabled) return undefined;
+  const [{ createApiSecurity, isLoopback, oidcSettingsOf }, { nodeAccounts }] = await Promise.all([
+    import("@vitrine/http-api/security"),
+    import("./node-accounts.ts"),
+  ]);
+  if (requiresAuthentication && tls === undefined && !isLoopback(host)) {
+    throw new ListenerSettingError(
+      `${ENABLE} on ${host || "every interface"} would send passwords unencrypted; ` +
+        "add HTTP:SSL to listener.security.protocol.map, or bind the HTTP listener to 127.0.0.1",
+    );
+  }
+  const user = ticket === null ? null : await firstAdministrator(properties.get("vitrine.admin.file"));
+  return createApiSecurity({
+    requiresAuthentication,
+    accounts: nodeAccounts(broker, cluster),
+    local: broker.access,
+    tls,
+    nodeTls: nodeSecurity.tlsOf(PEER_LISTENER),
+    limiter: nodeSecurity.limiter,
+    jwt: nodeSecurity.jwt,
+    oidc: oidcSettingsOf(properties),
+    startupTicket: ticket === null || user === null ? undefined : { ticket, user },
+    clusterId: parts.clusterId,
+    secret: parts.secret,
+    pathPrefix: parts.pathPrefix,
+    logger,
+  });
+}
+
+/** null if the file is missing or invalid. The start-up ticket then signs no one in. */
+async function firstAdministrator(file: string | undefined): Promise<string | null> {
+  if (file === undefined) return null;
+  try {
+    const { username } = JSON.parse(await readFile(file, "utf8")) as { readonly username?: unknown };
+    return typeof username === "string" ? username : null;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,68 @@
+/** The users, API tokens and ACLs in a node's metadata image, for HTTP authentication. */
+import { saltPassword, SCRAM_MECHANISMS, verifyPassword } from "@vitrine/authentication";
+import { apiTokenRequest, type Broker } from "@vitrine/broker";
+import { type Actor, NODE_PRINCIPAL } from "@vitrine/core";
+import type { Cluster } from "@vitrine/engine";
+import type { Accounts } from "@vitrine/http-api/security";
+import { Admin, check, controllerCall, fail, failureOf } from "@vitrine/kafka-client";
+import { scramKey } from "@vitrine/metadata";
+import { ApiKey } from "@vitrine/protocol/types";
+import { permissionsOf, UNRESTRICTED } from "@vitrine/security";
+
+export function nodeAccounts(broker: Broker, cluster: Cluster): Accounts {
+  const { access } = broker;
+  const credentialsOf = (user: string) =>
+    SCRAM_MECHANISMS.flatMap((mechanism) => broker.image.scramCredentials.get(scramKey(user, mechanism)) ?? []);
+  const fingerprintOf = (user: string) =>
+    credentialsOf(user)
+      .map(({ storedKey }) => Buffer.from(storedKey).toString("base64"))
+      .join(" ") || null;
+  /** Users need no ACL for their own password and tokens, so the node makes the change in their name. */
+  const adminFor = (actor: Actor) => new Admin(cluster.engineFor({ principal: NODE_PRINCIPAL, actor }));
+  return {
+    isLoaded: () => broker.hasCaughtUp,
+    fingerprintOf,
+    async verifyPassword(user, password) {
+      const fingerprint = fingerprintOf(user);
+      return (await verifyPassword(password, credentialsOf(user))) ? fingerprint : null;
+    },
+    permissionsOf: (principal) =>
+      access.isEnabled
+        ? permissionsOf(
+            principal,
+            () => access.authorizer,
+            (denied) => access.recordDenial(denied, "HTTP"),
+          )
+        : UNRESTRICTED,
+    async changePassword(name, password, actor) {
+      const admin = adminFor(actor);
+      const salted = await Promise.all(SCRAM_MECHANISMS.map((mechanism) => saltPassword(password, mechanism)));
+      // Kafka's request may name a user only once.
+      for (const credential of salted) await admin.upsertScramCredentials([{ name, ...credential }]);
+      await untilVisible(admin, () =>
+        salted.every(({ salt }) => credentialsOf(name).some((stored) => Buffer.compare(stored.salt, salt) === 0)),
+      );
+    },
+    tokens: {
+      all: () => broker.image.apiTokens,
+      async change(id, token, actor) {
+        const admin = adminFor(actor);
+        const request = apiTokenRequest({ id, token });
+        const { responses } = await controllerCall(
+          admin.engine,
+          ApiKey.IncrementalAlterConfigs,
+          request,
+          (body) => body.responses[0],
+        );
+        for (const row of responses) check(row.errorCode, row.errorMessage, "the API token cannot be changed");
+        await untilVisible(admin, () => broker.image.apiTokens.has(id) === (token !== null));
+      },
+    },
+  };
+}
+
+async function untilVisible(admin: Admin, isVisible: () => boolean): Promise<void> {
+  if (await admin.awaitMetadata(isVisible)) return;
+  const message = "the controller accepted the change, but this process has not received it yet";
+  fail(failureOf("REQUEST_TIMED_OUT", message, { sideEffects: "possible" }));
+}

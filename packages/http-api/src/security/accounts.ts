@@ -1,0 +1,57 @@
+/** Where a server's users come from: this cluster's metadata, or an attached Apache Kafka cluster. */
+import type { Actor, ApiToken, Principal } from "@vitrine/core";
+import type { Identity } from "@vitrine/http-server";
+import type { Permissions } from "@vitrine/security";
+
+export interface Accounts {
+  /** While false, credentials get 503, because valid ones cannot be told from invalid ones. */
+  isLoaded(): boolean;
+  /**
+   * Resolves with the fingerprint of the credential that matched, or with null if the user or the password is wrong.
+   * Rejects if it cannot tell; the caller then gets 503. Results are cached and attempts are limited by the caller.
+   */
+  verifyPassword(user: string, password: string): Promise<string | null>;
+  /** How many `verifyPassword` calls may run at once. The default of 2 leaves half of Node's thread pool free. */
+  readonly concurrentChecksMax?: number;
+  /**
+   * Changes whenever the user's password does, which ends its sessions. null if the user has no password. It is called
+   * for every request, and never leaves the process.
+   */
+  fingerprintOf(user: string): string | null;
+  permissionsOf(principal: Principal): Permissions;
+  /** Resolves once `fingerprintOf` shows the change. Absent: passwords are managed elsewhere. */
+  readonly changePassword?: (user: string, password: string, actor: Actor) => Promise<void>;
+  /** Absent: there are no API tokens. */
+  readonly tokens?: TokenStore;
+}
+
+export interface TokenStore {
+  /** By id; includes expired tokens. */
+  all(): ReadonlyMap<string, ApiToken>;
+  /** Stores a token, or revokes it if `token` is null. Resolves once `all` shows the change. */
+  change(id: string, token: ApiToken | null, actor: Actor): Promise<void>;
+}
+
+/** What a credential was derived from. It is valid only while all of this still holds. */
+export interface Login {
+  readonly user: string;
+  /** null for a user of the identity provider, whose name must not belong to a user with a password (HA12). */
+  readonly fingerprint: string | null;
+  readonly apiTokenId?: string;
+}
+
+/** The identity of a user whose credentials this process has verified. */
+export interface UserIdentity extends Identity {
+  readonly login: Login;
+}
+
+/** null for anonymous callers, the cluster's own processes and forwarded requests. */
+export function loginOf(identity: Identity): Login | null {
+  return "login" in identity ? (identity as UserIdentity).login : null;
+}
+
+/** null unless the caller presented a password, directly or when signing in. Tokens do not count. */
+export function passwordLoginOf(identity: Identity): Login | null {
+  const login = identity.method === "password" || identity.method === "session" ? loginOf(identity) : null;
+  return login?.fingerprint === null ? null : login;
+}

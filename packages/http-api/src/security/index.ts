@@ -1,0 +1,5 @@
+/** HTTP authentication. A separate entry, so that a server without security does not load it. */
+export type { Accounts, TokenStore } from "./accounts.ts";
+export { administratorsOnly, type ApiSecurityOptions, createApiSecurity } from "./create-security.ts";
+export { nodeSocket } from "./node-socket.ts";
+export { isLoopback, oidcSettingsOf } from "./oidc-settings.ts";

@@ -1,0 +1,69 @@
+/** /oidc/login and /oidc/callback: console sign-in with an OpenID Connect provider. */
+import { rejectRequest } from "@vitrine/operations";
+import type { FastifyInstance } from "fastify";
+import Type from "typebox";
+import { withoutPrefix } from "../http/path-prefix.ts";
+import { querySchema } from "../http/query.ts";
+import type { HttpContext } from "../options.ts";
+import { addRoute } from "../routes/add-route.ts";
+import { NOT_LOADED } from "./rejections.ts";
+import { authenticatorOf, rejectUnauthenticated, unsupported } from "./requirements.ts";
+
+export function oidcRoutes(app: FastifyInstance, context: HttpContext): void {
+  const enabled = () => {
+    const authenticator = authenticatorOf(context);
+    const oidc = authenticator.oidc ?? unsupported("OIDC sign-in is not configured; set vitrine.oidc.issuer.url");
+    return { authenticator, oidc };
+  };
+
+  addRoute(app, "GET", "/oidc/login", {
+    permission: "public",
+    hide: true,
+    querystring: querySchema({ next: Type.String({ maxLength: 2_000 }) }),
+    async handler(request, reply) {
+      const { authenticator, oidc } = enabled();
+      // The callback is served at the root, also for a cluster under /clusters/NAME.
+      const base = context.pathPrefix.slice(authenticator.pathPrefix.length);
+      const next = base + localPath(withoutPrefix(request.query.next ?? "/", context.pathPrefix));
+      const { location, cookie } = await oidc.begin(request.headers, next).catch((error: unknown) => {
+        authenticator.logFailure(`OIDC discovery failed: ${reasonOf(error)}`, authenticator.addressOf(request));
+        const detail = "the identity provider's configuration cannot be loaded; the server's log has the reason";
+        return rejectRequest({ status: 502, slug: "oidc-unavailable", title: "Identity provider unavailable", detail });
+      });
+      return reply.headers({ "set-cookie": cookie, "cache-control": "no-store" }).redirect(location, 303);
+    },
+  });
+
+  addRoute(app, "GET", "/oidc/callback", {
+    permission: "public",
+    hide: true,
+    querystring: Type.Object({}, { additionalProperties: true }),
+    async handler(request, reply) {
+      const { authenticator, oidc } = enabled();
+      if (!authenticator.accounts.isLoaded()) rejectUnauthenticated(NOT_LOADED);
+      reply.headers({ "set-cookie": oidc.cookie.clear(request.headers), "cache-control": "no-store" });
+      try {
+        const { user, next } = await oidc.finish(request.headers, new URL(request.url, "http://x").search);
+        const login = authenticator.providerLogin(user);
+        if (login === null) throw new Error(`${user} is the name of a local user, who must sign in with a password`);
+        return reply.header("set-cookie", authenticator.signIn(request, login).cookie).redirect(next, 303);
+      } catch (error) {
+        authenticator.logFailure(`OIDC sign-in failed: ${reasonOf(error)}`, authenticator.addressOf(request));
+        // The console explains the fragment.
+        return reply.redirect("/#oidc-failed", 303);
+      }
+    },
+  });
+}
+
+/** Browsers read `//host` and `/\host` as another server, and ignore tabs and line breaks in between. */
+export function localPath(next: string): string {
+  return /^\/(?![/\\])[!-~]*$/.test(next) ? next : "/";
+}
+
+/** Includes the provider's error code and the cause's message, but no response body, which may contain tokens. */
+function reasonOf(error: unknown): string {
+  if (!(error instanceof Error)) return "unknown error";
+  const code = "error" in error && typeof error.error === "string" ? ` (${error.error})` : "";
+  return `${error.message}${code}${error.cause instanceof Error ? `: ${error.cause.message}` : ""}`;
+}

@@ -1,0 +1,133 @@
+/** /tokens and /page-tokens. */
+import {
+  ApiTokenList,
+  type ApiTokenRow,
+  CreateApiTokenBody,
+  CreatedApiToken,
+  CreatedPageToken,
+  CreatePageTokenBody,
+  grantOfRow,
+  grantRow,
+} from "@vitrine/api";
+import type { ApiToken } from "@vitrine/core";
+import type { Identity } from "@vitrine/http-server";
+import { rejectRequest } from "@vitrine/operations";
+import { isAdministrator } from "@vitrine/security";
+import type { FastifyInstance } from "fastify";
+import Type from "typebox";
+import { actorOf } from "../access/caller.ts";
+import { readJson } from "../body/read-json.ts";
+import { querySchema } from "../http/query.ts";
+import type { HttpContext } from "../options.ts";
+import { addRoute } from "../routes/add-route.ts";
+import { ListQuery, page } from "../routes/page.ts";
+import { bodies, replies } from "../routes/schemas.ts";
+import { loginOf, type TokenStore } from "./accounts.ts";
+import { authenticatorOf, rejectMethod, requirePasswordLogin, requireScopes, unsupported } from "./requirements.ts";
+import { checkedScope, pageTokenScope } from "./token-scope.ts";
+import { newApiToken } from "./tokens.ts";
+
+const API_TOKEN_DAYS = 90;
+const DAY_MS = 86_400_000;
+const PAGE_TOKEN_SECONDS = 300;
+
+export function tokenRoutes(app: FastifyInstance, context: HttpContext): void {
+  const bodyLimits = { idleMs: context.limits.closedBodyIdleMs };
+  const store = (): TokenStore =>
+    authenticatorOf(context).accounts.tokens ?? unsupported("an attached cluster has no API tokens; use a password");
+
+  addRoute(app, "GET", "/tokens", {
+    permission: { checkedBy: "lists the caller's own tokens, or all tokens for an administrator" },
+    tags: ["security"],
+    operationId: "listTokens",
+    summary: "List your API tokens; administrators see those of all users",
+    querystring: querySchema({ ...ListQuery.properties, owner: Type.String({ description: "a user name" }) }),
+    response: replies({ 200: ApiTokenList }, [401, 422, 501]),
+    handler(request, reply) {
+      const { owner } = request.query;
+      const tokens = [...store().all().values()].filter(
+        (token) => (owner === undefined || token.owner === owner) && mayManage(request.identity, token),
+      );
+      return page(request, reply, tokens.map(tokenRow), (row) => `${row.owner} ${row.created_ms} ${row.id}`);
+    },
+  });
+
+  addRoute(app, "POST", "/tokens", {
+    permission: { checkedBy: "requires a password; the token has at most the caller's permissions" },
+    tags: ["security"],
+    operationId: "createToken",
+    summary: "Create an API token with your permissions, or with some of them",
+    body: bodies({ "application/json": CreateApiTokenBody }),
+    response: replies({ 201: CreatedApiToken }, [400, 401, 403, 415, 422, 501, 503, 504]),
+    async handler(request, reply) {
+      const tokens = store();
+      const body = await readJson(request.raw, CreateApiTokenBody, bodyLimits);
+      const { user: owner } = requirePasswordLogin(request.identity, "create an API token");
+      if (body.scope !== undefined) requireScopes(context);
+      const scope = body.scope === undefined ? null : checkedScope(body.scope.map(grantOfRow));
+      const createdMs = Date.now();
+      const expiresMs = createdMs + (body.expires_in_days ?? API_TOKEN_DAYS) * DAY_MS;
+      const { text, stored } = newApiToken({ owner, name: body.name, createdMs, expiresMs, scope });
+      await tokens.change(stored.id, stored, actorOf(request));
+      const created: CreatedApiToken = { ...tokenRow(stored), token: text };
+      return reply.code(201).header("cache-control", "no-store").send(created);
+    },
+  });
+
+  addRoute(app, "DELETE", "/tokens/:id", {
+    permission: { checkedBy: "only the token's owner and administrators find it" },
+    tags: ["security"],
+    operationId: "revokeToken",
+    summary: "Revoke an API token and the page tokens created with it",
+    params: Type.Object({ id: Type.String({ description: "token id" }) }),
+    response: replies({ 204: Type.Null() }, [401, 404, 501, 503, 504]),
+    async handler(request, reply) {
+      const token = store().all().get(request.params.id);
+      // The id is not repeated, because a caller may have sent the whole token by mistake.
+      const detail = "you have no API token with this id; GET /tokens lists the ids";
+      if (token === undefined || !mayManage(request.identity, token))
+        rejectRequest({ status: 404, slug: "unknown-token", title: "Unknown token", detail });
+      await store().change(token.id, null, actorOf(request));
+      return reply.code(204).send();
+    },
+  });
+
+  addRoute(app, "POST", "/page-tokens", {
+    permission: { checkedBy: "the caller must have each requested permission" },
+    tags: ["security"],
+    operationId: "createPageToken",
+    summary: "Create a short-lived token for a web page, limited to the named topics and operations",
+    body: bodies({ "application/json": CreatePageTokenBody }),
+    response: replies({ 201: CreatedPageToken }, [400, 401, 403, 415, 422, 501]),
+    options: { config: { allowedWhenReadOnly: true } },
+    async handler(request, reply) {
+      const authenticator = authenticatorOf(context);
+      requireScopes(context);
+      const { identity } = request;
+      const login = identity.method === "page-token" ? null : loginOf(identity);
+      if (login === null) rejectMethod("a page token cannot create tokens; use a password or an API token");
+      const body = await readJson(request.raw, CreatePageTokenBody, bodyLimits);
+      const nowMs = Date.now();
+      const requestedMs = nowMs + (body.expires_in_s ?? PAGE_TOKEN_SECONDS) * 1_000;
+      const expiresMs = Math.floor(Math.min(requestedMs, identity.expiresMs ?? Infinity));
+      const created: CreatedPageToken = {
+        token: authenticator.issuePageToken(login, pageTokenScope(identity, body), expiresMs),
+        expires_ms: expiresMs,
+        expires_in_s: Math.max(0, Math.floor((expiresMs - nowMs) / 1_000)),
+      };
+      return reply.code(201).header("cache-control", "no-store").send(created);
+    },
+  });
+}
+
+/** A limited API token manages only itself, and a page token nothing. */
+function mayManage(identity: Identity, token: ApiToken): boolean {
+  if (isAdministrator(identity.permissions)) return true;
+  const login = loginOf(identity);
+  if (login?.user !== token.owner || identity.method === "page-token") return false;
+  return identity.principal.scope === undefined || login.apiTokenId === token.id;
+}
+
+function tokenRow({ id, owner, name, createdMs, expiresMs, scope }: ApiToken): ApiTokenRow {
+  return { id, owner, name, created_ms: createdMs, expires_ms: expiresMs, scope: scope?.map(grantRow) ?? null };
+}

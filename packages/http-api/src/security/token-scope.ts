@@ -1,0 +1,86 @@
+/** Works out the scope of a new token from the request and from its creator's permissions (HA11). */
+import type { CreatePageTokenBody } from "@vitrine/api";
+import { packScope } from "@vitrine/authentication";
+import type { AclOperation, AclResourceType, Grant } from "@vitrine/core";
+import { denialOf, type Identity } from "@vitrine/http-server";
+import { refuse, rejectRequest } from "@vitrine/operations";
+import { covers, coversAll, includesOperation } from "@vitrine/security";
+
+/** A scope travels in one header, and proxies commonly limit a header to 8 KiB. Base64 adds a third. */
+const PACKED_BYTES_MAX = 5_000;
+
+/** Rejects the request with 403 if the creator may not do something that it asks for. */
+export function pageTokenScope(creator: Identity, body: CreatePageTokenBody): Grant[] {
+  const { topics, operations = ["READ"], groups = [] } = body;
+  const requested = [
+    ...topics.flatMap((topic) => operations.map((operation) => grantOf("TOPIC", topic, operation))),
+    ...groups.map((group) => grantOf("GROUP", group, "READ")),
+  ];
+  for (const grant of requested) {
+    const denial = allowsPartOf(creator, grant)
+      ? null
+      : denialOf(creator, grant.operation, grant.resourceType, grant.resourceName);
+    if (denial !== null) refuse(denial);
+  }
+  const limit = creator.principal.scope;
+  return checkedScope(limit === undefined ? requested : intersectScopes(requested, limit));
+}
+
+/** Removes duplicates, and rejects the request with 422 if the scope is invalid or too large. */
+export function checkedScope(grants: readonly Grant[]): Grant[] {
+  const scope = [...new Map(grants.map((grant) => [JSON.stringify(packScope([grant])), grant])).values()];
+  const reject = (detail: string) =>
+    rejectRequest({ status: 422, slug: "invalid-scope", title: "Invalid token scope", detail });
+  const unnamed = scope.find(({ resourceName }) => resourceName === "");
+  if (unnamed) reject(`the ${unnamed.resourceType} entry has no resource_name; use * for every resource`);
+  const sizeBytes = Buffer.byteLength(JSON.stringify(packScope(scope)));
+  if (sizeBytes > PACKED_BYTES_MAX)
+    reject(`the scope takes ${sizeBytes} bytes, but at most ${PACKED_BYTES_MAX} fit in a header; use prefixes`);
+  return scope;
+}
+
+/** Includes nothing that either scope excludes. */
+export function intersectScopes(first: readonly Grant[], second: readonly Grant[]): Grant[] {
+  return first.flatMap((a) =>
+    second.flatMap((b) => {
+      const pattern = isWithin(a, b) ? a : isWithin(b, a) ? b : null;
+      const narrower = [a, b].find(({ operation }) => [a, b].every((c) => includesOperation(c.operation, operation)));
+      return a.resourceType === b.resourceType && pattern && narrower
+        ? [{ ...pattern, operation: narrower.operation }]
+        : [];
+    }),
+  );
+}
+
+function isWithin(inner: Grant, outer: Grant): boolean {
+  if (coversAll(outer)) return true;
+  if (coversAll(inner) || !covers(outer, inner.resourceName)) return false;
+  return outer.patternType === "PREFIXED" || inner.patternType === "LITERAL";
+}
+
+function grantOf(resourceType: AclResourceType, name: string, operation: AclOperation): Grant {
+  return name.length > 1 && name.endsWith("*")
+    ? { resourceType, resourceName: name.slice(0, -1), patternType: "PREFIXED", operation }
+    : { resourceType, resourceName: name, patternType: "LITERAL", operation };
+}
+
+/** A prefix may cover more than the creator's ACLs do, because those are checked again whenever the token is used. */
+function allowsPartOf({ principal, permissions }: Identity, grant: Grant): boolean {
+  const allows = ({ resourceName }: Grant) => permissions.allows(grant.operation, grant.resourceType, resourceName);
+  if (allows(grant)) return true;
+  const known = [...permissions.rules().acls, ...(principal.scope ?? [])];
+  return known.some((other) => covers(grant, other.resourceName) && allows(other));
+}
+
+/** Whether an ACL can decide a request within the scope. A topic's ACLs and grants also apply to its subjects (AC8). */
+export function affectsScope(acl: Grant, scope: readonly Grant[]): boolean {
+  const overlaps = (a: Grant, b: Grant) => a.resourceType === b.resourceType && (isWithin(a, b) || isWithin(b, a));
+  return scope.some((grant) => withSubjects(grant).some((a) => withSubjects(acl).some((b) => overlaps(a, b))));
+}
+
+function withSubjects(grant: Grant): Grant[] {
+  if (grant.resourceType !== "TOPIC") return [grant];
+  const { resourceName: name } = grant;
+  const names = grant.patternType === "PREFIXED" || coversAll(grant) ? [name] : [`${name}-key`, `${name}-value`];
+  return [grant, ...names.map((resourceName): Grant => ({ ...grant, resourceType: "SUBJECT", resourceName }))];
+}

@@ -1,0 +1,78 @@
+/** Issues and verifies API tokens, which are stored, and page tokens, which are signed (HA10, HA11). */
+import { createHmac, hash, randomBytes, timingSafeEqual } from "node:crypto";
+import {
+  type Expiring,
+  type PackedScope,
+  packScope,
+  signClaims,
+  unpackScope,
+  verifyClaims,
+} from "@vitrine/authentication";
+import type { ApiToken, Grant } from "@vitrine/core";
+import type { Accounts, Login } from "./accounts.ts";
+
+export interface VerifiedToken {
+  readonly login: Login;
+  readonly scope: readonly Grant[] | null;
+  readonly expiresMs: number;
+}
+
+interface PageClaims extends Expiring {
+  readonly user: string;
+  readonly stamp: string;
+  readonly parent?: string;
+  readonly scope: PackedScope;
+}
+
+/** The prefixes let secret scanners recognize the tokens. */
+export const API_TOKEN_PREFIX = "vitrine_api_";
+export const PAGE_TOKEN_PREFIX = "vitrine_page_";
+const API_TOKEN = new RegExp(`^${API_TOKEN_PREFIX}([0-9a-f]{16})_([\\w-]{43})$`);
+const PAGE_PURPOSE = "page-token";
+
+/** `text` is for the owner, and `stored` for the metadata log. */
+export function newApiToken(fields: Omit<ApiToken, "id" | "secretHash">): { text: string; stored: ApiToken } {
+  const id = randomBytes(8).toString("hex");
+  const secret = randomBytes(32).toString("base64url");
+  const secretHash = hash("sha256", secret, "base64url");
+  return { text: `${API_TOKEN_PREFIX}${id}_${secret}`, stored: { id, ...fields, secretHash } };
+}
+
+export function verifyApiToken(accounts: Accounts, text: string): VerifiedToken | null {
+  const [, id = "", secret = ""] = API_TOKEN.exec(text) ?? [];
+  const token = accounts.tokens?.all().get(id);
+  if (token === undefined || token.expiresMs <= Date.now()) return null;
+  const expected = Buffer.from(token.secretHash, "base64url");
+  const given = hash("sha256", secret, "buffer");
+  const fingerprint = accounts.fingerprintOf(token.owner);
+  if (expected.length !== given.length || !timingSafeEqual(expected, given) || fingerprint === null) return null;
+  return { login: { user: token.owner, fingerprint, apiTokenId: id }, scope: token.scope, expiresMs: token.expiresMs };
+}
+
+export function newPageToken(secret: string, login: Login, scope: readonly Grant[], expiresMs: number): string {
+  const claims: PageClaims = {
+    user: login.user,
+    stamp: stampOf(secret, login.fingerprint),
+    ...(login.apiTokenId !== undefined && { parent: login.apiTokenId }),
+    scope: packScope(scope),
+    expiresMs,
+  };
+  return PAGE_TOKEN_PREFIX + signClaims(secret, PAGE_PURPOSE, claims);
+}
+
+/** The caller must check that the parent API token still exists. */
+export function verifyPageToken(secret: string, accounts: Accounts, text: string): VerifiedToken | null {
+  const claims = verifyClaims(secret, PAGE_PURPOSE, text.slice(PAGE_TOKEN_PREFIX.length)) as PageClaims | null;
+  if (claims === null) return null;
+  const { user, stamp, parent, scope, expiresMs } = claims;
+  const fingerprint = accounts.fingerprintOf(user);
+  if (stamp !== stampOf(secret, fingerprint)) return null;
+  const login = { user, fingerprint, ...(parent !== undefined && { apiTokenId: parent }) };
+  return { login, scope: unpackScope(scope), expiresMs };
+}
+
+/** A page can read its token, and could test passwords against an unkeyed hash of the credential. */
+function stampOf(secret: string, fingerprint: string | null): string {
+  if (fingerprint === null) return "";
+  return createHmac("sha256", secret).update(`password-stamp\n${fingerprint}`).digest("base64url").slice(0, 16);
+}

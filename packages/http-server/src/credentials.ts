@@ -1,0 +1,69 @@
+/** Reads the credentials in a request's headers. Never in its URL, because URLs end up in logs and browser history. */
+import { isUtf8 } from "node:buffer";
+import type { IncomingHttpHeaders } from "node:http";
+
+export type Credentials =
+  | { readonly kind: "basic"; readonly user: string; readonly password: string }
+  | { readonly kind: "bearer"; readonly token: string }
+  /** The whole header, for `principalOfNodeAuthorization`. */
+  | { readonly kind: "node"; readonly authorization: string }
+  | { readonly kind: "malformed" };
+
+/** Browsers cannot set headers on a WebSocket, so they offer the token as a second subprotocol. */
+const BEARER_SUBPROTOCOL = "vitrine.bearer.";
+const MALFORMED: Credentials = { kind: "malformed" };
+
+/** null if there are none. Cookies are not considered. */
+export function credentialsIn(headers: IncomingHttpHeaders): Credentials | null {
+  const { authorization } = headers;
+  if (authorization === undefined) return subprotocolToken(headers);
+  const [, scheme = "", value = ""] = /^(\w+) +([\w.~+/-]+=*)$/.exec(authorization) ?? [];
+  switch (scheme.toLowerCase()) {
+    case "basic":
+      return basicCredentials(value);
+    case "bearer":
+      return { kind: "bearer", token: value };
+    case "vitrinenode":
+      return { kind: "node", authorization };
+    default:
+      return MALFORMED;
+  }
+}
+
+/** RFC 7617: the user name ends at the first colon. */
+function basicCredentials(base64: string): Credentials {
+  const bytes = Buffer.from(base64, "base64");
+  const colon = bytes.indexOf(":");
+  if (colon < 1 || !isUtf8(bytes)) return MALFORMED;
+  return { kind: "basic", user: bytes.toString("utf8", 0, colon), password: bytes.toString("utf8", colon + 1) };
+}
+
+function subprotocolToken({ upgrade, "sec-websocket-protocol": offered }: IncomingHttpHeaders): Credentials | null {
+  if (offered === undefined || upgrade?.toLowerCase() !== "websocket") return null;
+  const [first, second] = offered
+    .split(",")
+    .map((name) => name.trim())
+    .filter((name) => name.startsWith(BEARER_SUBPROTOCOL));
+  if (first === undefined) return null;
+  return second === undefined ? { kind: "bearer", token: first.slice(BEARER_SUBPROTOCOL.length) } : MALFORMED;
+}
+
+/** The value of the first cookie with this name. */
+export function cookieValue(header: string | undefined, name: string): string | undefined {
+  if (header === undefined) return undefined;
+  for (const part of header.split(";")) {
+    const equals = part.indexOf("=");
+    if (equals !== -1 && part.slice(0, equals).trim() === name) return part.slice(equals + 1).trim();
+  }
+  return undefined;
+}
+
+/**
+ * The `WWW-Authenticate` header of a 401. A Basic challenge would open a browser's own password dialog, and the browser
+ * would then send that password with every request.
+ */
+export function challengeFor(headers: IncomingHttpHeaders): string {
+  const isBrowser =
+    headers["sec-fetch-site"] !== undefined || headers.origin !== undefined || headers.accept?.includes("text/html");
+  return isBrowser === true ? 'Bearer realm="vitrine"' : 'Basic realm="vitrine", charset="UTF-8"';
+}
