@@ -10,7 +10,6 @@ import {
   ANONYMOUS,
   ContainedErrors,
   invariant,
-  type Actor,
   type NodeId,
   type Offset,
   type Principal,
@@ -20,17 +19,19 @@ import {
 import type { LogEvent } from "@vitrine/log";
 import { effectiveBrokerValue, type MetadataDelta, type MetadataImage } from "@vitrine/metadata";
 import { ApiKey } from "@vitrine/protocol";
+import { AccessControl } from "./authorization/access-control.ts";
 import { ActiveController } from "./controller/active-controller.ts";
 import type { BrokerOptions } from "./broker-options.ts";
 import type { BrokerPart } from "./runtime/broker-part.ts";
 import { brokerRuntime } from "./runtime/broker-runtime.ts";
 import { ColdReads } from "./log/cold-reads.ts";
 import type { BrokerConfig } from "./config/config.ts";
-import { ControllerChannel, type ChannelResult } from "./controller/controller-channel.ts";
+import { type Asker, ControllerChannel, type ChannelResult } from "./controller/controller-channel.ts";
 import { DeadBrokers } from "./controller/dead-brokers.ts";
 import { isEncodable } from "./requests/encodable.ts";
 import type { GroupObserver } from "./groups/groups.ts";
 import { TOPICS_KEY } from "./handlers/03-metadata.ts";
+import { recheckFetches } from "./handlers/fetch-access.ts";
 import { IsrChannel } from "./replicas/isr-channel.ts";
 import { Lifecycle } from "./controller/lifecycle.ts";
 import { type CleanerReport, LogCleaner } from "./log/log-cleaner.ts";
@@ -45,6 +46,7 @@ import type { ApiRequest, PeerEvent, Reply, RequestContext } from "./ports.ts";
 import { Quorum } from "./quorum/quorum.ts";
 import type { QuotaName } from "./quotas/client-limits.ts";
 import { ConnectionQuotas } from "./quotas/connection-quotas.ts";
+import { quotaUser } from "./quotas/request-meter.ts";
 import { ReplicaFetcher } from "./replicas/replica-fetcher.ts";
 import type { BrokerParts } from "./requests/request.ts";
 import { Retention } from "./log/retention.ts";
@@ -143,7 +145,9 @@ export class Broker {
       ? new ActiveController(runtime, this.#quorum, this.#metadata, (nodes) => this.#deadBrokers.probe(nodes))
       : null;
     this.#deadBrokers = new DeadBrokers(runtime, image, () => this.#active);
-    this.#channel = new ControllerChannel(runtime, this.#active, () => this.controllerId);
+    const access = new AccessControl(runtime, image);
+    const security = { access, scramKeys: options.scramKeys ?? null };
+    this.#channel = new ControllerChannel(runtime, this.#active, () => this.controllerId, security);
     const brokerEpoch = () => this.brokerEpoch;
     this.#partitions = new Partitions(runtime, brokerEpoch, options.changesPerTurn);
     const metadata = { image, isCurrent: () => this.#isCurrent(), takenUpTo: () => this.#partitions.takenUpTo };
@@ -154,6 +158,7 @@ export class Broker {
     const { parts, coordinators, list } = servingParts(
       {
         runtime,
+        access,
         quorum: this.#quorum,
         channel: this.#channel,
         partitions: this.#partitions,
@@ -272,6 +277,7 @@ export class Broker {
     const selector = this.config.properties.get("replica.selector.class") ?? "";
     if (selector !== "" && !this.settings.readsFromNearest)
       this.#runtime.logger("warn", `unknown replica.selector.class ${selector}: consumers will read from leaders`);
+    this.access.warnAboutSettings();
     store.onEvent((event) => this.#runtime.enqueue(() => this.#onLogEvent(event)));
     network.onPeerEvent((event) => this.#runtime.enqueue(() => this.#onPeerEvent(event)));
     network.setEndpoints(peerEndpoints(this.#metadata.image, this.config));
@@ -284,7 +290,7 @@ export class Broker {
 
   /** The quota of a client, in its unit per second; null: none. */
   clientQuota(name: QuotaName, clientId: string, principal: Principal = ANONYMOUS): number | null {
-    return this.#parts.quotas.boundOf(name, { user: principal.name, clientId });
+    return this.#parts.quotas.boundOf(name, { user: quotaUser(principal), clientId });
   }
 
   /** Submits a request from a client, a peer or this process. The reply is called once, never within this call. */
@@ -324,13 +330,16 @@ export class Broker {
     return this.#quorum.raft.hasQuorum(this.#options.clock.nowMs());
   }
 
-  /** Sends a request from this process to the active controller, wherever it runs. */
+  /**
+   * Sends a request from this process to the active controller, wherever it runs, which authorizes it for `principal`.
+   * Audit log entries and API token changes are not authorized: the caller must have checked the permission.
+   */
   callController(
     apiKey: number,
     body: unknown,
     timeoutMs: number,
     onResult: (result: ChannelResult) => void,
-    { principal = ANONYMOUS, actor = null }: { readonly principal?: Principal; readonly actor?: Actor | null } = {},
+    { principal = this.access.ownPrincipal, actor = null }: Partial<Pick<Asker, "principal" | "actor">> = {},
   ): void {
     const request = { apiKey, apiVersion: -1, clientId: null, body };
     this.#runtime.enqueue(() => {
@@ -461,6 +470,7 @@ export class Broker {
       this.errors.run("news", "the connection quota update", () => this.connections.update(delta.after.clientQuotas));
     for (const topic of delta.topicsDeleted)
       for (const index of topic.partitions.keys()) this.traffic.forget(partitionLogKey(topic.id, index));
+    if (delta.before.acls !== delta.after.acls) recheckFetches(this.#parts);
     this.#loop.purgatory.touch(TOPICS_KEY);
     this.#partitions.removeStrays(delta.after);
     this.#changes.emit(delta);

@@ -2,10 +2,10 @@
  * Assembles the components that serve requests: group and transaction coordinators, quotas, fetch sessions and arriving
  * batches.
  */
-import { ANONYMOUS, randomBelow } from "@vitrine/core";
+import { NODE_PRINCIPAL, randomBelow } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { FetchSessions } from "@vitrine/replication";
-import { AccessControl } from "./authorization/access-control.ts";
+import type { AccessControl } from "./authorization/access-control.ts";
 import { ArrivingBatches } from "./log/arriving-batches.ts";
 import { BrokerCalls } from "./requests/broker-calls.ts";
 import type { BrokerOptions } from "./broker-options.ts";
@@ -32,11 +32,17 @@ import type { RecordTraces } from "./write-stages/record-traces.ts";
 import type { WriteStages } from "./write-stages/write-stages.ts";
 
 /** What this broker asks of itself. */
-const OWN_REQUEST: RequestContext = { listener: "local", connectionId: "own", remote: "own", principal: ANONYMOUS };
+const OWN_REQUEST: RequestContext = {
+  listener: "local",
+  connectionId: "own",
+  remote: "own",
+  principal: NODE_PRINCIPAL,
+};
 
 /** What there is before anything is served. */
 export interface ServedNode {
   readonly runtime: Runtime;
+  readonly access: AccessControl;
   readonly quorum: Quorum;
   readonly channel: ControllerChannel;
   readonly partitions: Partitions;
@@ -59,7 +65,7 @@ export interface Serving {
 
 export function servingParts(node: ServedNode, options: BrokerOptions): Serving {
   const { runtime, channel, partitions, image, brokerEpoch, purgatory, lifecycle } = node;
-  const { random, scramKeys = null, compileTopicRegex: compileRegex = null } = options;
+  const { random, compileTopicRegex: compileRegex = null } = options;
   const groups = new Groups(runtime, channel, image, compileRegex);
   const producerIds = lifecycle === null ? null : new ProducerIds(runtime, channel, brokerEpoch);
   const calls = new BrokerCalls(runtime, (request, reply) => serveRequest(parts, request, OWN_REQUEST, reply));
@@ -74,7 +80,7 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
   });
   const parts: BrokerParts = {
     runtime,
-    access: new AccessControl(runtime, image),
+    access: node.access,
     quorum: node.quorum,
     channel,
     partitions,
@@ -91,7 +97,6 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
     traces: node.traces,
     quotas,
     telemetry,
-    scramKeys,
     compileRegex,
     image,
   };

@@ -2,7 +2,7 @@
  * A few nodes in one thread under virtual time, with direct calls instead of sockets and memory instead of disks. It
  * tests the rules of individual requests; the simulator covers the rest.
  */
-import { ANONYMOUS, randomUuid, seededRandom, type NodeId } from "@vitrine/core";
+import { ANONYMOUS, NODE_PRINCIPAL, type NodeId, type Principal, randomUuid, seededRandom } from "@vitrine/core";
 import { MemoryLogStore } from "@vitrine/log";
 import { newestVersion, PEER_ADVERTISED, recordFormat } from "@vitrine/protocol";
 import {
@@ -46,6 +46,8 @@ export class SmallCluster {
   nowMs = 0;
   /** How long a packed batch is away to be checked: longer than many turns. */
   checkMs = 1;
+  /** The principal of the requests that `call` and `send` submit. */
+  principal: Principal = ANONYMOUS;
   #timers: Timer[] = [];
   #seq = 0;
   readonly #waiting = new Set<{ from: NodeId; to: NodeId; end: (result: PeerResult) => void }>();
@@ -136,7 +138,7 @@ export class SmallCluster {
     };
     this.broker(to).submit(
       { apiKey, apiVersion, clientId, body },
-      { listener, connectionId: "1", remote: "test", principal: ANONYMOUS },
+      { listener, connectionId: "1", remote: "test", principal: this.principal },
       (reply, muteMs = 0) => {
         answer.muteMs = muteMs;
         answer.done = true;
@@ -256,7 +258,7 @@ export class SmallCluster {
           ...request,
           apiVersion: request.apiVersion < 0 ? newestVersion(PEER_ADVERTISED, request.apiKey)! : request.apiVersion,
         },
-        { listener: "peer", connectionId: "peer", remote: "peer", principal: ANONYMOUS },
+        { listener: "peer", connectionId: "peer", remote: "peer", principal: NODE_PRINCIPAL },
         (body) => waiting.end(body === "close" ? { ok: false, reason: "disconnected" } : { ok: true, body }),
       );
     });

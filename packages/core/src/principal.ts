@@ -17,6 +17,10 @@ export const ANONYMOUS: Principal = { type: "User", name: "ANONYMOUS" };
 /** The cluster's own processes, which may do everything. Clients cannot claim it, because they get the type `User`. */
 export const NODE_PRINCIPAL: Principal = { type: "Node", name: "vitrine" };
 
+export function isNode(principal: Principal): boolean {
+  return principal.type === NODE_PRINCIPAL.type;
+}
+
 /** Equal for principals that have the same permissions. Use it to key anything that is shared between requests. */
 export function principalKey(principal: Principal): string {
   const { host, scope } = principal;

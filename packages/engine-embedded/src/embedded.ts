@@ -1,7 +1,8 @@
 /**
  * The engine for a Vitrine node in this process. Metadata comes from the node's image. Requests for the node itself go
  * through `submit`, and requests for other nodes through its peer network. In the gateway, whose node has no roles,
- * requests for brokers go to their client listeners instead.
+ * anonymous requests go to the brokers' client listeners instead, unless there is an authorizer. The node that serves a
+ * request authorizes it for its caller.
  */
 import {
   HTTP_CLIENT_ID,
@@ -25,6 +26,7 @@ import {
   type Uuid,
 } from "@vitrine/core";
 import { configOf, internalEndpointOf } from "@vitrine/metadata";
+import { GATEWAY_SPEAKS, newestVersion } from "@vitrine/protocol/types";
 import { embeddedHistory } from "./embedded-history.ts";
 import type {
   BrokerInfo,
@@ -58,8 +60,6 @@ const QUOTA_KINDS: ReadonlyMap<number, QuotaKind> = new Map([
   [FETCH, "fetch"],
 ]);
 
-/** The caller of the server's own background work. */
-const INTERNAL: Caller = { principal: ANONYMOUS };
 const LOCAL: RequestContext = { listener: "local", connectionId: "local", remote: "local", principal: ANONYMOUS };
 
 export function embeddedEngine(options: EmbeddedEngineOptions): SharedEngine {
@@ -77,11 +77,14 @@ class EmbeddedEngine implements SharedEngine {
   readonly #heardMs = new Map<NodeId, number>();
   readonly #waits = new QuotaWaits();
   readonly #noted: NotedActions;
+  /** The caller of the server's own background work. */
+  readonly #internal: Caller;
   #isNotifyScheduled = false;
 
   constructor(options: EmbeddedEngineOptions) {
     this.#options = options;
     this.#broker = options.broker;
+    this.#internal = { principal: options.broker.access.ownPrincipal };
     this.#noted = new NotedActions(options.broker);
     this.selfId = options.broker.config.roles.broker ? options.broker.config.nodeId : null;
     this.clusterId = options.broker.config.clusterId;
@@ -147,20 +150,20 @@ class EmbeddedEngine implements SharedEngine {
     this.#heardMs.set(node, this.#options.nowMs());
   }
 
-  call<Body>(apiKey: number, body: unknown, options: CallOptions, caller = INTERNAL): Promise<CallResult<Body>> {
+  call<Body>(apiKey: number, body: unknown, options: CallOptions, caller = this.#internal): Promise<CallResult<Body>> {
     return new Promise((resolve) => {
       let open = true;
       const settle = (result: CallResult<Body>) => {
         if (!open) return;
         open = false;
         options.signal?.removeEventListener("abort", onAbort);
-        if (result.ok) this.#onResponse(apiKey, result.servedBy, result.body);
+        if (result.ok) this.#onResponse(apiKey, result.servedBy, result.body, caller);
         resolve(result);
       };
       const onAbort = () => settle({ ok: false, reason: "timeout" });
       if (options.signal?.aborted) return onAbort();
       options.signal?.addEventListener("abort", onAbort);
-      const waitMs = this.#waitMs(apiKey, options);
+      const waitMs = this.#waitMs(apiKey, options, caller);
       if (waitMs === 0) this.#route(apiKey, body, options, caller, settle);
       else if (waitMs >= options.timeoutMs) settle({ ok: false, reason: "not-sent" });
       else
@@ -174,7 +177,7 @@ class EmbeddedEngine implements SharedEngine {
     return this.#broker.image.actions;
   }
 
-  noteAction(action: ActionType, changes: readonly ActionChange[], caller = INTERNAL): void {
+  noteAction(action: ActionType, changes: readonly ActionChange[], caller = this.#internal): void {
     this.#noted.add(caller, { action, changes });
   }
 
@@ -182,29 +185,31 @@ class EmbeddedEngine implements SharedEngine {
     return configOf(this.#broker.image, "broker", "").get(name) ?? null;
   }
 
-  quota(of: QuotaKind): QuotaState | null {
+  quota(of: QuotaKind, { principal } = this.#internal): QuotaState | null {
     const bytesPerSecond = this.#broker.clientQuota(
       of === "produce" ? "producer_byte_rate" : "consumer_byte_rate",
       HTTP_CLIENT_ID,
+      principal,
     );
     if (bytesPerSecond === null) return null;
-    return { bytesPerSecond, waitMs: this.#waits.longestMs(of, this.#options.nowMs()) };
+    return { bytesPerSecond, waitMs: this.#waits.longestMs(of, principalText(principal), this.#options.nowMs()) };
   }
 
-  #onResponse(apiKey: number, node: NodeId, body: unknown): void {
+  #onResponse(apiKey: number, node: NodeId, body: unknown, { principal }: Caller): void {
     const nowMs = this.#options.nowMs();
     this.#heardMs.set(node, nowMs);
     const kind = QUOTA_KINDS.get(apiKey);
     const { throttleTimeMs = 0 } = (body ?? {}) as { throttleTimeMs?: number };
-    if (kind !== undefined) this.#waits.note(kind, node, throttleTimeMs, nowMs);
+    if (kind !== undefined && throttleTimeMs > 0)
+      this.#waits.note(kind, principalText(principal), node, nowMs + throttleTimeMs, nowMs);
   }
 
-  #waitMs(apiKey: number, { to }: CallOptions): number {
+  #waitMs(apiKey: number, { to }: CallOptions, caller: Caller): number {
     const kind = QUOTA_KINDS.get(apiKey);
     const node = to === "controller" ? null : to === "self" ? this.selfId : to.node;
     // A removed quota throttles nothing.
-    if (kind === undefined || node === null || this.quota(kind) === null) return 0;
-    return this.#waits.leftMs(kind, node, this.#options.nowMs());
+    if (kind === undefined || node === null || this.quota(kind, caller) === null) return 0;
+    return this.#waits.leftMs(kind, principalText(caller.principal), node, this.#options.nowMs());
   }
 
   #route<Body>(
@@ -235,14 +240,19 @@ class EmbeddedEngine implements SharedEngine {
       );
       return;
     }
-    const clients = this.#clientNetworkFor(node);
+    const { isEnabled: hasAuthorizer } = this.#broker.access;
     // A client listener does not trust a forwarded principal, so such requests go to the peer listener.
-    const network =
-      (principalText(principal) === principalText(ANONYMOUS) ? clients : undefined) ?? this.#options.peers;
+    const isUnnamed = !hasAuthorizer && principalText(principal) === principalText(ANONYMOUS);
+    const clients = isUnnamed ? this.#clientNetworkFor(node) : undefined;
+    const network = clients ?? this.#options.peers;
     // A broker stops reading a throttled connection, so requests without records use another one.
     const isRecords = QUOTA_KINDS.has(apiKey) || clients === undefined;
     const lane: Lane = options.longPoll ? "poll" : isRecords ? "data" : "control";
-    network.request(node, lane, onBehalf(request, principal), timeoutMs, (result) => settle(callResult(result, node)));
+    // The peer listener's newest versions include some that only brokers may send.
+    const isGatewayAsPeer = this.#options.clients !== undefined && clients === undefined;
+    const apiVersion = isGatewayAsPeer ? (newestVersion(GATEWAY_SPEAKS, apiKey) ?? -1) : -1;
+    const forwarded = onBehalf({ ...request, apiVersion }, principal, hasAuthorizer);
+    network.request(node, lane, forwarded, timeoutMs, (result) => settle(callResult(result, node)));
   }
 
   /** Listeners are notified once, after the turn that changed the metadata. */

@@ -2,27 +2,25 @@ import type { NodeId } from "@vitrine/core";
 
 export type QuotaKind = "produce" | "fetch";
 
-/** Tracks how long each broker has throttled HTTP traffic. A broker responds at once and the client waits (KIP-219). */
+/** Tracks how long each broker has throttled each HTTP user. A broker responds at once and the client waits (KIP-219). */
 export class QuotaWaits {
-  /** The end of the throttle time, by quota kind and broker. Bounded by the number of brokers. */
-  readonly #untilMs = new Map<string, number>();
+  /** The end of the throttle time, by quota kind and user, then by broker. Holds only users that were just throttled. */
+  readonly #untilMs = new Map<string, Map<NodeId, number>>();
 
-  /** Records the throttle time of a response. */
-  note(kind: QuotaKind, node: NodeId, throttleTimeMs: number, nowMs: number): void {
-    if (throttleTimeMs > 0) this.#untilMs.set(`${kind}/${node}`, nowMs + throttleTimeMs);
+  note(kind: QuotaKind, user: string, node: NodeId, untilMs: number, nowMs: number): void {
+    const key = `${kind}/${user}`;
+    const known = this.#untilMs.get(key);
+    if (known) return void known.set(node, untilMs);
+    for (const [other, byNode] of this.#untilMs) if (Math.max(...byNode.values()) <= nowMs) this.#untilMs.delete(other);
+    this.#untilMs.set(key, new Map([[node, untilMs]]));
   }
 
-  leftMs(kind: QuotaKind, node: NodeId, nowMs: number): number {
-    return Math.max(0, (this.#untilMs.get(`${kind}/${node}`) ?? 0) - nowMs);
+  leftMs(kind: QuotaKind, user: string, node: NodeId, nowMs: number): number {
+    return Math.max(0, (this.#untilMs.get(`${kind}/${user}`)?.get(node) ?? 0) - nowMs);
   }
 
   /** The longest remaining throttle time of any broker. */
-  longestMs(kind: QuotaKind, nowMs: number): number {
-    let longest = 0;
-    for (const [key, untilMs] of this.#untilMs) {
-      if (untilMs <= nowMs) this.#untilMs.delete(key);
-      else if (key.startsWith(`${kind}/`)) longest = Math.max(longest, untilMs - nowMs);
-    }
-    return longest;
+  longestMs(kind: QuotaKind, user: string, nowMs: number): number {
+    return Math.max(nowMs, ...(this.#untilMs.get(`${kind}/${user}`)?.values() ?? [])) - nowMs;
   }
 }

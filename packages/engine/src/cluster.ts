@@ -21,6 +21,7 @@ export interface Cluster {
 export interface SharedEngine extends Engine {
   call<Body>(apiKey: number, body: unknown, options: CallOptions, caller?: Caller): Promise<CallResult<Body>>;
   noteAction(action: ActionType, changes: readonly ActionChange[], caller?: Caller): void;
+  quota(of: "produce" | "fetch", caller?: Caller): ReturnType<Engine["quota"]>;
 }
 
 /** A cluster in which all callers share one engine. By default, every principal sees everything. */
@@ -151,7 +152,7 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "wasHidden" | 
   }
 
   quota(of: "produce" | "fetch") {
-    return this.#shared.quota(of);
+    return this.#shared.quota(of, this.#caller);
   }
 
   ages() {

@@ -112,7 +112,7 @@ export interface Engine {
   noteAction(action: ActionType, changes: readonly ActionChange[]): void;
   /** A dynamic cluster-wide config; null if it is not set. */
   clusterSetting(name: string): string | null;
-  /** The client quota that HTTP producers or consumers share; null if there is none. */
+  /** The client quota that the caller's HTTP producers or consumers share; null if there is none. */
   quota(of: "produce" | "fetch"): QuotaState | null;
   /**
    * Sends one request at the newest version that both sides support. The API key determines the request and response

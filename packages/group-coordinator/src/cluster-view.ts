@@ -21,8 +21,10 @@ export interface ConsumerGroupConfig {
 }
 
 export interface ClusterView {
-  /** Offset in the metadata log where topics, their partitions or racks last changed: who has seen it need not look again. */
+  /** The offset in the metadata log at which topics, their partitions, racks or ACLs last changed. */
   readonly topicsVersion: number;
+  /** If so, a regular expression is resolved only in a heartbeat of one of its subscribers. */
+  readonly hasAuthorizer?: boolean;
   topic(name: string): TopicFacts | undefined;
   topicById(id: Uuid): TopicFacts | undefined;
   topicNames(): Iterable<string>;

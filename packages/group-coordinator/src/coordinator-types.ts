@@ -71,6 +71,8 @@ export interface Client {
   readonly clientHost: string;
   /** Of the request; Infinity between our own parts. */
   readonly apiVersion: number;
+  /** Absent if the client may describe every topic. */
+  readonly mayDescribeTopic?: (name: string) => boolean;
 }
 
 /** Commands with what is asked; the answer's type is beside it. */

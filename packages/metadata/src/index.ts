@@ -22,3 +22,4 @@ export * from "./image/records.ts";
 export * from "./scram-credentials.ts";
 export * from "./image/snapshot.ts";
 export * from "./configs/topic-configs.ts";
+export { repeated } from "./repeated.ts";

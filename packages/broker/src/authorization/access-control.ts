@@ -1,8 +1,10 @@
 /** A node's authorizer, which follows the ACLs in its metadata image, and its log of denials. */
-import { aclText } from "@vitrine/core";
+import { aclText, ANONYMOUS, isNode, NODE_PRINCIPAL, type Principal, principalText } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { Authorizer, type AuthorizerSettings, DenialLog, type DeniedOperation } from "@vitrine/security";
 import type { Runtime } from "../runtime/runtime.ts";
+import { authorizerSettings, hasAuthorizer } from "./authorizer-settings.ts";
+import { RequestAccess } from "./request-access.ts";
 
 export class AccessControl {
   /** Whether `authorizer.class.name` is set. Otherwise everything is allowed, and `authorizer` must not be asked. */
@@ -14,15 +16,26 @@ export class AccessControl {
   #indexed: { readonly acls: MetadataImage["acls"]; readonly authorizer: Authorizer } | null = null;
 
   constructor(runtime: Runtime, image: () => MetadataImage) {
-    const setting = (name: string) => runtime.config.properties.get(name)?.trim() ?? "";
     this.#runtime = runtime;
     this.#image = image;
-    this.isEnabled = setting("authorizer.class.name") !== "";
-    const superUsers = setting("super.users").split(";");
-    this.#settings = {
-      superUsers: new Set(superUsers.map((user) => user.trim()).filter((user) => user !== "")),
-      allowIfNoAcl: setting("allow.everyone.if.no.acl.found").toLowerCase() === "true",
-    };
+    this.isEnabled = hasAuthorizer(runtime.config.properties);
+    this.#settings = authorizerSettings(runtime.config.properties);
+  }
+
+  /** The principal of this process's background work. Without an authorizer it is anonymous, like every client. */
+  get ownPrincipal(): Principal {
+    return this.isEnabled ? NODE_PRINCIPAL : ANONYMOUS;
+  }
+
+  /** null: nothing needs to be checked, because there is no authorizer or the request is the cluster's own. */
+  of(principal: Principal, apiKey: number): RequestAccess | null {
+    if (!this.isEnabled || (isNode(principal) && principal.scope === undefined)) return null;
+    return new RequestAccess(this, principal, apiKey);
+  }
+
+  warnAboutSettings(): void {
+    if (!this.isEnabled || !this.#settings.superUsers.has(principalText(ANONYMOUS))) return;
+    this.#runtime.logger("warn", "super.users contains User:ANONYMOUS: every unauthenticated client may do everything");
   }
 
   /** The same object until an ACL changes. */

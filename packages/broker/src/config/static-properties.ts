@@ -4,6 +4,7 @@
  */
 import { type ConfigDef, parseConfigValue } from "@vitrine/core";
 import { brokerConfigDef } from "@vitrine/metadata";
+import { authorizerSettingsError } from "../authorization/authorizer-settings.ts";
 
 export type StaticProperties =
   | {
@@ -27,6 +28,8 @@ export function parseStaticProperties(given: ReadonlyMap<string, string>): Stati
     if (parsed && !parsed.ok && !isReadable(type, text)) return parsed;
     properties.set(name, parsed?.ok ? parsed.value : text);
   }
+  const message = authorizerSettingsError(properties);
+  if (message !== null) return { ok: false, message };
   return { ok: true, properties, unknown: [...given.keys()].filter((name) => brokerConfigDef(name) === undefined) };
 }
 

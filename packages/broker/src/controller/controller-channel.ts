@@ -2,7 +2,7 @@
  * Sends requests to the active controller, whether it runs in this process or on a peer. Also implements the server
  * side of these requests.
  */
-import { ANONYMOUS, type Actor, type NodeId, type Principal } from "@vitrine/core";
+import { type Actor, NODE_PRINCIPAL, type NodeId, type Principal } from "@vitrine/core";
 import type { Command, CommandSource, CommandType, ScramKeys } from "@vitrine/metadata";
 import { errorCode } from "@vitrine/core";
 import {
@@ -14,10 +14,14 @@ import {
   newIncrementalAlterConfigsResponse,
   newUnregisterBrokerResponse,
 } from "@vitrine/protocol/types";
+import type { AccessControl } from "../authorization/access-control.ts";
+import { serveAuthorized } from "../authorization/authorize.ts";
+import { securityDisabled } from "../handlers/controller-refusals.ts";
+import { versionOf } from "../handlers/request-version.ts";
 import { apiTokenChangeIn } from "./api-token-requests.ts";
 import { noteOf } from "./audit-entries.ts";
 import type { ActiveController } from "./active-controller.ts";
-import { actedBy, onBehalf } from "../requests/forwarding.ts";
+import { actedBy, onBehalf, ORIGIN_PREFIX } from "../requests/forwarding.ts";
 import type { ApiRequest } from "../ports.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 
@@ -47,7 +51,12 @@ export const CONTROLLER_APIS: ReadonlySet<number> = new Set(COMMANDS.keys());
 /** What a command needs besides the request. */
 export interface CommandExtras {
   readonly spend?: (partitions: number) => boolean;
-  readonly scramKeys?: ScramKeys | null;
+}
+
+interface ChannelSecurity {
+  readonly access: AccessControl;
+  /** null: this node has no hash functions and accepts no new SCRAM credentials. */
+  readonly scramKeys: ScramKeys | null;
 }
 
 /** A client's request on its way through this node: the controller counts it as that client's, and answers in the client's version. */
@@ -65,10 +74,7 @@ export interface Asker {
   readonly actor?: Actor | null;
 }
 
-const ITSELF: Asker = { principal: ANONYMOUS };
-
-/** Client ids of requests that one node sends another for a client begin with it; those for itself are `node-1`. */
-const ORIGIN_PREFIX = "client:";
+const ITSELF: Asker = { principal: NODE_PRINCIPAL };
 
 /** Whose request a peer has sent on; undefined where it speaks for itself. */
 export function originOf(request: ApiRequest): Origin | undefined {
@@ -87,8 +93,10 @@ export class ControllerChannel {
   readonly #runtime: Runtime;
   readonly #active: ActiveController | null;
   readonly #leaderId: () => NodeId;
+  readonly #security: ChannelSecurity;
 
-  constructor(runtime: Runtime, active: ActiveController | null, leaderId: () => NodeId) {
+  constructor(runtime: Runtime, active: ActiveController | null, leaderId: () => NodeId, security: ChannelSecurity) {
+    this.#security = security;
     this.#runtime = runtime;
     this.#active = active;
     this.#leaderId = leaderId;
@@ -139,13 +147,13 @@ export class ControllerChannel {
     this.#runtime.network.request(
       leaderId,
       "control",
-      onBehalf(actedBy(request, actor), principal),
+      onBehalf(actedBy(request, actor), principal, this.#security.access.isEnabled),
       timeoutMs,
       (result) => this.#runtime.enqueue(() => onResult(result)),
     );
   }
 
-  /** Carries a request out as the active controller; null = this node is not it (any more). */
+  /** Authorizes and executes a request as the active controller (BA2). null: this node is not, or no longer, active. */
   answer(
     apiKey: number,
     body: unknown,
@@ -154,13 +162,25 @@ export class ControllerChannel {
     extras: CommandExtras = {},
   ): void {
     const active = this.#active;
-    if (!active) {
-      onReply(null);
-      return;
-    }
     const type = COMMANDS.get(apiKey);
-    if (type === undefined) onReply(null);
-    else active.execute({ type, request: body, ...extras, ...this.#sourceOf(asker) } as Command, onReply);
+    if (!active?.isActive || type === undefined) return onReply(null);
+    const { access: control, scramKeys } = this.#security;
+    if (!control.isEnabled && (type === "createAcls" || type === "deleteAcls"))
+      return onReply(securityDisabled(apiKey, body));
+    const execute = (request: unknown, respond: typeof onReply) =>
+      active.execute({ type, request, scramKeys, ...extras, ...this.#sourceOf(asker) } as Command, respond);
+    const access = control.of(asker.principal, apiKey);
+    if (access === null) return execute(body, onReply);
+    const { apiVersion = -1 } = asker.origin ?? {};
+    // The controller's own image includes uncommitted topics, which the command could otherwise reach unchecked.
+    const context = {
+      access,
+      image: active.image!,
+      version: versionOf({ apiKey, apiVersion }),
+      listener: "local",
+    } as const;
+    const respond = (response: object | null | "close") => onReply(response === "close" ? null : response);
+    serveAuthorized(this.#runtime, { apiKey, body }, context, respond, execute);
   }
 
   /** Handles an audit log entry or an API token change from one of our own nodes. False for any other request. */

@@ -10,9 +10,11 @@ import {
   type TopicImage,
 } from "@vitrine/metadata";
 import { groupMetadataHash, topicHash } from "@vitrine/protocol";
+import { hasAuthorizer } from "../authorization/authorizer-settings.ts";
 import type { BrokerConfig } from "../config/config.ts";
 
 export class GroupSurroundings implements ClusterView {
+  readonly hasAuthorizer: boolean;
   readonly #config: BrokerConfig;
   readonly #image: () => MetadataImage;
   /** null: since this node started nothing that groups look at has changed, so the whole image counts. */
@@ -21,15 +23,18 @@ export class GroupSurroundings implements ClusterView {
   #hashes = new WeakMap<TopicImage, bigint>();
 
   constructor(config: BrokerConfig, image: () => MetadataImage) {
+    this.hasAuthorizer = hasAuthorizer(config.properties);
     this.#config = config;
     this.#image = image;
   }
 
-  applyDelta({ after, topicsCreated, topicsDeleted, partitions, brokers }: MetadataDelta): void {
+  applyDelta(delta: MetadataDelta): void {
+    const { after, topicsCreated, topicsDeleted, partitions, brokers } = delta;
     const changesRacks = brokers.some((broker) => broker.before?.rack !== broker.after?.rack);
     if (changesRacks) this.#hashes = new WeakMap();
     const isOther =
       changesRacks ||
+      delta.before.acls !== after.acls ||
       topicsCreated.length > 0 ||
       topicsDeleted.length > 0 ||
       partitions.some(({ before, after: now }) => before?.replicas.join() !== now?.replicas.join());

@@ -195,7 +195,7 @@ function isGated(parts: BrokerParts, request: ApiRequest): boolean {
 }
 
 /** Read off the header, before anything is checked: what is no batch is refused by its check. */
-function isTransactional(records: Uint8Array | null): records is Uint8Array {
+export function isTransactional(records: Uint8Array | null): records is Uint8Array {
   return (
     records !== null &&
     records.length >= BATCH_HEADER_BYTES &&

@@ -24,6 +24,7 @@ import {
   type FetchResponsePartitionData,
 } from "@vitrine/protocol/types";
 import { fetcherId, toFetchOpening, type FetchContext, type FetchSpec, type Partition } from "@vitrine/replication";
+import type { RequestAccess } from "../authorization/request-access.ts";
 import { joinBatches, piecesOf } from "../log/joined-batches.ts";
 import { isMetadataFetch } from "../quorum/metadata-topic.ts";
 import { partitionLogKey } from "../replicas/partitions.ts";
@@ -33,15 +34,8 @@ import { preferredReadReplica } from "../replicas/replica-selector.ts";
 import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import type { Reader } from "../write-stages/record-traces.ts";
-import {
-  type Found,
-  NONE_ABORTED,
-  readerOf,
-  refuseReplica,
-  type Slot,
-  takeProgress,
-  tellFetched,
-} from "./fetch-slot.ts";
+import { ACLS_KEY, authorizeSlot, rejectFollowerFetch } from "./fetch-access.ts";
+import { type Found, NONE_ABORTED, readerOf, type Slot, takeProgress, tellFetched } from "./fetch-slot.ts";
 import { nodeEndpointsOf } from "./leader-hint.ts";
 
 const READ_COMMITTED = 1;
@@ -49,13 +43,14 @@ const READ_COMMITTED = 1;
 export const fetch: Handler = (parts, request, from, reply) => {
   const body = request.body as FetchRequest;
   const replicaId = fetcherId(body);
+  const access = parts.access.of(from.principal, request.apiKey);
+  const isFromNode = from.listener === "peer" && access === null;
   if (isMetadataFetch(body)) {
-    if (from.listener !== "peer" || !parts.quorum.onRequest(request.apiKey, body, reply as (body: unknown) => void))
-      reply("close");
+    if (!isFromNode || !parts.quorum.onRequest(request.apiKey, body, reply as (body: unknown) => void)) reply("close");
     return;
   }
-  if (replicaId >= 0 && from.listener !== "peer") {
-    reply(refuseReplica(body));
+  if (replicaId >= 0 && !isFromNode) {
+    reply(rejectFollowerFetch(body, access));
     return;
   }
   const opening = toFetchOpening(body);
@@ -65,7 +60,7 @@ export const fetch: Handler = (parts, request, from, reply) => {
     return;
   }
   const quotaClient = parts.quotas.isActive && isMetered(request, from) ? quotaClientOf(request, from) : null;
-  new FetchInProgress(parts, { request, from, context: begun.context, replicaId, quotaClient }, reply).start();
+  new FetchInProgress(parts, { request, from, context: begun.context, replicaId, quotaClient, access }, reply).start();
 };
 
 /** How long an answer waits for the disk, also where the fetcher would not wait: without what is only there it would never get on. */
@@ -95,6 +90,7 @@ class FetchInProgress {
   /** Whose quota counts; null: no quota does. */
   readonly #quotaClient: QuotaClient | null;
   readonly #reader: Reader | null;
+  readonly #access: RequestAccess | null;
   #answered = false;
 
   constructor(
@@ -105,6 +101,7 @@ class FetchInProgress {
       readonly context: FetchContext;
       readonly replicaId: number;
       readonly quotaClient: QuotaClient | null;
+      readonly access: RequestAccess | null;
     },
     reply: Reply,
   ) {
@@ -112,7 +109,8 @@ class FetchInProgress {
     const isClient = asked.from.listener === "client";
     this.#parts = parts;
     this.#request = asked.request.body as FetchRequest;
-    this.#reader = readerOf(asked.request, asked.from);
+    this.#reader = readerOf(parts, asked.request, asked.from);
+    this.#access = asked.access;
     this.#context = asked.context;
     this.#replicaId = asked.replicaId;
     this.#takesPieces = asked.from.takesPieces === true;
@@ -139,6 +137,7 @@ class FetchInProgress {
     }
     const { newsKey } = this.#context;
     const keys = newsKey === null ? Array.from(this.#slots.values(), (slot) => slot.key) : [newsKey];
+    if (this.#access !== null && newsKey === null) keys.push(ACLS_KEY);
     this.#park(keys, nowMs + Math.max(0, this.#request.maxWaitMs));
   }
 
@@ -182,6 +181,7 @@ class FetchInProgress {
     const slot: Slot = {
       spec,
       topicId,
+      topicName: topic?.name ?? spec.topicName,
       partition,
       key: partition?.log.descriptor.key ?? partitionLogKey(topicId, spec.partitionIndex),
       replica: this.#replicaId >= 0,
@@ -234,6 +234,7 @@ class FetchInProgress {
     let first = true;
     for (const slot of this.#slots.values()) {
       slot.batches = [];
+      if (this.#access !== null) authorizeSlot(this.#access, slot);
       const readableEnd = this.#readableEnd(slot);
       slot.hasUnread = readableEnd !== null && slot.spec.fetchOffset < readableEnd;
       if (readableEnd === null || slot.diverging || slot.redirect !== null) continue;

@@ -9,7 +9,7 @@
  *   be the controller.
  * - If all brokers are fenced, the connection is closed, because clients that receive an empty broker list drop every
  *   address they know (B103).
- * - v8+: authorized operations on request. There is no authorizer, so all operations are allowed.
+ * - v8+: authorized operations on request.
  * - v10+: topic ids. v12+: lookup by topic id.
  */
 import { checkTopicName, errorCode, isInternalTopic, ZERO_UUID, type ErrorName } from "@vitrine/core";

@@ -3,7 +3,7 @@
  *
  * - Served only by each group's coordinator, with an error per group. An unknown group has the state "Dead"; v6+ also
  *   returns GROUP_ID_NOT_FOUND (KIP-1043).
- * - v3+: authorized operations on request (all, because there is no authorizer). v4+: instance ids.
+ * - v3+: authorized operations on request. v4+: instance ids.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import {

@@ -20,9 +20,11 @@ export const consumerGroupHeartbeat: Handler = (parts, request, from, reply) => 
     reply(newConsumerGroupHeartbeatResponse({ errorCode: errorCode("UNSUPPORTED_VERSION") }));
     return;
   }
+  const access = parts.access.of(from.principal, request.apiKey);
+  const filter = access && { mayDescribeTopic: (name: string) => access.allows("DESCRIBE", "TOPIC", name) };
   parts.groups.ask(
     body.groupId,
-    { type: "consumerGroupHeartbeat", request: body, client: groupClient(request, from) },
+    { type: "consumerGroupHeartbeat", request: body, client: { ...groupClient(request, from), ...filter } },
     reply,
     (error) => reply(newConsumerGroupHeartbeatResponse({ errorCode: errorCode(error) })),
   );

@@ -15,6 +15,7 @@ import {
   type DescribeTopicPartitionsRequest,
   type DescribeTopicPartitionsResponseDescribeTopicPartitionsResponseTopic as TopicAnswer,
 } from "@vitrine/protocol/types";
+import { split, TOPIC_DENIED } from "../authorization/rule.ts";
 import type { Handler } from "../requests/request.ts";
 import { TOPIC_OPERATIONS } from "./authorized-operations.ts";
 
@@ -23,7 +24,7 @@ interface Cursor {
   readonly partitionIndex: number;
 }
 
-export const describeTopicPartitions: Handler = (parts, request, _from, reply) => {
+export const describeTopicPartitions: Handler = (parts, request, from, reply) => {
   const body = request.body as DescribeTopicPartitionsRequest;
   const image = parts.image();
   const { cursor } = body;
@@ -33,13 +34,21 @@ export const describeTopicPartitions: Handler = (parts, request, _from, reply) =
   const isCursorAsked = cursor === null || wantsAll || names.includes(cursor.topicName);
   if (!isCursorAsked || (cursor !== null && cursor.partitionIndex < 0)) {
     // Kafka's answer has no field for an error of the whole: each topic carries it.
-    const topics = asked.map((name) => newTopic({ name, errorCode: errorCode("INVALID_REQUEST") }));
+    const topics = body.topics.map(({ name }) => newTopic({ name, errorCode: errorCode("INVALID_REQUEST") }));
     reply(newDescribeTopicPartitionsResponse({ topics }));
     return;
   }
   const most = parts.runtime.settings.requestPartitionsMax;
   const limit = Math.max(1, Math.min(body.responsePartitionLimit, most));
-  reply(newDescribeTopicPartitionsResponse(pageOf(image, names, { cursor, limit, wantsAll })));
+  const access = parts.access.of(from.principal, request.apiKey);
+  if (access === null)
+    return reply(newDescribeTopicPartitionsResponse(pageOf(image, names, { cursor, limit, wantsAll })));
+  // Filtered before pagination, because a cursor would otherwise name a hidden topic.
+  const [visible, denied] = split(names, (name) => access[wantsAll ? "allows" : "check"]("DESCRIBE", "TOPIC", name));
+  const { topics, nextCursor } = pageOf(image, visible, { cursor, limit, wantsAll });
+  for (const topic of topics) topic.topicAuthorizedOperations = access.operations("TOPIC", topic.name ?? "");
+  const errors = wantsAll ? [] : denied.map((name) => newTopic({ name, errorCode: TOPIC_DENIED }));
+  reply(newDescribeTopicPartitionsResponse({ topics: [...topics, ...errors], nextCursor }));
 };
 
 function pageOf(

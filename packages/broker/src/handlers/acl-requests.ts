@@ -14,10 +14,8 @@ import {
 } from "@vitrine/protocol/types";
 import { matchesFilter } from "@vitrine/security";
 import type { Handler } from "../requests/request.ts";
-import { refusalOf } from "./controller-refusals.ts";
+import { NO_AUTHORIZER, securityDisabled } from "./controller-refusals.ts";
 import { controllerRequest } from "./controller-requests.ts";
-
-const NO_AUTHORIZER = "no authorizer is configured: all operations are allowed";
 
 type Resource = DescribeAclsResponse["resources"][number];
 
@@ -55,5 +53,5 @@ export const describeAcls: Handler = (parts, request, _from, reply) => {
 /** CreateAcls and DeleteAcls. */
 export const alterAcls: Handler = (parts, request, from, reply) => {
   if (parts.access.isEnabled) controllerRequest(parts, request, from, reply);
-  else reply(refusalOf(request.apiKey, request.body, "SECURITY_DISABLED", NO_AUTHORIZER));
+  else reply(securityDisabled(request.apiKey, request.body));
 };

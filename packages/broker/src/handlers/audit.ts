@@ -2,7 +2,8 @@
 import { type Actor, principalText } from "@vitrine/core";
 import { ApiKey } from "@vitrine/protocol/types";
 import { actionNote, type ActionNote } from "../controller/audit-entries.ts";
-import { type ApiRequest, HTTP_CLIENT_ID, type RequestContext } from "../ports.ts";
+import type { ApiRequest, RequestContext } from "../ports.ts";
+import { isFromHttp } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import { hostOf } from "./group-client.ts";
 
@@ -26,13 +27,13 @@ export function actorOf({ clientId }: ApiRequest, from: RequestContext): Actor |
 
 /** Tells the controller what a client of Kafka's protocol did here. HTTP, whose requests come as a client's too, tells its own acts. */
 export function noteAction(
-  { channel }: Pick<BrokerParts, "channel">,
+  { access, channel }: Pick<BrokerParts, "access" | "channel">,
   request: ApiRequest,
   from: RequestContext,
   note: ActionNote,
 ): void {
   const actor = actorOf(request, from);
-  if (actor === null || request.clientId === HTTP_CLIENT_ID || note.changes.length === 0) return;
+  if (actor === null || isFromHttp(access, request, from) || note.changes.length === 0) return;
   const asker = { principal: from.principal, actor };
   channel.call(ApiKey.IncrementalAlterConfigs, actionNote(note), NOTE_TIMEOUT_MS, () => {}, asker);
 }

@@ -95,6 +95,13 @@ export function refusalOf(apiKey: number, body: unknown, error: ErrorName, messa
   }
 }
 
+export const NO_AUTHORIZER = "no authorizer is configured: all operations are allowed";
+
+/** The response to CreateAcls or DeleteAcls without an authorizer. */
+export function securityDisabled(apiKey: number, body: unknown): object | null {
+  return refusalOf(apiKey, body, "SECURITY_DISABLED", NO_AUTHORIZER);
+}
+
 interface Why {
   readonly errorCode: number;
   readonly errorMessage: string;

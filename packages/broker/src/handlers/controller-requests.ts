@@ -9,6 +9,7 @@ import { ApiKey } from "@vitrine/protocol/types";
 import { notControllerReply, originOf, type ChannelResult } from "../controller/controller-channel.ts";
 import type { ApiRequest, RequestContext } from "../ports.ts";
 import type { MutationBudget } from "../quotas/client-quotas.ts";
+import { quotaUser } from "../quotas/request-meter.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { actorOf } from "./audit.ts";
 import { refusalOf } from "./controller-refusals.ts";
@@ -82,8 +83,8 @@ function decideHere(
   noController: () => void,
 ): void {
   const budget = mutationBudget(parts, request, from);
-  const asker = { principal: from.principal, actor: actorOf(request, from) };
-  const extras = { scramKeys: parts.scramKeys, ...(budget && { spend: (n: number) => budget.spend(n) }) };
+  const asker = { principal: from.principal, actor: actorOf(request, from), origin: request };
+  const extras = budget ? { spend: (n: number) => budget.spend(n) } : {};
   const onReply = (answer: object | null) => {
     if (answer === null) noController();
     else reply(budget ? { ...answer, throttleTimeMs: budget.throttleTimeMs() } : answer);
@@ -126,6 +127,6 @@ function mutationBudget(parts: BrokerParts, request: ApiRequest, from: RequestCo
   const strictSince = STRICT_SINCE.get(request.apiKey);
   const client = from.listener === "client" ? request : originOf(request);
   if (strictSince === undefined || !parts.quotas.isActive || !client || client.apiVersion < 0) return null;
-  const asker = { user: from.principal.name, clientId: client.clientId ?? "" };
+  const asker = { user: quotaUser(from.principal), clientId: client.clientId ?? "" };
   return parts.quotas.mutationBudget(asker, client.apiVersion >= strictSince, parts.runtime.nowMs);
 }

@@ -1,8 +1,9 @@
-import { errorCode, type ErrorName, LAG_PROBE_RACK_ID, type NodeId, Offset, type Uuid } from "@vitrine/core";
+import { type ErrorName, LAG_PROBE_RACK_ID, type NodeId, Offset, type Uuid } from "@vitrine/core";
 import type { AbortedTransaction, Batch, LogKey } from "@vitrine/log";
-import { newFetchResponse, newFetchResponsePartitionData, type FetchRequest } from "@vitrine/protocol/types";
+import type { FetchRequest } from "@vitrine/protocol/types";
 import type { DivergingEpoch, FetchSpec, Partition } from "@vitrine/replication";
-import { type ApiRequest, HTTP_CLIENT_ID, type RequestContext } from "../ports.ts";
+import type { ApiRequest, RequestContext } from "../ports.ts";
+import { isFromHttp } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import type { Reader } from "../write-stages/record-traces.ts";
 
@@ -10,6 +11,8 @@ import type { Reader } from "../write-stages/record-traces.ts";
 export interface Slot {
   readonly spec: FetchSpec;
   readonly topicId: Uuid;
+  /** Empty for an unknown topic id. */
+  readonly topicName: string;
   readonly partition: Partition | null;
   readonly key: LogKey;
   readonly replica: boolean;
@@ -68,9 +71,9 @@ function followerMarks({ state }: Partition, replicaId: number): string {
 }
 
 /** Who consumes what a fetch returns; null for a fetch that only measures lag. */
-export function readerOf({ clientId, body }: ApiRequest, { remote }: RequestContext): Reader | null {
-  const isLagProbe = clientId === HTTP_CLIENT_ID && (body as FetchRequest).rackId === LAG_PROBE_RACK_ID;
-  return isLagProbe ? null : { clientId, remote };
+export function readerOf({ access }: BrokerParts, request: ApiRequest, from: RequestContext): Reader | null {
+  const isLagProbe = isFromHttp(access, request, from) && (request.body as FetchRequest).rackId === LAG_PROBE_RACK_ID;
+  return isLagProbe ? null : { clientId: request.clientId, remote: from.remote };
 }
 
 /** Counts what leaves for a reader, and tells whoever follows a record of it. */
@@ -85,17 +88,4 @@ export function tellFetched(
   traffic.fetched(key, count, bytes);
   const belowOffset = (batches.at(-1)?.facts.lastOffset ?? -1) + 1;
   if (partition) traces.delivered(partition, { fromOffset: spec.fetchOffset, belowOffset }, reader);
-}
-
-/** Told for the whole answer and, for versions that have no such field, for every partition. */
-export function refuseReplica(body: FetchRequest): object {
-  const code = errorCode("CLUSTER_AUTHORIZATION_FAILED");
-  const responses = body.topics.map(({ topic, topicId, partitions }) => ({
-    topic,
-    topicId,
-    partitions: partitions.map(({ partition }) =>
-      newFetchResponsePartitionData({ partitionIndex: partition, errorCode: code, highWatermark: -1 }),
-    ),
-  }));
-  return newFetchResponse({ errorCode: code, responses });
 }

@@ -17,7 +17,11 @@ function limited() {
   const quotas = new ClientQuotas({ windows, mutationWindows: windows });
   quotas.update(new Map([[quotaKey(entity), { entity, values: new Map([["request_percentage", 1]]) }]]));
   const clock = { nowMs: 0 };
-  const parts = { quotas, runtime: { clock: { nowMs: () => clock.nowMs } } } as unknown as BrokerParts;
+  const parts = {
+    access: { isEnabled: false },
+    quotas,
+    runtime: { clock: { nowMs: () => clock.nowMs } },
+  } as unknown as BrokerParts;
   const handle = (handler: (reply: Reply) => void) => {
     const answers: { body: MetadataResponse; muteMs: number }[] = [];
     const reply: Reply = (body, muteMs = 0) => answers.push({ body: body as MetadataResponse, muteMs });

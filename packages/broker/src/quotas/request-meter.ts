@@ -3,8 +3,10 @@
  * immediately, and the connection is muted for the throttle time (KIP-219). Fetches are charged where their responses
  * are built, and controller mutations where they are decided.
  */
+import { ANONYMOUS, isNode, type Principal } from "@vitrine/core";
 import { ApiKey, type ProduceRequest } from "@vitrine/protocol/types";
 import { HTTP_CLIENT_ID, type ApiRequest, type Reply, type RequestContext } from "../ports.ts";
+import { isFromHttp } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import type { QuotaClient } from "./client-limits.ts";
 
@@ -13,14 +15,19 @@ export function isMetered({ clientId }: ApiRequest, { listener }: RequestContext
   return listener === "client" || clientId === HTTP_CLIENT_ID;
 }
 
+/** The cluster's own processes are not users. Their traffic counts as anonymous, as it does without security. */
+export function quotaUser(principal: Principal): string {
+  return (isNode(principal) ? ANONYMOUS : principal).name;
+}
+
 /** Whose quotas a request falls under. */
 export function quotaClient({ clientId }: ApiRequest, { principal }: RequestContext): QuotaClient {
-  return { user: principal.name, clientId: clientId ?? "" };
+  return { user: quotaUser(principal), clientId: clientId ?? "" };
 }
 
 /** Handles a request with its reply counted. The clock is asked again afterwards: the time that handling takes is what `request_percentage` is about. */
 export function metered(
-  { quotas, runtime }: Pick<BrokerParts, "quotas" | "runtime">,
+  { access, quotas, runtime }: Pick<BrokerParts, "access" | "quotas" | "runtime">,
   request: ApiRequest,
   from: RequestContext,
   reply: Reply,
@@ -50,7 +57,7 @@ export function metered(
     const muteMs = throttle(body);
     const tells = body !== null && muteMs > 0 && "throttleTimeMs" in body;
     // HTTP's own waits by itself. A quota of all clients of a user holds for whoever takes its name.
-    const isTrusted = client.clientId === HTTP_CLIENT_ID && !quotas.isShared(client);
+    const isTrusted = isFromHttp(access, request, from) && !quotas.isShared(client);
     reply(tells ? { ...body, throttleTimeMs: muteMs } : body, isTrusted ? 0 : muteMs);
   });
   // What the handler parked is answered later, at nobody's cost.

@@ -2,44 +2,72 @@
  * Forwards a request to another node on behalf of a principal. The principal is encoded in the client id, which every
  * version of every request has. Kafka wraps such requests in an Envelope. Vitrine's peers trust each other, and this
  * avoids another copy of a large write.
+ *
+ * The client id is a series of optional fields, each with its length: `for:10:User:alice`, `with:` (host and token
+ * scope), `by:` (the actor). The sender's own id follows. A client's id always comes after `client:`, so that it is
+ * never read as a field (BA11).
  */
-import { ANONYMOUS, type Actor, type Principal, principalText, readPrincipal } from "@vitrine/core";
-import type { ApiRequest, RequestContext } from "../ports.ts";
+import { ANONYMOUS, type Actor, isNode, type Principal, principalText, readPrincipal } from "@vitrine/core";
+import { type ApiRequest, HTTP_CLIENT_ID, type RequestContext } from "../ports.ts";
 
-/** `for:10:User:alice` and then the client's own id. */
-const BEGINNING = /^for:(\d+):/;
-/** Behind that, where a request is somebody's act: `by:94:{"principal":...}`. */
+const PRINCIPAL = /^for:(\d+):/;
+const LIMITS = /^with:(\d+):/;
 const ACTOR = /^by:(\d+):/;
 
-/** Prepares a request to be sent to a peer on behalf of `principal`. An anonymous request is unchanged. */
-export function onBehalf(request: ApiRequest, principal: Principal): ApiRequest {
+/** Precedes the id of a client whose request a broker sends on. A node's own id is `node-1`. */
+export const ORIGIN_PREFIX = "client:";
+
+/**
+ * Prepares a request to be sent to a peer on behalf of `principal`. Without an authorizer, only a user's name is sent,
+ * and an anonymous request is unchanged, because the peer may run an older release.
+ */
+export function onBehalf(request: ApiRequest, principal: Principal, hasAuthorizer = false): ApiRequest {
   const text = principalText(principal);
-  if (text === principalText(ANONYMOUS)) return request;
-  return { ...request, clientId: `for:${text.length}:${text}${request.clientId ?? ""}` };
+  if (!hasAuthorizer && (isNode(principal) || text === principalText(ANONYMOUS))) return request;
+  const { host, scope } = principal;
+  const limits = hasAuthorizer && (host ?? scope) !== undefined ? field("with", JSON.stringify({ host, scope })) : "";
+  return { ...request, clientId: `${field("for", text)}${limits}${request.clientId ?? ""}` };
 }
 
-/** A request as it is sent to a peer for whoever acts by it. */
+/** Adds the actor for the audit log. Call it before `onBehalf`. */
 export function actedBy(request: ApiRequest, actor: Actor | null | undefined): ApiRequest {
   if (!actor) return request;
-  const text = JSON.stringify(actor);
-  return { ...request, clientId: `by:${text.length}:${text}${request.clientId ?? ""}` };
+  return { ...request, clientId: `${field("by", JSON.stringify(actor))}${request.clientId ?? ""}` };
 }
 
-/** The request as its author sent it, and who that is. Only a peer is believed (B79). */
+/** The original request and its requester. Only a peer is trusted to name them (B79). */
 export function received(request: ApiRequest, from: RequestContext): readonly [ApiRequest, RequestContext] {
   const { clientId } = request;
   if (from.listener !== "peer" || clientId === null) return [request, from];
-  const author = taken(clientId, BEGINNING);
-  const acting = taken(author?.rest ?? clientId, ACTOR);
-  if (author === null && acting === null) return [request, from];
-  const principal = author === null ? from.principal : (readPrincipal(author.text) ?? ANONYMOUS);
+  const author = taken(clientId, PRINCIPAL);
+  const limits = author && taken(author.rest, LIMITS);
+  const acting = taken((limits ?? author)?.rest ?? clientId, ACTOR);
+  const rest = (acting ?? limits ?? author)?.rest ?? clientId;
+  // A node without an authorizer does not name an anonymous caller, who must not get the node's permissions.
+  const isForCaller = author !== null || acting !== null || rest === HTTP_CLIENT_ID || rest.startsWith(ORIGIN_PREFIX);
+  if (!isForCaller) return [request, from];
+  const named = (author && readPrincipal(author.text)) ?? ANONYMOUS;
+  const principal = limits ? { ...(JSON.parse(limits.text) as Pick<Principal, "host" | "scope">), ...named } : named;
   return [
-    { ...request, clientId: (acting ?? author)!.rest },
+    rest === clientId ? request : { ...request, clientId: rest },
     { ...from, principal, ...(acting && { actor: JSON.parse(acting.text) as Actor }) },
   ];
 }
 
-/** A text with its length in front, and what follows it. */
+/** Any client can use the HTTP API's client id. With an authorizer, HTTP requests never come from a client listener. */
+export function isFromHttp(
+  access: { readonly isEnabled: boolean },
+  { clientId }: ApiRequest,
+  from: RequestContext,
+): boolean {
+  return clientId === HTTP_CLIENT_ID && (from.listener !== "client" || !access.isEnabled);
+}
+
+function field(name: string, text: string): string {
+  return `${name}:${text.length}:${text}`;
+}
+
+/** The field at the start of `from`, and what follows it. */
 function taken(from: string, beginning: RegExp): { readonly text: string; readonly rest: string } | null {
   const found = beginning.exec(from);
   if (found === null) return null;

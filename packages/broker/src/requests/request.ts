@@ -3,7 +3,7 @@
  * never awaited.
  */
 import type { CompileTopicRegex } from "@vitrine/group-coordinator";
-import type { MetadataImage, ScramKeys } from "@vitrine/metadata";
+import type { MetadataImage } from "@vitrine/metadata";
 import type { FetchSessions } from "@vitrine/replication";
 import type { AccessControl } from "../authorization/access-control.ts";
 import type { ArrivingBatches } from "../log/arriving-batches.ts";
@@ -46,8 +46,6 @@ export interface BrokerParts {
   readonly traces: RecordTraces;
   readonly quotas: ClientQuotas;
   readonly telemetry: ClientTelemetry;
-  /** null: this node has no hash functions and accepts no new SCRAM credentials. */
-  readonly scramKeys: ScramKeys | null;
   /** null: this node has no RE2 engine and rejects regular expressions. */
   readonly compileRegex: CompileTopicRegex | null;
   image(): MetadataImage;

@@ -1,4 +1,8 @@
-import { apiName, ProtocolError } from "@vitrine/protocol";
+import { isNode } from "@vitrine/core";
+import { ApiKey, apiName, ProtocolError } from "@vitrine/protocol";
+import { serveAuthorized } from "../authorization/authorize.ts";
+import { CONTROLLER_APIS } from "../controller/controller-channel.ts";
+import { versionOf } from "../handlers/request-version.ts";
 import { checkEncodable } from "./encodable.ts";
 import { HANDLERS, READ_ONLY } from "../handlers/index.ts";
 import { received } from "./forwarding.ts";
@@ -8,6 +12,9 @@ import type { BrokerParts, Handler } from "./request.ts";
 
 /** Inside a turn: counts a request, gives it to its handler, and its cost to the quotas that it falls under. */
 export function serveRequest(parts: BrokerParts, sent: ApiRequest, via: RequestContext, given: Reply): void {
+  // A peer names the principals of its requests, so it must itself be a node (BA11).
+  if (parts.access.isEnabled && via.listener === "peer" && !isNode(via.principal) && sent.apiKey !== ApiKey.ApiVersions)
+    return containedReply(parts, sent, given)("close");
   const [request, from] = received(sent, via);
   parts.traffic.request(request.apiKey);
   const reply = containedReply(parts, request, given);
@@ -45,7 +52,8 @@ function containedReply({ runtime }: BrokerParts, { apiKey }: ApiRequest, given:
 function guarded(handler: Handler, parts: BrokerParts, request: ApiRequest, from: RequestContext, reply: Reply): void {
   try {
     if (from.listener === "local") checkEncodable(request);
-    handler(parts, request, from, reply);
+    if (parts.access.isEnabled) authorized(handler, parts, request, from, reply);
+    else handler(parts, request, from, reply);
   } catch (error) {
     if (error instanceof ProtocolError)
       parts.runtime.logger("warn", `invalid ${apiName(request.apiKey)} request: ${error.message}`, {
@@ -55,4 +63,20 @@ function guarded(handler: Handler, parts: BrokerParts, request: ApiRequest, from
     else throw error;
     reply("close");
   }
+}
+
+/** The active controller authorizes its own requests, when it executes them (BA2). */
+function authorized(
+  handler: Handler,
+  parts: BrokerParts,
+  request: ApiRequest,
+  from: RequestContext,
+  reply: Reply,
+): void {
+  const access = CONTROLLER_APIS.has(request.apiKey) ? null : parts.access.of(from.principal, request.apiKey);
+  if (access === null) return handler(parts, request, from, reply);
+  const context = { access, image: parts.image(), version: versionOf(request), listener: from.listener };
+  serveAuthorized(parts.runtime, request, context, reply, (body, respond) =>
+    handler(parts, body === request.body ? request : { ...request, body }, from, respond),
+  );
 }

@@ -3,12 +3,14 @@
  * the node would report that brokers and topics do not exist, and clients would then fail their records and drop their
  * bootstrap addresses.
  */
+import { isNode } from "@vitrine/core";
 import { ApiKey, type FetchRequest } from "@vitrine/protocol/types";
 import { fetcherId } from "@vitrine/replication";
 import type { BrokerPart } from "../runtime/broker-part.ts";
 import { CONTROLLER_APIS } from "../controller/controller-channel.ts";
 import { isMetadataFetch } from "../quorum/metadata-topic.ts";
 import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
+import { received } from "./forwarding.ts";
 import type { BrokerParts } from "./request.ts";
 import { serveRequest } from "./serve-request.ts";
 
@@ -52,7 +54,8 @@ export class StartupGate implements BrokerPart {
 
   /** Inside a turn: serves the request now, or holds it. */
   serve(request: ApiRequest, from: RequestContext, reply: Reply): void {
-    if (this.#isOpen || formsCluster(request, from)) return serveRequest(this.#parts, request, from, reply);
+    if (this.#isOpen || (formsCluster(request, from) && !this.#needsAcls(request, from)))
+      return serveRequest(this.#parts, request, from, reply);
     if (this.#held.length === 0) this.#deadlineMs = this.#parts.runtime.nowMs + HOLD_MS;
     if (this.#held.push({ request, from, reply }) >= HELD_MAX) this.#rejectHeld();
   }
@@ -68,6 +71,13 @@ export class StartupGate implements BrokerPart {
 
   nextDeadlineMs(): number {
     return this.#deadlineMs;
+  }
+
+  /** Controller requests need not wait, because a controller becomes active only after it has loaded the ACLs (BA8). */
+  #needsAcls(request: ApiRequest, from: RequestContext): boolean {
+    const { access } = this.#parts;
+    if (!access.isEnabled || request.apiKey !== ApiKey.DescribeQuorum) return false;
+    return !isNode(from.principal) || !isNode(received(request, from)[1].principal);
   }
 
   /** All at once, so that no request of a connection is served after an earlier one was rejected. */

@@ -79,7 +79,7 @@ function beat(draft: Draft, { token, request, client }: Command<"consumerGroupHe
   const readsOther =
     !sameItems(before.said.subscribedTopicNames, said.subscribedTopicNames) ||
     regexOf(before) !== (said.subscribedTopicRegex || null);
-  const hasOtherRegexes = refreshRegexes(draft, present);
+  const hasOtherRegexes = refreshRegexes(draft, present, { regex, client });
   refreshEpoch(
     draft,
     present,

@@ -8,6 +8,7 @@ import type { ConsumerGroupRecord, GroupRecord } from "@vitrine/protocol/types";
 import type { AssignedMember, Assignor } from "../assignors/assignor.ts";
 import { assignRanges } from "../assignors/range.ts";
 import { assignUniformly } from "../assignors/uniform.ts";
+import type { Client } from "../coordinator-types.ts";
 import type { GroupCoordinatorSettings } from "../settings.ts";
 import type { Draft } from "../shard.ts";
 import type { ConsumerGroup } from "./consumer-group.ts";
@@ -53,8 +54,15 @@ export function append(draft: Draft, groupId: string, records: readonly GroupRec
   });
 }
 
-/** Brings regular expressions up to date with members and topics. Returns whether the group reads other topics than before. */
-export function refreshRegexes(draft: Draft, group: ConsumerGroup): boolean {
+/**
+ * Brings regular expressions up to date with members and topics. Returns whether the group's topics have changed.
+ * `sender` is the member whose heartbeat is being handled; its permissions limit what its expression matches.
+ */
+export function refreshRegexes(
+  draft: Draft,
+  group: ConsumerGroup,
+  sender?: { readonly regex: string | null; readonly client: Client },
+): boolean {
   const { groupId, regexes, regexMembers } = group;
   const { cluster, regexes: matcher } = draft.shard;
   const records: ConsumerGroupRecord[] = [];
@@ -66,10 +74,13 @@ export function refreshRegexes(draft: Draft, group: ConsumerGroup): boolean {
     }
   const { wallMs: timestampMs } = draft.at;
   for (const regex of regexMembers.keys()) {
+    if (cluster.hasAuthorizer && regex !== sender?.regex) continue;
     const known = regexes.get(regex);
     const isRecent = known && Math.abs(timestampMs - known.timestampMs) < REGEX_INTERVAL_MS;
     if (known && (isRecent || known.version >= cluster.topicsVersion)) continue;
-    const topics = matcher.match(regex, cluster.topicNames());
+    const matched = matcher.match(regex, cluster.topicNames());
+    const isVisible = sender?.client.mayDescribeTopic;
+    const topics = isVisible ? new Set([...matched].filter((name) => isVisible(name))) : matched;
     if (!known || known.topics.size !== topics.size || [...topics].some((name) => !known.topics.has(name)))
       isOther = true;
     records.push(regexRecord(groupId, regex, { topics, version: cluster.topicsVersion, timestampMs }));

@@ -104,7 +104,10 @@ async function findConsumerGroup(engine: Engine, groupId: string): Promise<Group
       errorOf: ({ groups }) => groups[0]?.errorCode ?? -1,
     });
     const row = body.groups[0]!;
-    return row.errorCode === 0 ? consumerGroup(row, coordinator) : null;
+    const error = errorFromCode(row.errorCode).name;
+    if (error === "GROUP_AUTHORIZATION_FAILED" || error === "TOPIC_AUTHORIZATION_FAILED")
+      fail(groupFailure(error, groupId, row.errorMessage ?? undefined));
+    return error === "NONE" ? consumerGroup(row, coordinator) : null;
   } catch (error) {
     // Brokers without this request have only classic groups.
     if (error instanceof KafkaError && error.failure.error === "UNSUPPORTED_VERSION") return null;

@@ -107,8 +107,9 @@ test("M55 every setting that Kafka 4.3 tells is told: number, types and whether 
   const kafka = { boolean: 15, int: 171, short: 6, long: 48, double: 7, string: 50, list: 22, password: 10, class: 11 };
   expect(Object.fromEntries(Object.keys(kafka).map((type) => [type, count(type)]))).toEqual({
     ...kafka,
-    // Vitrine's own: the index of keys.
-    boolean: kafka.boolean + 1,
+    // The key index is Vitrine's own. Kafka defines super.users and allow.everyone.if.no.acl.found in its authorizer.
+    boolean: kafka.boolean + 2,
+    string: kafka.string + 1,
     int: kafka.int + 1,
     long: kafka.long + 3,
   });

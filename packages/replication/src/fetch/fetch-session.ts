@@ -164,6 +164,15 @@ export class FetchSessions {
     }
   }
 
+  /** Marks every partition of every consumer's session as changed. */
+  touchConsumers(): void {
+    for (const session of this.#sessions.values()) {
+      if (session.isFollower) continue;
+      for (const cached of session.partitions.values()) session.news.add(cached);
+      this.#onNews(session.newsKey);
+    }
+  }
+
   begin(opening: FetchOpening, nowMs: number): FetchSessionResult {
     const { partitions } = opening;
     if (opening.sessionEpoch === 0 || opening.sessionEpoch === -1) {

@@ -1,0 +1,77 @@
+/** The permissions of one request's principal. */
+import {
+  ACL_OPERATION_CODES,
+  type AclOperation,
+  type AclResourceType,
+  CLUSTER_RESOURCE,
+  type Principal,
+  principalText,
+} from "@vitrine/core";
+import { apiName } from "@vitrine/protocol/types";
+import { type Authorizer, type Decision, type DeniedOperation, OPERATIONS_OF } from "@vitrine/security";
+
+/** A request can name a million resources, and each new denial is a line in the log. */
+const RECORDED_DENIALS_MAX = 20;
+
+interface AccessSource {
+  readonly authorizer: Authorizer;
+  recordDenial(denied: DeniedOperation, request: string): void;
+}
+
+export class RequestAccess {
+  readonly #source: AccessSource;
+  readonly #principal: Principal;
+  readonly #apiKey: number;
+  #recordedCount = 0;
+
+  constructor(source: AccessSource, principal: Principal, apiKey: number) {
+    this.#source = source;
+    this.#principal = principal;
+    this.#apiKey = apiKey;
+  }
+
+  /** For a check that filters a list, fills a field or has an alternative. It records no denial (BA4). */
+  allows(operation: AclOperation, type: AclResourceType, name = CLUSTER_RESOURCE): boolean {
+    return this.#source.authorizer.allows(this.#principal, operation, type, name);
+  }
+
+  allowsAny(operation: AclOperation, type: AclResourceType): boolean {
+    return this.#source.authorizer.allowsAny(this.#principal, operation, type);
+  }
+
+  /** For a check that rejects the request or one of its items. It records the denial (BA4). */
+  check(operation: AclOperation, type: AclResourceType, name = CLUSTER_RESOURCE): boolean {
+    const decision = this.#source.authorizer.decide(this.#principal, operation, type, name);
+    if (!decision.isAllowed) this.#record(operation, type, name, decision);
+    return decision.isAllowed;
+  }
+
+  /** Only a super user may change the password of a super user, and not with a limited token (BA9). */
+  checkPasswordChange(user: string): boolean {
+    const { authorizer } = this.#source;
+    if (!authorizer.isSuperUser({ type: "User", name: user })) return true;
+    if (authorizer.isSuperUser(this.#principal) && this.#principal.scope === undefined) return true;
+    this.#record("ALTER", "USER", `User:${user}`, { isAllowed: false, reason: "super-user", acl: null });
+    return false;
+  }
+
+  /** The value of an authorized-operations field: one bit per operation code. */
+  operations(type: AclResourceType, name = CLUSTER_RESOURCE): number {
+    let bits = 0;
+    for (const operation of OPERATIONS_OF[type])
+      if (this.allows(operation, type, name)) bits |= 1 << ACL_OPERATION_CODES[operation];
+    return bits;
+  }
+
+  /** The error message of a denial. It omits the resource's name, which the principal may know only by its id. */
+  message(operation: AclOperation, type: AclResourceType): string {
+    const resource = type === "CLUSTER" ? "the cluster" : `this ${type.toLowerCase().replace("_", " ")}`;
+    return `${principalText(this.#principal)} is not authorized: this needs the ${operation} permission on ${resource}`;
+  }
+
+  #record(operation: AclOperation, resourceType: AclResourceType, resourceName: string, decision: Decision): void {
+    if (this.#recordedCount++ >= RECORDED_DENIALS_MAX) return;
+    const denied = { principal: this.#principal, operation, resourceType, resourceName, decision };
+    this.#source.recordDenial(denied, apiName(this.#apiKey));
+  }
+}
