@@ -9,6 +9,7 @@ import {
   type ListenerSettings,
   readListenerSettings,
 } from "./listener-settings.ts";
+import { isSecured, protocolOf, SECURITY_PROTOCOLS } from "./security/protocols.ts";
 
 export interface NodeListeners {
   /** The addresses to bind. `clients` is empty and `http` is null on a node without the broker role. */
@@ -53,8 +54,12 @@ export function nodeListeners(properties: ReadonlyMap<string, string>, node: Nod
   const http = bound(HTTP_LISTENER);
   const internal = bound(INTERNAL_LISTENER);
   // Only an address that this broker has bound is known to lead to it. Otherwise gateways use the peer listener.
+  // They do so on a secured broker too, because they have no user's credentials.
   const isDirect = advertised[0]!.host === clients[0]!.host && advertised[0]!.port === clients[0]!.port;
   const forGateways = internal ? internalAddress(settings, internal, advertisedPeer.host) : advertisedPeer;
+  const isSecure = isSecured(properties);
+  const names = [...clients.map(({ name }) => name), PEER_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER];
+  const protocolId = (name: string) => SECURITY_PROTOCOLS.indexOf(protocolOf(properties, name));
   return {
     listen: {
       clients: internal ? [...clients, internal] : clients,
@@ -65,7 +70,8 @@ export function nodeListeners(properties: ReadonlyMap<string, string>, node: Nod
       clients: advertised,
       peer: advertisedPeer,
       http: http ? internalAddress(settings, http, advertisedPeer.host) : null,
-      ...(internal || !isDirect ? { internal: forGateways } : {}),
+      ...(internal || !isDirect || isSecure ? { internal: forGateways } : {}),
+      ...(isSecure && { securityProtocols: new Map(names.map((name) => [name, protocolId(name)])) }),
     },
   };
 }

@@ -14,7 +14,9 @@ import type { NodeConfig } from "./config.ts";
 import type { EmbeddedGateway, HttpListenerParts } from "./http-listener.ts";
 import { type NodeLogger, openLogger } from "./logger.ts";
 import { realClock, realRandom, realScheduler, uniqueUuid } from "./real-time.ts";
-import { type NodeSecurity, openNodeSecurity } from "./security/node-security.ts";
+import type { SecuredListeners } from "./security/listener-security.ts";
+import type { NodeSecurity } from "./security/node-security.ts";
+import { followDynamicStores, openSecurity } from "./security/open-security.ts";
 import { compileTopicRegex } from "./topic-regex.ts";
 
 export interface NodeOptions {
@@ -49,11 +51,16 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const logger = openLogger({ file: config.logFile, level: config.logLevel, node: config.nodeId });
   for (const name of config.unknown)
     logger.write("warn", `unknown setting ${name} is ignored; GET /brokers/N/config lists the known settings`);
-  const nodeSecurity = openNodeSecurity(config.properties, logger.write);
+  const secured = openSecurity({ config, secret, logger: logger.write, image: () => broker.image });
+  if (!secured.ok) return secured;
+  const { nodeSecurity, kafkaListeners } = secured;
   // The HTTP API is most of a node's code, so it loads while the storage thread opens the files.
   const httpListener = config.listen.http ? import("./http-listener.ts") : null;
   const opened = await openStore(config, logger);
-  if (!opened.ok) return opened;
+  if (!opened.ok) {
+    nodeSecurity.close();
+    return opened;
+  }
   const { store } = opened;
   const network = new TcpPeerNetwork({
     clientId: `node-${config.nodeId}`,
@@ -73,7 +80,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     schemaRefusal: async (rules, ids) => schemaRefusal(await schemas(), rules, ids),
   });
   const scheduler = realScheduler();
-  const broker = new Broker({
+  const broker: Broker = new Broker({
     config: brokerConfig(config),
     clock: realClock,
     scheduler,
@@ -89,6 +96,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
       options.onFatal(reason);
     },
   });
+  followDynamicStores(broker, nodeSecurity);
   const openHttpListener = (await httpListener)?.openHttpListener ?? null;
   const { embeddedGateway = null } = options;
   // A gateway looks for a broker's HTTP as soon as that has registered. Where there is none, election and registration go on while HTTP opens.
@@ -98,6 +106,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     config,
     secret,
     nodeSecurity,
+    kafkaListeners,
     broker,
     engine,
     schemas,
@@ -109,6 +118,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   };
   const listeners = await openListeners(parts);
   if (!listeners.ok) {
+    nodeSecurity.close();
     network.close();
     // A running broker would take a closed store for a broken disk.
     scheduler.halt();
@@ -128,7 +138,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   process.on("uncaughtException", (error) => broker.errors.take("callback", "a timer or a socket", error));
   return {
     ok: true,
-    node: runningNode({ broker, batchChecks, network, store, logger, listeners: listeners.listeners }),
+    node: runningNode({ broker, nodeSecurity, batchChecks, network, store, logger, listeners: listeners.listeners }),
   };
 }
 
@@ -166,6 +176,7 @@ interface ListenerParts {
   readonly config: NodeConfig;
   readonly secret: string;
   readonly nodeSecurity: NodeSecurity;
+  readonly kafkaListeners: SecuredListeners;
   readonly broker: Broker;
   readonly engine: () => SharedEngine;
   readonly schemas: () => Promise<SchemaValues>;
@@ -187,7 +198,7 @@ interface Listeners {
 async function openListeners(
   parts: ListenerParts,
 ): Promise<{ ok: true; listeners: Listeners } | { ok: false; sentence: string }> {
-  const { config, secret, broker, store, logger } = parts;
+  const { config, kafkaListeners, broker, store, logger } = parts;
   const requestBytesMax = config.properties.get("socket.request.max.bytes");
   const common = {
     handler: broker,
@@ -198,9 +209,9 @@ async function openListeners(
   };
   const opened: (Listener | ClientListener)[] = [];
   try {
-    const peer = await listen({ ...common, ...config.listen.peer, listener: "peer", secret });
+    const peer = await listen({ ...common, ...config.listen.peer, listener: "peer", security: kafkaListeners.peer });
     opened.push(peer);
-    const [first, ...otherAddresses] = config.listen.clients;
+    const [first, ...otherAddresses] = kafkaListeners.clients;
     const client = first
       ? await listenOnceRegistered(broker, {
           ...common,
@@ -248,6 +259,7 @@ function whenReady(broker: Broker, onReady: () => void): void {
 
 function runningNode(parts: {
   broker: Broker;
+  nodeSecurity: NodeSecurity;
   batchChecks: CheckThreads;
   network: TcpPeerNetwork;
   store: LogStore;
@@ -265,6 +277,7 @@ function runningNode(parts: {
         Promise.all([listeners.closeHttp(), listeners.client?.close(), listeners.peer.close()]),
       );
       network.close();
+      parts.nodeSecurity.close();
       await within(withinMs * 0.2, batchChecks.close());
       await within(withinMs * 0.8, store.close(broker.brokerEpoch));
       logger.write("info", "stopped");

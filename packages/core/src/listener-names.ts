@@ -14,3 +14,6 @@ export function isReservedListener(name: string): boolean {
 
 /** A name in every node certificate. The cluster's own processes send it (SNI) to get that certificate on HTTP ports. */
 export const INTERNAL_SERVER_NAME = "node.vitrine.internal";
+
+/** The id under which the gateway observes the metadata log. No node has it. */
+export const GATEWAY_NODE_ID = 2_000_000_000;

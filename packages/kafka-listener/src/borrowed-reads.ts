@@ -5,6 +5,7 @@
  * allocates. Measured: a third of the CPU time for reads, and no garbage.
  */
 import { Socket, type SocketConstructorOpts } from "node:net";
+import { TLSSocket } from "node:tls";
 
 /** More than one read takes: fewer calls of the system for large requests, and still within a processor's cache. */
 const BUFFER_BYTES = 256 * 1024;
@@ -25,7 +26,12 @@ export class BorrowedReads {
   attach(accepted: Socket, take: (chunk: Uint8Array) => void): Socket {
     const inside = accepted as unknown as Inside;
     const handle = inside._handle;
-    if (!handle || typeof handle.useUserBuffer !== "function" || !("_server" in inside)) {
+    if (
+      accepted instanceof TLSSocket ||
+      !handle ||
+      typeof handle.useUserBuffer !== "function" ||
+      !("_server" in inside)
+    ) {
       accepted.on("data", take);
       accepted.pause();
       return accepted;

@@ -33,11 +33,11 @@ export class RefusedClients {
 }
 
 /** The record of a connection that was not admitted. */
-export function refusedArrival(connectionId: string, socket: Socket, reason: string): ConnectedClient {
+export function refusedArrival(connectionId: string, remote: string, reason: string): ConnectedClient {
   const nowMs = Date.now();
   return {
     connectionId,
-    remote: remoteOf(socket),
+    remote,
     clientId: null,
     softwareName: null,
     softwareVersion: null,

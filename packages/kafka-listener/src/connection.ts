@@ -1,38 +1,19 @@
 import type { Socket } from "node:net";
-import type { RequestContext } from "@vitrine/broker";
-import { ANONYMOUS, principalText, type ConnectedClient } from "@vitrine/core";
+import { principalText, type ConnectedClient } from "@vitrine/core";
 import { FrameCutter, FrameError, type FrameMemory, FrameTooLarge, type Logger } from "@vitrine/kafka-connections";
-import {
-  ApiKey,
-  apiName,
-  decodeRequest,
-  encodeResponseParts,
-  encodeUnknownApiVersions,
-  isServed,
-  peekRequest,
-  ProtocolError,
-  type Advertised,
-  type RequestNumbers,
-  type FetchRequest,
-  type SaslAuthenticateRequest,
-  type SaslHandshakeRequest,
-} from "@vitrine/protocol";
+import { ApiKey, peekRequest, ProtocolError } from "@vitrine/protocol";
 import { ClientRecord } from "./client-record.ts";
-import { remoteOf } from "./connected-client.ts";
 import type { BorrowedReads } from "./borrowed-reads.ts";
 import type { IncomingRequests } from "./incoming-requests.ts";
 import type { Receiver } from "./receiving-memory.ts";
 import { otherProtocol } from "./other-protocols.ts";
 import { Outgoing } from "./outgoing.ts";
-import type { Slot } from "./reply-queue.ts";
-import type { SaslServer, SaslStep } from "./sasl.ts";
-import { FETCH_BYTES_WHEN_FULL, type ListenerLimits, type ReplyBody, type RequestHandler } from "./types.ts";
+import { RequestDispatcher } from "./request-dispatcher.ts";
+import { type ListenerSecurity, protocolName } from "./security/listener-security.ts";
+import type { Accepted, DispatchSettings, ListenerLimits } from "./types.ts";
 
 /** State shared by all connections of a listener. */
-export interface ConnectionSettings {
-  readonly listener: "client" | "peer";
-  readonly advertised: Advertised;
-  readonly handler: RequestHandler;
+export interface ConnectionSettings extends DispatchSettings {
   readonly logger: Logger;
   readonly limits: ListenerLimits;
   readonly reads: BorrowedReads;
@@ -42,14 +23,12 @@ export interface ConnectionSettings {
   readonly shouldPauseProduce: () => boolean;
   /** Schedules another run of a connection that is blocked by shouldPauseProduce. */
   readonly retryLater: (connection: Connection) => void;
-  /** Whether unread responses across all connections exceed their limit. */
-  readonly isOutputHigh: () => boolean;
   readonly onClosed: (connection: Connection) => void;
 }
 
-/** A refusal waits this long, so that guessing a secret is slow. */
-const REFUSAL_DELAY_MS = 100;
 const LEAVE_TIMEOUT_MS = 1_000;
+/** Not below a socket's high-water mark, or no `drain` event would resume reading. */
+const PRE_AUTH_OUTPUT_BYTES_MAX = 64 * 1024;
 
 /** One accepted connection: reads request frames and writes responses in the same order, with bounded buffers. */
 export class Connection implements Receiver {
@@ -59,10 +38,11 @@ export class Connection implements Receiver {
   readonly #settings: ConnectionSettings;
   readonly #cutter: FrameCutter;
   readonly #outgoing: Outgoing;
-  readonly #context: RequestContext;
+  readonly #security: ListenerSecurity;
+  readonly #dispatcher: RequestDispatcher;
   readonly #client = new ClientRecord();
-  /** null once the other side is known, or when nobody asks. */
-  #sasl: SaslServer | null;
+  /** False until the first SASL exchange has succeeded. */
+  #isAuthenticated: boolean;
   #authTimer: NodeJS.Timeout | null = null;
   /** A frame that was read and must wait. */
   #held: Uint8Array | null = null;
@@ -76,17 +56,17 @@ export class Connection implements Receiver {
   #closed = false;
   #ending = false;
 
-  /** `accepted` has read nothing yet. */
-  constructor(
-    accepted: Socket,
-    id: string,
-    sasl: SaslServer | null,
-    settings: ConnectionSettings,
-    listenerName?: string,
-  ) {
+  /** No data has been taken from the accepted socket yet. */
+  constructor(accepted: Accepted, settings: ConnectionSettings) {
+    const { sasl } = accepted.security;
     this.#settings = settings;
-    this.#cutter = new FrameCutter(settings.frameMemory, (sizeBytes, apiKey) => this.#mayReceive(sizeBytes, apiKey));
-    const socket = settings.reads.attach(accepted, (chunk) => {
+    this.#security = accepted.security;
+    this.#isAuthenticated = sasl === null;
+    this.#cutter = new FrameCutter(
+      (sizeBytes, apiKey) => settings.frameMemory(sizeBytes, this.#isAuthenticated ? apiKey : -1),
+      (sizeBytes, apiKey) => this.#mayReceive(sizeBytes, apiKey),
+    );
+    const socket = settings.reads.attach(accepted.socket, (chunk) => {
       this.#cutter.push(chunk);
       this.run();
       this.#cutter.keep();
@@ -99,22 +79,20 @@ export class Connection implements Receiver {
       },
       ended: () => this.#end("sent a request that has no valid response"),
     });
-    this.#sasl = sasl;
-    this.id = id;
-    this.remote = remoteOf(socket);
-    const noteRefusal = (reason: string) => this.#client.noteRefusal(reason);
-    const { listener } = settings;
-    const software = () => this.#client.software;
-    this.#context = {
-      listener,
-      listenerName,
-      connectionId: id,
-      remote: this.remote,
-      principal: ANONYMOUS,
-      software,
-      noteRefusal,
-      takesPieces: true,
-    };
+    this.id = accepted.id;
+    this.remote = accepted.remote;
+    this.#dispatcher = new RequestDispatcher(accepted, settings, {
+      outgoing: this.#outgoing,
+      client: this.#client,
+      isClosed: () => this.#closed || this.#silent,
+      authenticated: () => {
+        this.#isAuthenticated = true;
+        if (this.#authTimer) clearTimeout(this.#authTimer);
+      },
+      mute: (forMs) => this.#mute(forMs),
+      reject: (reason, delayMs, respond) => this.#reject(reason, delayMs, respond),
+      log: (level, what) => this.#logger(level, what),
+    });
     socket.setTimeout(settings.limits.idleTimeoutMs, () => this.#onIdle());
     socket.on("drain", () => this.run());
     socket.on("error", (error: NodeJS.ErrnoException) =>
@@ -123,7 +101,7 @@ export class Connection implements Receiver {
     socket.on("close", () => this.#onClosed());
     if (sasl !== null)
       this.#authTimer = setTimeout(
-        () => this.#end("did not send the cluster secret in time"),
+        () => this.#end(`did not send ${sasl.requirement} in time`),
         settings.limits.authTimeoutMs,
       );
     socket.resume();
@@ -131,9 +109,10 @@ export class Connection implements Receiver {
 
   /** Reads and handles requests until a limit is reached. */
   run(): void {
+    const { sasl } = this.#dispatcher;
     try {
       while (!this.#closed && !this.#silent && !this.#ending) {
-        if (this.#isFull() || this.#muteTimer !== null) break;
+        if (this.#isFull() || this.#muteTimer !== null || sasl?.session.isBlocked) break;
         const frame = this.#held ?? this.#cutter.next(this.#frameBytesMax());
         this.#held = null;
         if (frame === null) {
@@ -142,19 +121,21 @@ export class Connection implements Receiver {
           this.#socket.resume();
           return;
         }
-        const numbers = peekRequest(frame);
-        if (!this.#mayHandle(numbers.apiKey)) {
-          this.#held = frame;
-          break;
+        if (sasl?.session.expectsBareToken) sasl.receiveBare(frame);
+        else {
+          const numbers = peekRequest(frame);
+          if (this.#isAuthenticated && !this.#mayHandle(numbers.apiKey)) {
+            this.#held = frame;
+            break;
+          }
+          this.#dispatcher.dispatch(frame, numbers);
         }
-        this.#handle(frame, numbers);
         if (this.#hasAsked) this.#leaveMemory();
       }
       this.#isReading = false;
       this.#socket.pause();
     } catch (error) {
-      if (error instanceof FrameTooLarge)
-        this.#refuse(otherProtocol(error.sizeBytes) ?? `sent ${error.message}${this.#boundSetting()}`);
+      if (error instanceof FrameTooLarge) this.#refuse(this.#explain(error));
       else if (error instanceof FrameError || error instanceof ProtocolError)
         this.#refuse(`sent an invalid request: ${error.message}`, "info");
       else {
@@ -189,6 +170,12 @@ export class Connection implements Receiver {
     this.#refuse(`was disconnected: ${reason}`, "info");
   }
 
+  /** Closes the connection if its user was deleted or the password has changed. */
+  endIfRevoked(): void {
+    if (!this.#ending && this.#dispatcher.sasl?.isRevoked)
+      this.#refuse("authenticated with a password that has since been changed or deleted", "info");
+  }
+
   /** The client's details. */
   get client(): ClientRecord {
     return this.#client;
@@ -199,7 +186,7 @@ export class Connection implements Receiver {
     return this.#client.describe({
       connectionId: this.id,
       remote: this.remote,
-      principal: principalText(this.#context.principal),
+      principal: principalText(this.#dispatcher.principal),
       bytesIn: this.#socket.bytesRead,
       bytesOut: this.#socket.bytesWritten,
       closedMs: this.#closed ? Date.now() : null,
@@ -229,9 +216,10 @@ export class Connection implements Receiver {
 
   #mayReceive(sizeBytes: number, apiKey: number): boolean {
     const { advertised, incoming } = this.#settings;
-    if (!advertised.has(apiKey)) throw new FrameError(`${sizeBytes} bytes that start with an unknown API key`);
+    if (this.#isAuthenticated && !advertised.has(apiKey))
+      throw new FrameError(`${sizeBytes} bytes that start with an unknown API key`);
     this.#hasAsked = true;
-    return incoming.take(this, sizeBytes);
+    return incoming.take(this, sizeBytes, this.#isAuthenticated);
   }
 
   #leaveMemory(): void {
@@ -239,13 +227,15 @@ export class Connection implements Receiver {
     this.#settings.incoming.leave(this);
   }
 
-  #boundSetting(): string {
-    return this.#sasl === null ? " (socket.request.max.bytes)" : " before the cluster secret";
+  #explain(error: FrameTooLarge): string {
+    const bound = this.#isAuthenticated ? "(socket.request.max.bytes)" : `before ${this.#security.sasl?.requirement}`;
+    return otherProtocol(error.sizeBytes, protocolName(this.#security)) ?? `sent ${error.message} ${bound}`;
   }
 
   #frameBytesMax(): number {
     const { limits } = this.#settings;
-    return this.#sasl === null ? limits.frameBytesMax : limits.preAuthFrameBytesMax;
+    if (this.#isAuthenticated) return limits.frameBytesMax;
+    return this.#security.sasl?.frameBytesMax ?? limits.preAuthFrameBytesMax;
   }
 
   #isFull(): boolean {
@@ -253,7 +243,7 @@ export class Connection implements Receiver {
     return (
       this.#outgoing.count >= limits.inFlightMax ||
       this.#outgoing.requestBytes >= limits.inFlightBytesMax ||
-      this.#socket.writableLength > limits.outputBytesMax
+      this.#socket.writableLength > (this.#isAuthenticated ? limits.outputBytesMax : PRE_AUTH_OUTPUT_BYTES_MAX)
     );
   }
 
@@ -263,84 +253,6 @@ export class Connection implements Receiver {
     if (apiKey !== ApiKey.Produce || !this.#settings.shouldPauseProduce()) return true;
     this.#settings.retryLater(this);
     return false;
-  }
-
-  #handle(frame: Uint8Array, numbers: RequestNumbers): void {
-    const { apiKey, apiVersion, correlationId } = numbers;
-    const { advertised, handler } = this.#settings;
-    this.#client.noteRequest(numbers);
-    if (!isServed(advertised, apiKey, apiVersion)) {
-      if (apiKey !== ApiKey.ApiVersions || !advertised.has(apiKey)) {
-        this.#refuse(
-          `sent ${apiName(apiKey)} version ${apiVersion}, which this listener does not support` +
-            hintFor(apiKey, apiVersion),
-        );
-        return;
-      }
-      const slot = this.#outgoing.open(frame.length, false);
-      slot.frame = [encodeUnknownApiVersions(correlationId, advertised)];
-      this.#outgoing.finish(slot);
-      return;
-    }
-    const isSasl = apiKey === ApiKey.SaslHandshake || apiKey === ApiKey.SaslAuthenticate;
-    if (this.#sasl !== null && !isSasl && apiKey !== ApiKey.ApiVersions) {
-      this.#refuse(`sent ${apiName(apiKey)} before the cluster secret`);
-      return;
-    }
-    const { header, body } = decodeRequest(frame);
-    this.#client.introduce(header.clientId, apiKey, apiVersion, body);
-    if (apiKey === ApiKey.Fetch && this.#settings.isOutputHigh()) {
-      const fetch = body as FetchRequest;
-      fetch.maxBytes = Math.min(fetch.maxBytes, FETCH_BYTES_WHEN_FULL);
-    }
-    const slot = this.#outgoing.open(frame.length, apiKey === ApiKey.Fetch);
-    const reply = (answer: ReplyBody, muteMs = 0) => {
-      this.#reply(slot, apiKey, apiVersion, correlationId, answer);
-      if (muteMs > 0) this.#mute(muteMs);
-    };
-    if (isSasl && this.#sasl !== null) this.#authenticate(this.#sasl, apiKey, body, reply);
-    else handler.submit({ apiKey, apiVersion, clientId: header.clientId, body }, this.#context, reply);
-  }
-
-  #authenticate(sasl: SaslServer, apiKey: number, body: unknown, reply: (body: ReplyBody) => void): void {
-    const step: SaslStep =
-      apiKey === ApiKey.SaslHandshake
-        ? sasl.handshake(body as SaslHandshakeRequest)
-        : sasl.authenticate(body as SaslAuthenticateRequest);
-    if (step.outcome === "refused") {
-      this.#logger("warn", "was rejected: wrong cluster secret");
-      this.#ending = true;
-      setTimeout(() => {
-        reply(step.body);
-        process.nextTick(() => this.#leave());
-      }, REFUSAL_DELAY_MS);
-      return;
-    }
-    if (step.outcome === "done") {
-      this.#sasl = null;
-      if (this.#authTimer) clearTimeout(this.#authTimer);
-      this.#authTimer = null;
-    }
-    reply(step.body);
-  }
-
-  /** The answer is encoded at once, but for its record batches: those go out from where they lie. */
-  #reply(slot: Slot, apiKey: number, apiVersion: number, correlationId: number, body: ReplyBody): void {
-    if (slot.done || this.#closed || this.#silent) return;
-    if (body === "close") slot.close = true;
-    else if (body !== null) {
-      try {
-        slot.frame = encodeResponseParts(apiKey, apiVersion, correlationId, body);
-      } catch (error) {
-        if (!(error instanceof ProtocolError)) throw error;
-        this.#logger(
-          "error",
-          `was disconnected: cannot encode the ${apiName(apiKey)} v${apiVersion} response: ${error.message}`,
-        );
-        slot.close = true;
-      }
-    }
-    this.#outgoing.finish(slot);
   }
 
   #mute(forMs: number): void {
@@ -358,6 +270,19 @@ export class Connection implements Receiver {
   #refuse(reason: string, level: "info" | "warn" = "warn"): void {
     this.#client.noteRefusal(reason);
     this.#end(reason, level);
+  }
+
+  /** Stops reading at once, but responds and closes only after the delay, which slows down guessing (SA8). */
+  #reject(reason: string, delayMs = 0, respond?: () => void): void {
+    if (this.#closed || this.#silent || this.#ending) return;
+    if (delayMs === 0 && respond === undefined) return this.#refuse(reason);
+    this.#ending = true;
+    this.#client.noteRefusal(reason);
+    this.#logger("warn", `was disconnected: it ${reason}`);
+    setTimeout(() => {
+      respond?.();
+      this.end();
+    }, delayMs).unref();
   }
 
   /** Ends the connection, as Kafka does with what it cannot answer, and says why. */
@@ -394,11 +319,4 @@ export class Connection implements Receiver {
     const who = this.#settings.listener === "client" ? "the client" : "the peer";
     this.#settings.logger(level, `${who} at ${this.remote} ${what}`, { connection: this.id });
   }
-}
-
-/** What a person can do about it, where the reason is a known one. */
-function hintFor(apiKey: number, apiVersion: number): string {
-  if (apiKey === ApiKey.Produce && apiVersion < 3)
-    return ": it uses a record format older than Kafka 0.11; upgrade the client to 0.11 or later";
-  return "";
 }

@@ -3,12 +3,17 @@ import type { ListenerLimits } from "./types.ts";
 
 /** Larger requests have memory of their own. */
 const ORDINARY_BYTES_MAX = 1024 * 1024;
+const UNAUTHENTICATED_BYTES_MAX = 16 * 1024 * 1024;
 const TICK_MS = 1_000;
 
-/** Memory for a listener's incoming requests. Large requests have their own pool, so they never delay ordinary ones. */
+/**
+ * Memory for a listener's incoming requests. Large requests and unauthenticated connections have their own pools, so
+ * they never delay ordinary requests.
+ */
 export class IncomingRequests {
   readonly #ordinary: ReceivingMemory;
   readonly #large: ReceivingMemory;
+  readonly #unauthenticated = new ReceivingMemory(UNAUTHENTICATED_BYTES_MAX);
   #timer: NodeJS.Timeout | null = null;
 
   constructor(limits: Pick<ListenerLimits, "receivingBytesMax" | "receivingLargeBytesMax">) {
@@ -17,8 +22,9 @@ export class IncomingRequests {
   }
 
   /** Whether the receiver may read a request of this size. If not, it waits for `goOn`. */
-  take(receiver: Receiver, sizeBytes: number): boolean {
-    const memory = sizeBytes > ORDINARY_BYTES_MAX ? this.#large : this.#ordinary;
+  take(receiver: Receiver, sizeBytes: number, isAuthenticated: boolean): boolean {
+    const bySize = sizeBytes > ORDINARY_BYTES_MAX ? this.#large : this.#ordinary;
+    const memory = isAuthenticated ? bySize : this.#unauthenticated;
     const isTaken = memory.take(receiver, sizeBytes);
     if (!isTaken) this.#timer ??= setInterval(() => this.#tick(), TICK_MS).unref();
     return isTaken;
@@ -28,11 +34,12 @@ export class IncomingRequests {
   leave(receiver: Receiver): void {
     this.#ordinary.leave(receiver);
     this.#large.leave(receiver);
+    this.#unauthenticated.leave(receiver);
   }
 
   #tick(): void {
     let hasWaiting = false;
-    for (const memory of [this.#ordinary, this.#large]) {
+    for (const memory of [this.#ordinary, this.#large, this.#unauthenticated]) {
       if (!memory.hasWaiting) continue;
       hasWaiting = true;
       memory.tick();

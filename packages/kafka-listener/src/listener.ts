@@ -1,14 +1,17 @@
-import type { ConnectedClient } from "@vitrine/core";
+import { canonicalAddress, type ConnectedClient } from "@vitrine/core";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import type { FrameMemory, Logger } from "@vitrine/kafka-connections";
 import { ApiKey, CLIENT_ADVERTISED, PEER_ADVERTISED, type Advertised } from "@vitrine/protocol/types";
 import { Arrivals } from "./arrivals.ts";
-import { hostOf, RefusedClients, refusedArrival } from "./connected-client.ts";
+import { hostOf, RefusedClients, refusedArrival, remoteOf } from "./connected-client.ts";
 import { Connection, type ConnectionSettings } from "./connection.ts";
 import { BorrowedReads } from "./borrowed-reads.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
-import { SaslServer } from "./sasl.ts";
+import { clientSecurity } from "./security/client-security.ts";
+import { clusterSecurity } from "./security/cluster-security.ts";
+import { type ListenerSecurity, protocolName } from "./security/listener-security.ts";
+import { TlsAcceptor } from "./security/tls-acceptor.ts";
 import { type Admission, DEFAULT_LIMITS, type ListenerLimits, type RequestHandler } from "./types.ts";
 
 export interface ListenerAddress {
@@ -18,15 +21,17 @@ export interface ListenerAddress {
   readonly host: string;
   /** 0 picks a free port. */
   readonly port: number;
+  /** TLS and SASL. Default: none for clients, and the cluster secret without TLS for peers. */
+  readonly security?: ListenerSecurity;
 }
 
 export interface ListenerOptions extends ListenerAddress {
-  /** "client" (909x) accepts any client. "peer" (919x) accepts only nodes that send the cluster secret first. */
+  /** "client" (909x) serves the client APIs. "peer" (919x) accepts only nodes that send the cluster secret first. */
   readonly listener: "client" | "peer";
   /** Further named listeners. All share the connection quotas, the accept queue and the memory limits. */
   readonly otherAddresses?: readonly ListenerAddress[];
   readonly handler: RequestHandler;
-  /** The cluster secret, required for a peer listener. */
+  /** The cluster secret, required for a peer listener without `security`. */
   readonly secret?: string;
   readonly logger?: Logger;
   readonly limits?: Partial<ListenerLimits>;
@@ -44,6 +49,8 @@ export interface ListenerOptions extends ListenerAddress {
 const OUTPUT_CHECK_MS = 20;
 /** How often a connection that waits for the disk is retried. */
 const PAUSE_CHECK_MS = 5;
+/** How often connections are checked for deleted users and changed passwords (SA43). */
+const REVOCATION_CHECK_MS = 1_000;
 const BACKLOG = 1024;
 
 /** A TCP server for the Kafka protocol. `host` and `port` are those of its first address. */
@@ -64,19 +71,29 @@ export interface Listener {
   close(): Promise<void>;
 }
 
+interface Endpoint {
+  readonly address: ListenerAddress;
+  readonly security: ListenerSecurity;
+  readonly tls: TlsAcceptor | null;
+}
+
 /** Opens a listener. Rejects with the system error (EADDRINUSE, EACCES) if an address cannot be bound. */
 export async function listen(options: ListenerOptions): Promise<Listener> {
   const limits: ListenerLimits = { ...DEFAULT_LIMITS, ...options.limits };
   const logger = options.logger ?? (() => {});
   const connections = new Set<Connection>();
   const waiting = new Set<Connection>();
-  const listenerNames = new WeakMap<Socket, string | undefined>();
+  const endpointOf = new WeakMap<Socket, Endpoint>();
   const refused = new RefusedClients();
   let retryTimer: NodeJS.Timeout | null = null;
   let lastId = 0;
   let isolated = false;
-  const { listener, secret } = options;
-  if (listener === "peer" && secret === undefined) throw new TypeError("a peer listener needs the cluster secret");
+  const { listener } = options;
+  const endpoints = [options, ...(options.otherAddresses ?? [])].map((address): Endpoint => {
+    const security = address.security ?? defaultSecurity(options);
+    const tls = security.tls && new TlsAcceptor(security.tls, protocolName(security), limits.authTimeoutMs);
+    return { address, security, tls };
+  });
 
   const retry = () => {
     retryTimer = null;
@@ -119,12 +136,31 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
       arrivals?.gone(hostOf(connection.remote));
     },
   };
-  const accept = (socket: Socket) => {
-    lastId += 1;
-    const sasl = listener === "peer" && secret !== undefined ? new SaslServer(secret) : null;
-    const connection = new Connection(socket, `${listener}-${lastId}`, sasl, settings, listenerNames.get(socket));
-    connections.add(connection);
-    if (isolated) connection.silence();
+  const nextId = () => `${listener}-${(lastId += 1)}`;
+  const noteRejected = (remote: string, reason: string) => {
+    refused.add(refusedArrival(nextId(), remote, reason));
+    logger("info", `the ${listener} at ${remote} was disconnected: it ${reason}`);
+  };
+  const accept = (transport: Socket) => {
+    const { address, security, tls } = endpointOf.get(transport)!;
+    const remote = remoteOf(transport);
+    const host = canonicalAddress(hostOf(remote).split("%")[0]!) ?? undefined;
+    const reject = (reason: string | null) => {
+      transport.destroy();
+      if (reason !== null) noteRejected(remote, reason);
+      // Deferred, because the accept queue may be calling.
+      queueMicrotask(() => arrivals?.gone(hostOf(remote)));
+    };
+    const open = (socket: Socket, subject: string | null) => {
+      const caller = security.identify(host, subject);
+      if ("rejection" in caller) return reject(caller.rejection);
+      const accepted = { socket, id: nextId(), listenerName: address.name, remote, host, security, caller };
+      const connection = new Connection(accepted, settings);
+      connections.add(connection);
+      if (isolated) connection.silence();
+    };
+    if (tls === null) open(transport, null);
+    else tls.accept(transport, (done) => (done.ok ? open(done.socket, done.subject) : reject(done.reason)));
   };
   const { admission } = options;
   const arrivals =
@@ -132,13 +168,13 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
       ? null
       : new Arrivals(admission, {
           admitted: accept,
-          refused: (socket, reason) => {
-            lastId += 1;
-            const client = refusedArrival(`${listener}-${lastId}`, socket, reason);
-            refused.add(client);
-            logger("info", `the client at ${client.remote} was disconnected: it ${reason}`);
-          },
+          refused: (socket, reason) => noteRejected(remoteOf(socket), reason),
         });
+  const endRevoked = () => {
+    for (const connection of connections) connection.endIfRevoked();
+  };
+  const hasUsers = listener === "client" && endpoints.some(({ security }) => security.sasl !== null);
+  const revocationTimer = hasUsers ? setInterval(endRevoked, REVOCATION_CHECK_MS).unref() : undefined;
   /** After `max.connections` was lowered: whoever was quiet longest goes. */
   const endExcess = () => {
     const excess = admission?.excess ?? 0;
@@ -148,12 +184,11 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
       connection.refuseToKeep("too many connections (max.connections)");
   };
   const stopWatching = admission?.onChange(endExcess);
-  const addresses = [options, ...(options.otherAddresses ?? [])];
-  const servers = addresses.map(({ name }) => {
+  const servers = endpoints.map((endpoint) => {
     const server = createServer(
       { pauseOnConnect: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 },
       (socket) => {
-        listenerNames.set(socket, name);
+        endpointOf.set(socket, endpoint);
         if (arrivals === null) accept(socket);
         else arrivals.add(socket);
       },
@@ -166,7 +201,9 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
   const close = async () => {
     if (retryTimer) clearTimeout(retryTimer);
     stopWatching?.();
+    clearInterval(revocationTimer);
     arrivals?.close();
+    for (const { tls } of endpoints) tls?.close();
     const closed = servers.map((server) => new Promise((done) => server.close(done)));
     for (const connection of connections) {
       if (isolated) connection.destroy();
@@ -177,7 +214,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
 
   const bound = await Promise.allSettled(
     servers.map(async (server, index) => {
-      const { host, port } = addresses[index]!;
+      const { host, port } = endpoints[index]!.address;
       await once(server.listen({ host, port, backlog: BACKLOG }), "listening");
       server.on("error", (error) => logger("error", `the ${listener} listener failed: ${error.message}`));
     }),
@@ -204,6 +241,12 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     },
     close,
   };
+}
+
+function defaultSecurity({ listener, secret }: ListenerOptions): ListenerSecurity {
+  if (listener === "client") return clientSecurity();
+  if (secret === undefined) throw new TypeError("a peer listener needs the cluster secret");
+  return clusterSecurity({ secret });
 }
 
 function memoryForRequests(allocate: ListenerOptions["allocate"]): FrameMemory {

@@ -4,9 +4,9 @@ const HTTP = new Set(["GET ", "HEAD", "POST", "PUT ", "PATC", "DELE", "OPTI", "C
 const TLS = 0x1603;
 
 /** Recognizes another protocol from the first four bytes, and returns a message with the fix; null if unrecognized. */
-export function otherProtocol(statedBytes: number): string | null {
+export function otherProtocol(statedBytes: number, securityProtocol: string): string | null {
   if (statedBytes >>> 16 === TLS)
-    return "sent a TLS handshake to a plaintext listener: set security.protocol=PLAINTEXT";
+    return `sent a TLS handshake to a plaintext listener: set security.protocol=${securityProtocol}`;
   const letters = Buffer.alloc(4);
   letters.writeInt32BE(statedBytes);
   if (!HTTP.has(letters.toString("latin1"))) return null;

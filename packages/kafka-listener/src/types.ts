@@ -1,4 +1,7 @@
+import type { Socket } from "node:net";
 import type { ApiRequest, Arrival, RequestContext } from "@vitrine/broker";
+import type { Advertised } from "@vitrine/protocol/types";
+import type { Caller, ListenerSecurity } from "./security/listener-security.ts";
 
 /** A handler's result: a response body, null for no response (acks=0), or "close" if no valid response exists. */
 export type ReplyBody = object | null | "close";
@@ -9,6 +12,28 @@ export type ReplyBody = object | null | "close";
  */
 export interface RequestHandler {
   submit(request: ApiRequest, from: RequestContext, reply: (body: ReplyBody, muteMs?: number) => void): void;
+}
+
+/** A connection that has been admitted and has completed its TLS handshake, if any. */
+export interface Accepted {
+  readonly socket: Socket;
+  readonly id: string;
+  readonly listenerName: string | undefined;
+  /** `address:port`. */
+  readonly remote: string;
+  /** The canonical address, for ACLs. */
+  readonly host: string | undefined;
+  readonly security: ListenerSecurity;
+  readonly caller: Caller;
+}
+
+/** What a listener's connections need to dispatch requests. */
+export interface DispatchSettings {
+  readonly listener: "client" | "peer";
+  readonly advertised: Advertised;
+  readonly handler: RequestHandler;
+  /** Whether unread responses across all connections exceed their limit. */
+  readonly isOutputHigh: () => boolean;
 }
 
 /** Admission control: the broker's connection quotas, or a test's substitute. Times come from one monotonic clock. */
@@ -55,7 +80,7 @@ export interface ListenerLimits {
   readonly outputTotalBytesMax: number;
   /** Idle time after which a connection without in-flight requests is closed. */
   readonly idleTimeoutMs: number;
-  /** Time allowed for sending the cluster secret before the connection is closed. */
+  /** Time allowed for the TLS handshake, and again for SASL, before the connection is closed. */
   readonly authTimeoutMs: number;
 }
 

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
 import { copyInto } from "@vitrine/protocol/copy-into";
 
 /** Pieces that together are no longer than this go out as one: copying them costs less than a list of pieces. */
@@ -15,7 +16,8 @@ export function writePieces(socket: Socket, pieces: readonly Uint8Array[]): void
   }
   let sizeBytes = 0;
   for (const piece of pieces) sizeBytes += piece.length;
-  if (sizeBytes <= ONE_PIECE_BYTES) {
+  // A TLS socket joins the pieces itself, and never completes a write synchronously.
+  if (sizeBytes <= ONE_PIECE_BYTES && !(socket instanceof TLSSocket)) {
     let at = 0;
     for (const piece of pieces) {
       copyInto(together, piece, at);

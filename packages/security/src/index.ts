@@ -6,3 +6,4 @@ export * from "./acl/patterns.ts";
 export * from "./acl/permissions.ts";
 export * from "./acl/roles.ts";
 export * from "./login-limiter.ts";
+export * from "./sasl/index.ts";

@@ -37,13 +37,30 @@ export function protocolOf(properties: Properties, listenerName: string): Securi
   return protocol;
 }
 
+export function hasAuthorizer(properties: Properties): boolean {
+  return (properties.get("authorizer.class.name") ?? "").trim() !== "";
+}
+
+/**
+ * Whether any listener uses TLS or authentication, or the authorizer is on. The internal listener then requires the
+ * cluster secret. Throws ListenerSettingError.
+ */
+export function isSecured(properties: Properties): boolean {
+  const names = [...boundNamesOf(properties), PEER_LISTENER, HTTP_LISTENER];
+  return (
+    hasAuthorizer(properties) ||
+    properties.get("vitrine.http.authentication.enable") === "true" ||
+    names.some((name) => protocolOf(properties, name) !== "PLAINTEXT")
+  );
+}
+
 /**
  * The name under which a listener is configured. The internal listener shares the settings of the peer listener, which
  * in Kafka's form is the first controller listener.
  */
 export function configuredName(properties: Properties, listenerName: string): string {
   if (listenerName !== PEER_LISTENER && listenerName !== INTERNAL_LISTENER) return listenerName;
-  const bound = listOf(properties, "listeners").map((item) => item.split(":")[0]!.toUpperCase());
+  const bound = boundNamesOf(properties);
   const [controller] = controllerNamesOf(properties);
   return !bound.includes(PEER_LISTENER) && controller && bound.includes(controller) ? controller : PEER_LISTENER;
 }
@@ -71,6 +88,10 @@ export function listOf(properties: Properties, setting: string): string[] {
 export function itemsOf(text = ""): string[] {
   const items = text.split(",");
   return items.map((item) => item.trim()).filter((item) => item !== "");
+}
+
+function boundNamesOf(properties: Properties): string[] {
+  return listOf(properties, "listeners").map((item) => item.split(":")[0]!.toUpperCase());
 }
 
 function controllerNamesOf(properties: Properties): string[] {

@@ -64,7 +64,7 @@ test.each([
   [{ listeners: "PLAINTEXT://:65534" }, "the port of PLAINTEXT://:65534 is too high"],
   [{ ...MAP, "advertised.listeners": "A://a:1,B://b:2" }, "set listeners to give each of them a port"],
   [{ listeners: "PLAINTEXT://0.0.0.0:9092" }, "clients cannot connect to 0.0.0.0"],
-  [{ listeners: "SASL_SSL://:9092" }, "listener SASL_SSL uses SASL_SSL, but Vitrine does not support TLS or SASL"],
+  [{ listeners: "SECURE://:9092" }, "listener SECURE has no security protocol"],
   [{ listeners: "VITRINE_INTERNAL://:9092" }, "is reserved"],
 ])("%j is rejected", (settings, message) => {
   expect(() => planned(settings)).toThrow(message);

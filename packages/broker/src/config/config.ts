@@ -31,6 +31,8 @@ export interface BrokerConfig {
     readonly http: HostPort | null;
     /** Where gateways connect instead of the first client listener: an internal client listener, or `peer`. */
     readonly internal?: HostPort;
+    /** Kafka's id of each listener's security protocol, by listener name. Default: PLAINTEXT. */
+    readonly securityProtocols?: ReadonlyMap<string, number>;
   };
   /** `broker.rack`. */
   readonly rack: string | null;

@@ -139,7 +139,7 @@ export class Lifecycle {
       name,
       host: at.host,
       port: at.port,
-      securityProtocol: 0,
+      securityProtocol: config.advertised.securityProtocols?.get(name) ?? 0,
     });
     const { clients, peer, http, internal } = config.advertised;
     const listeners = [...clients.map((client) => endpoint(client.name, client)), endpoint(PEER_LISTENER, peer)];

@@ -1,6 +1,6 @@
 /**
- * SaslHandshake, versions 0 and 1, and SaslAuthenticate, versions 0 to 2, on a connection that needs no authentication
- * or has completed it. Both return ILLEGAL_SASL_STATE, as in Kafka. The peer listener handles its own SASL exchange.
+ * SaslHandshake, versions 0 and 1, and SaslAuthenticate, versions 0 to 2, on a listener without SASL. Both return
+ * ILLEGAL_SASL_STATE, as in Kafka. A listener with SASL handles these requests itself.
  */
 import { errorCode } from "@vitrine/core";
 import { newSaslAuthenticateResponse, newSaslHandshakeResponse } from "@vitrine/protocol/types";
@@ -10,7 +10,7 @@ const ILLEGAL = errorCode("ILLEGAL_SASL_STATE");
 
 export const saslHandshake: Handler = (_parts, _request, from, reply) => {
   from.noteRefusal?.(
-    "tried to authenticate with SASL, which this listener does not use: set security.protocol=PLAINTEXT",
+    "tried to authenticate with SASL, which this listener does not use: set security.protocol=PLAINTEXT or SSL",
   );
   reply(newSaslHandshakeResponse({ errorCode: ILLEGAL }));
 };

@@ -1,0 +1,133 @@
+/** Builds the security of a node's Kafka listeners from its settings. */
+import { jwtValidator, type StoredPassword } from "@vitrine/authentication";
+import type { Logger, NamedEndpoint } from "@vitrine/broker";
+import { canonicalAddress, INTERNAL_LISTENER, NODE_PRINCIPAL, PEER_LISTENER } from "@vitrine/core";
+import { clientSecurity, clusterSecurity, userAuthenticator } from "@vitrine/kafka-listener";
+import type { ListenerSecurity, ListenerTls, SaslAuthenticator } from "@vitrine/kafka-listener";
+import { parsePrincipalMapping, SASL_SERVER_MECHANISMS, type SaslMechanismName } from "@vitrine/security";
+import type { NodeConfig } from "../config.ts";
+import { readJwtSettings } from "./jwt-settings.ts";
+import type { NodeSecurity } from "./node-security.ts";
+import { hasAuthorizer, isSecured, itemsOf, ListenerSettingError, listenerSettings } from "./protocols.ts";
+import { overrideOf, protocolOf, usesSasl } from "./protocols.ts";
+
+export interface SecurityParts {
+  readonly config: NodeConfig;
+  readonly secret: string;
+  readonly nodeSecurity: NodeSecurity;
+  readonly credentialsOf: (user: string) => readonly StoredPassword[];
+  readonly logger: Logger;
+}
+
+export interface SecuredListeners {
+  readonly peer: ListenerSecurity;
+  readonly clients: readonly (NamedEndpoint & { readonly security: ListenerSecurity })[];
+}
+
+/** Throws ListenerSettingError. */
+export function secureListeners(parts: SecurityParts): SecuredListeners {
+  const { config, secret, nodeSecurity, logger } = parts;
+  const { properties, listen } = config;
+  const tls = nodeSecurity.tlsOf(PEER_LISTENER);
+  const actsAsNode = tls !== undefined || hasAuthorizer(properties);
+  const peer = clusterSecurity({ secret, tls, ...(actsAsNode && { principal: NODE_PRINCIPAL }) });
+  const clients = listen.clients.map((endpoint) => {
+    if (endpoint.name !== INTERNAL_LISTENER) return { ...endpoint, security: secureClients(endpoint, parts) };
+    return { ...endpoint, security: isSecured(properties) ? peer : clientSecurity() };
+  });
+  const authenticates = ({ security }: (typeof clients)[number]) =>
+    security !== peer && (security.sasl !== null || security.tls?.clientAuth === "required");
+  if (listen.http && clients.some(authenticates) && properties.get("vitrine.http.authentication.enable") !== "true") {
+    logger(
+      "warn",
+      `Kafka clients must authenticate, but HTTP port ${listen.http.port} serves the same topics without ` +
+        "authentication; set vitrine.http.authentication.enable=true",
+    );
+  }
+  return { peer, clients };
+}
+
+function secureClients(endpoint: NamedEndpoint, parts: SecurityParts): ListenerSecurity {
+  const { properties } = parts.config;
+  const { name } = endpoint;
+  const hasSasl = usesSasl(protocolOf(properties, name));
+  const tls = readTls(name, hasSasl, parts);
+  if (hasSasl) return clientSecurity({ tls, sasl: readSasl(endpoint, tls !== null, parts) });
+  if (tls === null) return clientSecurity();
+  const rules = parsePrincipalMapping(listenerSettings(properties, name)("ssl.principal.mapping.rules") ?? "");
+  if (!rules.ok) throw invalid(name, `ssl.principal.mapping.rules is invalid: ${rules.message}`);
+  return clientSecurity({ tls, mapping: rules.mapping });
+}
+
+function readTls(name: string, hasSasl: boolean, { config, nodeSecurity, logger }: SecurityParts): ListenerTls | null {
+  const source = nodeSecurity.tlsOf(name);
+  if (source === undefined) return null;
+  const general = config.properties.get("ssl.client.auth") ?? "none";
+  const own = overrideOf(config.properties, name, "ssl.client.auth");
+  if (hasSasl && own === undefined && general !== "none") {
+    const prefixed = `listener.name.${name.toLowerCase()}.ssl.client.auth`;
+    logger("warn", `as in Kafka, ssl.client.auth does not apply to the SASL_SSL listener ${name}; set ${prefixed}`);
+  }
+  const clientAuth = (own ?? (hasSasl ? "none" : general)).toLowerCase();
+  if (clientAuth !== "none" && clientAuth !== "requested" && clientAuth !== "required")
+    throw invalid(name, `ssl.client.auth must be none, requested or required, not ${clientAuth}`);
+  // Node would trust every public CA.
+  if (clientAuth !== "none" && source.options.ca === undefined)
+    throw invalid(name, `ssl.client.auth=${clientAuth} needs a trust store; set ssl.truststore.location`);
+  return { source, clientAuth };
+}
+
+function readSasl({ name, host }: NamedEndpoint, isEncrypted: boolean, parts: SecurityParts): SaslAuthenticator {
+  const { config, nodeSecurity, logger } = parts;
+  const settings = (mechanism?: string) => listenerSettings(config.properties, name, mechanism);
+  const integer = (setting: string, fallback: number, mechanism?: string) => {
+    const value = Number(settings(mechanism)(setting) ?? fallback);
+    if (Number.isInteger(value) && value >= 0) return value;
+    throw invalid(name, `${setting} must be a non-negative integer, not ${settings(mechanism)(setting)}`);
+  };
+  const listed = itemsOf(settings()("sasl.enabled.mechanisms") ?? "GSSAPI");
+  const enabled = listed.filter(isSupported);
+  const supported = SASL_SERVER_MECHANISMS.join(", ");
+  if (enabled.length === 0)
+    throw invalid(name, `sasl.enabled.mechanisms is "${listed.join(",")}"; list at least one of ${supported}`);
+  for (const mechanism of listed) {
+    if (!isSupported(mechanism))
+      logger("warn", `listener ${name} ignores the SASL mechanism ${mechanism}; Vitrine supports ${supported}`);
+    else if (!isEncrypted && !mechanism.startsWith("SCRAM") && !isLoopback(host))
+      logger("warn", `listener ${name} accepts ${mechanism} without TLS, which exposes credentials; use SASL_SSL`);
+  }
+  const jwt = enabled.includes("OAUTHBEARER") ? readJwtSettings(settings("OAUTHBEARER")) : undefined;
+  if (jwt === null) throw invalid(name, "OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url");
+  return userAuthenticator({
+    mechanisms: new Map(enabled.map((mechanism) => [mechanism, integer("connections.max.reauth.ms", 0, mechanism)])),
+    failureDelayMs: integer("connection.failed.authentication.delay.ms", 100),
+    frameBytesMax: integer("sasl.server.max.receive.size", 524_288),
+    credentialsOf: parts.credentialsOf,
+    plainUsers: jaasUsers(overrideOf(config.properties, `${name}.PLAIN`, "sasl.jaas.config") ?? ""),
+    jwt: jwt ? jwtValidator(jwt) : null,
+    limiter: nodeSecurity.limiter,
+    clusterSecret: parts.secret,
+  });
+}
+
+/** The `user_NAME="password"` options of a JAAS entry. Every option is matched, so that values are not searched. */
+export function jaasUsers(entry: string): Map<string, string> {
+  const word = String.raw`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[^\s"'=;]+`;
+  const unquoted = (text: string) => (/^["']/.test(text) ? text.slice(1, -1).replaceAll(/\\(.)/g, "$1") : text);
+  const users = new Map<string, string>();
+  for (const [, key, value] of entry.matchAll(new RegExp(String.raw`(${word})\s*=\s*(${word})`, "g")))
+    if (unquoted(key!).startsWith("user_")) users.set(unquoted(key!).slice("user_".length), unquoted(value!));
+  return users;
+}
+
+function isSupported(mechanism: string): mechanism is SaslMechanismName {
+  return SASL_SERVER_MECHANISMS.some((supported) => supported === mechanism);
+}
+
+function isLoopback(host: string): boolean {
+  return host === "localhost" || /^(?:127\.|0:0:0:0:0:0:0:1$)/.test(canonicalAddress(host) ?? "");
+}
+
+function invalid(listenerName: string, message: string): ListenerSettingError {
+  return new ListenerSettingError(`listener ${listenerName}: ${message}`);
+}

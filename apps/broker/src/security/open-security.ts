@@ -1,0 +1,48 @@
+/** Connects a node's security settings to its metadata: users' credentials and dynamic settings. */
+import { SCRAM_MECHANISMS } from "@vitrine/authentication";
+import type { Broker, Logger } from "@vitrine/broker";
+import { HTTP_LISTENER } from "@vitrine/core";
+import { configOf, type MetadataImage, scramKey } from "@vitrine/metadata";
+import type { NodeConfig } from "../config.ts";
+import { type SecuredListeners, secureListeners } from "./listener-security.ts";
+import { type NodeSecurity, openNodeSecurity } from "./node-security.ts";
+import { ListenerSettingError } from "./protocols.ts";
+
+type OpenedSecurity =
+  | { readonly ok: true; readonly nodeSecurity: NodeSecurity; readonly kafkaListeners: SecuredListeners }
+  | { readonly ok: false; readonly sentence: string };
+
+/** Loads every listener's certificates, so that a mistake stops the node before it opens its data. */
+export function openSecurity(parts: {
+  readonly config: NodeConfig;
+  readonly secret: string;
+  readonly logger: Logger;
+  /** Not called before a client connects. */
+  readonly image: () => MetadataImage;
+}): OpenedSecurity {
+  const { config, logger, image } = parts;
+  const credentialsOf = (user: string) =>
+    SCRAM_MECHANISMS.flatMap((mechanism) => image().scramCredentials.get(scramKey(user, mechanism)) ?? []);
+  let nodeSecurity: NodeSecurity | undefined;
+  try {
+    nodeSecurity = openNodeSecurity(config.properties, logger);
+    if (config.listen.http) nodeSecurity.tlsOf(HTTP_LISTENER);
+    return { ok: true, nodeSecurity, kafkaListeners: secureListeners({ ...parts, nodeSecurity, credentialsOf }) };
+  } catch (error) {
+    nodeSecurity?.close();
+    if (!(error instanceof ListenerSettingError)) throw error;
+    return { ok: false, sentence: `Node ${config.nodeId} cannot start: ${error.message}.` };
+  }
+}
+
+/** As in Kafka, every change of this broker's dynamic settings reloads the stores of its client listeners. */
+export function followDynamicStores(broker: Broker, nodeSecurity: NodeSecurity): void {
+  if (nodeSecurity.certificates().length === 0) return;
+  const dynamicOf = (image: MetadataImage) => configOf(image, "broker", String(broker.config.nodeId));
+  let applied = dynamicOf(broker.image);
+  broker.onDelta(({ after }) => {
+    if (dynamicOf(after) === applied) return;
+    applied = dynamicOf(after);
+    nodeSecurity.reconfigure(applied);
+  });
+}

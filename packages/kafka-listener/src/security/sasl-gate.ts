@@ -1,0 +1,161 @@
+/** Drives one connection's `SaslSession`: decodes its SASL requests, verifies claims and encodes the responses. */
+import { errorCode, type Principal } from "@vitrine/core";
+import { ApiKey, apiName, decodeRequest, encodeResponseParts, type RequestNumbers } from "@vitrine/protocol";
+import { newApiVersionsResponse, newSaslAuthenticateResponse, newSaslHandshakeResponse } from "@vitrine/protocol";
+import type { SaslAuthenticateRequest, SaslHandshakeRequest } from "@vitrine/protocol";
+import { type SaslRequestKind, SaslSession, type SaslStep } from "@vitrine/security";
+import type { SaslAuthenticator, SaslConnection } from "./listener-security.ts";
+
+type Frame = readonly Uint8Array[];
+
+export interface SaslGateHost extends SaslConnection {
+  /** The listener's `security.protocol`, for messages. */
+  readonly protocol: string;
+  /** Reserves the next position in the response order, and returns the function that fills it. */
+  reserve(): (response: Frame) => void;
+  identified(clientId: string | null): void;
+  authenticated(principal: Principal): void;
+  /** Records the reason now. After the delay, runs `respond` and closes the connection. */
+  reject(reason: string, delayMs?: number, respond?: () => void): void;
+  /** Reports an internal error. */
+  crashed(error: unknown): void;
+}
+
+const KINDS = new Map<number, SaslRequestKind>([
+  [ApiKey.ApiVersions, "api-versions"],
+  [ApiKey.SaslHandshake, "handshake"],
+  [ApiKey.SaslAuthenticate, "authenticate"],
+]);
+
+export class SaslGate {
+  readonly #authenticator: SaslAuthenticator;
+  readonly #host: SaslGateHost;
+  readonly #session: SaslSession;
+  #isCurrent: (() => boolean) | undefined;
+
+  constructor(authenticator: SaslAuthenticator, host: SaslGateHost) {
+    this.#authenticator = authenticator;
+    this.#host = host;
+    this.#session = new SaslSession(authenticator.mechanisms);
+  }
+
+  get session(): Pick<SaslSession, "isAuthenticated" | "isBlocked" | "expectsBareToken"> {
+    return this.#session;
+  }
+
+  /** Whether the password that this connection authenticated with was changed or deleted. */
+  get isRevoked(): boolean {
+    return this.#isCurrent?.() === false;
+  }
+
+  /** Handles a frame that is only a token. Such an exchange cannot report errors. */
+  receiveBare(frame: Uint8Array): void {
+    const respond = this.#host.reserve();
+    this.#advance(this.#session.receive(textOf(frame)), (step) => {
+      if (step.type === "failed") return respond([]);
+      const token = Buffer.from(`\0\0\0\0${step.message}`);
+      token.writeInt32BE(token.length - 4);
+      respond([token]);
+    });
+  }
+
+  /** Whether the request is for the broker. Otherwise it has been handled here. */
+  admits(frame: Uint8Array, numbers: RequestNumbers): boolean {
+    const { apiKey } = numbers;
+    const { requirement, failureDelayMs } = this.#authenticator;
+    switch (this.#session.route(KINDS.get(apiKey) ?? "other", performance.now())) {
+      case "serve":
+        return true;
+      case "exchange":
+        this.#exchange(frame, numbers);
+        break;
+      case "superfluous":
+        this.#host.reserve()(this.#illegalState(numbers));
+        break;
+      case "interrupted": {
+        const respond = this.#host.reserve();
+        const reason = `sent ${apiName(apiKey)} during the SASL exchange`;
+        this.#host.reject(reason, failureDelayMs, () => respond(this.#illegalState(numbers)));
+        break;
+      }
+      case "unauthenticated":
+        this.#host.reject(
+          `sent ${apiName(apiKey)} before ${requirement}; this listener uses ${this.#host.protocol}`,
+          failureDelayMs,
+        );
+        break;
+      case "expired":
+        this.#host.reject("did not re-authenticate before its SASL session ended");
+        break;
+    }
+    return false;
+  }
+
+  #exchange(frame: Uint8Array, numbers: RequestNumbers): void {
+    const { header, body } = decodeRequest(frame);
+    this.#host.identified(header.clientId);
+    const fill = this.#host.reserve();
+    const respond = (response: object) => fill(encode(numbers, response));
+    if (numbers.apiKey === ApiKey.SaslAuthenticate) {
+      const message = textOf((body as SaslAuthenticateRequest).authBytes);
+      return this.#advance(this.#session.receive(message), (step) => respond(authenticateResponse(step)));
+    }
+    const mechanisms = [...this.#authenticator.mechanisms.keys()];
+    const { mechanism } = body as SaslHandshakeRequest;
+    const failure = this.#session.handshake(mechanism, numbers.apiVersion === 0, performance.now());
+    const response = newSaslHandshakeResponse({ errorCode: errorCode(failure?.error ?? "NONE"), mechanisms });
+    if (failure === null) respond(response);
+    else this.#advance(failure, () => respond(response));
+  }
+
+  #advance(step: SaslStep, respond: (step: Exclude<SaslStep, { type: "verify" }>) => void): void {
+    const [authenticator, host] = [this.#authenticator, this.#host];
+    if (step.type === "failed") {
+      const reason = `failed to authenticate: ${step.message}${step.detail === undefined ? "" : ` (${step.detail})`}`;
+      return host.reject(reason, authenticator.failureDelayMs, () => respond(step));
+    }
+    if (step.type === "authenticated") host.authenticated(authenticator.principalOf(step.user, host.host));
+    if (step.type !== "verify") return respond(step);
+    authenticator
+      .verify(step.claim, host)
+      .then((login) => {
+        if (host.isClosed()) return;
+        // Clients retry after a close, but not after an authentication error.
+        if (login === null) return host.reject("could not authenticate, because too many logins are waiting");
+        this.#isCurrent = login.isCurrent;
+        this.#advance(this.#session.verified(login, performance.now()), respond);
+      })
+      .catch((error: unknown) => host.crashed(error));
+  }
+
+  /** Empty for a request that has no top-level error code to carry it. */
+  #illegalState(numbers: RequestNumbers): Frame {
+    const error = { errorCode: errorCode("ILLEGAL_SASL_STATE") };
+    const errorMessage = "unexpected SaslAuthenticate request: authentication is already complete";
+    switch (KINDS.get(numbers.apiKey)) {
+      case "api-versions":
+        return encode(numbers, newApiVersionsResponse(error));
+      case "handshake":
+        return encode(numbers, newSaslHandshakeResponse(error));
+      case "authenticate":
+        return encode(numbers, newSaslAuthenticateResponse({ ...error, errorMessage }));
+      default:
+        return [];
+    }
+  }
+}
+
+function authenticateResponse(step: Exclude<SaslStep, { type: "verify" }>): object {
+  if (step.type === "failed")
+    return newSaslAuthenticateResponse({ errorCode: errorCode(step.error), errorMessage: step.message });
+  const sessionLifetimeMs = step.type === "authenticated" ? step.lifetimeMs : 0;
+  return newSaslAuthenticateResponse({ authBytes: Buffer.from(step.message), sessionLifetimeMs });
+}
+
+function encode({ apiKey, apiVersion, correlationId }: RequestNumbers, body: object): Frame {
+  return encodeResponseParts(apiKey, apiVersion, correlationId, body);
+}
+
+function textOf({ buffer, byteOffset, length }: Uint8Array): string {
+  return Buffer.from(buffer, byteOffset, length).toString("utf8");
+}

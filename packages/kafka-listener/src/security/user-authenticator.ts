@@ -1,0 +1,105 @@
+/** Verifies the users of a SASL client listener, within the login limit (SA40 to SA43). */
+import { type JwtValidator, type StoredPassword, verifyPassword } from "@vitrine/authentication";
+import { type LoginLimiter, OAuthBearerServer, PLAIN_SERVER, ScramServer } from "@vitrine/security";
+import type { SaslClaim, SaslMechanismName, ServerMechanism } from "@vitrine/security";
+import { shortText } from "../connected-client.ts";
+import { userAt } from "./client-security.ts";
+import { digest } from "./cluster-security.ts";
+import type { Login, SaslAuthenticator, SaslConnection } from "./listener-security.ts";
+import { isEqual, scramPorts } from "./scram-ports.ts";
+import { VerificationQueue } from "./verification-queue.ts";
+
+export interface UserAuthenticatorOptions extends Pick<SaslAuthenticator, "failureDelayMs" | "frameBytesMax"> {
+  /** The enabled mechanisms, each with its `connections.max.reauth.ms`. */
+  readonly mechanisms: ReadonlyMap<SaslMechanismName, number>;
+  /** A user's current SCRAM credentials. */
+  readonly credentialsOf: (user: string) => readonly StoredPassword[];
+  /** Further users of PLAIN, with their passwords. */
+  readonly plainUsers: ReadonlyMap<string, string>;
+  readonly jwt: JwtValidator | null;
+  readonly limiter: LoginLimiter;
+  readonly clusterSecret: string;
+}
+
+export function userAuthenticator(options: UserAuthenticatorOptions): SaslAuthenticator {
+  const { mechanisms, failureDelayMs, frameBytesMax } = options;
+  // Separate, so that an unreachable identity provider does not delay passwords.
+  const [passwords, tokens] = [new VerificationQueue(), new VerificationQueue()];
+  return {
+    mechanisms: new Map(
+      [...mechanisms].map(([name, sessionMaxMs]) => [name, { start: starterOf(name, options), sessionMaxMs }]),
+    ),
+    failureDelayMs,
+    ...(frameBytesMax !== undefined && { frameBytesMax }),
+    requirement: `SASL authentication (${[...mechanisms.keys()].join(", ")})`,
+    verify(claim, connection) {
+      const work = () => verifyLimited(claim, connection, options);
+      if (claim.type === "proof") return work();
+      return (claim.type === "password" ? passwords : tokens).run(work, () => connection.isClosed());
+    },
+    principalOf: userAt,
+  };
+}
+
+function starterOf(name: SaslMechanismName, options: UserAuthenticatorOptions): () => ServerMechanism {
+  if (name === "PLAIN") return () => PLAIN_SERVER;
+  if (name === "OAUTHBEARER") return () => new OAuthBearerServer();
+  const mechanism = name === "SCRAM-SHA-256" ? 1 : 2;
+  const ports = scramPorts(mechanism, options.clusterSecret, (user) =>
+    options.credentialsOf(user).find((credential) => credential.mechanism === mechanism),
+  );
+  return () => new ScramServer(ports);
+}
+
+async function verifyLimited(
+  claim: SaslClaim,
+  { host = "" }: SaslConnection,
+  options: UserAuthenticatorOptions,
+): Promise<Login> {
+  const { limiter } = options;
+  // A token's subject is not known before it is verified.
+  const key = claim.type === "token" ? `token ${digest(claim.token).toString("base64")}` : detached(claim.user);
+  const waitMs = limiter.begin(key, host, performance.now());
+  if (waitMs > 0)
+    return { type: "limited", message: `too many failed logins; retry in ${Math.ceil(waitMs / 1_000)} s` };
+  // A proof is refunded in the same tick, so any number of them can arrive together.
+  const login =
+    claim.type === "proof"
+      ? loginWith(claim.user, claim.isCorrect ? [claim.storedKey] : [], options)
+      : claim.type === "password"
+        ? await verifyPlain(claim.user, claim.password, options)
+        : await verifyToken(claim.token, options.jwt);
+  if (login.type === "accepted") limiter.succeeded(key, host);
+  return login;
+}
+
+async function verifyPlain(user: string, password: string, options: UserAuthenticatorOptions): Promise<Login> {
+  const configured = options.plainUsers.get(user);
+  if (isEqual(digest(password), digest(configured ?? "")) && configured !== undefined)
+    return { type: "accepted", user };
+  const credentials = options.credentialsOf(user);
+  const isCorrect = await verifyPassword(password, credentials);
+  return loginWith(user, isCorrect ? credentials.map(({ storedKey }) => storedKey) : [], options);
+}
+
+/** Accepts the user for as long as the credentials with these keys exist. No keys: the password was wrong. */
+function loginWith(user: string, storedKeys: readonly Uint8Array[], options: UserAuthenticatorOptions): Login {
+  const isStored = (key: Uint8Array) => options.credentialsOf(user).some(({ storedKey }) => isEqual(storedKey, key));
+  const isCurrent = () => storedKeys.every(isStored);
+  if (storedKeys.length > 0 && isCurrent()) return { type: "accepted", user, isCurrent };
+  // An unknown name is not logged, because it may be a password in the wrong field.
+  const isKnown = options.credentialsOf(user).length > 0 || options.plainUsers.has(user);
+  const detail = isKnown ? `user ${shortText(user)}` : "unknown user";
+  return { type: "invalid", message: "invalid username or password", detail };
+}
+
+async function verifyToken(token: string, jwt: JwtValidator | null): Promise<Login> {
+  const result = (await jwt?.(token)) ?? { ok: false, reason: "no JWKS URL is configured" };
+  if (result.ok) return { type: "accepted", user: result.subject, validForMs: result.expiresMs - Date.now() };
+  return { type: "invalid", message: "invalid token", detail: shortText(result.reason) };
+}
+
+/** A copy, because a substring would keep the whole message, with its password, in the limiter's memory. */
+function detached(user: string): string {
+  return Buffer.from(shortText(user)).toString();
+}
