@@ -1,5 +1,6 @@
 /** Parses a node's configuration: a JSON file of Kafka properties, overridden by environment variables. No I/O. */
 import { hostname } from "node:os";
+import { dirname, resolve } from "node:path";
 import { readOrigin, readPathPrefix } from "@vitrine/api";
 import { hasNoEffect, parseStaticProperties } from "@vitrine/broker";
 import type { HostPort, PeerEndpoint, Roles } from "@vitrine/broker";
@@ -59,25 +60,44 @@ export type ConfigResult =
   | { readonly ok: true; readonly config: NodeConfig }
   | { readonly ok: false; readonly sentence: string };
 
+/** In a value, stands for the directory of the configuration file, so that the directory can be moved. */
+export const CONFIG_DIR = "{config.dir}";
+
 /** Values may be JSON strings, numbers or booleans. */
+export function parseConfigFile(
+  json: string,
+  path: string,
+): { readonly ok: true; readonly properties: Map<string, string> } | Extract<ConfigResult, { ok: false }> {
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(json);
+  } catch (error) {
+    // Some of V8's messages quote the text, which may contain a password.
+    const position = /at position .*/.exec(String(error))?.[0] ?? "check its quotes and commas";
+    return { ok: false, sentence: `${path} is not valid JSON (${position}).` };
+  }
+  if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed))
+    return { ok: false, sentence: `${path} must contain one JSON object of settings.` };
+  const properties = new Map<string, string>();
+  for (const [name, value] of Object.entries(parsed)) {
+    if (typeof value === "object")
+      return { ok: false, sentence: `${path}: ${name} must be a string, a number or a boolean.` };
+    properties.set(
+      name,
+      String(value).replaceAll(CONFIG_DIR, () => dirname(resolve(path))),
+    );
+  }
+  return { ok: true, properties };
+}
+
 export function parseNodeConfig(
   json: string,
   env: Readonly<Record<string, string | undefined>>,
   path: string,
 ): ConfigResult {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(json);
-  } catch (error) {
-    return refuse(`${path} is not valid JSON (${error instanceof Error ? error.message : String(error)}).`);
-  }
-  if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed))
-    return refuse(`${path} must contain one JSON object of settings.`);
-  const properties = new Map<string, string>();
-  for (const [name, value] of Object.entries(parsed)) {
-    if (typeof value === "object") return refuse(`${path}: ${name} must be a string, a number or a boolean.`);
-    properties.set(name, String(value));
-  }
+  const file = parseConfigFile(json, path);
+  if (!file.ok) return file;
+  const { properties } = file;
   const fromEnvironment = environmentSettings(env);
   for (const [name, value] of fromEnvironment) properties.set(name, value);
   // An invalid value may come from the environment rather than the file.
@@ -236,13 +256,16 @@ function parseHostPort(text: string): HostPort | null {
   return port <= 65_535 ? { host: match[1] ?? match[2]!, port } : null;
 }
 
-/** Reads the secret from a file's content: a cluster.json, or the bare secret. */
-export function secretFrom(text: string): string | null {
+/**
+ * Reads the secret from a file's content: a cluster.json, or the bare secret. A secured cluster's cluster.json has it
+ * under another name, which only a secured configuration may use.
+ */
+export function secretFrom(text: string, field: "secret" | "securedSecret" = "secret"): string | null {
   const trimmed = text.trim();
   if (!trimmed.startsWith("{")) return trimmed === "" ? null : trimmed;
   try {
     const parsed: unknown = JSON.parse(trimmed);
-    const secret: unknown = typeof parsed === "object" && parsed !== null ? Reflect.get(parsed, "secret") : null;
+    const secret: unknown = typeof parsed === "object" && parsed !== null ? Reflect.get(parsed, field) : null;
     return typeof secret === "string" && secret !== "" ? secret : null;
   } catch {
     return null;

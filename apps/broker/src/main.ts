@@ -65,7 +65,14 @@ async function main(): Promise<void> {
   const parsed = parseNodeConfig(text, process.env, path);
   if (!parsed.ok) return refuse(parsed.sentence);
   const { config } = parsed;
-  const secret = secretFrom(readText(config.secretFile) ?? "");
+  const secretText = readText(config.secretFile) ?? "";
+  const securedSecret = secretText.trimStart().startsWith("{") ? secretFrom(secretText, "securedSecret") : null;
+  if (securedSecret !== null && config.properties.get("vitrine.http.authentication.enable") !== "true")
+    return refuse(
+      `${config.secretFile} belongs to a secured cluster, but ${path} has no security settings; use the broker.json ` +
+        "in the node's directory, or turn security off with `vitrine up --no-secure`.",
+    );
+  const secret = securedSecret ?? secretFrom(secretText);
   if (secret === null) return refuse(`cannot read the cluster secret from ${config.secretFile}`);
   const { startNode } = await import("./wire.ts");
   const started = await startNode({

@@ -24,6 +24,8 @@ export interface NodeOptions {
   readonly secret: string;
   /** Set if this node also acts as the gateway. */
   readonly embeddedGateway?: EmbeddedGateway;
+  /** Receives the password in the administrator file, or null once it has been changed. */
+  readonly onAdminPassword?: (password: string | null) => void;
   /** Called once, when the node is ready. */
   onReady(): void;
   /** Called on a fatal error; the process must exit. */
@@ -51,6 +53,9 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const logger = openLogger({ file: config.logFile, level: config.logLevel, node: config.nodeId });
   for (const name of config.unknown)
     logger.write("warn", `unknown setting ${name} is ignored; GET /brokers/N/config lists the known settings`);
+  const adminFile = config.properties.get("vitrine.admin.file");
+  const admin = adminFile ? await loadFirstAdmin(adminFile) : null;
+  if (admin?.ok === false) return admin;
   const secured = openSecurity({ config, secret, logger: logger.write, image: () => broker.image });
   if (!secured.ok) return secured;
   const { nodeSecurity, kafkaListeners } = secured;
@@ -130,7 +135,13 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     logger.write("info", "ready");
     options.onReady();
   };
-  void Promise.resolve(listeners.listeners.client?.opened).then(
+  const adminApplied = admin?.watch({
+    broker,
+    logger: logger.write,
+    applies: true,
+    onPassword: options.onAdminPassword,
+  });
+  void Promise.all([listeners.listeners.client?.opened, adminApplied]).then(
     () => whenReady(broker, onReady),
     (error: unknown) => options.onFatal(reportListenError(config, logger, error)),
   );
@@ -140,6 +151,16 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     ok: true,
     node: runningNode({ broker, nodeSecurity, batchChecks, network, store, logger, listeners: listeners.listeners }),
   };
+}
+
+/** Checks the file before anything is opened. */
+async function loadFirstAdmin(file: string) {
+  const { prepareFirstAdmin } = await import("./security/first-admin.ts");
+  try {
+    return { ok: true as const, watch: prepareFirstAdmin(file) };
+  } catch (error) {
+    return { ok: false as const, sentence: messageOf(error) };
+  }
 }
 
 function brokerConfig(config: NodeConfig): BrokerConfig {

@@ -38,7 +38,8 @@ async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
     // Loaded while the brokers load, after the first message has been heard.
     const { openGateway } = await import("./wire.ts");
     control = new RemoteProcessControl(send, start.rows);
-    gateway = await openGateway({ start, processControl: control, stopConnect, onFatal: fail });
+    const onAdminPassword = (password: string | null) => send({ type: "admin-password", password });
+    gateway = await openGateway({ start, processControl: control, stopConnect, onAdminPassword, onFatal: fail });
     if (awaitQuorum) await gateway.following;
     send({ type: "ready" });
   } catch (error) {

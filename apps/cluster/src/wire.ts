@@ -49,6 +49,8 @@ export interface GatewayParts {
   readonly processControl: ProcessControl | null;
   /** Stops the supervisor's Connect worker, before a reset. */
   readonly stopConnect?: () => Promise<void>;
+  /** Receives the password in the administrator file, or null once it has been changed. */
+  readonly onAdminPassword?: (password: string | null) => void;
   /** Called on a fatal error; the process must exit. */
   readonly onFatal: (reason: string) => void;
 }
@@ -58,6 +60,7 @@ export async function openGateway({
   start,
   processControl,
   stopConnect,
+  onAdminPassword,
   onFatal,
 }: GatewayParts): Promise<RunningGateway> {
   const { spec } = start;
@@ -147,7 +150,7 @@ export async function openGateway({
     errors: broker.errors,
     asyncapi: () => asyncApiDocument(VERSION, start.httpAccess.pathPrefix),
     ephemeral: start.ephemeral,
-    ...(stopConnect && { aroundReset: resetHook(start.declared ?? null, ownUrl, stopConnect) }),
+    ...(stopConnect && { aroundReset: resetHook(start.declared ?? null, ownUrl, stopConnect, start) }),
     services: () => start.services,
     consoleDir: start.consoleDir,
     clientFile: INSTALLATION.clientFile,
@@ -157,6 +160,9 @@ export async function openGateway({
   const attached =
     clusters === null ? [] : await serveBeside(start, clusters, { errors: broker.errors, logger, security });
   clusters?.add(OWN_NAME, { engine, instance: app, path: `${start.httpAccess.pathPrefix}/`, colour: OWN_COLOUR });
+  const adminFile = onAdminPassword && properties.get("vitrine.admin.file");
+  const watchAdmin = adminFile ? (await import("@vitrine/app-broker/first-admin")).prepareFirstAdmin(adminFile) : null;
+  const adminApplied = watchAdmin?.({ broker, logger, applies: false, onPassword: onAdminPassword });
   await app.listen({ host: spec.host, port: spec.port });
   broker.start();
   merge.start();
@@ -165,7 +171,7 @@ export async function openGateway({
   process.on("uncaughtException", (error) => broker.errors.take("callback", "a timer or a socket", error));
   return {
     url: `${scheme}://${spec.host}:${spec.port}`,
-    following: follows(broker),
+    following: follows(broker).then(() => adminApplied),
     async close() {
       merge.stop();
       live.stop();

@@ -1,10 +1,13 @@
 /** `import { startVitrine } from "vitrine"`: a temporary Kafka cluster for tests. Must load on Node 20. */
 import { type ChildProcess, spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { errorMessageOf } from "../../../packages/core/src/error-message.ts";
 import { type Outcome, refused } from "../../cluster/src/outcome.ts";
 import { type ReadyEvent, untilReady } from "../../cluster/src/up/up-events.ts";
-import type { VitrineInit } from "./init-types.ts";
+import { adminRequest } from "./admin-request.ts";
+import type { InitAcl, InitUser, VitrineInit } from "./init-types.ts";
 import { findSupportedNode } from "./runtime/newer-node.ts";
 
 export type { VitrineInit };
@@ -16,8 +19,10 @@ export interface VitrineOptions {
   readonly settings?: Readonly<Record<string, string>>;
   /** Topics to create, each as `NAME[:PARTITIONS[:REPLICATION]]`, for example `["orders:6"]`. */
   readonly topics?: readonly string[];
-  /** Topics, schemas, seed records and connectors to create: the path of an init file, or its contents as an object. */
+  /** Topics, schemas, records, connectors, users and ACLs to create: the path of an init file, or its contents. */
   readonly init?: string | VitrineInit;
+  /** Turns on TLS, authentication and deny-by-default ACLs on every port. Default: false. */
+  readonly secure?: boolean;
   /** Start-up timeout, excluding the one-time download of a newer Node on Node 20. Default: 30,000. */
   readonly startTimeoutMs?: number;
 }
@@ -31,10 +36,32 @@ export interface RunningVitrine extends AsyncDisposable {
   readonly schemaRegistryUrl: string;
   /** Base URL of the Kafka Connect REST API; empty if its port was unavailable. */
   readonly connectUrl: string;
-  /** Deletes all topics, records and consumer groups without a restart, then restores `topics` and `init`. */
+  /** Deletes all topics, groups, users and ACLs, except the administrator, then restores `topics` and `init`. */
   reset(): Promise<void>;
   /** Stops the cluster and deletes its data. Further calls have no effect. */
   stop(): Promise<void>;
+}
+
+export interface VitrineLogin {
+  readonly username: string;
+  readonly password: string;
+}
+
+export interface NewUserOptions extends Partial<Omit<InitUser, "name">> {
+  readonly acls?: readonly Omit<InitAcl, "principal">[];
+}
+
+export interface SecuredVitrine extends RunningVitrine {
+  /** The administrator's login. Kafka clients use SASL_SSL with SCRAM-SHA-256 or SCRAM-SHA-512. */
+  readonly security: VitrineLogin & {
+    /** The CA certificate in PEM, which verifies every port. */
+    readonly ca: string;
+    readonly caFile: string;
+    /** The path of the administrator's settings for Kafka's Java clients and tools. */
+    readonly clientProperties: string;
+  };
+  /** Creates a user, by default with a random password, and gives it the role and the ACLs. */
+  createUser(name: string, options?: NewUserOptions): Promise<VitrineLogin>;
 }
 
 const START_TIMEOUT_MS = 30_000;
@@ -43,6 +70,8 @@ const STOP_TIMEOUT_MS = 10_000;
 /** Shared by all clusters of this process, so that the notice about a newer Node appears once. */
 let supportedNode: Promise<string> | undefined;
 
+/** Starts a secured cluster. The result also has the administrator's login, and can create users. */
+export function startVitrine(options: VitrineOptions & { readonly secure: true }): Promise<SecuredVitrine>;
 /**
  * Starts a cluster on free local ports, with its data in a temporary directory. The cluster stops on `stop()`, at the
  * end of an `await using` block, or when this process exits or is killed. If it cannot start, the promise rejects with
@@ -50,6 +79,7 @@ let supportedNode: Promise<string> | undefined;
  *
  * On Node 20 the cluster runs under Node 24, which is downloaded once. `VITRINE_NODE=off` disables this.
  */
+export function startVitrine(options?: VitrineOptions): Promise<RunningVitrine>;
 export async function startVitrine(options: VitrineOptions = {}): Promise<RunningVitrine> {
   const node = await (supportedNode ??= findSupportedNode()).catch((error: unknown) => {
     supportedNode = undefined;
@@ -58,6 +88,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
   const { brokers = 1, settings = {}, topics = [], init, startTimeoutMs = START_TIMEOUT_MS } = options;
   const args = ["up", "--ephemeral", "--brokers", String(brokers), "--port", "0", "--json"];
   args.push(...topics.map((topic) => `--topic=${topic}`));
+  if (options.secure) args.push("--secure");
   if (init !== undefined) args.push(`--init=${typeof init === "string" ? init : "-"}`);
   const input = typeof init === "object" ? JSON.stringify(init, rejectLossy) : "";
   const child = spawn(node, [join(import.meta.dirname, "vitrine.js"), ...args], {
@@ -84,7 +115,8 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
       url: ready.gateway,
       schemaRegistryUrl: ready.schema_registry ?? "",
       connectUrl: ready.connect ?? "",
-      reset: () => reset(ready.gateway),
+      ...(ready.security && securedMembers(ready)),
+      reset: () => adminRequest(ready, "Vitrine could not be reset", "POST", "/v1/reset"),
       stop,
       [Symbol.asyncDispose]: stop,
     };
@@ -134,8 +166,17 @@ async function readyWithin(child: ChildProcess, timeoutMs: number): Promise<Read
   return ready.value;
 }
 
-async function reset(url: string): Promise<void> {
-  const response = await fetch(new URL("/v1/reset", url), { method: "POST" });
-  if (!response.ok) throw new Error(`Vitrine could not be reset: ${response.status} ${await response.text()}`);
-  await response.arrayBuffer();
+function securedMembers(ready: ReadyEvent): Omit<SecuredVitrine, keyof RunningVitrine> {
+  const { username, password, ca_file: caFile, client_properties: clientProperties } = ready.security!;
+  if (password === undefined) throw new Error(`Vitrine did not start: cannot read the password in ${ready.dataDir}`);
+  return {
+    security: { username, password, ca: readFileSync(caFile, "utf8"), caFile, clientProperties },
+    async createUser(name, { password: chosen = randomBytes(16).toString("hex"), role, acls = [] } = {}) {
+      const failure = `Vitrine could not create the user ${name}`;
+      await adminRequest(ready, failure, "PUT", `/v1/users/${encodeURIComponent(name)}`, { password: chosen, role });
+      const own = acls.map((acl) => ({ ...acl, principal: `User:${name}` }));
+      if (own.length > 0) await adminRequest(ready, failure, "POST", "/v1/acls", { acls: own });
+      return { username: name, password: chosen };
+    },
+  };
 }

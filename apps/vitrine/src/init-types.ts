@@ -13,6 +13,39 @@ export interface VitrineInit {
   readonly topics?: readonly InitTopic[];
   readonly schemas?: readonly InitSchema[];
   readonly connectors?: readonly { readonly name: string; readonly config: Settings }[];
+  readonly users?: readonly InitUser[];
+  /** Requires `secure`. */
+  readonly acls?: readonly InitAcl[];
+}
+
+export interface InitUser {
+  readonly name: string;
+  /** At least 8 characters. */
+  readonly password: string;
+  /** A preset of ACLs. Without a role or ACLs, the user may do nothing. */
+  readonly role?: "viewer" | "operator" | "admin";
+}
+
+export interface InitAcl {
+  /** For example `User:billing`. */
+  readonly principal: string;
+  readonly resource_type: "TOPIC" | "GROUP" | "CLUSTER" | "TRANSACTIONAL_ID" | "SUBJECT";
+  /** `*` is every resource. Required except for CLUSTER. */
+  readonly resource_name?: string;
+  readonly pattern_type?: "LITERAL" | "PREFIXED";
+  readonly operation:
+    | "ALL"
+    | "READ"
+    | "WRITE"
+    | "CREATE"
+    | "DELETE"
+    | "ALTER"
+    | "DESCRIBE"
+    | "DESCRIBE_CONFIGS"
+    | "ALTER_CONFIGS"
+    | "IDEMPOTENT_WRITE";
+  readonly permission?: "ALLOW" | "DENY";
+  readonly host?: string;
 }
 
 export interface InitTopic {

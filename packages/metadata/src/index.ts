@@ -23,3 +23,4 @@ export * from "./scram-credentials.ts";
 export * from "./image/snapshot.ts";
 export * from "./configs/topic-configs.ts";
 export { repeated } from "./repeated.ts";
+export { isAdminFileApplied } from "./first-admin.ts";

@@ -28,6 +28,9 @@ export const DENIALS_TAG = FIRST_PRIVATE_TAG + 6;
 /** On DescribeAcls: the response has the metadata offset that the node has applied instead of ACLs. */
 export const APPLIED_OFFSET_TAG = FIRST_PRIVATE_TAG + 7;
 
+/** On AlterUserScramCredentials: the fingerprint of an administrator file, which is applied only once. */
+export const FIRST_ADMIN_TAG = FIRST_PRIVATE_TAG + 12;
+
 /** The bytes of a tag, or null when the struct does not carry it. */
 export function tagData(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): Uint8Array | null {
   return struct.unknownTags?.find((entry) => entry.tag === tag)?.data ?? null;

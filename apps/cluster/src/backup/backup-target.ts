@@ -6,7 +6,7 @@ import { chmodSync, mkdirSync, readdirSync, rmSync, statfsSync, statSync, writeF
 import { dirname, join } from "node:path";
 import { FREE_BYTES_MIN } from "@vitrine/log";
 import { syncDirectory } from "@vitrine/log-sqlite/backup";
-import { type ClusterFile, INCOMPLETE_BACKUP } from "../data-directory/cluster-file.ts";
+import { type ClusterFile, INCOMPLETE_BACKUP, storedClusterFile } from "../data-directory/cluster-file.ts";
 import { makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { createWhole, writeWhole } from "../data-directory/whole-file.ts";
@@ -58,8 +58,8 @@ export class BackupTarget {
     throw new Error(`${this.#path} needs ${needed} MB${reserve} but has ${free} MB free; choose another disk`);
   }
 
-  /** Returns the path of a node's directory, creating it on first use. */
-  nodeDirectory(name: string): string {
+  /** Returns the path of a private directory, such as a node's, creating it on first use. */
+  privateDirectory(name: string): string {
     const path = join(this.#path, name);
     if (!this.#nodes.has(path)) mkdirSync(path, { mode: 0o700 });
     this.#nodes.add(path);
@@ -69,7 +69,7 @@ export class BackupTarget {
   /** Makes the backup startable. `mode` is the file mode of the original `cluster.json`. */
   complete(cluster: ClusterFile, mode: number): void {
     for (const path of [...this.#nodes, this.#path]) syncDirectory(path);
-    writeWhole(this.#clusterFile, cluster);
+    writeWhole(this.#clusterFile, storedClusterFile(cluster));
     chmodSync(this.#clusterFile, mode & 0o777);
     rmSync(join(this.#path, NOTICE_FILE));
     syncDirectory(this.#path);

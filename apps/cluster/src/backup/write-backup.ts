@@ -1,11 +1,12 @@
 /** Copies a consistent cut of a cluster's data directory, running or stopped, into a new data directory. */
 import { randomBytes } from "node:crypto";
-import { copyFileSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { copyFileSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type ConsistentCut, takeConsistentCut } from "@vitrine/log-sqlite/backup";
 import { type ClusterFile, parseClusterFile } from "../data-directory/cluster-file.ts";
 import { isAbandoned, readLock } from "../data-directory/cluster-lock.ts";
 import { errorCodeOf } from "../outcome.ts";
+import { SECURITY_DIRECTORY } from "../secure/security-files.ts";
 import { BackupTarget } from "./backup-target.ts";
 
 const LISTED_PARTITIONS_MAX = 5;
@@ -59,6 +60,7 @@ export async function writeBackup(request: BackupRequest): Promise<BackupResult>
       onWarning("Seed records are not completely written. The copy will not resume a partly seeded topic.");
     const sizeBytes = await copyFiles(cut, target, request);
     if (existsSync(join(from, "charts.ndjson"))) copyFileSync(join(from, "charts.ndjson"), join(to, "charts.ndjson"));
+    if (cluster.isSecured) copySecurityFiles(from, target.privateDirectory(SECURITY_DIRECTORY));
     signal.throwIfAborted();
     // The copy's metadata lists the original brokers' addresses until its own brokers have registered. With the same
     // secret, they would replicate from the original cluster and send transaction markers to it.
@@ -87,11 +89,19 @@ async function copyFiles(cut: ConsistentCut, target: BackupTarget, request: Back
   };
   for (const { node, file } of files.toSorted((a, b) => Number(b.file.isLive) - Number(a.file.isLive))) {
     report(0);
-    await file.copyTo(join(target.nodeDirectory(node), file.name), report);
+    await file.copyTo(join(target.privateDirectory(node), file.name), report);
     file.release();
     doneBytes += file.sizeBytes;
   }
   return totalBytes;
+}
+
+function copySecurityFiles(dataDir: string, to: string): void {
+  const from = join(dataDir, SECURITY_DIRECTORY);
+  for (const entry of readdirSync(from, { withFileTypes: true })) {
+    if (entry.isDirectory() || entry.name.endsWith(".new")) continue;
+    writeFileSync(join(to, entry.name), readFileSync(join(from, entry.name)), { mode: 0o600, flush: true });
+  }
 }
 
 function isSeeding(dataDir: string): boolean {

@@ -45,8 +45,12 @@ export class ClusterApi {
   /** The latest `Vitrine-Unavailable` header: the brokers or partitions that are missing from a response. */
   unavailable: string | null = null;
 
-  constructor(location: ClusterLocation) {
+  readonly #send: typeof fetch;
+
+  /** `send` adds the credentials. */
+  constructor(location: ClusterLocation, send: typeof fetch = fetch) {
     this.location = location;
+    this.#send = send;
   }
 
   async text(
@@ -63,7 +67,7 @@ export class ClusterApi {
       // HttpClient reports neither response headers nor why a connection failed.
       fetch: async (...request) => {
         try {
-          const response = await fetch(...request);
+          const response = await this.#send(...request);
           this.unavailable = response.headers.get("vitrine-unavailable") ?? this.unavailable;
           return response;
         } catch (error) {

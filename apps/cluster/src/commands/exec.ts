@@ -1,11 +1,14 @@
 /** `vitrine exec -- COMMAND`: runs a command against a temporary cluster. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { constants } from "node:os";
+import { dirname, join } from "node:path";
 import { spawn as crossSpawn } from "cross-spawn";
 import type { InitOptions } from "../init/load-declared.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { onPackageManagerGone } from "../up/package-manager.ts";
+import type { ReadySecurity } from "../up/ready-file.ts";
 import { untilReady } from "../up/up-events.ts";
 
 const STOP_WITHIN_MS = 10_000;
@@ -17,6 +20,7 @@ const NOT_STARTED = 126;
 export interface ExecOptions extends InitOptions {
   readonly brokers: string;
   readonly port: string;
+  readonly secure?: boolean;
 }
 
 /** Exits with the command's code, 128 + the number of the signal that killed it, or 1 if the cluster did not start. */
@@ -24,6 +28,7 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
   const { brokers, port, topic = [], init } = options;
   const args = ["up", "--ephemeral", "--json", "--brokers", brokers, "--port", port];
   args.push(...topic.map((spec) => `--topic=${spec}`), ...(init === undefined ? [] : [`--init=${init}`]));
+  if (options.secure) args.push("--secure");
   const cluster = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...args], {
     // Ctrl-C must not reach the cluster: the command may need it to clean up. It stops when the IPC channel closes.
     detached: true,
@@ -45,7 +50,7 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
     if (asked === null) process.stderr.write(`vitrine: ${ready.sentence}\n`);
     process.exit(asked === null ? 1 : codeOf(null, asked));
   }
-  const { brokers: nodes, gateway, token, schema_registry: schemas, connect } = ready.value;
+  const { brokers: nodes, gateway, token, schema_registry: schemas, connect, security } = ready.value;
   const child = crossSpawn(command[0]!, command.slice(1), {
     stdio: "inherit",
     env: {
@@ -55,12 +60,32 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
       VITRINE_TOKEN: token,
       ...(schemas && { SCHEMA_REGISTRY_URL: schemas }),
       ...(connect && { CONNECT_URL: connect }),
+      ...(security && securityVariables(security)),
     },
   });
   running = child;
   const exitCode = await ended(child, command[0]!);
   await stop(cluster);
   process.exit(exitCode);
+}
+
+function securityVariables(security: ReadySecurity): NodeJS.ProcessEnv {
+  return {
+    VITRINE_USERNAME: security.username,
+    VITRINE_PASSWORD: security.password,
+    VITRINE_CA_FILE: security.ca_file,
+    VITRINE_CLIENT_PROPERTIES: security.client_properties,
+    NODE_EXTRA_CA_CERTS: withExtraCertificates(security.ca_file),
+  };
+}
+
+/** Node takes one file, so certificates that the user already adds, such as a proxy's, are combined with ours. */
+function withExtraCertificates(caFile: string): string {
+  const extra = process.env["NODE_EXTRA_CA_CERTS"];
+  if (!extra || !existsSync(extra)) return caFile;
+  const combined = join(dirname(caFile), "extra-ca.pem");
+  writeFileSync(combined, [caFile, extra].map((file) => readFileSync(file, "utf8")).join("\n"));
+  return combined;
 }
 
 function ended(child: ChildProcess, program: string): Promise<number> {

@@ -4,63 +4,54 @@
  */
 import { readFileSync } from "node:fs";
 import { secretFrom } from "@vitrine/app-broker/config";
+import { errorMessageOf } from "@vitrine/core";
+import { parseServers } from "../attach/attached-specs.ts";
+import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
 import { INSTALLATION } from "../installation.ts";
-import type { GatewaySpec } from "../layout/layout.ts";
-import { errorCodeOf, failCommand } from "../outcome.ts";
+import { hostPort, reachable } from "../layout/layout.ts";
+import { errorCodeOf, failCommand, refused } from "../outcome.ts";
 import { parsePort, portSentence } from "../layout/ports.ts";
+import { topicCheck } from "../secure/node-access.ts";
+import { httpSchemeOf, protectsHttp } from "../secure/secure-settings.ts";
+import { openServices } from "../services/open-services.ts";
+import type { GatewayStart } from "../supervisor/control-messages.ts";
 import { isLoopback, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
 import { openGateway } from "../wire.ts";
+import { readGatewayConfig } from "./gateway-config.ts";
 
-export interface RawGatewayOptions extends RawHttpAccessOptions {
-  readonly controllers: string;
-  readonly clusterId: string;
-  readonly secretFile: string;
-  readonly port: string;
-  readonly host: string;
+export interface RawGatewayOptions extends RawHttpAccessOptions, RawConnectOptions {
+  readonly config?: string;
+  readonly controllers?: string;
+  readonly clusterId?: string;
+  readonly secretFile?: string;
+  readonly port?: string;
+  readonly host?: string;
   readonly insecure?: boolean;
 }
 
 export async function startGateway(raw: RawGatewayOptions): Promise<void> {
-  const voters = parseVoters(raw.controllers);
-  if (!voters) return failCommand(`--controllers must look like 1@host:9192,2@host:9193, not ${raw.controllers}.`);
-  const asked = parsePort(raw.port, 1);
-  if (!asked.ok) return failCommand(asked.sentence);
-  const port = asked.value;
-  if (!isLoopback(raw.host) && !raw.insecure) {
-    return failCommand(
-      `--host ${raw.host} would accept connections from other machines without encryption or authentication; ` +
-        "add --insecure to allow this.",
-    );
-  }
-  const httpAccess = parseHttpAccessOptions(raw);
-  if (!httpAccess.ok) return failCommand(httpAccess.sentence);
-  const secret = readSecret(raw.secretFile);
-  if (secret === null) return failCommand(`Cannot read the cluster secret from ${raw.secretFile}.`);
-  const nodes = voters.map(({ nodeId, host, port: peerPort }) => ({
-    id: nodeId,
-    roles: ["controller" as const],
-    host,
-    peerPort,
-  }));
-  const spec: GatewaySpec = { host: raw.host, port, clusterId: raw.clusterId, voters, nodes, minInsyncReplicas: 1 };
+  const plan = planGateway(raw);
+  if (!plan.ok) return failCommand(plan.sentence);
+  const { start, bootstrap, connectConfig } = plan.value;
+  const { spec, httpAccess, secret, security } = start;
+  const { host, port } = spec;
+  const ownUrl = `${httpSchemeOf(security)}://${hostPort(reachable(host), port)}`;
+  const services =
+    bootstrap &&
+    (await openServices({
+      port,
+      host,
+      httpAccess,
+      bootstrap,
+      connectConfig,
+      commandConfig: null,
+      logDir: null,
+      ...(security && { security, secret, apiUrls: [ownUrl] }),
+      tell: (sentence) => process.stderr.write(`vitrine: ${sentence}\n`),
+    }));
   try {
     const gateway = await openGateway({
-      start: {
-        spec,
-        secret,
-        token: null,
-        ticket: null,
-        insecure: raw.insecure ?? false,
-        ephemeral: false,
-        httpAccess: httpAccess.value,
-        attached: [],
-        services: {},
-        consoleDir: INSTALLATION.consoleDir,
-        docsDir: INSTALLATION.docsDir,
-        logFile: null,
-        chartsFile: null,
-        rows: [],
-      },
+      start: { ...start, services: services?.addresses ?? {} },
       processControl: null,
       onFatal(reason) {
         process.stderr.write(`Error: ${reason}\n`);
@@ -68,11 +59,73 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
       },
     });
     process.stdout.write(`The gateway is listening on ${gateway.url}\n`);
+    const close = () => Promise.all([services?.close(), gateway.close()]);
     for (const signal of ["SIGINT", "SIGTERM"] as const)
-      process.once(signal, () => void gateway.close().then(() => process.exit(0)));
+      process.once(signal, () => void close().then(() => process.exit(0)));
+    void gateway.following.then(() => services?.goOn(topicCheck(ownUrl, start)));
   } catch (error) {
-    failCommand(portSentence({ name: "gateway", port }, raw.host, errorCodeOf(error) || String(error)));
+    await services?.close();
+    const code = errorCodeOf(error);
+    failCommand(
+      code === ""
+        ? `The gateway cannot start: ${errorMessageOf(error)}`
+        : portSentence({ name: "gateway", port }, host, code),
+    );
   }
+}
+
+function planGateway(raw: RawGatewayOptions) {
+  const config = readGatewayConfig(raw.config);
+  if (!config.ok) return config;
+  const { options: defaults, security, minInsyncReplicas } = config.value;
+  const { controllers, clusterId, secretFile, host = "127.0.0.1", port = "8080" } = { ...defaults, ...raw };
+  if (controllers === undefined || clusterId === undefined || secretFile === undefined)
+    return refused("The gateway needs --controllers, --cluster-id and --secret-file, or a --config that has them.");
+  const voters = parseVoters(controllers);
+  if (!voters) return refused(`--controllers must look like 1@host:9192,2@host:9193, not ${controllers}.`);
+  const asked = parsePort(port, 1);
+  if (!asked.ok) return asked;
+  if (!isLoopback(host) && !raw.insecure && !protectsHttp(security)) {
+    return refused(
+      `--host ${host} would accept connections from other machines without encryption or authentication; ` +
+        "add --insecure to allow this.",
+    );
+  }
+  const httpAccess = parseHttpAccessOptions({
+    ...raw,
+    allowedHost: [...defaults.allowedHost, ...(raw.allowedHost ?? [])],
+  });
+  if (!httpAccess.ok) return httpAccess;
+  const connectConfig = parseConnectConfig(raw);
+  if (!connectConfig.ok) return connectConfig;
+  const bootstrap = config.value.bootstrap === undefined ? undefined : parseServers(config.value.bootstrap);
+  if (bootstrap === null)
+    return refused(`${raw.config}: bootstrap.servers must look like host:8392, not ${config.value.bootstrap}.`);
+  const secret = readSecret(secretFile);
+  if (secret === null) return refused(`Cannot read the cluster secret from ${secretFile}.`);
+  const nodes = voters.map(({ nodeId: id, host: at, port: peerPort }) => ({
+    id,
+    roles: ["controller" as const],
+    host: at,
+    peerPort,
+  }));
+  const start: Omit<GatewayStart, "services"> = {
+    spec: { host, port: asked.value, clusterId, voters, nodes, minInsyncReplicas },
+    secret,
+    ...(security && { security }),
+    token: null,
+    ticket: null,
+    insecure: raw.insecure ?? false,
+    ephemeral: false,
+    httpAccess: httpAccess.value,
+    attached: [],
+    consoleDir: INSTALLATION.consoleDir,
+    docsDir: INSTALLATION.docsDir,
+    logFile: null,
+    chartsFile: null,
+    rows: [],
+  };
+  return { ok: true as const, value: { start, bootstrap, connectConfig: connectConfig.value } };
 }
 
 /** `1@127.0.0.1:9192,2@127.0.0.1:9193` */

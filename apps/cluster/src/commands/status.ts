@@ -1,5 +1,5 @@
 /** `vitrine status` and `vitrine down`: find a cluster by its data directory, whichever process started it. */
-import { resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { askLock, livingOf, type LockFile } from "../data-directory/cluster-lock.ts";
 import { commandFor } from "../command-name.ts";
@@ -42,12 +42,13 @@ export function status(options: { readonly dataDir: string; readonly json?: bool
   if (options.json) return void say(JSON.stringify({ state, dataDir, ...lock?.ready }));
   if (lock === null) return void say(`No cluster is running in ${dataDir}.`);
   if (lock.ready === null) return void say(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
-  const { gateway, brokers, schema_registry: schemas, connect } = lock.ready;
+  const { gateway, brokers, schema_registry: schemas, connect, security } = lock.ready;
   say(`The cluster in ${dataDir} is running (supervisor process ${lock.pid}).`);
   say(`  Console    ${gateway}`);
   say(`  Kafka      ${brokers.map(({ kafka }) => kafka).join(",")}`);
   if (schemas) say(`  Schemas    ${schemas}`);
   if (connect) say(`  Connect    ${connect}`);
+  if (security) say(`  Secured    certificates and client files are in ${dirname(security.ca_file)}`);
   say(`  To stop    ${commandFor("down", dataDir)}`);
 }
 

@@ -54,7 +54,7 @@ test.each([
   [{ KAFKA_NODE_ID: "1", KAFKA_BROKER_ID: "2" }, "KAFKA_BROKER_ID is 2, but the node ID is 1"],
   [{ KAFKA_LOG_DIRS: "/a,/b" }, "KAFKA_LOG_DIRS lists several directories"],
   [{ CLUSTER_ID: "a b" }, "CLUSTER_ID must be 1 to 64 letters"],
-  [{ KAFKA_AUTHORIZER_CLASS_NAME: "org.apache.kafka.metadata.authorizer.StandardAuthorizer" }, "does not enforce ACLs"],
+  [{ KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME: "com.example.Policy" }, "cannot run Java plugins"],
   [{ KAFKA_CFG_LISTENERS: "PLAINTEXT://:9092" }, "rename it to KAFKA_LISTENERS"],
   [{ KAFKA_NUM_PARTITIONS: "many" }, "KAFKA_NUM_PARTITIONS: Invalid value many"],
 ])("%j is rejected", (env, message) => {

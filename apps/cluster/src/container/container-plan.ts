@@ -27,7 +27,6 @@ const NODE_SETTINGS: ReadonlySet<string> = new Set([
 
 /** Ignoring one of these would remove a protection that the user asked for. */
 const UNSUPPORTED: ReadonlyMap<string, string> = new Map([
-  ["authorizer.class.name", "Vitrine does not enforce ACLs yet"],
   ["create.topic.policy.class.name", "Vitrine cannot run Java plugins"],
   ["alter.config.policy.class.name", "Vitrine cannot run Java plugins"],
 ]);

@@ -6,7 +6,7 @@ import { createProgress } from "../up/progress.ts";
 import type { RawUpOptions } from "../up/up-options.ts";
 import { up } from "../up/up.ts";
 import { planContainer } from "./container-plan.ts";
-import { readImageSettings } from "./image-settings.ts";
+import { readImageSettings, withSecretFiles } from "./image-settings.ts";
 import { lockVolume } from "./volume-lock.ts";
 
 export async function runContainer(raw: RawUpOptions): Promise<void> {
@@ -15,7 +15,11 @@ export async function runContainer(raw: RawUpOptions): Promise<void> {
     progress.refuse(message);
     process.exitCode = 1;
   };
-  const settings = readImageSettings(process.env);
+  const variable = process.env["VITRINE_SECURE"]?.trim().toLowerCase() || "false";
+  if (variable !== "true" && variable !== "false")
+    return fail(`VITRINE_SECURE must be true or false, not ${variable}.`);
+  const read = readImageSettings(process.env);
+  const settings = read.ok ? withSecretFiles(read.value) : read;
   if (!settings.ok) return fail(settings.sentence);
   const plan = planContainer(settings.value, raw.advertisedHost !== undefined);
   if (!plan.ok) return fail(plan.sentence);
@@ -33,8 +37,10 @@ export async function runContainer(raw: RawUpOptions): Promise<void> {
   // Variables that are already set take precedence.
   const variables = objectOf([...properties].map(([name, value]) => [variableOf(name), value] as const));
   Object.assign(process.env, { ...variables, ...process.env });
+  // "false" does not turn off the security of a secured volume; only --no-secure does.
+  const secure = variable === "true" ? { secure: true } : {};
   // A container runtime restarts only the supervisor, so the supervisor has to restart a crashed broker.
-  await up({ ...raw, dataDir, brokers: "1", restart: "on-crash" }, { clusterId, firstBrokerId: nodeId });
+  await up({ ...secure, ...raw, dataDir, brokers: "1", restart: "on-crash" }, { clusterId, firstBrokerId: nodeId });
 }
 
 function variableOf(setting: string): string {

@@ -1,5 +1,11 @@
 /** `vitrine container --health-check`: exits with 0 if the container's broker and gateway are ready, otherwise 1. */
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { text } from "node:stream/consumers";
+import { INTERNAL_SERVER_NAME } from "@vitrine/core";
 import { livingOf, readLock } from "../data-directory/cluster-lock.ts";
+import { hostPort, reachable } from "../layout/layout.ts";
 import { dataDirOf, readImageSettings } from "./image-settings.ts";
 
 const TIMEOUT_MS = 3_000;
@@ -17,19 +23,27 @@ async function findProblem(): Promise<string | null> {
   const lock = readLock(dataDir);
   if (lock === null || livingOf([lock]).length === 0) return `no cluster is running in ${dataDir}`;
   if (lock.ready === null) return "the cluster is starting";
-  const { brokers, gateway } = lock.ready;
+  const { brokers, gateway, security } = lock.ready;
+  // The URLs of a secured cluster may have a name that resolves only outside the container.
+  const boundHost = reachable(brokers[0]!.controller.replace(/^\[?(.*?)\]?:\d+$/, "$1"));
+  const local = (url: string) => (security ? `https://${hostPort(boundHost, Number(/\d+$/.exec(url)))}` : url);
   const problems = await Promise.all([
-    ...brokers.map(({ id, http }) => probe(`broker ${id}`, http)),
-    probe("the gateway", gateway),
+    ...brokers.map(({ id, http }) => probe(`broker ${id}`, local(http), security?.ca_file)),
+    probe("the gateway", local(gateway), security?.ca_file),
   ]);
   return problems.find((problem) => problem !== null) ?? null;
 }
 
-async function probe(name: string, url: string): Promise<string | null> {
+async function probe(name: string, url: string, caFile: string | undefined): Promise<string | null> {
   try {
-    const response = await fetch(`${url}/readyz`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
-    const body = await response.text();
-    return response.ok ? null : `${name} is not ready: ${body.trim()}`;
+    // With certificates that only KAFKA_* variables configure, the CA is unknown. The probe sends no credentials.
+    const tls = caFile ? { ca: readFileSync(caFile), servername: INTERNAL_SERVER_NAME } : { rejectUnauthorized: false };
+    const { get } = url.startsWith("https:") ? await import("node:https") : await import("node:http");
+    const request = get(`${url}/readyz`, { ...tls, agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const [response] = (await once(request, "response")) as [IncomingMessage];
+    request.on("error", () => {});
+    const body = await text(response);
+    return response.statusCode === 200 ? null : `${name} is not ready: ${body.trim()}`;
   } catch {
     return `${name} does not respond at ${url}`;
   }

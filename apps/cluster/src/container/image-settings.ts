@@ -1,5 +1,6 @@
 /** Collects broker settings as the `apache/kafka` image does: a mounted file, overridden by `KAFKA_*` variables. */
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { parseProperties } from "@vitrine/core";
 import { errorCodeOf, type Outcome, refused } from "../outcome.ts";
 
@@ -18,6 +19,32 @@ const MOUNTED_FILE = "/mnt/shared/config/server.properties";
 const VOLUME = "/var/lib/kafka/data";
 /** One underscore is a period, two are an underscore, three are a hyphen. */
 const SEPARATORS = [".", "_", "-"];
+const SECRETS = "/etc/kafka/secrets";
+/** The image's variables that name a file in SECRETS: a store, or the password of one. */
+const SECRET_FILES = new Map([
+  ["ssl.keystore.filename", "ssl.keystore.location"],
+  ["ssl.truststore.filename", "ssl.truststore.location"],
+  ["ssl.keystore.credentials", "ssl.keystore.password"],
+  ["ssl.truststore.credentials", "ssl.truststore.password"],
+  ["ssl.key.credentials", "ssl.key.password"],
+]);
+
+/** Replaces the variables that name a file in `directory` with the settings that they stand for. */
+export function withSecretFiles(settings: ImageSettings, directory = SECRETS): Outcome<ImageSettings> {
+  const resolved = new Map(settings);
+  for (const [name, setting] of SECRET_FILES) {
+    const given = settings.get(name);
+    if (given === undefined) continue;
+    const path = join(directory, given.value);
+    try {
+      const value = setting.endsWith(".location") ? path : readFileSync(path, "utf8").replace(/\r?\n$/, "");
+      resolved.set(setting, { value, source: given.source }).delete(name);
+    } catch (error) {
+      return refused(`${given.source}: cannot read ${path} (${errorCodeOf(error)}); mount the file there.`);
+    }
+  }
+  return { ok: true, value: resolved };
+}
 
 export function readImageSettings(env: Environment): Outcome<ImageSettings> {
   try {

@@ -2,14 +2,17 @@
 import { type Outcome, refused } from "../outcome.ts";
 
 /** Incremented when the directory layout changes. Older formats are migrated; newer ones are rejected. */
-export const FORMAT_VERSION = 1;
+export const FORMAT_VERSION = 2;
+/** Only secured clusters use format 2, so that releases without security reject them and still open all others. */
+const UNSECURED_FORMAT_VERSION = 1;
 
 /** The content of `cluster.json` while a backup is being written. Earlier versions reject it too, as incomplete. */
-export const INCOMPLETE_BACKUP = { formatVersion: FORMAT_VERSION, incompleteBackup: true };
+export const INCOMPLETE_BACKUP = { formatVersion: UNSECURED_FORMAT_VERSION, incompleteBackup: true };
 
 export interface ClusterFile {
-  readonly formatVersion: number;
   readonly clusterId: string;
+  /** The cluster starts only with TLS, authentication and ACLs. */
+  readonly isSecured?: true;
   /** Shared by all nodes; it authenticates peer connections. */
   readonly secret: string;
   /** Consecutive broker IDs, from 1 unless a container chose its node ID. */
@@ -29,6 +32,8 @@ export interface ClusterIdentity {
 export interface WantedCluster extends ClusterIdentity {
   readonly brokers: number | null;
   readonly controllers: number | null;
+  /** Absent or null: as in the data directory. */
+  readonly secure?: boolean | null;
 }
 
 const DEFAULT_BROKERS = 3;
@@ -40,7 +45,7 @@ export function newClusterFile(wanted: WantedCluster, random: { clusterId: strin
   const controllers = sequence(FIRST_CONTROLLER, wanted.controllers ?? 0);
   const voters = controllers.length > 0 ? controllers : brokers.slice(0, voterCount(brokers.length));
   const clusterId = wanted.clusterId ?? random.clusterId;
-  return { formatVersion: FORMAT_VERSION, clusterId, secret: random.secret, brokers, controllers, voters };
+  return withSecurity({ clusterId, secret: random.secret, brokers, controllers, voters }, wanted.secure ?? false);
 }
 
 /** Applies the options to an existing cluster. Brokers can be added, but not removed. */
@@ -69,7 +74,22 @@ export function fitClusterFile(known: ClusterFile, wanted: WantedCluster, dataDi
         `(${describeQuorum(known)}); omit --controllers, or choose another --data-dir.`,
     );
   }
-  return { ok: true, value: { ...known, brokers: sequence(firstBrokerId, brokers) } };
+  const fitted = { ...known, brokers: sequence(firstBrokerId, brokers) };
+  return { ok: true, value: withSecurity(fitted, wanted.secure ?? known.isSecured ?? false) };
+}
+
+function withSecurity({ isSecured: _was, ...cluster }: ClusterFile, isSecured: boolean): ClusterFile {
+  return isSecured ? { ...cluster, isSecured } : cluster;
+}
+
+/**
+ * The content of cluster.json. A secured cluster's secret has another name, so that a node that is started by hand
+ * with an earlier, unsecured configuration cannot read it, whichever release it belongs to.
+ */
+export function storedClusterFile({ clusterId, isSecured, secret, ...nodes }: ClusterFile): object {
+  return isSecured
+    ? { formatVersion: FORMAT_VERSION, clusterId, securedSecret: secret, ...nodes }
+    : { formatVersion: UNSECURED_FORMAT_VERSION, clusterId, secret, ...nodes };
 }
 
 /** Reads the text of cluster.json. */
@@ -92,7 +112,9 @@ export function parseClusterFile(text: string, path: string): Outcome<ClusterFil
         "use the newer version, or choose another --data-dir.",
     );
   }
-  const { clusterId, secret } = { clusterId: "", secret: "", ...parsed };
+  const fields = { clusterId: "", secret: "", securedSecret: "", ...parsed };
+  const isSecured = "securedSecret" in parsed;
+  const [clusterId, secret] = [fields.clusterId, isSecured ? fields.securedSecret : fields.secret];
   const brokers = idsOf(parsed, "brokers");
   const controllers = idsOf(parsed, "controllers");
   const voters = idsOf(parsed, "voters");
@@ -107,7 +129,7 @@ export function parseClusterFile(text: string, path: string): Outcome<ClusterFil
   ) {
     return refused(`${path} is incomplete; restore it from a backup, or choose another --data-dir.`);
   }
-  return { ok: true, value: { formatVersion: FORMAT_VERSION, clusterId, secret, brokers, controllers, voters } };
+  return { ok: true, value: withSecurity({ clusterId, secret, brokers, controllers, voters }, isSecured) };
 }
 
 /** An odd number, five at most: an even one tolerates no more losses than the odd one below it. */

@@ -8,6 +8,7 @@ import {
   fitClusterFile,
   newClusterFile,
   parseClusterFile,
+  storedClusterFile,
   type WantedCluster,
 } from "./cluster-file.ts";
 import { type Lock, takeLock } from "./cluster-lock.ts";
@@ -21,11 +22,13 @@ export interface DataDirectory {
   readonly cluster: ClusterFile;
   /** Whether this start created the cluster. */
   readonly isNew: boolean;
+  /** Whether the cluster was secured before this start. */
+  readonly wasSecured: boolean;
   /** Children of a recently killed supervisor that may still hold files and ports. */
   readonly leftovers: readonly number[];
   /** Records this run's processes, for the next start's `leftovers`, and the cluster's addresses once it is ready. */
   noteProcesses(pids: readonly number[], ready: ReadyReport | null): void;
-  /** Writes `cluster.json` if the cluster is new or has new brokers. Until then, a failed start changes nothing. */
+  /** Writes `cluster.json` if the cluster is new or has changed. Until then, a failed start changes nothing. */
   keep(): Outcome<void>;
   /** Removes the files of a new cluster that never served. Whatever was there before this start stays. */
   discard(options: { readonly keepLogs: boolean }): void;
@@ -84,8 +87,8 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
     release();
     return opened;
   }
-  const { cluster, isNew, isChanged } = opened.value;
-  const keep = () => (isChanged ? attempt(path, () => writeWhole(file, cluster)) : DONE);
+  const { cluster, isNew, wasSecured, isChanged } = opened.value;
+  const keep = () => (isChanged ? attempt(path, () => writeWhole(file, storedClusterFile(cluster))) : DONE);
   const { leftovers, note: noteProcesses } = lock.value;
   const before = attempt(path, () => new Set([...entriesOf(path), ...entriesOf(logs)]));
   const discard: DataDirectory["discard"] = ({ keepLogs }) => {
@@ -96,11 +99,18 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
       for (const entry of own) if (!before.value.has(entry)) rmSync(entry, { recursive: true, force: true });
     });
   };
-  return { ok: true, value: { path, cluster, isNew, leftovers, noteProcesses, keep, discard, release } };
+  return { ok: true, value: { path, cluster, isNew, wasSecured, leftovers, noteProcesses, keep, discard, release } };
+}
+
+/** Reads without the lock. False if the directory has no readable cluster. */
+export function isSecuredDirectory(path: string): boolean {
+  const file = join(path, "cluster.json");
+  const read = attempt(path, () => parseClusterFile(readFileSync(file, "utf8"), file));
+  return read.ok && read.value.ok && read.value.value.isSecured === true;
 }
 
 /** What a cluster creates. The directory may be one in which other programs write too. */
-const CLUSTER_ENTRY = /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson)$/;
+const CLUSTER_ENTRY = /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson|security)$/;
 const LOG_ENTRY = /^(?:(?:broker|controller)-\d+|gateway|schema-registry|connect)\.(?:log|out)$/;
 
 /** The directories of a cluster's brokers and controllers. */
@@ -117,6 +127,7 @@ const DONE: Outcome<void> = { ok: true, value: undefined };
 interface DecidedCluster {
   readonly cluster: ClusterFile;
   readonly isNew: boolean;
+  readonly wasSecured: boolean;
   /** Something is there to be written down. */
   readonly isChanged: boolean;
 }
@@ -127,15 +138,18 @@ function decideCluster(path: string, file: string, wanted: WantedCluster): Outco
     text = readFileSync(file, "utf8");
   } catch (error) {
     if (errorCodeOf(error) !== "ENOENT") return cannotUse(path, error);
-    const random = { clusterId: randomClusterId(), secret: randomBytes(32).toString("base64url") };
-    return { ok: true, value: { cluster: newClusterFile(wanted, random), isNew: true, isChanged: true } };
+    return {
+      ok: true,
+      value: { cluster: newClusterFile(wanted, randomIdentity()), isNew: true, wasSecured: false, isChanged: true },
+    };
   }
   const known = parseClusterFile(text, file);
   if (!known.ok) return known;
   const fitted = fitClusterFile(known.value, wanted, path);
   if (!fitted.ok) return fitted;
-  const isChanged = fitted.value.brokers.length !== known.value.brokers.length;
-  return { ok: true, value: { cluster: fitted.value, isNew: false, isChanged } };
+  const { brokers, isSecured } = known.value;
+  const isChanged = fitted.value.brokers.length !== brokers.length || fitted.value.isSecured !== isSecured;
+  return { ok: true, value: { cluster: fitted.value, isNew: false, wasSecured: isSecured === true, isChanged } };
 }
 
 function lockOf(path: string): Outcome<Lock> {
@@ -184,7 +198,8 @@ function cannotUse(path: string, error: unknown): { readonly ok: false; readonly
   );
 }
 
-/** Kafka's form: a random UUID, 22 characters. */
-function randomClusterId(): string {
-  return randomUuid({ nextUint32: () => randomBytes(4).readUInt32BE() });
+/** The cluster ID has Kafka's form: a random UUID, 22 characters. */
+export function randomIdentity(): { clusterId: string; secret: string } {
+  const clusterId = randomUuid({ nextUint32: () => randomBytes(4).readUInt32BE() });
+  return { clusterId, secret: randomBytes(32).toString("base64url") };
 }

@@ -1,13 +1,21 @@
-/** Creates the declared schemas, topics, seed records and connectors through the HTTP API (SPEC.md). */
+/** Creates the declared topics, schemas, seed records, connectors, users and ACLs through the HTTP API (SPEC.md). */
 import { counted, objectOf, ownValue } from "@vitrine/core";
 import { ClusterApi, hasStatus, pathSegment, retrying, topicPath } from "../commands/cluster-api.ts";
 import { escapeText } from "../commands/terminal-text.ts";
-import type { DeclaredConnector, DeclaredSchema, DeclaredState, DeclaredTopic } from "./declared-state.ts";
+import { fetchAsNode, type NodeAccess } from "../secure/node-access.ts";
+import type {
+  DeclaredConnector,
+  DeclaredSchema,
+  DeclaredState,
+  DeclaredTopic,
+  DeclaredUser,
+} from "./declared-state.ts";
 import { LocatedError, located } from "./located-error.ts";
 import { seedTopic } from "./seed-topic.ts";
 
 export interface InitTarget {
   readonly url: string;
+  readonly access: NodeAccess;
   /** null: the cluster is ephemeral. */
   readonly dataDir: string | null;
   readonly progress: { line(text: string): void; warn(message: string): void };
@@ -20,7 +28,7 @@ const CONNECT = "/services/connect";
 
 /** Returns the reason if a step failed. */
 export async function applyDeclared(state: DeclaredState, target: InitTarget): Promise<string | null> {
-  const api = new ClusterApi({ url: target.url, token: null });
+  const api = new ClusterApi({ url: target.url, token: null }, fetchAsNode(target.access));
   const progress: Reporter = {
     line: (text) => target.progress.line(`  ${escapeText(text)}`),
     warn: (message) => target.progress.warn(escapeText(message)),
@@ -43,6 +51,10 @@ export async function applyDeclared(state: DeclaredState, target: InitTarget): P
     }
     for (const connector of state.connectors)
       await located(connector.at, () => retrying(() => ensureConnector(api, connector, progress), DURING_REBALANCE));
+    // ACLs come before users, so that no user can sign in before a DENY applies.
+    for (const { at, acl } of state.acls)
+      await located(at, () => retrying(() => api.text("POST", "/acls", { json: { acls: [acl] } })));
+    for (const user of state.users) await located(user.at, () => retrying(() => ensureUser(api, user, progress)));
     return null;
   } catch (error) {
     if (!(error instanceof LocatedError)) throw error;
@@ -88,6 +100,15 @@ async function ensureSchema(api: ClusterApi, declared: DeclaredSchema, progress:
   const { id } = await api.json<{ id: number }>("POST", versions, { json: { schemaType, schema, references } });
   if ((await countVersions()) > before) progress.line(`Registered schema ${id} for ${subject}`);
   return id;
+}
+
+/** IN9. */
+async function ensureUser(api: ClusterApi, { name, password, role }: DeclaredUser, progress: Reporter): Promise<void> {
+  const path = `/users/${pathSegment(name, "user")}`;
+  // A name that only has ACLs is listed too.
+  if ((await api.find<{ mechanisms: string[] }>(path))?.mechanisms.length) return;
+  await api.text("PUT", path, { json: { password, ...(role !== null && { role }) } });
+  progress.line(`Created user ${name}`);
 }
 
 const connectorPath = (name: string) => `${CONNECT}/connectors/${pathSegment(name, "connector")}`;

@@ -1,8 +1,12 @@
 /** The validated contents of `--init` and `--topic`. Plain JSON, so that it can be sent to the gateway's process. */
+import type { AclBody } from "@vitrine/api";
+
 export interface DeclaredState {
   readonly schemas: readonly DeclaredSchema[];
   readonly topics: readonly DeclaredTopic[];
   readonly connectors: readonly DeclaredConnector[];
+  readonly users: readonly DeclaredUser[];
+  readonly acls: readonly DeclaredAcl[];
 }
 
 interface Located {
@@ -51,4 +55,14 @@ export interface SeedRecord extends Located {
 export interface DeclaredConnector extends Located {
   readonly name: string;
   readonly config: Settings;
+}
+
+export interface DeclaredUser extends Located {
+  readonly name: string;
+  readonly password: string;
+  readonly role: string | null;
+}
+
+export interface DeclaredAcl extends Located {
+  readonly acl: AclBody;
 }

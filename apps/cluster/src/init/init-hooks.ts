@@ -1,5 +1,6 @@
 /** Connects declared state to a cluster start. The rest of this folder is loaded only if something is declared. */
 import type { Outcome } from "../outcome.ts";
+import type { NodeAccess } from "../secure/node-access.ts";
 import type { InitTarget } from "./apply-declared.ts";
 import type { DeclaredState } from "./declared-state.ts";
 import type { InitOptions } from "./load-declared.ts";
@@ -20,7 +21,12 @@ export async function createDeclared(state: DeclaredState | null, target: InitTa
  * IN8: the HTTP server's `aroundReset` option. `url` is that server's own address. Resets run one after another.
  * A Connect worker does not recover from the loss of its topics and group, so it is stopped; its next caller starts it.
  */
-export function resetHook(state: DeclaredState | null, url: string, stopConnect: () => Promise<void>) {
+export function resetHook(
+  state: DeclaredState | null,
+  url: string,
+  stopConnect: () => Promise<void>,
+  access: NodeAccess,
+) {
   let previous: Promise<unknown> = Promise.resolve();
   return (reset: () => Promise<void>): Promise<string | null> => {
     const done = previous.then(async () => {
@@ -28,7 +34,7 @@ export function resetHook(state: DeclaredState | null, url: string, stopConnect:
       await reset();
       // A request during the reset may have started another worker.
       await stopConnect();
-      return createDeclared(state, { url, dataDir: null, progress: { line() {}, warn() {} } });
+      return createDeclared(state, { url, access, dataDir: null, progress: { line() {}, warn() {} } });
     });
     previous = done.catch(() => {});
     return done;

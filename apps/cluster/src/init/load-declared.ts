@@ -24,15 +24,15 @@ export async function loadDeclared({ topic = [], init }: InitOptions): Promise<O
   const errors: string[] = [];
   const file = source.value === null ? null : (await import("./parse-init.ts")).parseInit(source.value, errors);
   const topics = [...(file?.topics ?? []), ...topic.map((text) => parseTopicFlag(text, errors))];
-  const { schemas = [], connectors = [] } = file ?? {};
-  for (const list of [topics, connectors]) {
+  const { schemas = [], connectors = [], users = [], acls = [] } = file ?? {};
+  for (const list of [topics, connectors, users]) {
     const names = new Set<string>();
     for (const { name, at } of list) {
       if (name !== "" && names.has(name)) errors.push(`${at}: ${name} is declared twice`);
       names.add(name);
     }
   }
-  if (errors.length === 0) return { ok: true, value: { schemas, topics, connectors } };
+  if (errors.length === 0) return { ok: true, value: { schemas, topics, connectors, users, acls } };
   const shown = errors.slice(0, ERRORS_SHOWN_MAX).map(escapeText);
   if (errors.length > shown.length) shown.push(`and ${errors.length - shown.length} more`);
   return refused(["The declared state is invalid, so the cluster was not started:", ...shown].join("\n  "));

@@ -2,6 +2,7 @@
 import { errorMessageOf } from "@vitrine/core";
 import type { Outcome } from "../outcome.ts";
 import type { DeclaredConnector, DeclaredSchema, DeclaredState } from "./declared-state.ts";
+import { parseAcl, parseUser } from "./parse-access.ts";
 import { parseTopic } from "./parse-topics.ts";
 import { ExpansionError, parseYaml, type YamlValue } from "./yaml-value.ts";
 
@@ -13,6 +14,7 @@ export interface InitSource {
   readonly readFile: (path: string) => Outcome<string>;
 }
 
+const SECTIONS = ["topics", "schemas", "connectors", "users", "acls"];
 const SCHEMA_TYPES = ["AVRO", "JSON", "PROTOBUF"];
 const COMPATIBILITIES = ["NONE", ...["BACKWARD", "FORWARD", "FULL"].flatMap((level) => [level, `${level}_TRANSITIVE`])];
 const VERSION_MAX = 2 ** 31 - 1;
@@ -20,16 +22,17 @@ const VERSION_MAX = 2 ** 31 - 1;
 /** The result is meaningful only if nothing was added to `errors`. */
 export function parseInit(source: InitSource, errors: string[]): DeclaredState {
   try {
-    const fields = parseYaml(source.text, source.name, errors)?.fields([], ["topics", "schemas", "connectors"]);
+    const fields = parseYaml(source.text, source.name, errors)?.fields([], SECTIONS);
     const list = (name: string) => fields?.get(name)?.items() ?? [];
     const schemas = list("schemas").map((item) => parseSchema(item, source));
     const subjects = new Set(schemas.map(({ subject }) => subject));
     const topics = list("topics").map((item) => parseTopic(item, subjects));
-    return { schemas, topics, connectors: list("connectors").map(parseConnector) };
+    const connectors = list("connectors").map(parseConnector);
+    return { schemas, topics, connectors, users: list("users").map(parseUser), acls: list("acls").map(parseAcl) };
   } catch (error) {
     if (!(error instanceof ExpansionError)) throw error;
     errors.push(error.message);
-    return { schemas: [], topics: [], connectors: [] };
+    return { schemas: [], topics: [], connectors: [], users: [], acls: [] };
   }
 }
 

@@ -66,6 +66,8 @@ export interface LayoutRequest {
   readonly ephemeral?: boolean;
   /** Other origins whose pages may call the HTTP listeners. */
   readonly allowedOrigins?: readonly string[];
+  /** A node's security settings. */
+  readonly securityOf?: ((id: number) => Readonly<Record<string, string>>) | undefined;
 }
 
 export function planLayout(request: LayoutRequest): Layout {
@@ -188,6 +190,7 @@ function commonProperties(
     "vitrine.cluster.secret.file": join(request.dataDir, "cluster.json"),
     ...(request.ephemeral ? EPHEMERAL_PROFILE : {}),
     ...upProfile(request.cluster.brokers.length),
+    ...request.securityOf?.(node.id),
   };
 }
 

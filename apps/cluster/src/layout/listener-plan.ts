@@ -15,6 +15,7 @@ import {
 import type { NamedEndpoint } from "@vitrine/broker";
 import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER } from "@vitrine/core";
 import { type Outcome, refused } from "../outcome.ts";
+import { isPlaintext } from "../secure/secure-settings.ts";
 import { isLoopback } from "../up/up-options.ts";
 
 /** A client listener of the first broker. */
@@ -135,7 +136,9 @@ function notesOn(settings: ListenerSettings, clients: readonly PlannedListener[]
   const isGiven = (name: string) => settings.advertised.some((given) => given.name === name && given.host !== "");
   if (request.advertisedHost === null && clients.some(({ name, host }) => isWildcard(host) && !isGiven(name)))
     notes.push(hostnameNote(request.hostname));
-  const open = clients.filter(({ host, port }) => port !== null && !isLoopback(host)).map(({ name }) => name);
+  const open = clients
+    .filter(({ name, host, port }) => port !== null && !isLoopback(host) && isPlaintext(request.properties, name))
+    .map(({ name }) => name);
   if (open.length > 0)
     notes.push(`Open to the network without encryption or authentication: Kafka listener ${open.join(", ")}.`);
   const controllers = settings.listeners.filter(({ name }) => settings.controllerNames.includes(name));

@@ -9,7 +9,7 @@ export interface BrokerPorts {
   readonly kafka: number;
   readonly peer: number;
   readonly http: number;
-  /** The loopback listener for the gateway and services, if the client listeners are customized. */
+  /** The loopback listener for the gateway and services, if the client listeners are customized or secured. */
   readonly internal?: number;
 }
 
@@ -61,9 +61,10 @@ export async function choosePorts(request: {
   /** The brokers' HTTP is the gateway's, on its port: one process does both. */
   readonly sharesHttp?: boolean;
   readonly listeners?: ListenerPlan | null;
+  readonly isSecured?: boolean;
 }): Promise<Outcome<ClusterPorts>> {
-  const { listeners = null } = request;
-  const whole = portBlock(request.port, request.brokers, request.controllers, listeners !== null);
+  const { listeners = null, isSecured = false } = request;
+  const whole = portBlock(request.port, request.brokers, request.controllers, listeners !== null || isSecured);
   const block = request.sharesHttp ? withPorts(whole, (port, kind) => (kind === "http" ? whole.gateway : port)) : whole;
   const explicit = listeners?.explicit ?? [];
   const named = namesOf(block, request.host, explicit);

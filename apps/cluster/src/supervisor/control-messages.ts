@@ -74,6 +74,8 @@ export type FromChild =
   | { readonly type: "isolation"; readonly isolated: boolean }
   /** From the gateway, before a reset. The supervisor replies with "connect-stopped". */
   | { readonly type: "stop-connect" }
+  /** From the gateway: the password in the administrator file, or null if it has been changed since. */
+  | { readonly type: "admin-password"; readonly password: string | null }
   /** From the gateway: a user requested a process action. */
   | { readonly type: "command"; readonly requestId: number; readonly command: ProcessCommand }
   /** From the gateway: simulate a full disk on a broker. */
@@ -88,6 +90,8 @@ export function readFromChild(message: unknown): FromChild | null {
       return { type: "ready" };
     case "stop-connect":
       return { type: "stop-connect" };
+    case "admin-password":
+      return { type: "admin-password", password: typeof fields["password"] === "string" ? fields["password"] : null };
     case "failed":
       return { type: "failed", sentence: String(fields["sentence"]) };
     case "signal":

@@ -16,6 +16,7 @@ export interface GatewayPlan {
   /** One-time ticket for the first console URL. */
   readonly ticket: string;
   readonly stopConnect: () => Promise<void>;
+  readonly onAdminPassword: (password: string | null) => void;
 }
 
 export interface GatewayHooks {
@@ -114,6 +115,9 @@ export class GatewayProcess {
       }
       case "stop-connect":
         void this.#plan.stopConnect().then(() => this.send({ type: "connect-stopped" }));
+        return;
+      case "admin-password":
+        this.#plan.onAdminPassword(message.password);
         return;
       case "full-disk":
         this.#hooks.playFullDisk(message.broker, message.forMs);

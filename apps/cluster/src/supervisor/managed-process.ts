@@ -183,6 +183,7 @@ export class ManagedProcess {
         this.#hooks.onSignal(this, message.signal);
         return;
       case "command":
+      case "admin-password":
       case "stop-connect":
       case "full-disk":
         return;

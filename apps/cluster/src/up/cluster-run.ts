@@ -1,6 +1,7 @@
 /** One attempt to start a cluster, in one process or in several. */
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { objectOf } from "@vitrine/core";
 import type { AttachedSpec } from "../attach/attached-specs.ts";
 import { prepareConsole } from "./console-build.ts";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
@@ -12,9 +13,12 @@ import type { ListenerPlan } from "../layout/listener-plan.ts";
 import type { ClusterPorts } from "../layout/ports.ts";
 import type { Progress } from "./progress.ts";
 import { noteReady, readyReport, type ReadyReport, type RunningNode } from "./ready-file.ts";
+import type { ClusterSecurity } from "../secure/cluster-security.ts";
+import { httpSchemeOf } from "../secure/secure-settings.ts";
+import { ADMIN_USERNAME } from "../secure/security-files.ts";
 import { openServices } from "../services/open-services.ts";
 import type { Summary } from "./summary.ts";
-import type { UpOptions } from "./up-options.ts";
+import { acceptedHosts, type UpOptions } from "./up-options.ts";
 
 /** Everything that is resolved before a cluster's processes start. */
 export interface Run {
@@ -26,6 +30,8 @@ export interface Run {
   readonly directory: DataDirectory;
   readonly ports: ClusterPorts;
   readonly listeners: ListenerPlan | null;
+  /** null if nothing is secured. */
+  readonly security: ClusterSecurity | null;
   readonly progress: Progress;
   readonly startedAtMs: number;
   readonly stop: Stop;
@@ -42,11 +48,11 @@ export interface StartFailure {
 }
 
 /** Plans the nodes and opens the services' ports, which both kinds of start do before their first broker. */
-export async function prepareRun(run: Run, allowedHosts: readonly string[]) {
-  const { options, directory, ports, listeners, progress } = run;
-  const { port, host, httpAccess, rackPrefix, ephemeral, connectConfig, readyFile } = options;
+export async function prepareRun(run: Run, { hasGatewayProcess }: { readonly hasGatewayProcess: boolean }) {
+  const { options, directory, ports, listeners, security, progress } = run;
+  const { port, host, rackPrefix, ephemeral, connectConfig, readyFile } = options;
   const { cluster, path: dataDir } = directory;
-  const { allowedOrigins } = httpAccess;
+  const { httpAccess, brokerHosts } = httpAccessOf(run);
   const layout = planLayout({
     cluster,
     ports,
@@ -55,13 +61,20 @@ export async function prepareRun(run: Run, allowedHosts: readonly string[]) {
     listeners,
     rackPrefix,
     ephemeral,
-    allowedHosts,
-    allowedOrigins,
+    allowedHosts: hasGatewayProcess ? brokerHosts : [],
+    allowedOrigins: httpAccess.allowedOrigins,
+    securityOf: security?.nodeSettings,
   });
   const console = prepareConsole(INSTALLATION);
   const token = randomBytes(24).toString("base64url");
   const ticket = randomBytes(24).toString("base64url");
-  const gateway = `http://${hostPort(reachable(host), ports.gateway)}`;
+  const scheme = httpSchemeOf(security?.gatewaySettings);
+  const urlAt = (urlHost: string, urlPort: number) => `${scheme}://${hostPort(urlHost, urlPort)}`;
+  const gateway = urlAt(reachable(host), ports.gateway);
+  const access = { secret: cluster.secret, ...(security && { security: security.gatewaySettings }) };
+  const brokerUrls = layout.nodes.flatMap(({ listeners: own }) =>
+    own === null ? [] : [urlAt(reachable(own.http.host), own.http.port)],
+  );
   const services = await openServices({
     port,
     host,
@@ -69,17 +82,53 @@ export async function prepareRun(run: Run, allowedHosts: readonly string[]) {
     bootstrap: layout.internalBootstrap,
     commandConfig: null,
     connectConfig,
+    ...(security && { ...access, apiUrls: [...new Set([gateway, ...brokerUrls])] }),
     logDir: join(dataDir, "logs"),
     tell: (sentence) => progress.line(sentence),
   });
+
+  const urlOf = (boundHost: string, boundPort: number) => urlAt(security?.urlHost ?? boundHost, boundPort);
+  const publicUrl = (url: string) => (security ? urlOf(host, Number(/\d+$/.exec(url))) : url);
+  const files = security?.managed?.files;
+  let password: string | null = null;
   const reportOf = (nodes: readonly RunningNode[]) =>
-    readyReport({ pid: process.pid, gateway, token, services: services.addresses, nodes });
-  const announce = (ready: ReadyReport, { hasProcessControl }: Pick<Summary, "hasProcessControl">) => {
-    // The file comes first: a program that waits for the announcement reads it next.
+    readyReport({
+      pid: process.pid,
+      gateway: publicUrl(gateway),
+      token,
+      services: objectOf(Object.entries(services.addresses).map(([name, url]) => [name, url && publicUrl(url)])),
+      nodes,
+      urlOf,
+      security: files && {
+        ca_file: files.trust,
+        username: ADMIN_USERNAME,
+        ...(password !== null && { password }),
+        client_properties: files.clientProperties,
+      },
+    });
+  const writeReadyFile = (ready: ReadyReport) => {
     const unwritten = readyFile === null ? null : noteReady(readyFile, ready);
     if (unwritten !== null) progress.line(unwritten);
-    const startedInMs = performance.now() - run.startedAtMs;
-    progress.ready({ ready, ticket, dataDir, ephemeral, startedInMs, consoleState: console.state, hasProcessControl });
   };
-  return { layout, console, token, ticket, gateway, services, reportOf, announce };
+  const announce = (ready: ReadyReport, { hasProcessControl }: Pick<Summary, "hasProcessControl">) => {
+    // The file comes first: a program that waits for the announcement reads it next.
+    writeReadyFile(ready);
+    const startedInMs = performance.now() - run.startedAtMs;
+    const state = { consoleState: console.state, hasProcessControl };
+    const isNewPassword = security?.managed?.isNewPassword ?? false;
+    progress.ready({ ready, ticket, dataDir, ephemeral, startedInMs, ...state, ...(files && { isNewPassword }) });
+  };
+  const setAdminPassword = (current: string | null) => void (password = current);
+  const reporting = { reportOf, writeReadyFile, announce, setAdminPassword };
+  return { layout, console, token, ticket, gateway, access, httpAccess, services, ...reporting };
+}
+
+/** A secured cluster's HTTP ports also accept the names that it gives to clients. */
+function httpAccessOf({ options, listeners, security }: Run) {
+  const { httpAccess } = options;
+  if (security === null) return { httpAccess, brokerHosts: httpAccess.allowedHosts };
+  const advertised = listeners?.clients.map(({ advertisedHost }) => advertisedHost) ?? [];
+  const allowedHosts = [...new Set([...httpAccess.allowedHosts, ...advertised])];
+  const acceptsAll = acceptedHosts(options).includes("*");
+  return { httpAccess: acceptsAll ? httpAccess : { ...httpAccess, allowedHosts }, brokerHosts: allowedHosts };
 }

@@ -5,10 +5,10 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { commandFor } from "../command-name.ts";
-import { attempt, makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";
+import { attempt, isSecuredDirectory, makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";
 import type { Outcome } from "../outcome.ts";
 import { createProgress, type Progress } from "./progress.ts";
-import { parseUpEvent, type ReadyEvent } from "./up-events.ts";
+import { parseUpEvent, type ReadyEvent, withPassword } from "./up-events.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
 import { removeFile } from "../data-directory/whole-file.ts";
 
@@ -21,7 +21,7 @@ const LOOK_EVERY_MS = 25;
 export async function upDetached(raw: RawUpOptions, args: readonly string[]): Promise<void> {
   const json = raw.json ?? false;
   const progress = createProgress(process.stdout, process.stderr, json);
-  const options = parseUpOptions(raw);
+  const options = parseUpOptions(raw, isSecuredDirectory);
   const output = options.ok ? openOutput(options.value) : options;
   if (!output.ok) {
     progress.refuse(output.sentence);
@@ -137,7 +137,7 @@ function tell(progress: Progress, line: string): void {
     case "refused":
       return progress.refuse(event.sentence);
     case "ready":
-      return progress.ready(summaryOf(event));
+      return progress.ready(summaryOf(withPassword(event)));
   }
 }
 

@@ -20,10 +20,12 @@ const NO_PROCESS_CONTROL =
 export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const { options, directory, progress, stop, onStop } = plan;
   const { cluster } = directory;
-  const { httpAccess } = options;
   progress.line(`Vitrine: starting one broker in this process for a new cluster in ${directory.path}`);
-  const { layout, console, token, ticket, gateway, services, reportOf, announce } = await prepareRun(plan, []);
+  const prepared = await prepareRun(plan, { hasGatewayProcess: false });
+  const { layout, console, token, ticket, gateway, access, httpAccess, services, reportOf, announce } = prepared;
   const spec = layout.nodes[0]!;
+  const report = () => reportOf([{ spec, pid: process.pid }]);
+  let isAnnounced = false;
   let node: RunningNode | null = null;
   onStop(async () => {
     console.stop();
@@ -34,7 +36,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
 
   const { parseNodeConfig, startNode } = await import("@vitrine/app-broker");
   const properties = { ...spec.properties, "vitrine.http.path.prefix": httpAccess.pathPrefix };
-  const parsed = parseNodeConfig(JSON.stringify(properties), childEnv(), "the broker configuration");
+  const parsed = parseNodeConfig(JSON.stringify(properties), childEnv(cluster.isSecured), "the broker configuration");
   if (!parsed.ok) return refuse(parsed.sentence);
   const served = Promise.withResolvers<void>();
   const started = await startNode({
@@ -43,12 +45,18 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
     embeddedGateway: {
       token,
       ticket,
-      allowedHosts: acceptedHosts(options),
+      allowedHosts: acceptedHosts({ host: options.host, httpAccess }),
       services: () => services.addresses,
       consoleDir: INSTALLATION.consoleDir,
       docsDir: INSTALLATION.docsDir,
       processControl: noProcessControl(spec),
-      aroundReset: resetHook(plan.declared, gateway, () => services.stopConnect()),
+      aroundReset: resetHook(plan.declared, gateway, () => services.stopConnect(), access),
+    },
+    onAdminPassword(password) {
+      prepared.setAdminPassword(password);
+      if (!isAnnounced || stop.begun) return;
+      directory.noteProcesses([], report());
+      prepared.writeReadyFile(report());
     },
     onReady: () => served.resolve(),
     onFatal(reason) {
@@ -60,12 +68,12 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   ({ node } = started);
   await served.promise;
   if (stop.begun) return null;
-  const initError = await createDeclared(plan.declared, { url: gateway, dataDir: null, progress });
+  const initError = await createDeclared(plan.declared, { url: gateway, access, dataDir: null, progress });
   if (stop.begun) return null;
   if (initError !== null) return refuse(initError);
-  const ready = reportOf([{ spec, pid: process.pid }]);
-  directory.noteProcesses([], ready);
-  announce(ready, { hasProcessControl: false });
+  isAnnounced = true;
+  directory.noteProcesses([], report());
+  announce(report(), { hasProcessControl: false });
   const failed = await console.run();
   if (failed !== null && !stop.begun) progress.line(failed);
   return null;

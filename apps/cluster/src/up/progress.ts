@@ -45,7 +45,7 @@ function textProgress(out: Output, err: Output): Progress {
     line: say,
     warn: (sentence) => err.write(`vitrine: ${sentence}\n`),
     process: (name, what) => say(`  ${paint.bold(name)} ${what}`),
-    ready: (summary) => say(`\n${summaryText(summary, paint)}`),
+    ready: (summary) => say(`\n${summaryText(summary, paint, out.isTTY)}`),
     attached: (summary) => say(`\n${attachedText(summary, paint)}`),
     gatewayBack: (ready, ticket) => say(`  ${paint.bold("gateway")} restarted: ${consoleUrl(ready.gateway, ticket)}`),
     refuse: (sentence) => err.write(`${paintFor(err).red("vitrine:")} ${sentence}\n`),
@@ -59,9 +59,16 @@ function jsonProgress(out: Output): Progress {
     warn: (sentence) => say("warning", { sentence }),
     process: (name, what) => say("process", { name, what }),
     ready: ({ ready, ticket, ...rest }) =>
-      say("ready", { ...ready, console: consoleUrl(ready.gateway, ticket), ...rest }),
+      say("ready", { ...withoutPassword(ready), console: consoleUrl(ready.gateway, ticket), ...rest }),
     attached: ({ ready, ...rest }) => say("ready", { ...ready, console: ready.gateway, ...rest }),
     gatewayBack: (ready, ticket) => say("gateway", { console: consoleUrl(ready.gateway, ticket) }),
     refuse: (sentence) => say("refused", { sentence }),
   };
+}
+
+/** Standard output ends up in logs. Programs read the password from the ready file or the lock file. */
+function withoutPassword(ready: ReadyReport): ReadyReport {
+  if (ready.security === undefined) return ready;
+  const { password: _password, ...security } = ready.security;
+  return { ...ready, security };
 }

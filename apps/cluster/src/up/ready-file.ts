@@ -8,10 +8,22 @@ import { hostPort, type NodeSpec } from "../layout/layout.ts";
 import type { ServiceAddresses } from "../services/open-services.ts";
 import { removeFile, replaceFile } from "../data-directory/whole-file.ts";
 
+export interface ReadySecurity {
+  /** PEM certificates that verify every port. */
+  readonly ca_file: string;
+  readonly username: string;
+  /** Absent once the administrator has changed the password, and in printed output. */
+  readonly password?: string;
+  /** The administrator's settings for Kafka's Java clients and tools. */
+  readonly client_properties: string;
+}
+
 export interface ReadyReport extends ServiceAddresses {
   readonly pid: number;
   readonly gateway: string;
   readonly token: string;
+  /** Present if the cluster was started with `--secure`. */
+  readonly security?: ReadySecurity;
   readonly controllers: readonly { readonly id: number; readonly pid: number }[];
   readonly brokers: readonly {
     readonly id: number;
@@ -56,12 +68,17 @@ export function readyReport(from: {
   readonly token: string;
   readonly services: ServiceAddresses;
   readonly nodes: readonly RunningNode[];
+  readonly security?: ReadySecurity | undefined;
+  /** Turns the address that an HTTP listener is bound to into the URL for users. */
+  readonly urlOf?: (host: string, port: number) => string;
 }): ReadyReport {
-  const { pid, gateway, token, services, nodes } = from;
+  const { pid, gateway, token, services, nodes, security } = from;
+  const { urlOf = (host, port) => `http://${hostPort(host, port)}` } = from;
   return {
     pid,
     gateway,
     token,
+    ...(security && { security }),
     ...services,
     controllers: nodes
       .filter(({ spec }) => spec.kind === "controller")
@@ -72,7 +89,7 @@ export function readyReport(from: {
         id,
         pid: brokerPid ?? 0,
         ...kafkaAddresses(listeners!),
-        http: `http://${hostPort(host, ports.http ?? 0)}`,
+        http: urlOf(host, ports.http ?? 0),
         controller: hostPort(host, ports.peer),
       })),
   };

@@ -1,5 +1,6 @@
 /** The start-up summary of `vitrine up` and `vitrine attach`. No I/O. */
 import type { AttachedReport, ReadyReport } from "./ready-file.ts";
+import { clientLines, curlCommand, signInLine } from "../secure/secure-summary.ts";
 import type { ServiceAddresses } from "../services/open-services.ts";
 
 export interface Summary {
@@ -13,6 +14,8 @@ export interface Summary {
   readonly consoleState: "ready" | "building" | "missing";
   /** Whether there are processes to kill. */
   readonly hasProcessControl: boolean;
+  /** The administrator's password was generated for this start. Absent on an unsecured cluster. */
+  readonly isNewPassword?: boolean;
   /** Replaces the default hint to press Ctrl-C. */
   readonly howToStop?: string;
 }
@@ -45,8 +48,12 @@ export function consoleUrl(gateway: string, ticket: string): string {
   return `${gateway}/?ticket=${ticket}`;
 }
 
-export function summaryText(summary: Summary, paint: Paint): string {
-  const { gateway, token, brokers } = summary.ready;
+/** A new password is shown only on a terminal, because other output ends up in logs. */
+export function summaryText(summary: Summary, paint: Paint, isTerminal = false): string {
+  const { gateway, token, brokers, security } = summary.ready;
+  const curl = security ? curlCommand(security) : "curl";
+  // The administrator may control processes, so a secured cluster does not print its token.
+  const authorization = security ? "" : ` -H 'Authorization: Bearer ${token}'`;
   const { hasProcessControl, howToStop = "Press Ctrl-C to stop." } = summary;
   const lines = [
     `${paint.green("Ready")} after ${(summary.startedInMs / 1000).toFixed(2)} s. ${whereData(summary)} ${howToStop}`,
@@ -54,14 +61,16 @@ export function summaryText(summary: Summary, paint: Paint): string {
     `  Console    ${paint.bold(consoleUrl(gateway, summary.ticket))}${consoleNote(summary.consoleState)}`,
     ...kafkaLines(brokers),
     ...serviceLines(summary.ready),
-    ...(hasProcessControl ? [`  Token      ${token}  ${paint.dim("(process control with curl)")}`] : []),
+    ...(security ? [`  Sign in    ${signInLine(security, isTerminal && summary.isNewPassword === true)}`] : []),
+    ...(hasProcessControl && !security ? [`  Token      ${token}  ${paint.dim("(process control with curl)")}`] : []),
     "",
     "  Try:",
-    `    curl -d 'hello' ${gateway}/topics/orders/values`,
-    `    curl '${gateway}/topics/orders/records?offset=earliest'`,
+    `    ${curl} -d 'hello' ${gateway}/topics/orders/values`,
+    `    ${curl} '${gateway}/topics/orders/records?offset=earliest'`,
     hasProcessControl
-      ? `    curl -X POST -H 'Authorization: Bearer ${token}' ${gateway}/brokers/${brokers.at(-1)?.id ?? 1}/kill`
-      : `    curl -X POST ${gateway}/v1/reset`,
+      ? `    ${curl} -X POST${authorization} ${gateway}/brokers/${brokers.at(-1)?.id ?? 1}/kill`
+      : `    ${curl} -X POST ${gateway}/v1/reset`,
+    ...(security ? clientLines(security, brokers[0]!.kafka) : []),
     "",
   ];
   return lines.join("\n");

@@ -2,6 +2,7 @@
 import type { ChildProcess } from "node:child_process";
 import { createInterface } from "node:readline";
 import { finished } from "node:stream/promises";
+import { readLock } from "../data-directory/cluster-lock.ts";
 import { type Outcome, refused } from "../outcome.ts";
 import type { ReadyReport } from "./ready-file.ts";
 import type { Summary } from "./summary.ts";
@@ -26,6 +27,12 @@ export function parseUpEvent(line: string): UpEvent | null {
   }
 }
 
+/** Adds the administrator's password, which the event omits, from the cluster's lock file. */
+export function withPassword(event: ReadyEvent): ReadyEvent {
+  const security = event.security && readLock(event.dataDir)?.ready?.security;
+  return security ? { ...event, security } : event;
+}
+
 /**
  * Reads the output of `vitrine up --json` until the cluster is ready or fails. Keeps reading afterwards, because a full
  * pipe would block the cluster.
@@ -38,7 +45,7 @@ export function untilReady(cluster: ChildProcess, warn: (sentence: string) => vo
       const event = parseUpEvent(line);
       if (event?.event === "warning") warn(event.sentence);
       if (event?.event === "refused") resolve(refused(event.sentence));
-      if (event?.event === "ready") resolve({ ok: true, value: event });
+      if (event?.event === "ready") resolve({ ok: true, value: withPassword(event) });
     });
     cluster.once("error", (error) => resolve(refused(`The cluster cannot be started: ${error.message}`)));
     // Not at "close", which Node never tells where this side has closed the channel.

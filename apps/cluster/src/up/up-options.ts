@@ -5,8 +5,9 @@ import type { RawAttachedOptions } from "../attach/attached-specs.ts";
 import { parseConnectConfig, type RawConnectOptions } from "../connect/worker-properties.ts";
 import type { InitOptions } from "../init/load-declared.ts";
 import { type Outcome, refused } from "../outcome.ts";
+import { parseSecureOptions, type RawSecureOptions, type SecureOptions } from "../secure/secure-options.ts";
 
-export interface UpOptions {
+export interface UpOptions extends SecureOptions {
   /** null: as in the data directory, or three for a new cluster. */
   readonly brokers: number | null;
   /** Dedicated controllers. null: as in the data directory, or none for a new cluster. */
@@ -48,7 +49,8 @@ export interface RawHttpAccessOptions {
 }
 
 /** The options as parsed by commander: strings and flags. */
-export interface RawUpOptions extends InitOptions, RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions {
+export interface RawUpOptions
+  extends InitOptions, RawHttpAccessOptions, RawAttachedOptions, RawConnectOptions, RawSecureOptions {
   readonly attach?: readonly string[];
   readonly brokers?: string;
   readonly controllers?: string;
@@ -61,7 +63,6 @@ export interface RawUpOptions extends InitOptions, RawHttpAccessOptions, RawAtta
   readonly rackPerBroker?: boolean | string;
   readonly restart?: string;
   readonly readyFile?: string;
-  readonly insecure?: boolean;
   readonly json?: boolean;
 }
 
@@ -71,7 +72,8 @@ export const CONTROLLERS_MAX = 9;
 /** The highest port of the block is 1312 above the gateway's (the last controller's). */
 const PORT_MAX = 65_535 - 1_312;
 
-export function parseUpOptions(raw: RawUpOptions): Outcome<UpOptions> {
+/** `isSecured` reports whether a data directory is marked as secured. */
+export function parseUpOptions(raw: RawUpOptions, isSecured = (_dataDir: string) => false): Outcome<UpOptions> {
   const brokers = wholeNumber(raw.brokers, 1, BROKERS_MAX);
   if (brokers === undefined)
     return refused(`--brokers must be an integer from 1 to ${BROKERS_MAX}, not ${raw.brokers}.`);
@@ -90,10 +92,13 @@ export function parseUpOptions(raw: RawUpOptions): Outcome<UpOptions> {
     return refused(`--restart must be never or on-crash, not ${restart}.`);
   const host = raw.host ?? "127.0.0.1";
   const insecure = raw.insecure ?? false;
-  if (!isLoopback(host) && !insecure) {
+  const dataDir = raw.dataDir ?? "data";
+  const security = parseSecureOptions(raw, raw.ephemeral !== true && isSecured(dataDir));
+  if (!security.ok) return security;
+  if (!isLoopback(host) && !insecure && !security.value.secure) {
     return refused(
       `--host ${host} would accept connections from other machines without encryption or authentication; ` +
-        "bind to 127.0.0.1, or add --insecure to allow this.",
+        "add --secure, bind to 127.0.0.1, or add --insecure to allow this.",
     );
   }
   const advertisedHost = raw.advertisedHost?.replace(/^\[(.*)\]$/, "$1") ?? null;
@@ -114,7 +119,6 @@ export function parseUpOptions(raw: RawUpOptions): Outcome<UpOptions> {
         `omit --data-dir ${raw.dataDir}, or omit --ephemeral to keep the data.`,
     );
   const rackPrefix = rackPerBroker === false ? null : rackPerBroker === true ? "rack-" : rackPerBroker;
-  const dataDir = raw.dataDir ?? "data";
   const readyFile = raw.readyFile ?? null;
   const restartOnCrash = restart === "on-crash";
   return {
@@ -131,6 +135,7 @@ export function parseUpOptions(raw: RawUpOptions): Outcome<UpOptions> {
       restartOnCrash,
       readyFile,
       insecure,
+      ...security.value,
       httpAccess: httpAccess.value,
       connectConfig: connectConfig.value,
       json,
@@ -163,7 +168,7 @@ export function parseHttpAccessOptions(raw: RawHttpAccessOptions): Outcome<HttpA
   return { ok: true, value: { allowedHosts, allowedOrigins, pathPrefix } };
 }
 
-function isAdvertisable(host: string): boolean {
+export function isAdvertisable(host: string): boolean {
   return (/^\w[\w.-]{0,252}$/.test(host) || isIPv6(host)) && host !== "0.0.0.0" && host !== "::";
 }
 

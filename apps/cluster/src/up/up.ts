@@ -1,26 +1,24 @@
 /** `vitrine up`: starts a cluster and shuts it down gracefully. */
-import { hostname } from "node:os";
 import { join } from "node:path";
 import type { AttachedSpec } from "../attach/attached-specs.ts";
-import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { childEnv } from "../supervisor/child-env.ts";
 import type { ClusterIdentity } from "../data-directory/cluster-file.ts";
 import { isForeign } from "../data-directory/cluster-lock.ts";
 import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
-import { type DataDirectory, openDataDirectory } from "../data-directory/data-directory.ts";
+import { type DataDirectory, isSecuredDirectory, openDataDirectory } from "../data-directory/data-directory.ts";
 import { tellLittleRoom } from "../data-directory/disk-room.ts";
 import { endWith } from "./end-with.ts";
 import { openEphemeralDirectory } from "../data-directory/ephemeral-directory.ts";
 import { createDeclared, declaredStateOf } from "../init/init-hooks.ts";
 import { INSTALLATION } from "../installation.ts";
-import { reachable } from "../layout/layout.ts";
-import type { ListenerPlan } from "../layout/listener-plan.ts";
 import type { ManagedProcess } from "../supervisor/managed-process.ts";
 import { choosePorts, type ClusterPorts, isPortTaken } from "../layout/ports.ts";
 import { isAlive } from "../supervisor/process-identity.ts";
+import { type NetworkPlan, planNetwork } from "./network-plan.ts";
 import type { Outcome } from "../outcome.ts";
 import { createProgress, type Progress } from "./progress.ts";
 import { removeReadyFile } from "./ready-file.ts";
+import { topicCheck } from "../secure/node-access.ts";
 import { Supervisor } from "../supervisor/supervisor.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
 
@@ -28,12 +26,11 @@ import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.
 const LEFTOVERS_WITHIN_MS = 5_000;
 /** With `--port 0`, another program can take a port between our check and the start of its listener. */
 const START_ATTEMPTS = 5;
-const LOOKUP_WITHIN_MS = 6_000;
 
 export async function up(raw: RawUpOptions, identity: ClusterIdentity = {}): Promise<void> {
   const startedAtMs = performance.now();
   const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
-  const options = parseUpOptions(raw);
+  const options = parseUpOptions(raw, isSecuredDirectory);
   if (!options.ok) return refuse(progress, options.sentence);
   const attached = await attachedBeside(raw);
   if (!attached.ok) return refuse(progress, attached.sentence);
@@ -55,23 +52,27 @@ export async function up(raw: RawUpOptions, identity: ClusterIdentity = {}): Pro
     directory.value.release();
     refuse(progress, sentence);
   };
-  const listeners = await listenersFor(options.value, cluster.brokers.length);
-  if (!listeners.ok) return refuseAndRelease(listeners.sentence);
-  const choose = () => portsFor(options.value, directory.value, inOneProcess, listeners.value);
+  const network = await planNetwork(options.value, directory.value, progress);
+  if (!network.ok) return refuseAndRelease(network.sentence);
+  const { listeners } = network.value;
+  const choose = () => portsFor(options.value, directory.value, inOneProcess, network.value);
   const ports = await choose();
   if (!ports.ok) return refuseAndRelease(ports.sentence);
+  const security = await network.value.openSecurity();
+  if (!security.ok) return refuseAndRelease(security.sentence);
   const kept = directory.value.keep();
   if (!kept.ok) return refuseAndRelease(kept.sentence);
   removeReadyFile(options.value.readyFile);
   const littleRoom = tellLittleRoom(directory.value, ephemeral);
   if (littleRoom !== null) progress.line(littleRoom);
   await warnOfUnknownSettings(progress);
-  for (const note of listeners.value?.notes ?? []) progress.warn(note);
+  for (const note of listeners?.notes ?? []) progress.warn(note);
+  reportSecurityChange(directory.value, raw, progress);
   const start = inOneProcess ? (await import("./one-process.ts")).runInOneProcess : run;
   const plan = { options: options.value, attached: attached.value, directory: directory.value, progress, startedAtMs };
   await startWithRetries(
     start,
-    { ...plan, declared: declared.value, ports: ports.value, listeners: listeners.value },
+    { ...plan, declared: declared.value, ports: ports.value, listeners, security: security.value },
     choose,
   );
 }
@@ -131,42 +132,31 @@ async function warnOfUnknownSettings(progress: Progress): Promise<void> {
     progress.warn(`${name} is ignored: it is not a known broker setting.`);
 }
 
+function reportSecurityChange({ cluster, isNew, wasSecured }: DataDirectory, raw: RawUpOptions, progress: Progress) {
+  if (wasSecured && !cluster.isSecured)
+    progress.warn("Security is now off: clients need no password, and ACLs are not enforced. --secure turns it on.");
+  else if (wasSecured && raw.secure === undefined)
+    progress.line("This data directory is secured, so TLS, authentication and ACLs stay on.");
+  else if (cluster.isSecured && !wasSecured && !isNew)
+    progress.warn(
+      "Securing an existing cluster: clients now need TLS, a password and ACLs. The user admin gets a new password; " +
+        "check `vitrine users` and `vitrine acls` for entries that were created earlier.",
+    );
+}
+
 function refuse(progress: Progress, sentence: string): void {
   progress.refuse(sentence);
   process.exitCode = 1;
-}
-
-/** null for the default: one client listener per broker, advertised as it is bound. */
-async function listenersFor(
-  { host, advertisedHost }: UpOptions,
-  brokerCount: number,
-): Promise<Outcome<ListenerPlan | null>> {
-  const hasSettings = Object.keys(process.env).some(isListenerVariable);
-  if (!hasSettings && advertisedHost === null && reachable(host) === host) return { ok: true, value: null };
-  const { planResolvableListeners } = await import("../layout/listener-plan.ts");
-  const properties = hasSettings
-    ? (await import("@vitrine/app-broker/config")).environmentSettings(process.env)
-    : new Map<string, string>();
-  return planResolvableListeners({ properties, host, advertisedHost, hostname: hostname(), brokerCount }, resolves);
-}
-
-/** A name that the resolver has no timely answer for is not ruled out. */
-async function resolves(name: string): Promise<boolean> {
-  const { lookup } = await import("node:dns/promises");
-  const answer = lookup(name).then(
-    () => true,
-    () => false,
-  );
-  return Promise.race([answer, new Promise<boolean>((done) => setTimeout(done, LOOKUP_WITHIN_MS, true).unref())]);
 }
 
 function portsFor(
   { port, host }: UpOptions,
   { cluster: { brokers, controllers } }: DataDirectory,
   sharesHttp: boolean,
-  listeners: ListenerPlan | null,
+  { listeners, isSecured }: NetworkPlan,
 ): Promise<Outcome<ClusterPorts>> {
-  return choosePorts({ port, host, brokers: brokers.length, controllers: controllers.length, sharesHttp, listeners });
+  const counts = { brokers: brokers.length, controllers: controllers.length };
+  return choosePorts({ port, host, ...counts, sharesHttp, listeners, isSecured });
 }
 
 async function leftoversGone(pids: readonly number[]): Promise<void> {
@@ -178,11 +168,8 @@ async function run(plan: Run): Promise<StartFailure | null> {
   const { options, attached, directory, progress, startedAtMs, stop, onStop } = plan;
   const { cluster } = directory;
   progress.line(headline(cluster.brokers.length, cluster.controllers.length, directory));
-  const { allowedHosts } = options.httpAccess;
-  const { layout, console, token, ticket, gateway, services, reportOf, announce } = await prepareRun(
-    plan,
-    allowedHosts,
-  );
+  const prepared = await prepareRun(plan, { hasGatewayProcess: true });
+  const { layout, console, token, ticket, gateway, access, httpAccess, services, reportOf, announce } = prepared;
   const report = () => reportOf(supervisor.processes);
   let pids: readonly number[] = [];
   let serves = false;
@@ -190,20 +177,26 @@ async function run(plan: Run): Promise<StartFailure | null> {
   const states = new Map<ManagedProcess, string>();
   const supervisor = new Supervisor({
     layout,
-    place: { entry: INSTALLATION.brokerEntry, env: childEnv() },
+    place: { entry: INSTALLATION.brokerEntry, env: childEnv(cluster.isSecured) },
     gateway: {
       entry: INSTALLATION.gatewayEntry,
       outputFile: join(directory.path, "logs", "gateway.out"),
       ticket,
       stopConnect: () => services.stopConnect(),
+      onAdminPassword(password) {
+        prepared.setAdminPassword(password);
+        if (!serves || stop.begun) return;
+        directory.noteProcesses(pids, report());
+        prepared.writeReadyFile(report());
+      },
       start: {
         spec: layout.gateway,
-        secret: cluster.secret,
+        ...access,
         token,
         insecure: options.insecure,
         ephemeral: options.ephemeral,
         ...(options.ephemeral && plan.declared !== null && { declared: plan.declared }),
-        httpAccess: options.httpAccess,
+        httpAccess,
         attached,
         services: services.addresses,
         consoleDir: INSTALLATION.consoleDir,
@@ -245,13 +238,13 @@ async function run(plan: Run): Promise<StartFailure | null> {
     return { sentence, hasServed, needsLogs: !isExplained };
   }
   const dataDir = options.ephemeral ? null : directory.path;
-  const initError = await createDeclared(plan.declared, { url: gateway, dataDir, progress });
+  const initError = await createDeclared(plan.declared, { url: gateway, access, dataDir, progress });
   if (stop.begun) return null;
   if (initError !== null) return { sentence: initError, hasServed, needsLogs: false };
   serves = true;
   directory.noteProcesses(pids, report());
   announce(report(), { hasProcessControl: true });
-  void services.goOn(async (topic) => (await fetch(`${gateway}/v1/topics/${topic}`).catch(() => null))?.ok === true);
+  void services.goOn(topicCheck(gateway, access));
   const failed = await console.run();
   if (stop.begun) return null;
   if (failed !== null) progress.line(failed);

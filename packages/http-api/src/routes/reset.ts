@@ -12,11 +12,12 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
     tags: ["cluster"],
     operationId: "resetCluster",
     permission: ADMINISTRATOR_ONLY,
-    summary: "Delete all topics, records, groups, settings, quotas and user accounts",
+    summary: "Delete all topics, records, groups, settings, quotas, user accounts and ACLs",
     description:
       "Only for ephemeral clusters (`vitrine up --ephemeral`), on the gateway. State declared with " +
       "`--topic` or `--init` is restored. Topics created during the reset " +
-      "may survive it. A recreated topic has a new id. Producers keep working, including transactional ones.",
+      "may survive it. A recreated topic has a new id. Producers keep working, including transactional ones. " +
+      "On a secured cluster, the caller and the super users keep their passwords and ACLs.",
     response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
     async handler(request, reply) {
       if (ephemeral !== true)
@@ -28,7 +29,10 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
             "only a cluster started with --ephemeral can be reset, and only on its gateway; delete topics " +
             "individually with DELETE /topics/NAME",
         });
-      const reset = () => withSideEffects("possible", resetCluster(request.admin));
+      const local = options.security?.local;
+      const keepsUser = (name: string) =>
+        name === request.principal.name || local!.authorizer.isSuperUser({ type: "User", name });
+      const reset = () => withSideEffects("possible", resetCluster(request.admin, local?.isEnabled ? keepsUser : null));
       const detail = await (aroundReset?.(reset) ?? reset().then(() => null));
       if (detail !== null)
         rejectRequest({

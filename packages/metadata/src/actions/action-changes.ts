@@ -3,6 +3,7 @@ import { type ActionChange, aclOfCodes, aclText, type NodeId, type Uuid } from "
 import { apiTokenChangeOf } from "../api-tokens.ts";
 import { brokerConfigDef } from "../configs/broker-configs.ts";
 import { quotaEntity } from "../configs/client-quotas.ts";
+import { FIRST_ADMIN_RESOURCE } from "../first-admin.ts";
 import { type MetadataImage, type ResourceType, configOf, quotaKey, scramKey } from "../image/image.ts";
 import { type MetadataRecord, type RecordOf, NO_LEADER_CHANGE, resourceTypeOf } from "../image/records.ts";
 
@@ -38,6 +39,7 @@ function changesOfRecord(before: MetadataImage, record: MetadataRecord): readonl
       return removedTopic(before, record.topicId);
     case "ConfigRecord": {
       const type = resourceTypeOf(record.resourceType);
+      if (type === "broker" && record.resourceName === FIRST_ADMIN_RESOURCE) return [];
       return type === null ? [] : [setting(before, type, record)];
     }
     case "PartitionChangeRecord":

@@ -3,11 +3,14 @@
  * stored (RFC 5802).
  */
 import type { ErrorName } from "@vitrine/core";
-import type {
-  AlterUserScramCredentialsRequestScramCredentialUpsertion,
-  AlterUserScramCredentialsResponseAlterUserScramCredentialsResult,
+import {
+  type AlterUserScramCredentialsRequestScramCredentialUpsertion,
+  type AlterUserScramCredentialsResponseAlterUserScramCredentialsResult,
+  FIRST_ADMIN_TAG,
+  tagJson,
 } from "@vitrine/protocol/types";
 import type { Command, ReplyOf, ScramKeys } from "../controller-types.ts";
+import { adminFileRecords, isAdminFileApplied } from "../first-admin.ts";
 import { hasScramCredential, type MetadataImage, scramKey } from "../image/image.ts";
 import { type MetadataRecord, removeUserScramCredentialRecord, userScramCredentialRecord } from "../image/records.ts";
 import { removeApiTokens } from "./api-tokens.ts";
@@ -34,6 +37,11 @@ export function alterUserScramCredentials(
   draft: Draft,
   { request, scramKeys }: Command<"alterUserScramCredentials">,
 ): ReplyOf<"alterUserScramCredentials"> {
+  const fingerprint = tagJson(request, FIRST_ADMIN_TAG);
+  if (typeof fingerprint === "string") {
+    if (scramKeys) applyAdminFile(draft, fingerprint, request.upsertions, scramKeys);
+    return { throttleTimeMs: 0, results: [] };
+  }
   const changes = new Map<string, Change>();
   const take = (name: string, change: Change) => changes.set(name, changes.has(name) ? TWICE : change);
   for (const { name, mechanism } of request.deletions)
@@ -54,6 +62,22 @@ export function alterUserScramCredentials(
   // Otherwise a new user with the same name would inherit the tokens.
   if (request.deletions.length > 0) removeApiTokens(draft, ({ owner }) => !hasScramCredential(draft.image, owner));
   return { throttleTimeMs: 0, results };
+}
+
+/** Writes all mechanisms and the file's mark in one batch. The sender learns the result from the metadata. */
+function applyAdminFile(
+  draft: Draft,
+  fingerprint: string,
+  upsertions: readonly AlterUserScramCredentialsRequestScramCredentialUpsertion[],
+  scramKeys: ScramKeys,
+): void {
+  const isValid =
+    /^[\da-f]{32}$/.test(fingerprint) &&
+    upsertions.length === MECHANISMS.length &&
+    upsertions.every((one) => (refuseName(one.name, one.mechanism) ?? refuseUpsertion(one, scramKeys)) === null);
+  if (!isValid || isAdminFileApplied(draft.image, fingerprint)) return;
+  const credentials = upsertions.map((upsertion) => credentialRecord(upsertion, scramKeys));
+  draft.add([...credentials, ...adminFileRecords(draft.image, fingerprint)]);
 }
 
 const TWICE: Change = {

@@ -3,6 +3,7 @@
  * compares everything.
  */
 import { ownValue, type NodeId, type PartitionIndex, type Uuid } from "@vitrine/core";
+import { FIRST_ADMIN_RESOURCE } from "../first-admin.ts";
 import type { BrokerDelta, ConfigDelta, MetadataDelta, PartitionDelta } from "./delta.ts";
 import type { Touched } from "./image-draft.ts";
 import type { MetadataImage, ResourceKey, TopicImage } from "./image.ts";
@@ -63,6 +64,7 @@ export function deltaOf(before: MetadataImage, after: MetadataImage, touched: To
 }
 
 function configDeltas(before: MetadataImage, after: MetadataImage, key: ResourceKey): ConfigDelta[] {
+  if (key === `broker:${FIRST_ADMIN_RESOURCE}`) return [];
   if (before.configs.get(key) === after.configs.get(key)) return [];
   const old = before.configs.get(key) ?? new Map<string, string>();
   const now = after.configs.get(key) ?? new Map<string, string>();

@@ -6,16 +6,30 @@ const MIN_ISR = "min.insync.replicas";
 /** Without this topic, the next transaction of every running producer would fail permanently. */
 const TRANSACTION_STATE = "__transaction_state";
 
-/** Deletes all topics, groups, configs, quotas and credentials. Topics that are created meanwhile remain. */
-export async function resetCluster(admin: Admin): Promise<void> {
+/**
+ * Deletes all topics, groups, configs, quotas, credentials and ACLs. Topics that are created meanwhile remain.
+ * `keepsUser` selects the users who keep their credentials and ACLs; it is null on a cluster without an authorizer.
+ */
+export async function resetCluster(admin: Admin, keepsUser: ((name: string) => boolean) | null = null): Promise<void> {
   // Groups are deleted with __consumer_offsets.
   const topics = [...admin.engine.topics()].filter(({ name }) => name !== TRANSACTION_STATE);
   await Promise.all([
     admin.deleteTopicsById(topics.map(({ topicId }) => topicId)),
     resetConfigs(admin),
     admin.listClientQuotas().then((quotas) => admin.deleteClientQuotas(quotas)),
-    admin.listScramCredentials().then((credentials) => admin.deleteScramCredentials(credentials)),
+    deleteCredentials(admin, keepsUser),
   ]);
+  if (keepsUser === null) return;
+  // Kafka's filter for any resource type leaves subjects out.
+  const acls = [...(await admin.describeAcls()), ...(await admin.describeAcls({ resourceType: "SUBJECT" }))];
+  await admin.deleteAcls(acls.filter(({ principal }) => !keepsUser(principal.replace(/^User:/, ""))));
+}
+
+async function deleteCredentials(admin: Admin, keepsUser: ((name: string) => boolean) | null): Promise<void> {
+  const credentials = (await admin.listScramCredentials()).filter(({ name }) => !keepsUser?.(name));
+  // A request can change one mechanism per user.
+  for (const ofMechanism of Map.groupBy(credentials, ({ mechanism }) => mechanism).values())
+    await admin.deleteScramCredentials(ofMechanism);
 }
 
 async function resetConfigs(admin: Admin): Promise<void> {

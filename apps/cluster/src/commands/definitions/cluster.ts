@@ -1,6 +1,7 @@
-/** Defines `up`, `status`, `down` and `exec`. Implementations are imported when a command runs. */
+/** Defines the commands that run a local cluster. Implementations are imported when a command runs. */
 import type { Command } from "commander";
 import {
+  ADMIN_PASSWORD_FILE,
   ALLOW_ORIGIN,
   ALLOWED_HOST,
   collect,
@@ -15,7 +16,8 @@ import {
 
 const PORT = "HTTP port; the Kafka and other ports shift by the same amount; 0 picks free ports";
 const TOPIC = "create this topic if it is missing, as NAME[:PARTITIONS[:REPLICATION]]; repeatable";
-const INIT = "YAML or JSON file of topics, schemas, seed records and connectors to create (default: $VITRINE_INIT)";
+const INIT =
+  "YAML or JSON file of topics, schemas, records, connectors, users and ACLs to create (default: $VITRINE_INIT)";
 
 export function defineClusterCommands(program: Command): void {
   program
@@ -50,6 +52,14 @@ export function defineClusterCommands(program: Command): void {
     .option("--allowed-host <name>", ALLOWED_HOST, collect)
     .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)
     .option("--path-prefix <path>", PATH_PREFIX)
+    .optionsGroup("Security options:")
+    .option("--secure", "turn on TLS, authentication and ACLs on every port; the data directory stays secured")
+    .option("--no-secure", "turn security off in a secured data directory")
+    .option("--admin-password-file <file>", ADMIN_PASSWORD_FILE)
+    .option("--tls-cert <file>", "your own PEM certificate chain for client and HTTP ports; remembered and reloaded")
+    .option("--tls-key <file>", "the private key of --tls-cert")
+    .option("--tls-ca <file>", "the CA of --tls-cert, unless it is a public one")
+    .option("--no-tls-cert", "return to the certificates of the cluster's own CA")
     .optionsGroup("Attached clusters:")
     .option(
       "--attach <name=servers>",
@@ -89,6 +99,14 @@ export function defineClusterCommands(program: Command): void {
     .action(async (options) => (await import("../status.ts")).down(options));
 
   program
+    .command("reset-password")
+    .summary("set a new administrator password in a secured data directory")
+    .description("Set a new password for the user admin and rewrite the client files. The cluster may be running.")
+    .option("--data-dir <dir>", "the cluster's data directory, or a host's directory from `vitrine bundle`", "data")
+    .option("--password-file <file>", ADMIN_PASSWORD_FILE)
+    .action(async (options) => (await import("../../secure/reset-password.ts")).resetPassword(options));
+
+  program
     .command("exec")
     .summary("run a command against a temporary cluster")
     .description("Start a temporary cluster, run a command, then delete the cluster. Exits with the command's code.")
@@ -100,6 +118,11 @@ export function defineClusterCommands(program: Command): void {
     )
     .option("--brokers <n>", "number of brokers; 1 starts fastest, 3 allow replication", "1")
     .option("--port <p>", PORT, "0")
+    .option(
+      "--secure",
+      "turn on TLS, authentication and ACLs; the command also receives VITRINE_USERNAME, VITRINE_PASSWORD, " +
+        "VITRINE_CA_FILE, VITRINE_CLIENT_PROPERTIES and NODE_EXTRA_CA_CERTS",
+    )
     .option("--topic <topic>", TOPIC, collect)
     .option("--init <file>", INIT)
     .action(async (command, options) => (await import("../exec.ts")).exec(command, options));

@@ -1,6 +1,15 @@
 /** Defines the commands that run one component alone. Implementations are imported when a command runs. */
 import type { Command } from "commander";
-import { ALLOW_ORIGIN, ALLOWED_HOST, collect, CONNECT_CONFIG, HOST, INSECURE, PATH_PREFIX } from "./shared-options.ts";
+import {
+  ADMIN_PASSWORD_FILE,
+  ALLOW_ORIGIN,
+  ALLOWED_HOST,
+  collect,
+  CONNECT_CONFIG,
+  HOST,
+  INSECURE,
+  PATH_PREFIX,
+} from "./shared-options.ts";
 
 export function defineComponentCommands(program: Command): void {
   program
@@ -17,6 +26,24 @@ export function defineComponentCommands(program: Command): void {
     .action(async (servers, options) => (await import("../../connect/run-worker.ts")).runWorker(servers, options));
 
   program
+    .command("bundle")
+    .summary("write the configuration and certificates of a secured cluster on several hosts")
+    .description(
+      "Write one directory per host for `vitrine broker` and `vitrine gateway`, and one for the operator. Run it " +
+        "again with the same --out to renew the certificates.",
+    )
+    .option(
+      "--host <name>",
+      "name or IP address at which clients and the other hosts reach a host; repeatable",
+      collect,
+    )
+    .requiredOption("--out <dir>", "a new directory, or an earlier bundle")
+    .option("--port <p>", "the gateway's port on every host; the other ports shift with it (default: 8080)")
+    .option("--allowed-host <name>", "additional name for all certificates, such as a proxy's; repeatable", collect)
+    .option("--admin-password-file <file>", ADMIN_PASSWORD_FILE)
+    .action(async (options) => (await import("../../secure/bundle.ts")).bundle(options));
+
+  program
     .command("broker")
     .summary("run one broker or controller")
     .description("Run one node as a broker, a controller or both, according to its configuration file.")
@@ -27,11 +54,13 @@ export function defineComponentCommands(program: Command): void {
     .command("gateway")
     .summary("run the HTTP gateway for a remote Vitrine cluster")
     .description("Serve the console, HTTP API and WebSocket API for a Vitrine cluster that runs elsewhere.")
-    .requiredOption("--controllers <voters>", "controller quorum voters, as id@host:port,id@host:port")
-    .requiredOption("--cluster-id <id>", "cluster ID, from cluster.json")
-    .requiredOption("--secret-file <file>", "cluster.json, or a file that contains the cluster's secret")
-    .option("--port <p>", "port to listen on", "8080")
-    .option("--host <h>", HOST, "127.0.0.1")
+    .option("--config <file>", "a host's gateway.json from `vitrine bundle`; also starts Schema Registry and Connect")
+    .option("--connect-config <file>", CONNECT_CONFIG)
+    .option("--controllers <voters>", "controller quorum voters, as id@host:port,id@host:port")
+    .option("--cluster-id <id>", "cluster ID, from cluster.json")
+    .option("--secret-file <file>", "cluster.json, or a file that contains the cluster's secret")
+    .option("--port <p>", "port to listen on (default: as in --config, or 8080)")
+    .option("--host <h>", `${HOST} (default: as in --config, or 127.0.0.1)`)
     .option("--insecure", INSECURE)
     .option("--allowed-host <name>", ALLOWED_HOST, collect)
     .option("--allow-origin <origin>", ALLOW_ORIGIN, collect)

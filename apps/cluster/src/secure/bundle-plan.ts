@@ -1,0 +1,67 @@
+/** The configuration files of `vitrine bundle`: one broker and one gateway per host, on the same ports. No I/O. */
+import { CONFIG_DIR } from "@vitrine/app-broker/config";
+import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER } from "@vitrine/core";
+import { hostPort, upProfile } from "../layout/layout.ts";
+import { portBlock } from "../layout/ports.ts";
+import { isLoopback } from "../up/up-options.ts";
+import { fileSettings, type Settings } from "./secure-settings.ts";
+import { GATEWAY_NAME, securityFiles } from "./security-files.ts";
+
+export const SECRET_FILE = "cluster-secret";
+
+/** `bundle.json` in the operator's directory. Node IDs count the hosts from 1. */
+export interface Bundle {
+  readonly clusterId: string;
+  readonly secret: string;
+  readonly hosts: readonly string[];
+  readonly voters: readonly number[];
+  /** The gateway's port; the others follow from it as in `vitrine up`. */
+  readonly port: number;
+  /** More names for the certificates and the HTTP ports, such as a load balancer's. */
+  readonly allowedHosts: readonly string[];
+}
+
+export const portsOf = ({ port }: Bundle) => portBlock(port, 1, 0, true).brokers[0]!;
+
+export function hostConfigs(bundle: Bundle, id: number, security: Settings): { broker: Settings; gateway: Settings } {
+  const { hosts, clusterId } = bundle;
+  const host = hosts[id - 1]!;
+  const ports = portsOf(bundle);
+  // Behind NAT a host cannot bind the address that others use. Loopback addresses let one machine play several hosts.
+  const bound = isLoopback(host) ? host : host.includes(":") ? "::" : "0.0.0.0";
+  const listeners = (at: string) =>
+    Object.entries({
+      [DEFAULT_CLIENT_LISTENER]: ports.kafka,
+      [INTERNAL_LISTENER]: ports.internal!,
+      [PEER_LISTENER]: ports.peer,
+      [HTTP_LISTENER]: ports.http,
+    })
+      .map(([name, port]) => `${name}://${hostPort(at, port)}`)
+      .join(",");
+  const profile = upProfile(hosts.length);
+  const common = (commonName: string) => ({
+    "cluster.id": clusterId,
+    "controller.quorum.voters": bundle.voters.map((one) => `${one}@${hostPort(hosts[one - 1]!, ports.peer)}`).join(","),
+    "vitrine.cluster.secret.file": `${CONFIG_DIR}/${SECRET_FILE}`,
+    "vitrine.http.allowed.hosts": [host, ...bundle.allowedHosts].join(","),
+    ...security,
+    ...fileSettings(securityFiles(CONFIG_DIR), commonName, []),
+  });
+  return {
+    broker: {
+      "node.id": String(id),
+      "process.roles": bundle.voters.includes(id) ? "broker,controller" : "broker",
+      listeners: listeners(bound),
+      "advertised.listeners": listeners(host),
+      "log.dirs": `${CONFIG_DIR}/data`,
+      ...profile,
+      ...common(`node-${id}`),
+    },
+    gateway: {
+      listeners: `${HTTP_LISTENER}://${hostPort(bound, bundle.port)}`,
+      "bootstrap.servers": hosts.map((one) => hostPort(one, ports.internal!)).join(","),
+      "min.insync.replicas": profile["min.insync.replicas"]!,
+      ...common(GATEWAY_NAME),
+    },
+  };
+}

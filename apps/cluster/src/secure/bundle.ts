@@ -1,0 +1,151 @@
+/** `vitrine bundle`: writes a directory for each host of a secured cluster, and one for its operator. */
+import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { readAdminFile } from "@vitrine/app-broker/admin-file";
+import { errorMessageOf } from "@vitrine/core";
+import { newClusterFile } from "../data-directory/cluster-file.ts";
+import { randomIdentity } from "../data-directory/data-directory.ts";
+import { hostPort } from "../layout/layout.ts";
+import { failCommand, type Outcome } from "../outcome.ts";
+import { BROKERS_MAX, isAdvertisable, parseHttpAccessOptions, parseUpOptions } from "../up/up-options.ts";
+import { chosenPassword, newAdmin, writeAdminFile, writeClientFiles } from "./administrator.ts";
+import { type Bundle, hostConfigs, portsOf, SECRET_FILE } from "./bundle-plan.ts";
+import { issueKeyStore, openAuthority } from "./node-certificates.ts";
+import { planSecureSettings } from "./secure-settings.ts";
+import { GATEWAY_NAME, makePrivateDirectory, readIfExists, securityFiles, writePrivate } from "./security-files.ts";
+
+const OPERATOR = "operator";
+
+export interface RawBundleOptions {
+  readonly host?: readonly string[];
+  readonly out: string;
+  readonly port?: string;
+  readonly allowedHost?: readonly string[];
+  readonly adminPasswordFile?: string;
+}
+
+export async function bundle(raw: RawBundleOptions): Promise<void> {
+  try {
+    process.stdout.write(await writeBundle(raw));
+  } catch (error) {
+    failCommand(errorMessageOf(error));
+  }
+}
+
+/** Returns the instructions for the user. */
+async function writeBundle(raw: RawBundleOptions): Promise<string> {
+  const operator = resolve(raw.out, OPERATOR);
+  const bundleFile = join(operator, "bundle.json");
+  const stored = readIfExists(bundleFile);
+  const known = stored === null ? null : parseBundle(stored, bundleFile);
+  if (known === null && existsSync(raw.out) && readdirSync(raw.out).length > 0)
+    throw new Error(`${raw.out} is not empty and has no ${OPERATOR}/bundle.json; choose a new directory for --out.`);
+  const plan = planBundle(raw, known);
+  const password = chosenPassword(raw.adminPasswordFile ?? null);
+
+  const files = securityFiles(operator);
+  mkdirSync(raw.out, { recursive: true });
+  makePrivateDirectory(files.directory);
+  writePrivate(bundleFile, jsonOf(plan));
+  const authority = await openAuthority(files, plan.clusterId);
+  if (!existsSync(files.admin)) writeAdminFile(files.admin, newAdmin(password));
+  writePrivate(files.trust, authority.certificate);
+  writeClientFiles(files, readAdminFile(files.admin));
+
+  const { settings } = valueOf(planSecureSettings(new Map()));
+  for (const [index, host] of plan.hosts.entries()) {
+    const directory = join(raw.out, directoryOf(host));
+    const own = securityFiles(directory);
+    makePrivateDirectory(own.directory);
+    for (const file of ["authority", "trust", "admin"] as const)
+      writePrivate(own[file], readFileSync(files[file], "utf8"));
+    for (const name of [`node-${index + 1}`, GATEWAY_NAME])
+      writePrivate(own.keyStoreOf(name), await issueKeyStore(authority, name, [host, ...plan.allowedHosts]));
+    writePrivate(join(directory, SECRET_FILE), `${plan.secret}\n`);
+    for (const [name, config] of Object.entries(hostConfigs(plan, index + 1, settings))) {
+      const path = join(directory, `${name}.json`);
+      // The user may have added settings.
+      if (!existsSync(path)) writePrivate(path, jsonOf(config));
+    }
+  }
+  return known === null ? instructions(plan, raw.out) : renewalInstructions(raw.out);
+}
+
+function planBundle(raw: RawBundleOptions, known: Bundle | null): Bundle {
+  const hosts = raw.host?.map((host) => host.replace(/^\[(.*)\]$/, "$1").toLowerCase()) ?? known?.hosts ?? [];
+  const { port } = valueOf(parseUpOptions({ port: raw.port ?? String(known?.port ?? 8080) }));
+  const allowedHosts = raw.allowedHost ? valueOf(parseHttpAccessOptions(raw)).allowedHosts : known?.allowedHosts;
+  const fixed = { hosts, port, allowedHosts: allowedHosts ?? [] };
+  if (known !== null) {
+    if (JSON.stringify({ ...known, ...fixed }) === JSON.stringify(known)) return known;
+    throw new Error(
+      `The bundle in ${raw.out} is for ${known.hosts.join(", ")} on port ${known.port}, and its hosts, names and ` +
+        "ports cannot change; pass only --out to renew its certificates, or choose another --out for a new cluster.",
+    );
+  }
+  if (hosts.length === 0 || hosts.length > BROKERS_MAX)
+    throw new Error(`Name 1 to ${BROKERS_MAX} hosts, for example: --host a.example --host b.example --host c.example`);
+  for (const [index, host] of hosts.entries()) {
+    if (!isAdvertisable(host) || host === OPERATOR)
+      throw new Error(`--host must be a host name or IP address without scheme or port, not ${host}.`);
+    if (hosts.indexOf(host) !== index) throw new Error(`--host ${host} is given twice; each host runs one broker.`);
+  }
+  if (port === 0) throw new Error("--port must not be 0, because the hosts need to know each other's ports.");
+  const { clusterId, secret, voters } = newClusterFile({ brokers: hosts.length, controllers: 0 }, randomIdentity());
+  return { clusterId, secret, voters, ...fixed };
+}
+
+function parseBundle(text: string, path: string): Bundle {
+  try {
+    const parsed = JSON.parse(text) as Bundle;
+    if (parsed.clusterId && parsed.secret && parsed.hosts.length > 0 && parsed.voters.length > 0) return parsed;
+  } catch {
+    // A JSON error would quote the secret.
+  }
+  throw new Error(`${path} is damaged; restore it from a backup.`);
+}
+
+function instructions(plan: Bundle, out: string): string {
+  const files = securityFiles(join(out, OPERATOR));
+  const ports = portsOf(plan);
+  const bootstrap = plan.hosts.map((host) => hostPort(host, ports.kafka)).join(",");
+  const tolerated = Math.floor((plan.voters.length - 1) / 2);
+  return [
+    "Copy each directory to its host:",
+    ...plan.hosts.map(
+      (host, at) =>
+        `  ${join(out, directoryOf(host))}  (node ${at + 1}${plan.voters.includes(at + 1) ? ", voter" : ""})`,
+    ),
+    ...(tolerated === 0 ? ["With fewer than three hosts, the cluster stops when the first host fails."] : []),
+    "",
+    "On every host, in any order:",
+    "  vitrine broker --config DIR/broker.json",
+    "On one or more hosts, for the console, Schema Registry and Kafka Connect:",
+    "  vitrine gateway --config DIR/gateway.json",
+    "",
+    `Clients use ports ${ports.kafka} (Kafka), ${plan.port} (console), ${plan.port + 1} and ${plan.port + 3}.`,
+    `The hosts also use ${ports.peer}, ${ports.internal} and ${ports.http} between each other.`,
+    "",
+    `Keep ${join(out, OPERATOR)} private. It has the CA's key, and the password of admin in ${files.admin}.`,
+    `  curl -K ${files.curlConfig} https://${hostPort(plan.hosts[0]!, plan.port)}/brokers`,
+    `  kcat -F ${files.librdkafkaProperties} -b ${bootstrap} -L`,
+    `  kafka-topics.sh --command-config ${files.clientProperties} --bootstrap-server ${bootstrap} --list`,
+    "",
+  ].join("\n");
+}
+
+function renewalInstructions(out: string): string {
+  return (
+    `Renewed the certificates in ${out}. The CA, the cluster ID and the configuration files are unchanged.\n` +
+    "Copy each host's security directory to it; running processes reload their certificates.\n"
+  );
+}
+
+function valueOf<Value>(outcome: Outcome<Value>): Value {
+  if (!outcome.ok) throw new Error(outcome.sentence);
+  return outcome.value;
+}
+
+/** Windows does not allow the colons of an IPv6 address. */
+const directoryOf = (host: string) => host.replaceAll(":", "-");
+const jsonOf = (value: object) => `${JSON.stringify(value, null, 2)}\n`;

@@ -1,0 +1,118 @@
+/** The broker settings of a secured cluster, and how they combine with the user's own settings. No I/O. */
+import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, objectOf, PEER_LISTENER } from "@vitrine/core";
+import { type Outcome, refused } from "../outcome.ts";
+import { ADMIN_USERNAME, type SecurityFiles } from "./security-files.ts";
+
+type Properties = ReadonlyMap<string, string>;
+export type Settings = Readonly<Record<string, string>>;
+
+const PROTOCOL_MAP = "listener.security.protocol.map";
+const SUPER_USERS = "super.users";
+const AUTHORIZER = "authorizer.class.name";
+const HTTP_AUTHENTICATION = "vitrine.http.authentication.enable";
+const OWN_LISTENERS = [PEER_LISTENER, INTERNAL_LISTENER, HTTP_LISTENER];
+
+/** The user's values are merged into the nodes' files, so nodes must not also read them from the environment. */
+export const MERGED_VARIABLES = /^VITRINE_SET_(?:LISTENER_SECURITY_PROTOCOL_MAP|SUPER_USERS)$/i;
+
+const ENFORCED: Settings = {
+  [AUTHORIZER]: "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  [HTTP_AUTHENTICATION]: "true",
+};
+/** Overriding one of these would replace the certificates with which nodes authenticate each other. */
+const NODE_STORES = /^(?:listener\.name\.(?:peer|vitrine.internal)\.)?ssl\.(?:keystore|truststore|key)\./;
+const SECURITY_SETTING =
+  /^(?:ssl|sasl|listener|authorizer|super|allow\.everyone|connection\.failed|connections\.max\.reauth|vitrine\.(?:admin|http|oidc|login))\./;
+
+/** The settings that the gateway and the services need. */
+export function securitySettingsIn(properties: Properties): Settings {
+  return objectOf([...properties].filter(([name]) => SECURITY_SETTING.test(name)));
+}
+
+/** Whether the settings turn on TLS, authentication or ACLs anywhere. */
+export function securesAnything(properties: Properties): boolean {
+  return (
+    [...listenerNames(properties), ...OWN_LISTENERS].some((name) => !isPlaintext(properties, name)) ||
+    Boolean(properties.get(AUTHORIZER)?.trim()) ||
+    properties.get(HTTP_AUTHENTICATION)?.trim().toLowerCase() === "true"
+  );
+}
+
+export function isPlaintext(properties: Properties, listener: string): boolean {
+  return !["SSL", "SASL_SSL", "SASL_PLAINTEXT"].includes(protocolsOf(properties).get(listener) ?? listener);
+}
+
+export function httpSchemeOf(settings: Settings | undefined): "http" | "https" {
+  return protocolsOf(new Map(Object.entries(settings ?? {}))).get(HTTP_LISTENER) === "SSL" ? "https" : "http";
+}
+
+/** Whether HTTP ports are encrypted and require credentials. */
+export function protectsHttp(settings: Settings | undefined): boolean {
+  return httpSchemeOf(settings) === "https" && settings?.[HTTP_AUTHENTICATION] === "true";
+}
+
+export interface SecurePlan {
+  /** The settings that are the same on every node and name no file. */
+  readonly settings: Settings;
+  readonly clientListeners: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** `given`: the user's settings. A client listener keeps a protocol that authenticates or encrypts; none stays open. */
+export function planSecureSettings(given: Properties): Outcome<SecurePlan> {
+  for (const [name, value] of given) {
+    if (NODE_STORES.test(name))
+      return refused(`${name} cannot be set on a secured cluster; use --tls-cert and --tls-key for your certificate.`);
+    if (name === "vitrine.admin.file")
+      return refused(`${name} cannot be set on a secured cluster; use --admin-password-file.`);
+    if (Object.hasOwn(ENFORCED, name) && value.trim() !== ENFORCED[name])
+      return refused(`${name} must be ${ENFORCED[name]} on a secured cluster, not "${value}"; remove the setting.`);
+  }
+  const protocols = protocolsOf(given);
+  const own = new Set([...OWN_LISTENERS, ...listOf(given.get("controller.listener.names")?.toUpperCase(), ",")]);
+  const clientListeners = listenerNames(given).filter((name) => !own.has(name));
+  const warnings: string[] = [];
+  const entries = clientListeners.map((name) => {
+    const protocol = protocols.get(name) ?? name;
+    if (protocol === "PLAINTEXT") warnings.push(`Listener ${name} uses SASL_SSL, because the cluster is secured.`);
+    if (protocol === "SASL_PLAINTEXT") warnings.push(`Listener ${name} uses SASL_PLAINTEXT, which is not encrypted.`);
+    return `${name}:${protocol === "SSL" || protocol === "SASL_PLAINTEXT" ? protocol : "SASL_SSL"}`;
+  });
+  const settings = {
+    [PROTOCOL_MAP]: [...entries, ...[...own].map((name) => `${name}:SSL`)].join(","),
+    "sasl.enabled.mechanisms": given.get("sasl.enabled.mechanisms") ?? "SCRAM-SHA-256,SCRAM-SHA-512",
+    [SUPER_USERS]: [...new Set([`User:${ADMIN_USERNAME}`, ...listOf(given.get(SUPER_USERS), ";")])].join(";"),
+    ...ENFORCED,
+  };
+  return { ok: true, value: { settings, clientListeners, warnings } };
+}
+
+/** The settings that name files. `ownListeners` show the user's own certificate. */
+export function fileSettings(files: SecurityFiles, commonName: string, ownListeners: readonly string[]): Settings {
+  return {
+    "ssl.keystore.type": "PEM",
+    "ssl.keystore.location": files.keyStoreOf(commonName),
+    "ssl.truststore.type": "PEM",
+    "ssl.truststore.location": files.authority,
+    ...objectOf(
+      ownListeners.map((name) => [`listener.name.${name.toLowerCase()}.ssl.keystore.location`, files.ownKeyStore]),
+    ),
+    "vitrine.admin.file": files.admin,
+  };
+}
+
+/** Includes the default client listener, unless the settings name another. Syntax errors are reported elsewhere. */
+function listenerNames(properties: Properties): string[] {
+  const endpoints = ["listeners", "advertised.listeners"].flatMap((setting) => listOf(properties.get(setting), ","));
+  const names = [...new Set(endpoints.map((endpoint) => endpoint.split(":")[0]!.toUpperCase()))];
+  return names.every((name) => OWN_LISTENERS.includes(name)) ? [DEFAULT_CLIENT_LISTENER, ...names] : names;
+}
+
+function protocolsOf(properties: Properties): Map<string, string> {
+  const pairs = listOf(properties.get(PROTOCOL_MAP)?.toUpperCase(), ",").map((entry) => listOf(entry, ":"));
+  return new Map(pairs.map(([name = "", protocol = ""]) => [name, protocol]));
+}
+
+function listOf(text: string | undefined, separator: string): string[] {
+  return (text ?? "").split(separator).flatMap((item) => item.trim() || []);
+}

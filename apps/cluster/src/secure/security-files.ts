@@ -1,0 +1,56 @@
+/** The files in a secured cluster's `security` directory. */
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { replaceFile } from "../data-directory/whole-file.ts";
+import { errorCodeOf } from "../outcome.ts";
+
+export const SECURITY_DIRECTORY = "security";
+export const ADMIN_USERNAME = "admin";
+export const PASSWORD_VARIABLE = "VITRINE_ADMIN_PASSWORD";
+export const GATEWAY_NAME = "gateway";
+
+export type SecurityFiles = ReturnType<typeof securityFiles>;
+
+export function securityFiles(dataDir: string) {
+  const directory = join(dataDir, SECURITY_DIRECTORY);
+  const at = (name: string) => join(directory, name);
+  return {
+    directory,
+    /** The cluster CA. Nodes trust nothing else from each other. */
+    authority: at("cluster-ca.pem"),
+    authorityKey: at("cluster-ca.key"),
+    /** What clients trust: the cluster CA, and the CA of the user's own certificate. */
+    trust: at("ca.pem"),
+    admin: at("admin.json"),
+    /** The paths of the user's own certificate, and the key store that is assembled from them. */
+    ownPaths: at("own-certificate.json"),
+    ownKeyStore: at("own-certificate.pem"),
+    clientProperties: at("client.properties"),
+    librdkafkaProperties: at("librdkafka.properties"),
+    curlConfig: at("curl.conf"),
+    /** Key and certificate of `node-<id>` or `gateway`. */
+    keyStoreOf: (commonName: string) => at(`${commonName}.pem`),
+  };
+}
+
+export function makePrivateDirectory(path: string): void {
+  mkdirSync(path, { recursive: true, mode: 0o700 });
+  chmodSync(path, 0o700);
+}
+
+/** Writes atomically, because nodes reload these files, and only if the content differs. */
+export function writePrivate(path: string, text: string): void {
+  if (readIfExists(path) === text) return;
+  const draft = `${path}.${process.pid}.new`;
+  writeFileSync(draft, text, { mode: 0o600, flush: true });
+  replaceFile(draft, path);
+}
+
+export function readIfExists(path: string): string | null {
+  try {
+    return readFileSync(path, "utf8");
+  } catch (error) {
+    if (errorCodeOf(error) === "ENOENT") return null;
+    throw error;
+  }
+}

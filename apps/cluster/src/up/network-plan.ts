@@ -1,0 +1,70 @@
+/** Decides the listeners and the security of a start. Each part is loaded only if an option or a setting needs it. */
+import { hostname } from "node:os";
+import type { DataDirectory } from "../data-directory/data-directory.ts";
+import { isListenerVariable } from "../layout/broker-listeners.ts";
+import { reachable } from "../layout/layout.ts";
+import type { ListenerPlan } from "../layout/listener-plan.ts";
+import type { Outcome } from "../outcome.ts";
+import type { ClusterSecurity } from "../secure/cluster-security.ts";
+import { planSecureSettings, securesAnything, securitySettingsIn } from "../secure/secure-settings.ts";
+import type { Progress } from "./progress.ts";
+import type { UpOptions } from "./up-options.ts";
+
+const LOOKUP_WITHIN_MS = 6_000;
+
+export interface NetworkPlan {
+  /** null for the default: one client listener per broker, advertised as it is bound. */
+  readonly listeners: ListenerPlan | null;
+  readonly isSecured: boolean;
+  /** Writes the security files, so call it only once the start is certain. Resolves with null if nothing is secured. */
+  openSecurity(): Promise<Outcome<ClusterSecurity | null>>;
+}
+
+export async function planNetwork(
+  options: UpOptions,
+  directory: DataDirectory,
+  { warn }: Pick<Progress, "warn">,
+): Promise<Outcome<NetworkPlan>> {
+  const hasSettings = Object.keys(process.env).some((name) => name.startsWith("VITRINE_SET_"));
+  const given = hasSettings
+    ? (await import("@vitrine/app-broker/config")).environmentSettings(process.env)
+    : new Map<string, string>();
+  const secure = directory.cluster.isSecured ? planSecureSettings(given) : null;
+  if (secure?.ok === false) return secure;
+  const properties = new Map([...given, ...Object.entries(secure?.value.settings ?? {})]);
+  const listeners = await listenersFor(options, properties, directory.cluster.brokers.length);
+  if (!listeners.ok) return listeners;
+  const isSecured = securesAnything(properties);
+  const openSecurity: NetworkPlan["openSecurity"] = async () => {
+    if (!isSecured) return { ok: true, value: null };
+    if (secure === null) {
+      const [gatewaySettings, urlHost] = [securitySettingsIn(given), reachable(options.host)];
+      return { ok: true, value: { nodeSettings: () => ({}), gatewaySettings, urlHost, managed: null } };
+    }
+    for (const warning of secure.value.warnings) warn(warning);
+    const { openClusterSecurity } = await import("../secure/cluster-security.ts");
+    return openClusterSecurity({ options, directory, listeners: listeners.value, given, plan: secure.value, warn });
+  };
+  return { ok: true, value: { listeners: listeners.value, isSecured, openSecurity } };
+}
+
+async function listenersFor(
+  { host, advertisedHost }: UpOptions,
+  properties: ReadonlyMap<string, string>,
+  brokerCount: number,
+): Promise<Outcome<ListenerPlan | null>> {
+  const hasSettings = Object.keys(process.env).some(isListenerVariable);
+  if (!hasSettings && advertisedHost === null && reachable(host) === host) return { ok: true, value: null };
+  const { planResolvableListeners } = await import("../layout/listener-plan.ts");
+  return planResolvableListeners({ properties, host, advertisedHost, hostname: hostname(), brokerCount }, resolves);
+}
+
+/** A name that the resolver does not look up in time is not ruled out. */
+async function resolves(name: string): Promise<boolean> {
+  const { lookup } = await import("node:dns/promises");
+  const isFound = lookup(name).then(
+    () => true,
+    () => false,
+  );
+  return Promise.race([isFound, new Promise<boolean>((done) => setTimeout(done, LOOKUP_WITHIN_MS, true).unref())]);
+}
