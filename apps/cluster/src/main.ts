@@ -8,6 +8,7 @@ import { defineComponentCommands } from "./commands/definitions/components.ts";
 import { defineContainerCommand } from "./commands/definitions/container.ts";
 import { defineDataCommands } from "./commands/definitions/data.ts";
 import { defineOperationCommands } from "./commands/definitions/operations.ts";
+import { defineSecurityCommands } from "./commands/definitions/security.ts";
 import { INSTALLATION } from "./installation.ts";
 
 // Must run before a command imports its implementation, which is the code worth caching.
@@ -21,6 +22,7 @@ const program = new Command("vitrine")
 defineClusterCommands(program.commandsGroup("Run a local cluster:"));
 defineContainerCommand(program);
 defineDataCommands(program.commandsGroup("Work with topics, records and groups:"));
+defineSecurityCommands(program.commandsGroup("Manage access to a secured cluster:"));
 defineOperationCommands(program.commandsGroup("Operate clusters:"));
 defineComponentCommands(program.commandsGroup("Run a single component:"));
 program.commandsGroup("Help:").helpCommand("help [command]", "print help for a command");

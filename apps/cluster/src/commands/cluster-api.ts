@@ -15,6 +15,8 @@ const RETRY_PAUSE_MS = 250;
 /** Long enough for a leader election or a restart of the gateway. */
 export const RETRY_FOR_MS = 60_000;
 
+const CERTIFICATE_ERROR = /CERT|SELF_SIGNED|UNABLE_TO_VERIFY/;
+
 export class ApiError extends CommandError {
   readonly problem: Problem;
 
@@ -32,6 +34,11 @@ export class ApiError extends CommandError {
 export function problemText({ detail, hint }: Pick<Problem, "detail" | "hint">): string {
   const isAboutHttp = /\b(?:curl|GET|PUT|POST|PATCH|DELETE)\b|\w=|\/(?:values|records)\b/.test(hint ?? "");
   return hint === undefined || isAboutHttp ? detail : `${detail.replace(/\.$/, "")}; ${hint}`;
+}
+
+function untrustedText(url: string, code: string): string {
+  const fix = code.includes("ALTNAME") ? "use a host name that it contains" : "pass the cluster's CA with --ca-file";
+  return `The certificate of ${url} was rejected (${code}); ${fix}.`;
 }
 
 /** Whether the address leads to another server, such as the schema registry, or to a path that is not the API's. */
@@ -58,12 +65,11 @@ export class ClusterApi {
     path: string,
     { timeoutMs = TIMEOUT_MS, ...options }: RequestOptions = {},
   ): Promise<string> {
-    const { url, token } = this.location;
+    const { url } = this.location;
     let cause = "the connection was closed";
     const http = new HttpClient({
       baseUrl: url,
       timeoutMs,
-      ...(token === null ? {} : { token }),
       // HttpClient reports neither response headers nor why a connection failed.
       fetch: async (...request) => {
         try {
@@ -82,7 +88,10 @@ export class ClusterApi {
     } catch (error) {
       if (!(error instanceof ProblemError)) throw error;
       const { problem } = error;
+      if (problem.status === 401 && url.startsWith("https:"))
+        throw new ApiError(problem, `Authentication failed at ${url}; check --user and VITRINE_PASSWORD, or --token.`);
       if (problem.status !== 0 && !isFromElsewhere(problem, path)) throw new ApiError(problem);
+      if (CERTIFICATE_ERROR.test(cause)) throw new CommandError(untrustedText(url, cause), EXIT.unreachable);
       const failure =
         problem.status === 0
           ? `No response from ${url} (${cause})`

@@ -1,5 +1,5 @@
 /** Failures of the data commands, and their exit codes. */
-export const EXIT = { failed: 1, notFound: 2, unreachable: 3 } as const;
+export const EXIT = { failed: 1, notFound: 2, unreachable: 3, denied: 4 } as const;
 
 /** An expected failure: its message is printed without a stack trace. */
 export class CommandError extends Error {

@@ -2,7 +2,9 @@
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import type { LabLine } from "@vitrine/api";
+import { errorMessageOf } from "@vitrine/core";
 import { HttpClient, problemOf } from "@vitrine/live-client";
+import { fetchFor } from "./credentials.ts";
 import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
 import { labLineText, scenarioHeadText, scenarioListText } from "./lab-text.ts";
 import { failCommand } from "../outcome.ts";
@@ -24,17 +26,17 @@ export async function lab(scenario: string | undefined, options: LabCommandOptio
   if (scenario === undefined) return void say(scenarioListText(options.json === true));
   const found = locateCluster(options);
   if (!found.ok) return failCommand(found.sentence);
-  const { url, token } = found.value;
-  if (token === null) return failCommand("lab needs the cluster's start-up token; pass --token or set VITRINE_TOKEN.");
+  const { url, token, login } = found.value;
+  if (token === null && login === undefined)
+    return failCommand("lab needs the cluster's start-up token; pass --token or set VITRINE_TOKEN.");
+  const send = await fetchFor(found.value).catch(errorMessageOf);
+  if (typeof send === "string") return failCommand(send);
   const query = new URLSearchParams({
     ...(options.disturb ? { disturb: "1" } : {}),
     ...(options.keep ? { keep: "1" } : {}),
   });
   const path = `/lab/${encodeURIComponent(scenario)}`;
-  const response = await fetch(`${url}/v1${path}?${query.toString()}`, {
-    method: "POST",
-    headers: { authorization: `Bearer ${token}` },
-  }).catch(() => null);
+  const response = await send(`${url}/v1${path}?${query.toString()}`, { method: "POST" }).catch(() => null);
   if (response === null)
     return failCommand(`No response from the gateway at ${url}. Check that the cluster is running.`);
   if (!response.ok || response.body === null) {
@@ -42,7 +44,7 @@ export async function lab(scenario: string | undefined, options: LabCommandOptio
     const remedy = type.endsWith("lab-would-disturb") ? "pass --disturb to run it anyway" : hint;
     return failCommand(`${detail}${remedy === undefined ? "" : `; ${remedy}`}.`);
   }
-  const http = new HttpClient({ baseUrl: url, token });
+  const http = new HttpClient({ baseUrl: url, fetch: send });
   process.once("SIGINT", () => {
     process.stderr.write("Stopping the scenario and restoring the cluster.\n");
     void http.text("DELETE", "/lab").catch(() => {});

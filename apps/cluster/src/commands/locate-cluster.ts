@@ -1,14 +1,22 @@
-/** Finds the HTTP address and token of the cluster that a command should use. */
+/** Finds the HTTP address and credentials of the cluster that a command should use. */
 import { resolve } from "node:path";
 import { askLock, livingOf, readLock } from "../data-directory/cluster-lock.ts";
 import { commandFor } from "../command-name.ts";
 import { type Outcome, refused } from "../outcome.ts";
+import type { ReadyReport } from "../up/ready-file.ts";
+
+/** API and page tokens, as opposed to the start-up token. */
+const ISSUED_TOKEN = /^vitrine_(?:api|page)_/;
+
+type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The options added by `withClusterOptions`. */
 export interface ClusterOptions {
   readonly url?: string;
   readonly dataDir?: string;
   readonly token?: string;
+  readonly user?: string;
+  readonly caFile?: string;
 }
 
 export interface ClusterLocation {
@@ -16,27 +24,34 @@ export interface ClusterLocation {
   readonly url: string;
   /** null if none was given. Most routes need none. */
   readonly token: string | null;
+  /** Used instead of the token. Without a password, the user is prompted for it. */
+  readonly login?: { readonly username: string; readonly password: string | null };
+  readonly caFile?: string;
 }
 
 /** Precedence: `--url`, `--data-dir`, `VITRINE_URL`, the default data directory. */
 export function locateCluster(options: ClusterOptions, env = process.env): Outcome<ClusterLocation> {
   const dataDir = options.dataDir ?? "data";
   const given = options.url ?? (options.dataDir === undefined ? env.VITRINE_URL || undefined : undefined);
-  if (given === undefined) return locateLocal(dataDir, options.token);
+  if (given === undefined) return locateLocal(dataDir, options, env);
   const parsed = URL.parse(/^[a-z][a-z\d+.-]*:\/\//i.test(given) ? given : `http://${given}`);
   const source = options.url === undefined ? "VITRINE_URL" : "--url";
   if (parsed === null || !["http:", "https:"].includes(parsed.protocol))
     return refused(`${source} must be an HTTP address such as http://localhost:8080, not ${given}.`);
   if (parsed.username !== "" || parsed.password !== "")
-    return refused(`${source} must not contain a user name or password; pass a token with --token.`);
+    return refused(`${source} must not contain a user name or password; pass --user or --token.`);
   const url = `${parsed.origin}${parsed.pathname.replace(/\/+$/, "")}`;
-  // A data directory's token is only ever sent to that directory's own gateway.
+  // A data directory's credentials are only ever sent to that directory's own gateway.
   const local = readLock(dataDir)?.ready;
-  const localToken = local?.gateway === url ? local.token : null;
-  return { ok: true, value: { url, token: options.token ?? (env.VITRINE_TOKEN || localToken) } };
+  const ready = local?.gateway === url ? local : null;
+  const token = options.token ?? (env.VITRINE_TOKEN || (ready?.token ?? null));
+  return {
+    ok: true,
+    value: { url, token, ...(parsed.protocol === "https:" || options.user ? securityOf(options, env, ready) : {}) },
+  };
 }
 
-function locateLocal(dataDir: string, token: string | undefined): Outcome<ClusterLocation> {
+function locateLocal(dataDir: string, options: ClusterOptions, env: Environment): Outcome<ClusterLocation> {
   const lock = askLock(dataDir);
   if (!lock.ok) return lock;
   if (lock.value === null || livingOf([lock.value]).length === 0)
@@ -46,5 +61,29 @@ function locateLocal(dataDir: string, token: string | undefined): Outcome<Cluste
     );
   const { ready } = lock.value;
   if (ready === null) return refused(`The cluster in ${resolve(dataDir)} is still starting. Retry when it is ready.`);
-  return { ok: true, value: { url: ready.gateway, token: token ?? ready.token } };
+  if (ready.security === undefined)
+    return { ok: true, value: { url: ready.gateway, token: options.token ?? ready.token } };
+  const token = options.token ?? (env.VITRINE_TOKEN || ready.token);
+  return { ok: true, value: { url: ready.gateway, token, ...securityOf(options, env, ready) } };
+}
+
+/** Precedence: `--user`, `--token`, an API token in `VITRINE_TOKEN`, `VITRINE_USERNAME`, the local administrator. */
+function securityOf(
+  options: ClusterOptions,
+  env: Environment,
+  ready: ReadyReport | null,
+): Pick<ClusterLocation, "login" | "caFile"> {
+  const local = ready?.security;
+  const caFile = options.caFile ?? (local?.ca_file || env.VITRINE_CA_FILE || undefined);
+  const trust = caFile === undefined ? {} : { caFile };
+  // `vitrine exec` exports the start-up token next to a user name; an API token is always the user's own choice.
+  const envToken = env.VITRINE_TOKEN || undefined;
+  const prefersToken =
+    envToken !== undefined && envToken !== ready?.token && (ISSUED_TOKEN.test(envToken) || !env.VITRINE_USERNAME);
+  if (options.user === undefined && (options.token !== undefined || prefersToken)) return trust;
+  const username = options.user ?? (env.VITRINE_USERNAME || local?.username);
+  if (username === undefined) return trust;
+  const isEnvUser = username === (env.VITRINE_USERNAME || options.user);
+  const password = (isEnvUser && env.VITRINE_PASSWORD) || (username === local?.username && local.password) || null;
+  return { ...trust, login: { username, password } };
 }

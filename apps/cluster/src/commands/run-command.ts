@@ -4,6 +4,7 @@ import { errorCodeOf } from "../outcome.ts";
 import { onPackageManagerGone } from "../up/package-manager.ts";
 import { ClusterApi } from "./cluster-api.ts";
 import { CommandError, EXIT } from "./command-error.ts";
+import { fetchFor } from "./credentials.ts";
 import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
 import { escapeText } from "./terminal-text.ts";
 
@@ -57,7 +58,7 @@ export async function runCommand(options: CommonOptions, command: (api: ClusterA
   try {
     const location = locateCluster(options);
     if (!location.ok) throw new CommandError(location.sentence, EXIT.unreachable);
-    await command(new ClusterApi(location.value));
+    await command(new ClusterApi(location.value, await fetchFor(location.value)));
   } catch (error) {
     if (error instanceof CommandError) {
       warn(error.message);

@@ -1,10 +1,7 @@
 /** Defines the commands for topics, records and groups. Implementations are imported when a command runs. */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import type { ClusterApi } from "../cluster-api.ts";
-import type { CommonOptions } from "../run-command.ts";
-import { collect, withClusterOptions } from "./shared-options.ts";
-
-const EXIT_CODES = "\nExit codes: 0 success, 1 failure, 2 topic, group or schema not found, 3 cluster not reachable.";
+import { dataCommand, integer, run } from "./data-command.ts";
+import { collect } from "./shared-options.ts";
 
 export function defineDataCommands(program: Command): void {
   defineTopics(program.command("topics").alias("topic").description("list, describe, create and delete topics"));
@@ -119,23 +116,6 @@ function defineGroups(groups: Command): void {
     .option("-t, --topic <topic>", "orders or orders:0,2; repeatable (default: all with committed offsets)", collect)
     .option("--dry-run", "show the new offsets without committing them")
     .action((group, options) => run(options, async (api) => (await load()).resetGroup(api, group, options)));
-}
-
-function dataCommand(parent: Command, usage: string, description: string, json = "print JSON"): Command {
-  const command = parent.command(usage).description(description).option("--json", json);
-  return withClusterOptions(command).addHelpText("after", EXIT_CODES);
-}
-
-async function run(options: CommonOptions, command: (api: ClusterApi) => Promise<void>): Promise<void> {
-  const { runCommand } = await import("../run-command.ts");
-  await runCommand(options, command);
-}
-
-function integer(min: number): (text: string) => number {
-  return (text) => {
-    if (/^[-+]?\d+$/.test(text) && Number.isSafeInteger(Number(text)) && Number(text) >= min) return Number(text);
-    throw new InvalidArgumentError(min < 0 ? "Expected an integer." : `Expected an integer of at least ${min}.`);
-  };
 }
 
 function pairs(delimiter: RegExp) {

@@ -24,6 +24,14 @@ export function withClusterOptions(command: Command): Command {
     .optionsGroup("Cluster options:")
     .option("--url <url>", "HTTP address of the cluster (default: $VITRINE_URL, else the cluster in --data-dir)")
     .option("--data-dir <dir>", 'data directory of a running local cluster (default: "data")')
-    .option("--token <token>", "the cluster's start-up token (default: from the data directory, or $VITRINE_TOKEN)")
+    .option(
+      "--token <token>",
+      "an API token or the start-up token (default: $VITRINE_TOKEN, or from the data directory)",
+    )
+    .option(
+      "-u, --user <name>",
+      "sign in as this user, with $VITRINE_PASSWORD or a prompt (default: $VITRINE_USERNAME)",
+    )
+    .option("--ca-file <file>", "CA certificate of the cluster (default: $VITRINE_CA_FILE, or from the data directory)")
     .optionsGroup("Options:");
 }

@@ -1,0 +1,50 @@
+/** Prepares a command's connection to a secured cluster: trusts its CA and completes the user's credentials. */
+import { readFileSync } from "node:fs";
+import { errorMessageOf } from "@vitrine/core";
+import { CommandError } from "./command-error.ts";
+import type { ClusterLocation } from "./locate-cluster.ts";
+
+const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
+
+/** A `fetch` that authenticates as the location's user or with its token. */
+export async function fetchFor({ url, token, login, caFile }: ClusterLocation): Promise<typeof fetch> {
+  if (caFile !== undefined) await trust(caFile);
+  let authorization = token === null ? null : `Bearer ${token}`;
+  if (login !== undefined) {
+    const { protocol, hostname } = new URL(url);
+    if (protocol === "http:" && !LOOPBACK.test(hostname))
+      throw new CommandError(`${url} is not encrypted, so the password was not sent; use its https:// address.`);
+    const password = login.password ?? (await promptForPassword(login.username));
+    authorization = `Basic ${Buffer.from(`${login.username}:${password}`).toString("base64")}`;
+  }
+  return (input, init) => {
+    const headers = new Headers(init?.headers);
+    if (authorization !== null) headers.set("authorization", authorization);
+    return fetch(input, { ...init, headers });
+  };
+}
+
+/** A command talks to one cluster, so the process's default can be replaced. */
+async function trust(caFile: string): Promise<void> {
+  const { setDefaultCACertificates } = await import("node:tls");
+  try {
+    setDefaultCACertificates([readFileSync(caFile, "utf8")]);
+  } catch (error) {
+    throw new CommandError(`Cannot read a PEM certificate from ${caFile}: ${errorMessageOf(error)}.`);
+  }
+}
+
+async function promptForPassword(username: string): Promise<string> {
+  if (!process.stdin.isTTY) throw new CommandError(`No password for ${username}; set VITRINE_PASSWORD.`);
+  const { createInterface } = await import("node:readline");
+  // Without an output stream, typed characters are not echoed.
+  const reader = createInterface({ input: process.stdin, terminal: true });
+  process.stderr.write(`Password for ${username}: `);
+  const password = await new Promise<string | null>((resolve) =>
+    reader.once("line", resolve).once("close", () => resolve(null)),
+  );
+  reader.close();
+  process.stderr.write("\n");
+  if (password === null) throw new CommandError("No password was entered.");
+  return password;
+}

@@ -1,0 +1,46 @@
+/** `vitrine tokens list|create|revoke`. */
+import { type ApiTokenRow, type CreatedApiToken, grantRow } from "@vitrine/api";
+import { type ClusterApi, pathSegment } from "../cluster-api.ts";
+import { type CommonOptions, print, warn } from "../run-command.ts";
+import { escapeText, table } from "../terminal-text.ts";
+import { type GrantOptions, grantsOf, resourcesOf } from "./acl-options.ts";
+
+export async function listTokens(api: ClusterApi, options: CommonOptions): Promise<void> {
+  const tokens = await api.list<ApiTokenRow>("/tokens");
+  const rows = tokens.map(({ id, owner, name, expires_ms, scope }) => [
+    id,
+    owner,
+    name,
+    new Date(expires_ms).toISOString(),
+    scopeText(scope),
+  ]);
+  await print(options, tokens, table([["ID", "OWNER", "NAME", "EXPIRES", "SCOPE"], ...rows]));
+}
+
+/** Standard output has only the token, for `TOKEN=$(vitrine tokens create ...)`. */
+export async function createToken(
+  api: ClusterApi,
+  name: string,
+  options: CommonOptions & GrantOptions & { days?: number },
+): Promise<void> {
+  const { operation, producer, consumer, prefixed } = options;
+  const isLimited = resourcesOf(options).length > 0 || operation || producer || consumer || prefixed;
+  const json = { name, expires_in_days: options.days, scope: isLimited ? grantsOf(options).map(grantRow) : undefined };
+  const created = await api.json<CreatedApiToken>("POST", "/tokens", { json });
+  await print(options, created, created.token);
+  if (!options.json)
+    warn(`Token ${created.id} is shown only once. It expires at ${new Date(created.expires_ms).toISOString()}.`);
+}
+
+export async function revokeToken(api: ClusterApi, id: string, options: CommonOptions): Promise<void> {
+  await api.text("DELETE", `/tokens/${pathSegment(id, "token")}`);
+  await print(options, { id, status: "revoked" }, escapeText(`Revoked token ${id}.`));
+}
+
+function scopeText(scope: ApiTokenRow["scope"]): string {
+  const grants = scope?.map(
+    (grant) =>
+      `${grant.operation} ${grant.resource_type} ${grant.resource_name}${grant.pattern_type === "PREFIXED" ? "*" : ""}`,
+  );
+  return grants?.join(", ") ?? "all permissions of the owner";
+}

@@ -1,0 +1,101 @@
+/** `vitrine users`, `acls` and `tokens` against a secured cluster, and the routes behind them. */
+import { spawnSync } from "node:child_process";
+import type { AccessCheckReply, AclRow, DenialRow, UserRow } from "@vitrine/api";
+import { afterAll, expect, test } from "vitest";
+import { startCluster } from "../fixtures/cluster.ts";
+import { vitrineEntry } from "../fixtures/vitrine-entry.ts";
+
+const cluster = await startCluster({
+  secure: true,
+  args: ["--brokers", "2", "--topic", "orders", "--topic", "payroll"],
+});
+afterAll(() => cluster.stop());
+const entry = await vitrineEntry();
+
+/** Without credentials in `env`, a command acts as the data directory's administrator. */
+function vitrine(line: string, env: NodeJS.ProcessEnv = {}, input = "") {
+  const args = [entry, ...line.split(" "), ...(line.includes("--url") ? [] : ["--data-dir", cluster.dataDir])];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+    env: { ...process.env, ...env },
+    input,
+    encoding: "utf8",
+  });
+  return { status, stdout, stderr };
+}
+
+const json = <Reply>(line: string, env?: NodeJS.ProcessEnv) =>
+  JSON.parse(vitrine(`${line} --json`, env).stdout) as Reply;
+const send = (method: string, path: string, body?: object) =>
+  cluster.fetch(path, { method, body: JSON.stringify(body) });
+
+test("a new user is denied, the denial names the missing ACL, and adding it allows the request", () => {
+  const { password } = json<{ password: string }>("users add billing");
+  const billing = { VITRINE_USERNAME: "billing", VITRINE_PASSWORD: password };
+  expect(vitrine("produce orders", billing, "a\n")).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining("not authorized"),
+  });
+  expect(vitrine("acls add billing --producer --prefixed --topic ord").stdout).toContain("Added 3 ACLs");
+  expect(json<DenialRow[]>("acls denials")[0]!.suggested_acl).toMatchObject({
+    principal: "User:billing",
+    resource_name: "orders",
+  });
+  expect(vitrine("produce orders", billing, "a\n").status).toBe(0);
+  expect(vitrine("acls check billing read --topic orders")).toMatchObject({
+    status: 4,
+    stdout: expect.stringContaining("no ACL allows it"),
+  });
+
+  const token = vitrine("tokens create ci --topic orders --operation describe", billing).stdout.trim();
+  const remote = `--url ${cluster.url} --ca-file ${cluster.ready.security!.ca_file}`;
+  expect(json<{ name: string }[]>(`topics list ${remote}`, { VITRINE_TOKEN: token }).map(({ name }) => name)).toEqual([
+    "orders",
+  ]);
+  expect(vitrine("produce orders", { ...billing, VITRINE_TOKEN: token }, "a\n").status).toBe(1);
+
+  expect(json<AclRow[]>("acls delete billing --prefixed --topic ord --operation write,create")).toHaveLength(2);
+  expect(vitrine("users delete billing").status).toBe(0);
+  expect(vitrine(`topics list ${remote} --token ${token}`).stderr).toContain("Authentication failed");
+  expect(vitrine(`topics list --url ${cluster.url}`)).toMatchObject({
+    status: 3,
+    stderr: expect.stringContaining("--ca-file"),
+  });
+});
+
+test("a role change keeps other ACLs, and is in effect on every broker when it returns", async () => {
+  const password = "correct horse";
+  expect((await send("PUT", "/users/dana", { password, role: "operator" })).status).toBe(201);
+  const deny = {
+    principal: "User:dana",
+    resource_type: "TOPIC",
+    resource_name: "payroll",
+    operation: "ALL",
+    permission: "DENY",
+  };
+  await send("POST", "/acls", { acls: [deny] });
+  const write = async (base: string) =>
+    (await cluster.as("dana", password).fetch(`${base}/topics/orders/values`, { method: "POST", body: "1" })).ok;
+  const bases = [cluster.url, ...cluster.ready.brokers.map(({ http }) => http)];
+  expect(await Promise.all(bases.map(write))).toEqual([true, true, true]);
+  const viewer = (await (await send("PUT", "/users/dana", { role: "viewer" })).json()) as UserRow;
+  expect(await Promise.all(bases.map(write))).toEqual([false, false, false]);
+  expect(await cluster.json("/users/dana")).toEqual(viewer);
+  const check = await cluster.json<AccessCheckReply>(
+    "/acls/check?principal=dana&operation=READ&resource_type=TOPIC&resource_name=payroll",
+  );
+  expect(check).toMatchObject({ allowed: false, acl: deny, suggested_acl: null });
+  await send("PUT", "/users/dana", { role: null });
+  expect(await cluster.json("/acls?principal=dana")).toMatchObject({ data: [deny] });
+});
+
+test("an invalid ACL rejects the whole request, and mistakes cannot lock the administrator out", async () => {
+  const valid = { principal: "User:erin", resource_type: "TOPIC", resource_name: "orders", operation: "READ" };
+  const responses = [
+    await send("POST", "/acls", { acls: [valid, { ...valid, resource_name: "orders-*" }] }),
+    await send("GET", "/users/erin"),
+    await send("DELETE", "/acls"),
+    await send("DELETE", "/users/admin"),
+    await send("PUT", "/users/ANONYMOUS", { password: "correct horse" }),
+  ];
+  expect(responses.map(({ status }) => status)).toEqual([422, 404, 422, 409, 422]);
+});
