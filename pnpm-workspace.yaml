@@ -27,6 +27,7 @@ catalog:
   "@tanstack/react-table": 9.3.1
   "@tanstack/react-virtual": 3.14.26
   "@types/better-sqlite3": 9.6.0
+  "@types/oidc-provider": 9.13.1
   "@types/pg": 8.23.1
   "@types/react": 19.3.0
   "@types/react-dom": 19.3.0
@@ -56,6 +57,7 @@ catalog:
   mqtt: 5.17.0
   mqtt-packet: 10.0.0
   node-rdkafka: 3.6.1
+  oidc-provider: 9.16.1
   openid-client: 6.9.1
   pbf: 5.2.1
   pg: 8.23.1
