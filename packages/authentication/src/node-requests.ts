@@ -1,5 +1,6 @@
 /** HTTP requests between the cluster's own processes. */
 import type { IncomingMessage } from "node:http";
+import type { RequestOptions } from "node:https";
 import { Readable } from "node:stream";
 import { INTERNAL_SERVER_NAME, NODE_PRINCIPAL, type Principal } from "@vitrine/core";
 import { type PackedScope, packScope, unpackScope } from "./packed-scope.ts";
@@ -53,13 +54,18 @@ export function nodeTlsOptions({ ca }: Pick<NodeCredentials, "ca">): {
  * request has an `Authorization` header, buffers the request body and follows no redirects.
  */
 export function nodeFetch(credentials: NodeCredentials): typeof fetch {
+  return tlsFetch(nodeTlsOptions(credentials), () => ({ authorization: nodeAuthorization(credentials.secret) }));
+}
+
+/** A `fetch` for HTTPS with the given TLS options. It buffers the request body and follows no redirects. */
+export function tlsFetch(tls: RequestOptions, defaultHeaders = (): Record<string, string> => ({})): typeof fetch {
   return async (input, init) => {
     const { request } = await import("node:https");
     const { url, method, headers, signal, body } = new Request(input, init);
     const bytes = body === null ? undefined : Buffer.from(await new Response(body).arrayBuffer());
-    const allHeaders = { authorization: nodeAuthorization(credentials.secret), ...Object.fromEntries(headers) };
+    const allHeaders = { ...defaultHeaders(), ...Object.fromEntries(headers) };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const options = { ...nodeTlsOptions(credentials), method, headers: allHeaders, signal: init?.signal ?? signal };
+      const options = { ...tls, method, headers: allHeaders, signal: init?.signal ?? signal };
       request(url, options, resolve).on("error", reject).end(bytes);
     });
     const status = response.statusCode!;

@@ -64,7 +64,10 @@ export function createServer({
   app.removeAllContentTypeParsers();
   const routes: RegisteredRoute[] = [];
   app.decorate("routes", routes);
-  app.addHook("onRoute", ({ method: methods, url, config = {} }) => {
+  app.addHook("onRoute", (route) => {
+    // Plugins' hooks run later, and may add to the same object.
+    const { method: methods, url } = route;
+    const config = (route.config ??= {});
     for (const method of [methods].flat()) routes.push({ method, url, config });
   });
   return app;

@@ -9,6 +9,8 @@ import { createServer, HEADER_BYTES_MAX, KEEP_ALIVE_MS } from "./server.ts";
 export type ServiceAccess = Pick<GuardOptions, "access" | "security">;
 
 interface ServiceServerOptions extends ServiceAccess, Pick<GuardOptions, "rejectWrite"> {
+  /** The `error_code` of the guard's rejections, by HTTP status. Default: the status. */
+  readonly errorCodes?: ReadonlyMap<number, number>;
   readonly bodyBytesMax: number;
   /** The Content-Type of serialized responses. */
   readonly contentType: string;
@@ -41,7 +43,7 @@ export function createServiceServer(options: ServiceServerOptions): FastifyInsta
   });
   // Input that is not HTTP gets Node's empty response instead of an error in Fastify's format.
   app.server.removeAllListeners("clientError");
-  guardRequests(app, { ...options, reject });
+  guardRequests(app, { ...options, reject: (reply, problem) => reject(reply, problem, options.errorCodes) });
   readBodiesAsText(app);
   lingerBeforeClose(app);
   // If set earlier, Fastify would append a charset to the type, and not use the serializer for unknown paths.
@@ -74,8 +76,9 @@ function parseTarget(target: string): URL {
   return URL.parse(target.replace(/^\/{2,}/, "/"), "http://service") ?? new URL(`http://service/${target}`);
 }
 
-function reject(reply: FastifyReply, { status, detail }: Problem): void {
-  const body = `${JSON.stringify({ error_code: status, message: detail })}\n`;
+function reject(reply: FastifyReply, { status, detail, hint }: Problem, codes?: ReadonlyMap<number, number>): void {
+  const message = hint === undefined ? detail : `${detail}: ${hint}`;
+  const body = `${JSON.stringify({ error_code: codes?.get(status) ?? status, message })}\n`;
   void reply.code(status).type("application/json").send(Buffer.from(body));
 }
 

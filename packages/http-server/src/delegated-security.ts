@@ -1,0 +1,183 @@
+/** Authentication for a process without the cluster's metadata: the cluster's HTTP API identifies each caller. */
+import { createHmac, randomBytes } from "node:crypto";
+import { aclOfRow, grantOfRow, httpProblem, type SessionReply, type SessionUser } from "@vitrine/api";
+import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/authentication";
+import { canonicalAddress, NODE_PRINCIPAL, type Principal, principalKey, readPrincipal } from "@vitrine/core";
+import { authorizerOfRules, type DeniedOperation, permissionsOf } from "@vitrine/security";
+import { type Authentication, type HttpSecurity, type Identity, type Unauthenticated, UNSECURED } from "./security.ts";
+
+export interface DelegationOptions {
+  /** Names the service in `WWW-Authenticate` and in reported denials. */
+  readonly service: string;
+  /** The cluster's HTTP endpoints. One that responds is enough. */
+  readonly apiUrls: readonly string[];
+  /** Trusts the certificates of those endpoints. */
+  readonly fetch: typeof fetch;
+  /**
+   * The cluster secret. Without it, the cluster sees this process's address instead of the caller's, denials are not
+   * reported, and a cluster that does not authenticate admits no caller.
+   */
+  readonly secret: string | null;
+  /** A monotonic clock. */
+  readonly nowMs?: () => number;
+}
+
+/** How long a revoked credential or ACL may still take effect. */
+const CACHE_MS = 2_000;
+const CACHED_MAX = 1_000;
+const LOOKUPS_MAX = 256;
+const REPORTS_MAX = 16;
+/** For each endpoint. */
+const RESPONSE_MS = 5_000;
+
+const NODE: Identity = { ...UNSECURED, principal: NODE_PRINCIPAL, method: "node" };
+
+export function delegatedAuthentication(options: DelegationOptions): HttpSecurity["authenticate"] {
+  const delegation = new Delegation(options);
+  return ({ headers, socket }) =>
+    delegation.authenticate(headers.authorization, canonicalAddress(socket.remoteAddress?.replace(/%.*/, "") ?? ""));
+}
+
+class Delegation {
+  readonly #options: DelegationOptions;
+  readonly #nowMs: () => number;
+  /** Keeps credentials out of the cache keys. */
+  readonly #hashKey = randomBytes(32);
+  /** Oldest first. */
+  readonly #cache = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
+  readonly #lookups = new Map<string, Promise<Authentication>>();
+  /** The endpoint that responded last is tried first. */
+  #preferredUrl: string | undefined;
+  #reports = 0;
+
+  constructor(options: DelegationOptions) {
+    this.#options = options;
+    this.#nowMs = options.nowMs ?? (() => performance.now());
+  }
+
+  authenticate(authorization: string | undefined, address: string | null): Authentication | Promise<Authentication> {
+    const { secret } = this.#options;
+    // Without its address, a caller would escape the ACLs that deny a host.
+    if (address === null) return unavailable("the connection is closed");
+    const asserted = secret === null ? null : principalOfNodeAuthorization(secret, authorization ?? "");
+    if (asserted?.type === NODE_PRINCIPAL.type && asserted.scope === undefined) return NODE;
+    // Each assertion has its own expiry time, so its text never repeats.
+    const caller = asserted === null ? [address, authorization] : [principalKey(asserted)];
+    const key = createHmac("sha256", this.#hashKey).update(JSON.stringify(caller)).digest("base64");
+    const cached = this.#cache.get(key);
+    if (cached !== undefined && cached.untilMs > this.#nowMs() && cached.identity.isValid()) return cached.identity;
+    const pending = this.#lookups.get(key);
+    if (pending !== undefined) return pending;
+    if (this.#lookups.size >= LOOKUPS_MAX) return unavailable("too many credentials are being checked");
+    const lookup = this.#lookUp(authorization, address)
+      .then((result) => this.#remember(key, result))
+      .finally(() => this.#lookups.delete(key));
+    this.#lookups.set(key, lookup);
+    return lookup;
+  }
+
+  /** Rejections are not cached: a new user must work at once, and the cluster counts every failure. */
+  #remember(key: string, result: Authentication): Authentication {
+    this.#cache.delete(key);
+    if (!("problem" in result)) this.#cache.set(key, { identity: result, untilMs: this.#nowMs() + CACHE_MS });
+    if (this.#cache.size > CACHED_MAX) this.#cache.delete(this.#cache.keys().next().value!);
+    return result;
+  }
+
+  async #lookUp(authorization: string | undefined, address: string): Promise<Authentication> {
+    const { secret, apiUrls, fetch } = this.#options;
+    const headers = {
+      ...(authorization !== undefined && { authorization }),
+      ...(secret !== null && { "vitrine-node": nodeAuthorization(secret), "vitrine-client-address": address }),
+    };
+    const isPreferred = (url: string) => Number(url === this.#preferredUrl);
+    for (const url of apiUrls.toSorted((a, b) => isPreferred(b) - isPreferred(a)))
+      try {
+        const signal = AbortSignal.timeout(RESPONSE_MS);
+        const response = await fetch(`${url}/v1/session`, { headers, signal, redirect: "manual" });
+        const result = this.#resultOf(response, await response.text(), authorization !== undefined);
+        if (result === null) continue;
+        this.#preferredUrl = url;
+        return result;
+      } catch {
+        // The endpoint is down or is not a cluster's API; the next one may work.
+      }
+    return unavailable("the cluster's HTTP API did not respond");
+  }
+
+  /** null: this endpoint cannot identify callers now. */
+  #resultOf({ status, headers }: Response, body: string, hasCredentials: boolean): Authentication | null {
+    if (status === 401) return this.#unauthorized(hasCredentials);
+    if (status === 429) return tooManyFailures(headers.get("retry-after") ?? "1");
+    if (status !== 200) return null;
+    const { security, control } = JSON.parse(body) as Partial<SessionReply>;
+    if (typeof control !== "boolean") return null;
+    if (this.#options.secret === null && (security === undefined || security.user?.method === "none"))
+      return unavailable("the cluster does not authenticate HTTP requests");
+    if (security === undefined) return UNSECURED;
+    return security.user === null ? this.#unauthorized(hasCredentials) : this.#identityOf(security.user);
+  }
+
+  #identityOf(user: SessionUser): Identity {
+    const { host, scope, method, expires_ms: expiresMs } = user;
+    const name = readPrincipal(user.principal);
+    if (name === null) throw new TypeError("the session has an invalid principal");
+    const principal: Principal = {
+      ...name,
+      ...(host !== null && { host }),
+      ...(scope !== null && { scope: scope.map(grantOfRow) }),
+    };
+    const rules = { isSuperUser: user.super_user, allowIfNoAcl: user.allow_if_no_acl, acls: user.acls.map(aclOfRow) };
+    const authorizer = authorizerOfRules(principal, rules);
+    const report = (denied: DeniedOperation) => void this.#report(denied);
+    const permissions = permissionsOf(principal, () => authorizer, report);
+    return { principal, method, permissions, expiresMs, isValid: () => expiresMs === null || expiresMs > Date.now() };
+  }
+
+  /** Best effort: a report that fails or exceeds the limit is dropped. */
+  async #report({ principal, operation, resourceType, resourceName }: DeniedOperation): Promise<void> {
+    const { secret, service, fetch } = this.#options;
+    if (secret === null || this.#reports >= REPORTS_MAX) return;
+    const resource = { resource_type: resourceType, resource_name: resourceName.slice(0, 1_000) };
+    this.#reports++;
+    try {
+      const response = await fetch(`${this.#preferredUrl}/v1/denials`, {
+        method: "POST",
+        headers: { authorization: nodeAuthorization(secret), "content-type": "application/json" },
+        body: JSON.stringify({ principal, operation, ...resource, request: service }),
+        signal: AbortSignal.timeout(RESPONSE_MS),
+      });
+      await response.arrayBuffer();
+    } catch {
+      // The caller has its 403 either way.
+    } finally {
+      this.#reports--;
+    }
+  }
+
+  #unauthorized(hasCredentials: boolean): Unauthenticated {
+    const detail = hasCredentials
+      ? "the credentials are invalid or have expired"
+      : "authentication is required; send a user name and password (Basic) or a token (Bearer)";
+    return {
+      problem: httpProblem({ status: 401, slug: "unauthenticated", title: "Authentication required", detail }),
+      headers: { "www-authenticate": `Basic realm="${this.#options.service}", charset="UTF-8"` },
+    };
+  }
+}
+
+function tooManyFailures(retryAfter: string): Unauthenticated {
+  const detail = `too many failed logins; retry in ${retryAfter} s`;
+  return {
+    problem: httpProblem({ status: 429, slug: "too-many-logins", title: "Too many failed logins", detail }),
+    headers: { "retry-after": retryAfter },
+  };
+}
+
+function unavailable(reason: string): Unauthenticated {
+  const detail = `the credentials cannot be checked: ${reason}`;
+  return {
+    problem: httpProblem({ status: 503, slug: "authentication-unavailable", title: "Service unavailable", detail }),
+    headers: { "retry-after": "1" },
+  };
+}
