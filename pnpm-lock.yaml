@@ -794,6 +794,9 @@ importers:
       '@redis/client':
         specifier: 'catalog:'
         version: 6.4.0(@node-rs/xxhash@1.7.8)(@opentelemetry/api@1.10.0)
+      '@vitrine/authentication':
+        specifier: workspace:*
+        version: link:../authentication
       '@vitrine/connect':
         specifier: workspace:*
         version: link:../connect
@@ -1263,6 +1266,9 @@ importers:
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
+      '@vitrine/security':
+        specifier: workspace:*
+        version: link:../security
       ajv:
         specifier: 'catalog:'
         version: 8.20.0

@@ -65,7 +65,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "protocol",
     "protocol/types",
   ].map((name) => `@vitrine/${name}`),
-  "packages/schema-registry": ["core", "http-server", "engine", "kafka-client", "protocol/types"].map(
+  "packages/schema-registry": ["core", "security", "http-server", "engine", "kafka-client", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
   "packages/live": ["core", "api", "engine", "group-member", "kafka-client", "operations", "protocol/types"].map(
@@ -93,6 +93,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // The client is for the mirror, which reads another cluster.
   "packages/connectors": [
     "core",
+    "authentication",
     "connect/plugin",
     "engine",
     "engine-kafka",

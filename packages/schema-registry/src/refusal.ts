@@ -12,6 +12,7 @@ export class Refusal {
 export const UNKNOWN_SUBJECT = 40401;
 
 export const refusals = {
+  forbidden: (why: string) => new Refusal(40301, why),
   unknownSubject: (subject: string) => new Refusal(UNKNOWN_SUBJECT, `subject ${subject} not found`),
   unknownVersion: (subject: string, version: number | string) =>
     new Refusal(40402, `subject ${subject} has no version ${version}`),

@@ -1,10 +1,10 @@
 /** The input of the registry's route handlers, and helpers that read it. */
-import type { Principal } from "@vitrine/core";
 import { subjectIn } from "../qualified-subject.ts";
 import { Refusal, refusals } from "../refusal.ts";
 import type { Registry } from "../state/registry.ts";
 import type { SchemaVersion } from "../state/registry-state.ts";
 import type { Decision } from "../state/decision.ts";
+import type { SubjectAccess } from "./subject-access.ts";
 
 /** The registry as the API uses it. */
 export interface RegistryAccess {
@@ -18,7 +18,7 @@ export interface RegistryAccess {
 
 /** A request, as a route handler receives it. */
 export interface Call {
-  readonly principal: Principal;
+  readonly access: SubjectAccess;
   readonly registry: RegistryAccess;
   readonly clusterId: string;
   readonly query: URLSearchParams;
@@ -62,6 +62,12 @@ export function page<Item>(items: readonly Item[], query: URLSearchParams): read
 /** The subject in the path, without resolving an alias. Settings and modes belong to this name. */
 export function subjectOf(call: Call): string {
   return subjectIn(call.context, call.part("subject"));
+}
+
+/** The subject or context whose settings and mode the path names; null: the registry's defaults. */
+export function scopeOf(call: Call): string | null {
+  const subject = call.part("subject");
+  return subject === "" ? (call.context === "." ? null : subjectIn(call.context, "")) : subjectOf(call);
 }
 
 /** The subject whose schemas the path refers to, after resolving an alias. */

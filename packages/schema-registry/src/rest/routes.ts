@@ -6,8 +6,22 @@ import { budgeted } from "../budget/budgeted-registry.ts";
 import { Refusal } from "../refusal.ts";
 import { type Call, PlainText, type RegistryAccess, type Route } from "./exchange.ts";
 import { parsePath } from "./path.ts";
+import {
+  ALL_SUBJECTS,
+  AUTHENTICATED,
+  BY_SCHEMA,
+  CHANGE_SETTINGS,
+  FILTERED,
+  onSubject,
+  READ_SETTINGS,
+  READ_VERSION,
+  REGISTER,
+  type RouteRule,
+  withRule,
+} from "./route-rules.ts";
 import * as schemas from "./schema-routes.ts";
 import * as settings from "./settings-routes.ts";
+import { SubjectAccess } from "./subject-access.ts";
 import * as subjects from "./subject-routes.ts";
 
 export interface RegistryRoutesOptions {
@@ -22,61 +36,77 @@ interface RegistryRequest {
   Body: string | undefined;
 }
 
-type MethodHandlers = Readonly<Partial<Record<"GET" | "POST" | "PUT" | "DELETE", Route>>>;
+type Method = "GET" | "POST" | "PUT" | "DELETE";
 
 const nothing: Route = () => ({});
+const readClusterId: Route = ({ clusterId }) => ({
+  id: "",
+  scope: { path: [], clusters: { "kafka-cluster": clusterId } },
+});
 
 const READ_ONLY_POSTS: ReadonlySet<Route> = new Set([nothing, subjects.findSchema, settings.checkCompatibility]);
 
-const ROUTES: readonly (readonly [path: string, handlers: MethodHandlers])[] = [
-  ["/", { GET: nothing, POST: nothing }],
-  ["/subjects", { GET: subjects.listSubjects }],
-  ["/subjects/:subject", { POST: subjects.findSchema, DELETE: subjects.removeSubject }],
-  ["/subjects/:subject/metadata", { GET: subjects.findByMetadata }],
-  ["/subjects/:subject/versions", { GET: subjects.listVersions, POST: subjects.registerSchema }],
-  ["/subjects/:subject/versions/:version", { GET: subjects.readVersion, DELETE: subjects.removeVersion }],
-  ["/subjects/:subject/versions/:version/schema", { GET: subjects.readVersionText }],
-  ["/subjects/:subject/versions/:version/referencedby", { GET: subjects.listUsers }],
-  ["/schemas", { GET: schemas.listSchemas }],
-  ["/schemas/types", { GET: schemas.listTypes }],
-  ["/schemas/ids/:id", { GET: schemas.readById }],
-  ["/schemas/ids/:id/schema", { GET: schemas.readTextById }],
-  ["/schemas/ids/:id/subjects", { GET: schemas.subjectsOfId }],
-  ["/schemas/ids/:id/versions", { GET: schemas.versionsOfId }],
-  ["/schemas/guids/:guid", { GET: schemas.readByGuid }],
-  ["/schemas/guids/:guid/ids", { GET: schemas.idsOfGuid }],
-  ["/compatibility/subjects/:subject/versions", { POST: settings.checkCompatibility }],
-  ["/compatibility/subjects/:subject/versions/:version", { POST: settings.checkCompatibility }],
-  ["/config", { GET: settings.readSettings, PUT: settings.writeSettings, DELETE: settings.removeSettings }],
-  ["/config/:subject", { GET: settings.readSettings, PUT: settings.writeSettings, DELETE: settings.removeSettings }],
-  ["/mode", { GET: settings.readMode, PUT: settings.writeMode, DELETE: settings.removeMode }],
-  ["/mode/:subject", { GET: settings.readMode, PUT: settings.writeMode, DELETE: settings.removeMode }],
-  ["/contexts", { GET: settings.listContexts }],
-  ["/contexts/:context", { DELETE: settings.removeContext }],
-  [
-    "/v1/metadata/id",
-    { GET: ({ clusterId }) => ({ id: "", scope: { path: [], clusters: { "kafka-cluster": clusterId } } }) },
-  ],
+const DESCRIBE = onSubject("DESCRIBE");
+const DELETE = onSubject("DELETE");
+
+const ROUTES: readonly (readonly [method: Method, path: string, handler: Route, rule: RouteRule])[] = [
+  ["GET", "/", nothing, AUTHENTICATED],
+  ["POST", "/", nothing, AUTHENTICATED],
+  ["GET", "/subjects", subjects.listSubjects, FILTERED],
+  ["POST", "/subjects/:subject", subjects.findSchema, DESCRIBE],
+  ["DELETE", "/subjects/:subject", subjects.removeSubject, DELETE],
+  ["GET", "/subjects/:subject/metadata", subjects.findByMetadata, DESCRIBE],
+  ["GET", "/subjects/:subject/versions", subjects.listVersions, DESCRIBE],
+  ["POST", "/subjects/:subject/versions", subjects.registerSchema, REGISTER],
+  ["GET", "/subjects/:subject/versions/:version", subjects.readVersion, READ_VERSION],
+  ["DELETE", "/subjects/:subject/versions/:version", subjects.removeVersion, DELETE],
+  ["GET", "/subjects/:subject/versions/:version/schema", subjects.readVersionText, READ_VERSION],
+  ["GET", "/subjects/:subject/versions/:version/referencedby", subjects.listUsers, DESCRIBE],
+  ["GET", "/schemas", schemas.listSchemas, FILTERED],
+  ["GET", "/schemas/types", schemas.listTypes, AUTHENTICATED],
+  ["GET", "/schemas/ids/:id", schemas.readById, BY_SCHEMA],
+  ["GET", "/schemas/ids/:id/schema", schemas.readTextById, BY_SCHEMA],
+  ["GET", "/schemas/ids/:id/subjects", schemas.subjectsOfId, BY_SCHEMA],
+  ["GET", "/schemas/ids/:id/versions", schemas.versionsOfId, BY_SCHEMA],
+  ["GET", "/schemas/guids/:guid", schemas.readByGuid, BY_SCHEMA],
+  ["GET", "/schemas/guids/:guid/ids", schemas.idsOfGuid, BY_SCHEMA],
+  ["POST", "/compatibility/subjects/:subject/versions", settings.checkCompatibility, DESCRIBE],
+  ["POST", "/compatibility/subjects/:subject/versions/:version", settings.checkCompatibility, DESCRIBE],
+  ["GET", "/config", settings.readSettings, READ_SETTINGS],
+  ["PUT", "/config", settings.writeSettings, CHANGE_SETTINGS],
+  ["DELETE", "/config", settings.removeSettings, CHANGE_SETTINGS],
+  ["GET", "/config/:subject", settings.readSettings, READ_SETTINGS],
+  ["PUT", "/config/:subject", settings.writeSettings, CHANGE_SETTINGS],
+  ["DELETE", "/config/:subject", settings.removeSettings, CHANGE_SETTINGS],
+  ["GET", "/mode", settings.readMode, READ_SETTINGS],
+  ["PUT", "/mode", settings.writeMode, CHANGE_SETTINGS],
+  ["DELETE", "/mode", settings.removeMode, CHANGE_SETTINGS],
+  ["GET", "/mode/:subject", settings.readMode, READ_SETTINGS],
+  ["PUT", "/mode/:subject", settings.writeMode, CHANGE_SETTINGS],
+  ["DELETE", "/mode/:subject", settings.removeMode, CHANGE_SETTINGS],
+  ["GET", "/contexts", settings.listContexts, FILTERED],
+  ["DELETE", "/contexts/:context", settings.removeContext, ALL_SUBJECTS],
+  ["GET", "/v1/metadata/id", readClusterId, AUTHENTICATED],
   // Confluent reports its licensing here.
-  ["/v1/metadata/deployment", { GET: () => ({ attributes: [] }) }],
-  ["/v1/metadata/version", { GET: () => ({ version: VERSION, commitId: "vitrine" }) }],
+  ["GET", "/v1/metadata/deployment", () => ({ attributes: [] }), AUTHENTICATED],
+  ["GET", "/v1/metadata/version", () => ({ version: VERSION, commitId: "vitrine" }), AUTHENTICATED],
 ];
 
 export const registryRoutes: FastifyPluginCallback<RegistryRoutesOptions> = (app, options, done) => {
-  for (const [url, handlers] of ROUTES)
-    for (const [method, route] of Object.entries(handlers))
-      app.route<RegistryRequest>({
-        // One route for both methods is cheaper to register than the HEAD route that Fastify would add.
-        method: method === "GET" ? ["GET", "HEAD"] : method,
-        url,
-        config: { allowedWhenReadOnly: READ_ONLY_POSTS.has(route) },
-        async handler(request, reply) {
-          const result = await route(callOf(request, options));
-          if (result instanceof Refusal) sendRefusal(reply, result);
-          else void reply.send(result instanceof PlainText ? result.text : result);
-          return reply;
-        },
-      });
+  for (const [method, url, route, rule] of ROUTES)
+    app.route<RegistryRequest>({
+      // One route for both methods is cheaper to register than the HEAD route that Fastify would add.
+      method: method === "GET" ? ["GET", "HEAD"] : method,
+      url,
+      config: { permission: { checkedBy: rule.description }, allowedWhenReadOnly: READ_ONLY_POSTS.has(route) },
+      async handler(request, reply) {
+        const call = callOf(request, options);
+        const result = rule.before?.(call) ?? (await route(withRule(call, rule)));
+        if (result instanceof Refusal) sendRefusal(reply, result);
+        else void reply.send(result instanceof PlainText ? result.text : result);
+        return reply;
+      },
+    });
   done();
 };
 
@@ -89,10 +119,10 @@ function statusOf(errorCode: number): number {
 }
 
 function callOf(request: FastifyRequest<RegistryRequest>, { registry, clusterId }: RegistryRoutesOptions): Call {
-  const { principal, params, query, headers, body = "" } = request;
+  const { identity, params, query, headers, body = "" } = request;
   const part = (name: string) => ownValue(params, name) ?? "";
   return {
-    principal,
+    access: new SubjectAccess(identity),
     registry: budgeted(registry, `subject ${part("subject")}`),
     clusterId,
     query,

@@ -36,11 +36,8 @@ export const readByGuid: Route = (call) =>
 
 /** In every context that has the schema. */
 export const idsOfGuid: Route = (call) =>
-  byGuid(call, ({ state }, _context, { content }) =>
-    [...state.contexts()].flatMap((context) => {
-      const id = state.idOf(context, content);
-      return id === undefined ? [] : [{ context, id }];
-    }),
+  byGuid(call, (registry, _context, schema) =>
+    readableCopies(registry, call, schema).map(({ context, schema: { id } }) => ({ context, id })),
   );
 
 export const listSchemas: Route = (call) =>
@@ -49,8 +46,10 @@ export const listSchemas: Route = (call) =>
     const ruleType = call.query.get("ruleType");
     const latestOnly = flag(call.query, "latestOnly");
     const aliases = flag(call.query, "aliases") ? registry.aliases() : null;
-    const namesOf = (subject: string) => aliases?.get(subject) ?? [];
+    const isVisible = (subject: string) => call.access.allows("DESCRIBE", subject);
+    const namesOf = (subject: string) => (aliases?.get(subject) ?? []).filter(isVisible);
     const rows = [...registry.state.subjects()]
+      .filter(isVisible)
       .filter((subject) => [subject, ...namesOf(subject)].some((name) => hasPrefix(name, prefix)))
       .toSorted()
       .flatMap((subject) =>
@@ -71,17 +70,20 @@ type Tell = (registry: Registry, context: string, schema: IdentifiedSchema) => u
 async function byId(call: Call, tell: Tell): Promise<unknown> {
   const said = call.part("id");
   if (!/^\d{1,10}$/.test(said)) return refusals.unknownSchema(`with the id ${said}`);
-  const find = (registry: Registry) => {
+  const find = (registry: Registry, isCurrent: boolean) => {
     const context = contextOfId(registry, call);
     const schema = registry.state.schema(context, Number(said));
-    return schema === undefined ? refusals.unknownSchema(`with the id ${said}`) : tell(registry, context, schema);
+    if (schema === undefined) return refusals.unknownSchema(`with the id ${said}`);
+    if (call.access.readsAny(registry, schema.versions)) return tell(registry, context, schema);
+    // The cached state may lack the subject that allows it.
+    return isCurrent ? call.access.rejectSchema(schema, `with the id ${said}`) : null;
   };
   const { known } = call.registry;
   const subject = subjectOfId(known, call);
   // Behind a name that is not known here may stand a subject of another context, which has other ids.
   const mayBeStale = subject !== null && known.state.versions(subject).length === 0;
-  const found = flag(call.query, "fetchMaxId") || mayBeStale ? null : find(known);
-  return found === null || found instanceof Refusal ? call.registry.read(find) : found;
+  const found = flag(call.query, "fetchMaxId") || mayBeStale ? null : find(known, false);
+  return found === null || found instanceof Refusal ? call.registry.read((registry) => find(registry, true)) : found;
 }
 
 /** Who uses an id changes, so that is always looked up. */
@@ -89,8 +91,12 @@ function usesOfId(call: Call, tell: (rows: readonly SchemaVersion[]) => unknown)
   return call.registry.read((registry) => {
     const schema = registry.state.schema(contextOfId(registry, call), Number(call.part("id")));
     if (schema === undefined) return refusals.unknownSchema(`with the id ${call.part("id")}`);
+    const { access } = call;
+    if (!access.readsAny(registry, schema.versions)) return access.rejectSchema(schema, `with the id ${schema.id}`);
     const only = subjectOfId(registry, call);
-    const rows = [...schema.versions].filter(isWanted(call)).filter((row) => only === null || row.subject === only);
+    const rows = [...schema.versions]
+      .filter(isWanted(call))
+      .filter(({ subject }) => (only === null || subject === only) && access.allows("DESCRIBE", subject));
     return tell(page(rows, call.query));
   });
 }
@@ -100,7 +106,20 @@ function byGuid(call: Call, tell: Tell) {
   return call.registry.read((registry) => {
     const found = registry.withGuid(guid);
     if (found === null) return refusals.unknownSchema(`with the guid ${guid}`);
-    return tell(registry, found.context, found.schema);
+    const isReadable = call.access.readsAny(registry, found.schema.versions);
+    const [readable] = isReadable ? [found] : readableCopies(registry, call, found.schema);
+    if (readable === undefined) return call.access.rejectSchema(found.schema, `with the guid ${guid}`);
+    return tell(registry, readable.context, readable.schema);
+  });
+}
+
+/** The schema in each context where the caller may read it. */
+function readableCopies(registry: Registry, { access }: Call, { content }: IdentifiedSchema) {
+  const { state } = registry;
+  return [...state.contexts()].flatMap((context) => {
+    const id = state.idOf(context, content);
+    const schema = id === undefined ? undefined : state.schema(context, id);
+    return schema !== undefined && access.readsAny(registry, schema.versions) ? [{ context, schema }] : [];
   });
 }
 

@@ -13,6 +13,11 @@ import { parsePath } from "./path.ts";
 import { registryRoutes, type RegistryRoutesOptions, sendRefusal } from "./routes.ts";
 
 const BODY_BYTES_MAX = 8 * 1024 * 1024;
+/** Confluent's codes for failed authentication and rate limits. */
+const GUARD_ERROR_CODES: ReadonlyMap<number, number> = new Map([
+  [401, 40101],
+  [429, 42901],
+]);
 
 export interface RegistryServerOptions extends RegistryRoutesOptions, ServiceAccess {
   /** Requests that would write to `_schemas` are rejected with 403. */
@@ -26,6 +31,7 @@ export function createRegistryServer(options: RegistryServerOptions): FastifyIns
     access,
     security,
     rejectWrite: isReadOnly ? rejectWrite : undefined,
+    errorCodes: GUARD_ERROR_CODES,
     bodyBytesMax: BODY_BYTES_MAX,
     // Older clients reject a response whose type is plain application/json.
     contentType: "application/vnd.schemaregistry.v1+json",
@@ -49,7 +55,7 @@ export function createRegistryServer(options: RegistryServerOptions): FastifyIns
 
 function rejectWrite(request: FastifyRequest, reply: FastifyReply): void {
   const action = `${request.method} ${requestPath(request)}`;
-  sendRefusal(reply, new Refusal(40301, `${action} is not allowed: the cluster is attached with --read-only`));
+  sendRefusal(reply, refusals.forbidden(`${action} is not allowed: the cluster is attached with --read-only`));
 }
 
 function sendNoRoute(request: FastifyRequest, reply: FastifyReply): void {

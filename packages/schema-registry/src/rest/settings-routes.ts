@@ -1,6 +1,6 @@
 /** Compatibility, settings, modes and contexts. */
 import { ownValue } from "@vitrine/core";
-import { subjectIn } from "../qualified-subject.ts";
+import { contextOf, DEFAULT_CONTEXT, subjectIn } from "../qualified-subject.ts";
 import { Refusal, refusals, UNKNOWN_SUBJECT } from "../refusal.ts";
 import { changeMode, changeSettings, dropMode, dropSettings } from "../state/choose.ts";
 import { hindrances } from "../state/compatibility.ts";
@@ -11,17 +11,7 @@ import type { SchemaVersion } from "../state/registry-state.ts";
 import { deleteContext } from "../state/remove.ts";
 import { COMPATIBILITY_LEVELS, MODES, type RegistrySettings } from "../types.ts";
 import { contentIn } from "./entities.ts";
-import {
-  type Call,
-  flag,
-  flagIfSaid,
-  isLatest,
-  page,
-  type Route,
-  subjectBehind,
-  subjectOf,
-  versionOf,
-} from "./exchange.ts";
+import { flag, flagIfSaid, isLatest, page, type Route, scopeOf, subjectBehind, versionOf } from "./exchange.ts";
 
 /** Against the version that the path names, or all of them. A subject without any has nothing in the way of its first. */
 export const checkCompatibility: Route = (call) => {
@@ -32,6 +22,8 @@ export const checkCompatibility: Route = (call) => {
   const isVerbose = flag(call.query, "verbose");
   return call.registry.read((registry) => {
     const subject = subjectBehind(registry, call);
+    const denial = call.access.requireReferences(registry, subject, sent);
+    if (denial !== null) return denial;
     const rows = said === "" ? registry.liveVersions(subject) : versionsNamed(registry, subject, said);
     if (rows instanceof Refusal) return rows;
     const read = readSchema(registry, subject, { content: sent, normalize: flagIfSaid(call.query, "normalize") });
@@ -48,12 +40,6 @@ function versionsNamed(registry: Registry, subject: string, said: string): reado
   if (!(version instanceof Refusal)) return [version];
   if (version.code !== UNKNOWN_SUBJECT) return version;
   return isLatest(said) ? [] : refusals.unknownVersion(subject, said);
-}
-
-/** null: what holds for all subjects. */
-function scopeOf(call: Call): string | null {
-  const subject = call.part("subject");
-  return subject === "" ? (call.context === "." ? null : subjectIn(call.context, "")) : subjectOf(call);
 }
 
 export const readSettings: Route = (call) =>
@@ -92,6 +78,9 @@ export const writeSettings: Route = async (call) => {
       return refusals.invalidLevel(`${name} must be ${values}, not ${JSON.stringify(ownValue(others, name))}`);
   if (Object.keys(settings).length === 0)
     return refusals.invalidLevel('the body must contain a setting, such as {"compatibility": "FULL"}');
+  const { alias } = settings;
+  const denial = alias ? call.access.require("DESCRIBE", subjectIn(contextOf(scopeOf(call) ?? ""), alias)) : null;
+  if (denial !== null) return denial;
   const changed = await call.registry.change((registry) => changeSettings(registry, scopeOf(call), settings));
   return changed instanceof Refusal ? changed : asSent(changed);
 };
@@ -120,6 +109,9 @@ export const writeMode: Route = async (call) => {
   const mode = MODES.find((known) => known === said);
   if (mode === undefined)
     return refusals.invalidMode(`mode must be one of ${MODES.join(", ")}, not ${JSON.stringify(body["mode"])}`);
+  // Imported ids are shared by all subjects of a context.
+  const denial = mode === "IMPORT" ? call.access.requireAllSubjects("set IMPORT mode") : null;
+  if (denial !== null) return denial;
   const isForced = flag(call.query, "force");
   const changed = await call.registry.change((registry) => changeMode(registry, scopeOf(call), mode, isForced));
   return changed instanceof Refusal ? changed : { mode: changed };
@@ -134,7 +126,10 @@ export const removeMode: Route = async (call) => {
 export const listContexts: Route = (call) =>
   call.registry.read(({ state }) => {
     const prefix = call.query.get("contextPrefix") ?? "";
-    return page([...state.contexts()].filter((context) => context.startsWith(prefix)).toSorted(), call.query);
+    const { access } = call;
+    const subjects = () => [...state.subjects()].filter((subject) => access.allows("DESCRIBE", subject));
+    const contexts = access.describesAll ? state.contexts() : new Set([DEFAULT_CONTEXT, ...subjects().map(contextOf)]);
+    return page([...contexts].filter((context) => context.startsWith(prefix)).toSorted(), call.query);
   });
 
 export const removeContext: Route = async (call) => {

@@ -26,7 +26,8 @@ export const listSubjects: Route = (call) =>
     const prefix = prefixOf(call);
     const wanted = isWanted(call);
     const subjects = [...state.subjects()].filter(
-      (subject) => hasPrefix(subject, prefix) && state.versions(subject).some(wanted),
+      (subject) =>
+        hasPrefix(subject, prefix) && call.access.allows("DESCRIBE", subject) && state.versions(subject).some(wanted),
     );
     return page(subjects.toSorted(), call.query);
   });
@@ -39,6 +40,8 @@ export const findSchema: Route = (call) => {
     const subject = subjectBehind(registry, call);
     const rows = registry.state.versions(subject).filter(isWanted(call));
     if (rows.length === 0) return refusals.unknownSubject(subject);
+    const denial = call.access.requireReferences(registry, subject, sent);
+    if (denial !== null) return denial;
     const read = readSchema(registry, subject, { content: sent, normalize: flagIfSaid(call.query, "normalize") });
     if (read instanceof Refusal) return read;
     const row = findVersion(registry, rows, read, "lookup");
@@ -55,15 +58,17 @@ export const registerSchema: Route = async (call) => {
   const [id, version] = [numberIn(body, "id"), numberIn(body, "version")];
   if (id instanceof Refusal) return id;
   if (version instanceof Refusal) return version;
-  const registered = await call.registry.change((registry) =>
-    register(registry, {
-      subject: subjectBehind(registry, call),
-      content: sent,
-      normalize: flagIfSaid(call.query, "normalize"),
-      isForced: flag(call.query, "force"),
-      id,
-      version,
-    }),
+  const registered = await call.registry.change(
+    (registry) =>
+      call.access.requireReferences(registry, subjectBehind(registry, call), sent) ??
+      register(registry, {
+        subject: subjectBehind(registry, call),
+        content: sent,
+        normalize: flagIfSaid(call.query, "normalize"),
+        isForced: flag(call.query, "force"),
+        id,
+        version,
+      }),
   );
   if (registered instanceof Refusal) return registered;
   const { content } = registered;
@@ -99,7 +104,12 @@ export const readVersionText: Route = (call) =>
 
 export const listUsers: Route = (call) =>
   withVersion(call, ({ state }, { subject, version }) => {
-    const users = state.usersOf(subject, version, flag(call.query, "deleted"));
+    const withDeleted = flag(call.query, "deleted");
+    const isListed = (row: SchemaVersion) =>
+      (withDeleted || !row.isDeleted) && call.access.allows("DESCRIBE", row.subject);
+    const users = [...state.referrers(subject, version)]
+      .filter(({ versions }) => [...versions].some(isListed))
+      .map(({ id }) => id);
     return page(
       users.toSorted((a, b) => a - b),
       call.query,

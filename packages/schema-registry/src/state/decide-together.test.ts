@@ -1,9 +1,10 @@
-import { ANONYMOUS } from "@vitrine/core";
+import { UNSECURED } from "@vitrine/http-server";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { MemoryRegistry } from "../../test/memory-registry.ts";
 import { Refusal } from "../refusal.ts";
 import { listSchemas } from "../rest/schema-routes.ts";
+import { SubjectAccess } from "../rest/subject-access.ts";
 import { changeSettings } from "./choose.ts";
 import { type Decide, decideTogether } from "./decide-together.ts";
 import { register } from "./register.ts";
@@ -56,7 +57,7 @@ const shown = (outcome: unknown) => (outcome instanceof Refusal ? outcome.code :
 /** Calls the handler of `GET /schemas?deleted=true` directly: thousands of HTTP requests would slow the test down. */
 const schemasOf = (registry: MemoryRegistry) =>
   listSchemas({
-    principal: ANONYMOUS,
+    access: new SubjectAccess(UNSECURED),
     registry,
     clusterId: "cluster",
     query: new URLSearchParams("deleted=true"),

@@ -210,10 +210,14 @@ export class RegistryState {
   }
 
   /** Ids of schemas that refer to this one, and have a version that is not deleted. */
-  usersOf(subject: string, version: number, withDeleted = false): readonly number[] {
-    const users = [...(this.#users.get(`${subject} ${version}`) ?? [])];
-    const isUser = ({ versions }: KnownSchema) => withDeleted || [...versions].some((row) => !row.isDeleted);
-    return users.filter(isUser).map(({ id }) => id);
+  usersOf(subject: string, version: number): readonly number[] {
+    const isUser = ({ versions }: IdentifiedSchema) => [...versions].some((row) => !row.isDeleted);
+    return [...this.referrers(subject, version)].filter(isUser).map(({ id }) => id);
+  }
+
+  /** The schemas that refer to this version, in any context, including soft-deleted ones. */
+  referrers(subject: string, version: number): Iterable<IdentifiedSchema> {
+    return this.#users.get(`${subject} ${version}`) ?? [];
   }
 
   /** Those that were set for exactly this; null: all subjects. */

@@ -1,0 +1,108 @@
+/** What one caller may do with subjects and schemas (SR70 to SR76). Subjects are always in their qualified form. */
+import { type AclOperation, type Principal, principalText } from "@vitrine/core";
+import { denialOf, type Identity } from "@vitrine/http-server";
+import { type Authorizer, authorizerOfRules, isAdministrator } from "@vitrine/security";
+import { contextOf, subjectIn } from "../qualified-subject.ts";
+import { type Refusal, refusals } from "../refusal.ts";
+import type { Registry } from "../state/registry.ts";
+import type { IdentifiedSchema, SchemaVersion } from "../state/registry-state.ts";
+import type { SchemaContent } from "../types.ts";
+import { topicsUsing } from "./record-name.ts";
+
+export class SubjectAccess {
+  readonly #identity: Identity;
+  #authorizer: Authorizer | undefined;
+
+  constructor(identity: Identity) {
+    this.#identity = identity;
+  }
+
+  /** For filtering: it records no denial. */
+  allows(operation: AclOperation, subject: string): boolean {
+    return this.#identity.permissions.allows(operation, "SUBJECT", subject);
+  }
+
+  get describesAll(): boolean {
+    return this.#identity.permissions.allowsAll("DESCRIBE", "SUBJECT");
+  }
+
+  /** Returns the rejection and records the denial, or returns null. */
+  require(operation: AclOperation, subject: string): Refusal | null {
+    const problem = denialOf(this.#identity, operation, "SUBJECT", subject);
+    return problem && refusals.forbidden(`${problem.detail}: ${problem.hint}`);
+  }
+
+  /** SR72: an alias needs the permission on both names. */
+  requireWithAlias(registry: Registry, operation: AclOperation, subject: string): Refusal | null {
+    return this.require(operation, subject) ?? this.require(operation, registry.behindAlias(subject));
+  }
+
+  /** SR71. */
+  requireAllSubjects(action: string): Refusal | null {
+    const { principal, permissions } = this.#identity;
+    if (isAdministrator(permissions) || permissions.allowsAll("ALTER_CONFIGS", "SUBJECT")) return null;
+    permissions.authorize("ALTER_CONFIGS", "SUBJECT", "*");
+    return refusals.forbidden(
+      `${principalText(principal)} is not authorized to ${action}: ` +
+        "it requires an administrator, or ALTER_CONFIGS on all subjects",
+    );
+  }
+
+  /** The error names no subject, because the caller may not know the schema's subjects. */
+  rejectSchema(schema: IdentifiedSchema, label: string): Refusal {
+    const [row] = schema.versions;
+    if (row !== undefined) this.require("DESCRIBE", row.subject);
+    return refusals.forbidden(
+      `${principalText(this.#identity.principal)} is not authorized to read the schema ${label}: ` +
+        "it requires DESCRIBE on one of its subjects, or READ on a topic that uses it",
+    );
+  }
+
+  /** SR75: otherwise a reference would make any schema readable. */
+  requireReferences(registry: Registry, subject: string, { references }: SchemaContent): Refusal | null {
+    for (const { subject: name, version } of references) {
+      const target = subjectIn(contextOf(subject), name);
+      const row = registry.state.version(target, version);
+      const denial = row !== undefined && this.readsAny(registry, [row]) ? null : this.require("DESCRIBE", target);
+      if (denial !== null) return denial;
+    }
+    return null;
+  }
+
+  /** SR73, SR74: whether the caller may read one of these versions, or a schema that depends on one. */
+  readsAny(registry: Registry, versions: Iterable<SchemaVersion>): boolean {
+    if (this.describesAll) return true;
+    // Iterating over a set also visits the items that are added meanwhile.
+    const rows = new Set(versions);
+    const seen = new Set<IdentifiedSchema>();
+    for (const row of rows) {
+      if (this.allows("DESCRIBE", row.subject)) return true;
+      if (this.#isDenied(row.subject)) continue;
+      if (this.#readsTopicOf(row.subject, registry.contentOf(row))) return true;
+      for (const referrer of registry.state.referrers(row.subject, row.version)) {
+        if (!seen.has(referrer)) for (const version of referrer.versions) rows.add(version);
+        seen.add(referrer);
+      }
+    }
+    return false;
+  }
+
+  #readsTopicOf(subject: string, content: SchemaContent): boolean {
+    const { principal, permissions } = this.#identity;
+    const topics = topicsUsing(subject, content);
+    if (topics === "any") return this.#rules().allowsAny(principal, "READ", "TOPIC");
+    return topics.some((topic) => permissions.allows("READ", "TOPIC", topic));
+  }
+
+  /** A token's scope is checked before the ACLs, and would hide the DENY. */
+  #isDenied(subject: string): boolean {
+    const { scope: _scope, ...owner }: Principal = this.#identity.principal;
+    const { isAllowed, reason } = this.#rules().decide(owner, "DESCRIBE", "SUBJECT", subject);
+    return !isAllowed && reason === "acl";
+  }
+
+  #rules(): Authorizer {
+    const { principal, permissions } = this.#identity;
+    return (this.#authorizer ??= authorizerOfRules(principal, permissions.rules()));
+  }
+}
