@@ -124,9 +124,9 @@ async function ensureConnector(api: ClusterApi, connector: DeclaredConnector, pr
     return;
   }
   const declared = objectOf<string>([["name", name], ...config]);
-  // Values are left out, because they may be passwords.
+  // Values are left out, because they may be passwords. A secured worker masks those, so they cannot be compared.
   const differing = Object.keys({ ...current, ...declared }).filter(
-    (key) => ownValue(current, key) !== ownValue(declared, key),
+    (key) => ownValue(current, key) !== ownValue(declared, key) && !ownValue(current, key)?.includes("[hidden]"),
   );
   if (differing.length > 0)
     progress.warn(`${at}: connector ${name} exists and differs in ${differing.join(", ")}. It was left unchanged.`);

@@ -53,8 +53,10 @@ export function readFramework(
     const name = own ?? defaults.get(setting) ?? "org.apache.kafka.connect.storage.SimpleHeaderConverter";
     const made = use(setting, name, "converter", own === undefined ? defaults : settings);
     const registry = defaults.get("schema.registry.url");
-    if (registry === undefined) return made;
-    return { ...made, settings: new Map([["schema.registry.url", registry], ...made.settings]) };
+    // The worker's credentials for its registry must not go to another one.
+    if (registry === undefined || (made.settings.get("schema.registry.url") ?? registry) !== registry) return made;
+    const shared = [...defaults].filter(([name]) => name.startsWith("schema.registry."));
+    return { ...made, settings: new Map([...shared, ...made.settings]) };
   };
   const typeOf = (setting: string): string => {
     const name = settings.get(setting);

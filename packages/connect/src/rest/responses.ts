@@ -2,6 +2,7 @@
 import { objectOf } from "@vitrine/core";
 import type { UnitStatus } from "../cluster/status-table.ts";
 import type { ValidatedSetting } from "../config/validate-config.ts";
+import { HIDDEN } from "../secrets/find-secrets.ts";
 import type { SettingDescription } from "../thread/describe-plugin.ts";
 import type { Configured, ConnectorInfo, ConnectorStatus } from "../worker/connectors.ts";
 import type { KnownPlugin } from "../worker/plugin-catalog.ts";
@@ -73,8 +74,6 @@ export function definitionBody(setting: SettingDescription, order: number) {
     dependents: [],
   };
 }
-
-const HIDDEN = "[hidden]";
 
 export function validationBody(name: string, settings: readonly ValidatedSetting[]) {
   const configs = settings.map(({ definition, value, errors }, order) => ({

@@ -1,5 +1,6 @@
 /** The operations of Kafka Connect's REST API, with their status codes and bodies. */
 import { objectOf, ownValue, VERSION } from "@vitrine/core";
+import { ADMINISTRATOR_ONLY } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyPluginCallback, FastifyReply } from "fastify";
 import type { ConnectWorker } from "../worker/connect-worker.ts";
 import { ConnectorOffsets } from "../worker/connector-offsets.ts";
@@ -31,8 +32,12 @@ interface Path<Parameter extends string = never> {
 
 export const connectRoutes: FastifyPluginCallback<ConnectRoutesOptions> = (app, { worker, levels }, done) => {
   const connectors = new Connectors(worker);
+  // A connector can read the worker's files and reach its network (CN63).
+  app.addHook("onRoute", (route) => {
+    route.config = Object.assign(route.config ?? {}, { permission: route.config?.permission ?? ADMINISTRATOR_ONLY });
+  });
   app.get("/", () => ({ version: VERSION, commit: "vitrine", kafka_cluster_id: worker.engine.clusterId }));
-  app.get("/health", (_request, reply) => {
+  app.get("/health", { config: { permission: "public" } }, (_request, reply) => {
     if (worker.isMember) return { status: "healthy", message: "this worker has received its assignment" };
     reply.code(503);
     return { status: "starting", message: "this worker is joining the worker group" };

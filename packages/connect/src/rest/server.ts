@@ -35,7 +35,7 @@ export function createConnectServer(options: ConnectServerOptions): FastifyInsta
   app.addHook<{ Params: Record<string, string> }>("preValidation", (request, _reply, done) => {
     if (request.is404) return done();
     request.params = objectOf(Object.entries(request.params).map(([name, segment]) => [name, decodeSegment(segment)]));
-    request.body = parseBody(request.body);
+    request.body = parseBody(request.body, security !== undefined);
     done();
   });
   app.setNotFoundHandler(sendNoRoute);
@@ -44,7 +44,7 @@ export function createConnectServer(options: ConnectServerOptions): FastifyInsta
     if (error instanceof RestError) return sendError(reply, error.status, error.message);
     if (isBodyTooLarge(error)) return sendError(reply, 413, `the body is larger than ${BODY_BYTES_MAX} bytes`);
     onError(error);
-    sendError(reply, 500, error instanceof Error ? error.message : String(error));
+    sendError(reply, 500, worker.secrets.redact(error instanceof Error ? error.message : String(error)));
   });
   void app.register(connectRoutes, { worker, levels });
   return app;
@@ -58,12 +58,17 @@ function decodeSegment(segment: string): string {
   }
 }
 
-function parseBody(text: unknown): unknown {
+function parseBody(text: unknown, isSecured: boolean): unknown {
   if (typeof text !== "string" || text.trim() === "") return undefined;
   try {
     return parseJson(text);
   } catch (error) {
-    throw new RestError(400, `the body is not valid JSON: ${(error as Error).message}`);
+    const { message } = error as Error;
+    // The parser quotes the text around the error, which may be a secret.
+    throw new RestError(
+      400,
+      `the body is not valid JSON: ${isSecured && message.includes('"') ? "unexpected token" : message}`,
+    );
   }
 }
 

@@ -9,6 +9,8 @@ import { statusRecord, topicRecord, type Unit, type UnitStatus } from "../cluste
 import { leftovers, type RunningUnit, unitId } from "../cluster/units.ts";
 import { resolveSettings } from "../config/config-providers.ts";
 import { defaultsFor, readFramework } from "../config/task-config.ts";
+import { type ConnectorSecrets, MaskedSecrets, UNMASKED } from "../secrets/connector-secrets.ts";
+import { redactProgress, redactStatus } from "../secrets/redact-status.ts";
 import { ConnectorRun } from "./connector-run.ts";
 import { writeDeadLetter } from "./dead-letters.ts";
 import { PluginCatalog } from "./plugin-catalog.ts";
@@ -30,6 +32,8 @@ export interface ConnectWorkerOptions {
   /** URLs of modules with connectors that come with it. */
   readonly modules: readonly string[];
   readonly log: (level: "info" | "warn" | "error", message: string) => void;
+  /** Masks connector secrets in responses, statuses and the log. Set on a secured cluster. */
+  readonly masksSecrets?: boolean;
   /** Hears whether there are connectors, whenever that changes. */
   readonly onWork?: (hasWork: boolean) => void;
 }
@@ -55,6 +59,7 @@ export class ConnectWorker {
   readonly config: WorkerConfig;
   readonly catalog: PluginCatalog;
   readonly desk: PluginDesk;
+  readonly secrets: ConnectorSecrets;
   /** For connectors that name none. */
   readonly converters: ReadonlyMap<string, string>;
   readonly log: ConnectWorkerOptions["log"];
@@ -75,7 +80,9 @@ export class ConnectWorker {
   #slots: WorkerSlots | null = null;
   #progress: NodeJS.Timeout | undefined;
 
-  constructor({ engine, workerId, settings, modules, log, onWork = () => undefined }: ConnectWorkerOptions) {
+  constructor(options: ConnectWorkerOptions) {
+    const { engine, workerId, settings, modules, onWork = () => undefined } = options;
+    const log: ConnectWorkerOptions["log"] = (level, message) => options.log(level, this.secrets.redact(message));
     const { config, converters } = readWorkerSettings(settings);
     this.id = workerId;
     this.#isTopicNamed = settings.has("config.storage.topic");
@@ -97,6 +104,7 @@ export class ConnectWorker {
       desk: this.desk,
       tell: (sentence) => log("warn", sentence),
     });
+    this.secrets = options.masksSecrets === true ? new MaskedSecrets(this.catalog, settings) : UNMASKED;
     this.#statuses = new StatusWriter(
       (records) => this.state.writeStatuses(records),
       (sentence) => log("warn", sentence),
@@ -117,7 +125,11 @@ export class ConnectWorker {
           : null,
       topicOf: (spec) => new Admin(engine).ensureTopic(spec),
       sawTopic: (connector, topic, task) => this.#sawTopic(connector, topic, task),
-      deadLetter: (letter) => writeDeadLetter({ engine, producer: this.#producer }, letter),
+      deadLetter: ({ trouble, ...letter }) => {
+        const redact = this.#redactor(letter.connector);
+        const redacted = { ...trouble, message: redact(trouble.message), stack: redact(trouble.stack) };
+        return writeDeadLetter({ engine, producer: this.#producer }, { ...letter, trouble: redacted });
+      },
       log,
     };
   }
@@ -197,7 +209,7 @@ export class ConnectWorker {
     const row = () => this.state.connectors.row(connector);
     const tell = (status: Pick<UnitStatus, "state" | "trace">) => void this.#tell(unit, status);
     const { catalog, desk } = this;
-    const resolve = (settings: Settings) => this.#resolved(settings);
+    const resolve = (settings: Settings) => this.#resolved(connector, settings);
     if (task === null)
       return new ConnectorRun(
         { row, catalog, desk, resolve, tell, write: (records) => this.state.writeConnectors(records) },
@@ -224,7 +236,7 @@ export class ConnectWorker {
     const plugin = this.catalog.find(row.config.get("connector.class") ?? "", "source", "sink");
     if (plugin === null) throw new Error(`connector class ${row.config.get("connector.class")} not found`);
     const type = plugin.type === "sink" ? "sink" : "source";
-    const settings = this.#resolved(row.config);
+    const settings = this.#resolved(connector, row.config);
     const framework = readFramework(type, settings, defaultsFor(plugin, this.converters), (name, kind) =>
       this.catalog.ref(name, kind),
     );
@@ -236,10 +248,15 @@ export class ConnectWorker {
     return startTask(this.#host, spec, target, tell);
   }
 
-  #resolved(given: Settings): Settings {
+  #resolved(connector: string, given: Settings): Settings {
     const { settings, faults } = resolveSettings(given, this.config["config.providers"]);
     if (faults[0] !== undefined) throw new Error(faults[0].message);
+    this.secrets.remember(connector, given, settings);
     return settings;
+  }
+
+  #redactor(connector: string): (text: string) => string {
+    return (text) => this.secrets.redact(text, connector);
   }
 
   async #ended(unit: Unit, why: "moved" | "stopped" | "removed"): Promise<void> {
@@ -263,7 +280,8 @@ export class ConnectWorker {
     const className = this.state.connectors.row(unit.connector)?.config.get("connector.class") ?? "";
     const version = this.catalog.find(className, "source", "sink")?.version ?? null;
     const progress = this.#units?.runOf(unit)?.progress ?? null;
-    return this.#statuses.say(statusRecord(unit, { state, trace, workerId: this.id, version, progress }));
+    const status = redactStatus({ state, trace, workerId: this.id, version, progress }, this.#redactor(unit.connector));
+    return this.#statuses.say(statusRecord(unit, status));
   }
 
   /** Only what has changed since it was said. */
@@ -272,7 +290,8 @@ export class ConnectWorker {
       const said = this.#said.get(unitId(unit));
       if (said === undefined || run.progress === undefined) continue;
       const before = this.state.statuses.of(unit)?.progress ?? null;
-      if (JSON.stringify(before) !== JSON.stringify(run.progress)) void this.#say(unit, said);
+      const progress = redactProgress(run.progress, this.#redactor(unit.connector));
+      if (JSON.stringify(before) !== JSON.stringify(progress)) void this.#say(unit, said);
     }
   }
 

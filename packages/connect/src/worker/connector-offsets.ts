@@ -5,7 +5,10 @@ import { refusal, unknownConnector } from "../cluster/commands.ts";
 import type { ConnectorRow } from "../cluster/connector-table.ts";
 import { resolveSettings } from "../config/config-providers.ts";
 import { sinkGroup } from "../config/task-config.ts";
+import { offsetKey } from "../data/offset-key.ts";
 import type { Position } from "../plugin/record.ts";
+import { UNMASKED } from "../secrets/connector-secrets.ts";
+import { HIDDEN } from "../secrets/find-secrets.ts";
 import type { ConnectWorker } from "./connect-worker.ts";
 import type { Answer } from "./connectors.ts";
 
@@ -25,7 +28,13 @@ export class ConnectorOffsets {
   async of(name: string): Promise<Answer<readonly OffsetEdit[]>> {
     const row = this.#worker.state.connectors.row(name);
     if (row === undefined) return unknownConnector(name);
-    if (!this.#isSink(row)) return { ok: true, value: this.#worker.state.offsets.of(name) };
+    if (!this.#isSink(row)) {
+      const mask = this.#maskOf(row);
+      const value = this.#worker.state.offsets
+        .of(name)
+        .map(({ partition, offset }) => ({ partition: mask(partition), offset: offset && mask(offset) }));
+      return { ok: true, value };
+    }
     const committed = await new Admin(this.#worker.engine).fetchOffsets(this.#groupOf(row));
     return {
       ok: true,
@@ -42,10 +51,28 @@ export class ConnectorOffsets {
     if (edits.length === 0)
       return refusal("invalid", "no offsets specified; list the partitions, each with its offset");
     if (this.#isSink(row.value)) return this.#alterSink(this.#groupOf(row.value), edits);
-    await this.#worker.state.writeOffsets(
-      name,
-      edits.map(({ partition, offset }) => [partition, offset] as const),
-    );
+    const mask = this.#maskOf(row.value);
+    const stored = this.#worker.state.offsets.of(name);
+    // A client knows a position that contains a secret only in its masked form.
+    const restore = (given: Position, candidates: readonly Position[]) =>
+      candidates.filter((position) => offsetKey(mask(position)) === offsetKey(given));
+    const changes = edits.flatMap(({ partition, offset }) => {
+      const partitions = restore(partition, isMasked(partition) ? stored.map((one) => one.partition) : []);
+      const [unchanged = offset] =
+        offset && isMasked(offset)
+          ? restore(
+              offset,
+              stored.map((one) => one.offset),
+            )
+          : [];
+      return (partitions.length === 0 ? [partition] : partitions).map((one) => [one, unchanged] as const);
+    });
+    if (this.#worker.secrets !== UNMASKED && changes.flat().some((position) => position !== null && isMasked(position)))
+      return refusal(
+        "invalid",
+        `a partition or offset contains ${HIDDEN} but matches no stored one; send the real value`,
+      );
+    await this.#worker.state.writeOffsets(name, changes);
     return { ok: true, value: null };
   }
 
@@ -105,6 +132,20 @@ export class ConnectorOffsets {
     return { ok: true, value: row };
   }
 
+  /** An HTTP source's positions contain URLs. */
+  #maskOf({ config }: ConnectorRow): (position: Position) => Position {
+    const { secrets } = this.#worker;
+    if (secrets === UNMASKED) return (position) => position;
+    const redact = secrets.redactorOf(
+      config,
+      resolveSettings(config, this.#worker.config["config.providers"]).settings,
+    );
+    return (position) =>
+      objectOf(
+        Object.entries(position).map(([name, value]) => [name, typeof value === "string" ? redact(value) : value]),
+      );
+  }
+
   #groupOf({ name, config }: ConnectorRow): string {
     return sinkGroup(name, resolveSettings(config, this.#worker.config["config.providers"]).settings);
   }
@@ -112,4 +153,8 @@ export class ConnectorOffsets {
   #isSink({ config }: ConnectorRow): boolean {
     return this.#worker.catalog.find(config.get("connector.class") ?? "", "sink") !== null;
   }
+}
+
+function isMasked(position: Position): boolean {
+  return offsetKey(position).includes(HIDDEN);
 }

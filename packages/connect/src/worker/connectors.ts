@@ -23,6 +23,7 @@ import { defaultsFor, endlessFaults, negateFaults, readFramework } from "../conf
 import { settingsOf, validatedSettings, type ValidatedSetting } from "../config/validate-config.ts";
 import { unusedSettings } from "../config/unused-settings.ts";
 import type { SettingFault } from "../plugin/connector.ts";
+import { redactStatus } from "../secrets/redact-status.ts";
 import { definedNames, listedSettings, type SettingDescription } from "../thread/describe-plugin.ts";
 import type { PipelineCheck } from "../thread/thread-calls.ts";
 import type { ConnectWorker } from "./connect-worker.ts";
@@ -83,20 +84,23 @@ export class Connectors {
     if (row === undefined) return unknownConnector(name);
     const { statuses } = this.#worker.state;
     const { tasks, type } = this.#infoOf(row);
-    const connector = statuses.of({ connector: name, task: null }) ?? NOBODY;
-    const of = tasks.map((_own, task) => statuses.of({ connector: name, task }) ?? NOBODY);
-    return { ok: true, value: { name, type, connector, tasks: of } };
+    // A status may come from a worker that does not mask secrets.
+    const redact = this.#worker.secrets.redactorOf(row.config, row.config);
+    const of = (task: number | null) => redactStatus(statuses.of({ connector: name, task }) ?? NOBODY, redact);
+    return { ok: true, value: { name, type, connector: of(null), tasks: tasks.map((_own, task) => of(task)) } };
   }
 
   /** Validates first: a connector that cannot run is not created. */
   async configure(
     name: string,
-    config: Settings,
+    given: Settings,
     { mustBeNew, initialState }: { readonly mustBeNew: boolean; readonly initialState: TargetState | null },
   ): Promise<Answer<Configured>> {
     const { connectors } = this.#worker.state;
-    const decision = configure(connectors, { name, config, mustBeNew, initialState });
+    const decision = configure(connectors, { name, config: given, mustBeNew, initialState });
     if (!decision.ok) return decision;
+    const { settings: config, faults: masked } = this.#worker.secrets.restore(given, connectors.row(name)?.config);
+    if (masked.length > 0) return refusal("invalid", masked.map(({ message }) => message).join("; "));
     const validated = await this.validate(config.get("connector.class") ?? "", new Map(config).set("name", name));
     if (!validated.ok) return refusal("invalid", validated.message);
     const { settings, warnings } = validated.value;
@@ -132,7 +136,9 @@ export class Connectors {
   async #patch(name: string, patch: ReadonlyMap<string, string | null>): Promise<Answer<Configured>> {
     const row = this.#worker.state.connectors.row(name);
     if (row === undefined) return unknownConnector(name);
-    return this.configure(name, patchOf(row.config, patch), { mustBeNew: false, initialState: null });
+    // Patching the masked values subjects the stored secrets to CN61.
+    const patched = patchOf(this.#worker.secrets.mask(row.config), patch);
+    return this.configure(name, patched, { mustBeNew: false, initialState: null });
   }
 
   remove(name: string): Promise<Answer<null>> {
@@ -179,8 +185,8 @@ export class Connectors {
     return { ok: true, value: listedSettings(isConnector ? settingsOf(type, settings) : settings) };
   }
 
-  async validate(className: string, given: Settings): Promise<Answer<Validation>> {
-    const { catalog, config, desk, converters, engine } = this.#worker;
+  async validate(className: string, sent: Settings): Promise<Answer<Validation>> {
+    const { catalog, config, desk, converters, engine, secrets, state } = this.#worker;
     await catalog.look();
     const plugin = catalog.find(className, "source", "sink");
     if (plugin === null) {
@@ -189,8 +195,12 @@ export class Connectors {
       return refusal("invalid", `connector class ${JSON.stringify(className)} not found; ${list}`);
     }
     const type = plugin.type === "sink" ? "sink" : "source";
+    const { settings: given, faults: masked } = secrets.restore(
+      sent,
+      state.connectors.row(sent.get("name") ?? "")?.config,
+    );
     const { settings, faults: unread } = resolveSettings(given, config["config.providers"]);
-    let missing = unread;
+    let missing = [...masked, ...unread];
     const framework = readFramework(type, settings, defaultsFor(plugin, converters), (name, kind) =>
       catalog.ref(name, kind),
     );
@@ -233,11 +243,19 @@ export class Connectors {
       ...unsupported.map(({ setting }) => setting),
     ];
     const unused = unusedSettings(given, known, ofPipeline?.uses ?? null);
+    // The path may name the class that the body omits.
+    const named = new Map([["connector.class", plugin.name], ...given]);
+    const redact = secrets.redactorOf(named, settings);
+    const errors = [...missing, ...faults, ...own].map(({ setting, message }) => ({
+      setting,
+      message: redact(message),
+    }));
+    const shown = new Map([...secrets.mask(named)].filter(([name]) => given.has(name)));
     return {
       ok: true,
       value: {
         plugin,
-        settings: validatedSettings(listedSettings(defined), given, [...missing, ...faults, ...own], unused),
+        settings: validatedSettings(listedSettings(defined), shown, errors, unused),
         warnings: unused.map(({ message }) => message),
       },
     };
@@ -250,13 +268,14 @@ export class Connectors {
   }
 
   #infoOf({ name, config, target, tasks }: ConnectorRow): ConnectorInfo {
-    const type = this.#worker.catalog.find(config.get("connector.class") ?? "", "source", "sink")?.type;
+    const { catalog, secrets } = this.#worker;
+    const type = catalog.find(config.get("connector.class") ?? "", "source", "sink")?.type;
     return {
       name,
-      config,
+      config: secrets.mask(config),
       target,
       type: type === "source" || type === "sink" ? type : "unknown",
-      tasks: target === "STOPPED" ? [] : tasks,
+      tasks: target === "STOPPED" ? [] : tasks.map((task) => secrets.mask(task, config)),
     };
   }
 }

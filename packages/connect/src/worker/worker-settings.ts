@@ -97,7 +97,8 @@ export function readWorkerSettings(settings: ReadonlyMap<string, string>): {
   // A setting below `value.converter.` alone is meant for the default one.
   const kept = [...CONVERTERS].filter(([name]) => !settings.has(name.split(".", 2).join(".")));
   const { "schema.registry.url": registry } = config;
-  const shared = registry === null ? [] : [["schema.registry.url", registry] as const];
+  const access = [...settings].filter(([name]) => name.startsWith("schema.registry."));
+  const shared = registry === null ? [] : [...access, ["schema.registry.url", registry] as const];
   const ofConsumers = ["auto.offset.reset", "isolation.level"].flatMap((name) => {
     const value = settings.get(`consumer.${name}`);
     return value === undefined ? [] : [[`consumer.override.${name}`, value] as const];

@@ -5,8 +5,16 @@ import { type Acl, aclKey, type AclOperation, type AclResourceType, CLUSTER_RESO
 export const ROLES = ["viewer", "operator", "admin"] as const;
 export type Role = (typeof ROLES)[number];
 
-/** Holds connector secrets, and writing to it creates connectors. */
-const CONNECT_CONFIG_TOPIC = "connect-configs";
+/**
+ * Kafka Connect's state, under its default names. The configurations and offsets contain secrets, writing them creates
+ * or redirects connectors, and a member of the workers' group can take their tasks away.
+ */
+const CONNECT_RESOURCES: readonly (readonly [AclResourceType, string])[] = [
+  ["TOPIC", "connect-configs"],
+  ["TOPIC", "connect-offsets"],
+  ["TOPIC", "connect-status"],
+  ["GROUP", "vitrine-connect"],
+];
 
 const INSPECT: readonly AclOperation[] = ["DESCRIBE", "DESCRIBE_CONFIGS"];
 const ALL: readonly AclOperation[] = ["ALL"];
@@ -37,13 +45,8 @@ export function aclsOfRole(role: Role, principal: string): Acl[] {
     }));
   });
   if (role !== "admin")
-    acls.push({
-      ...common,
-      resourceType: "TOPIC",
-      resourceName: CONNECT_CONFIG_TOPIC,
-      operation: "ALL",
-      permission: "DENY",
-    });
+    for (const [resourceType, resourceName] of CONNECT_RESOURCES)
+      acls.push({ ...common, resourceType, resourceName, operation: "ALL", permission: "DENY" });
   return acls;
 }
 

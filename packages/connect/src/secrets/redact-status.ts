@@ -1,0 +1,17 @@
+import type { Progress, UnitStatus } from "../cluster/status-table.ts";
+
+type Redact = (text: string) => string;
+
+export function redactStatus(status: UnitStatus, redact: Redact): UnitStatus {
+  const { trace, progress } = status;
+  return { ...status, trace: trace && redact(trace), progress: progress && redactProgress(progress, redact) };
+}
+
+export function redactProgress(progress: Progress, redact: Redact): Progress {
+  const { lastError, connectionError } = progress;
+  return {
+    ...progress,
+    lastError: lastError && redact(lastError),
+    ...(typeof connectionError === "string" && { connectionError: redact(connectionError) }),
+  };
+}
