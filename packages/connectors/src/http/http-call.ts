@@ -11,6 +11,8 @@ export interface HttpCall {
   /** A longer response is cut off instead of being an error. */
   readonly truncates?: boolean;
   readonly signal: AbortSignal;
+  /** Default: the global one, which takes no TLS options. */
+  readonly fetch?: typeof fetch;
 }
 
 export interface HttpAnswer {
@@ -35,7 +37,7 @@ export async function httpCall(call: HttpCall): Promise<HttpAnswer> {
   const place = `${method} ${shownUrl(url)}`;
   let answer: HttpAnswer;
   try {
-    const response = await fetch(url, {
+    const response = await (call.fetch ?? fetch)(url, {
       method,
       headers,
       body,

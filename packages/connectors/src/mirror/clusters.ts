@@ -4,6 +4,8 @@ import { ownValue } from "@vitrine/core";
 import type { KafkaEngine } from "@vitrine/engine-kafka";
 import { RetriableError } from "../retriable-error.ts";
 
+const TLS = { importance: "low" } as const;
+
 const CLIENT = {
   "bootstrap.servers": {
     type: "list",
@@ -53,6 +55,17 @@ const CLIENT = {
     doc: "A PEM file with the CA certificate that verifies the brokers.",
     default: null,
   },
+  "ssl.truststore.type": { type: "string", doc: "Only PEM is supported.", default: "PEM", ...TLS },
+  "ssl.truststore.certificates": { type: "string", doc: "The CA certificate itself, in PEM.", default: null, ...TLS },
+  "ssl.keystore.type": { type: "string", doc: "PEM or PKCS12.", default: "PEM", ...TLS },
+  "ssl.keystore.location": {
+    type: "string",
+    doc: "A file with the client's key and certificate, for mutual TLS.",
+    default: null,
+    ...TLS,
+  },
+  "ssl.keystore.password": { type: "password", doc: "The password of a PKCS12 keystore.", default: null, ...TLS },
+  "ssl.key.password": { type: "password", doc: "The password of an encrypted PEM key.", default: null, ...TLS },
 } as const satisfies SettingDefs;
 
 type End = "source" | "target";

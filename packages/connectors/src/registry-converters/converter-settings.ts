@@ -1,10 +1,13 @@
 /** The settings under `value.converter.`, named as in Confluent's converters. */
+import { unescape } from "node:querystring";
 import { checkUrl } from "../http/http-call.ts";
 
 export interface RegistryAddress {
   /** Tried in their order. */
   readonly urls: readonly string[];
   readonly headers: Readonly<Record<string, string>>;
+  /** The `schema.registry.ssl.*` settings, under the names of a Kafka client. */
+  readonly ssl: ReadonlyMap<string, string>;
   readonly timeoutMs: number;
 }
 
@@ -24,6 +27,12 @@ export interface ConverterSettings {
 }
 
 const TIMEOUT_MS = 60_000;
+const SSL_SETTINGS = [
+  ...["type", "location", "certificates"].map((name) => `ssl.truststore.${name}`),
+  ...["type", "location", "password", "key", "certificate.chain"].map((name) => `ssl.keystore.${name}`),
+  "ssl.key.password",
+  "ssl.endpoint.identification.algorithm",
+];
 const ID_READERS = ["DualSchemaIdDeserializer", "PrefixSchemaIdDeserializer"];
 
 /** Settings that select a schema or change the data, with what to do instead. */
@@ -43,7 +52,7 @@ export function readConverterSettings(settings: ReadonlyMap<string, string>, of:
   classOf(settings, `${of}.schema.id.serializer`, ["PrefixSchemaIdSerializer"], "the id is written as a prefix");
   const idReader = classOf(settings, `${of}.schema.id.deserializer`, ID_READERS, `use ${ID_READERS.join(" or ")}`);
   return {
-    registry: { urls: urlsOf(settings), headers: accountOf(settings), timeoutMs: timeoutOf(settings) },
+    registry: addressOf(settings),
     registers: isOn("auto.register.schemas", true),
     usesLatest: isOn("use.latest.version", false),
     latestTtlMs: (naturalOf(settings, "latest.cache.ttl.sec") ?? Infinity) * 1_000,
@@ -80,8 +89,27 @@ function classOf(
   return simpleName;
 }
 
-function urlsOf(settings: ReadonlyMap<string, string>): readonly string[] {
+function addressOf(settings: ReadonlyMap<string, string>): RegistryAddress {
   const text = settings.get("schema.registry.url") ?? "";
+  const isInUrl = settings.get("basic.auth.credentials.source")?.trim().toUpperCase() === "URL";
+  const userInfo = isInUrl ? /:\/\/([^/]*)@/.exec(text)?.[1] : undefined;
+  const ssl = SSL_SETTINGS.flatMap((name) => {
+    const value = settings.get(`schema.registry.${name}`);
+    return value === undefined ? [] : [[name, value] as const];
+  });
+  return {
+    urls: urlsOf(isInUrl ? text.replaceAll(/(?<=:\/\/)[^/]*@/g, "") : text),
+    headers: userInfo === undefined ? accountOf(settings) : basicHeader(unescape(userInfo)),
+    ssl: new Map(ssl),
+    timeoutMs: timeoutOf(settings),
+  };
+}
+
+function basicHeader(userInfo: string): Readonly<Record<string, string>> {
+  return { Authorization: `Basic ${Buffer.from(userInfo).toString("base64")}` };
+}
+
+function urlsOf(text: string): readonly string[] {
   const urls = text.split(",").flatMap((url) => (url.trim() === "" ? [] : [url.trim().replace(/\/+$/, "")]));
   if (urls.length === 0)
     throw new Error(
@@ -98,7 +126,7 @@ function urlsOf(settings: ReadonlyMap<string, string>): readonly string[] {
 
 function accountOf(settings: ReadonlyMap<string, string>): Readonly<Record<string, string>> {
   const user = settings.get("basic.auth.user.info") ?? settings.get("schema.registry.basic.auth.user.info");
-  if (user !== undefined) return { Authorization: `Basic ${Buffer.from(user).toString("base64")}` };
+  if (user !== undefined) return basicHeader(user);
   const token = settings.get("bearer.auth.token");
   return token === undefined ? {} : { Authorization: `Bearer ${token}` };
 }

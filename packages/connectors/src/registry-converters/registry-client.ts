@@ -3,6 +3,7 @@ import type { ResolvedReference, SchemaReference, SchemaType } from "@vitrine/sc
 import { type HttpAnswer, httpCall, outcome } from "../http/http-call.ts";
 import { RetriableError } from "../retriable-error.ts";
 import type { RegistryAddress } from "./converter-settings.ts";
+import { endpointOf } from "./registry-endpoint.ts";
 
 const ANSWER_BYTES_MAX = 16 * 1024 * 1024;
 const REFERENCES_MAX = 1_000;
@@ -107,10 +108,11 @@ export class RegistryClient {
 
   /** Throws Refused if the registry rejects the request, and a retriable error if no address can serve it. */
   async #ask<Answer>(method: string, path: string, body?: unknown): Promise<Answer> {
-    const { urls, headers, timeoutMs } = this.#address;
+    const { urls, timeoutMs } = this.#address;
     let failure: unknown;
-    for (const url of urls)
+    for (const configured of urls)
       try {
+        const { url, headers, fetch } = await endpointOf(configured, this.#address);
         const answer = await httpCall({
           url: url + path,
           method,
@@ -119,6 +121,7 @@ export class RegistryClient {
           timeoutMs,
           answerBytesMax: ANSWER_BYTES_MAX,
           signal: this.#signal,
+          fetch,
         });
         return bodyOf(url, answer) as Answer;
       } catch (error) {
