@@ -11,8 +11,8 @@ export interface KafkaEngineOptions {
   readonly bootstrap: readonly KafkaAddress[];
   /** Default: no SASL. */
   readonly auth?: ChannelAuth;
-  /** Default: no TLS. */
-  readonly tls?: TlsChoice;
+  /** Default: no TLS. A function is called for each connection, so that renewed certificates apply. */
+  readonly tls?: TlsChoice | (() => TlsChoice);
   /** Sends only requests that change nothing in the cluster. Default false. */
   readonly readOnly?: boolean;
   /** Tracks all topics and brokers, for live views. Default: only the topics in use. */

@@ -102,7 +102,9 @@ class AttachedEngine implements KafkaEngine {
       advertised: GATEWAY_SPEAKS,
       connectTimeoutMs: CONNECT_MS,
       logger,
-      onConnectionError: (error) => (this.#lastError = describeConnectionError(error, { auth, tls })),
+      onConnectionError: (error) => {
+        this.#lastError = describeConnectionError(error, { auth, tls: typeof tls === "function" ? tls() : tls });
+      },
     });
     const versions = new ServedVersions(this.#network);
     this.#requests = new BrokerRequests({

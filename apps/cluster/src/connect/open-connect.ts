@@ -4,15 +4,17 @@ import { openConnectWorker } from "@vitrine/connect";
 import { createConnectServer, LogLevels, workerLog } from "@vitrine/connect/rest";
 import { CONNECTORS_MODULE, CONVERTERS_MODULE } from "@vitrine/connectors/module";
 import { VERSION } from "@vitrine/core";
-import { type ClientProperties, type KafkaAddress, openKafkaEngine } from "@vitrine/engine-kafka";
-import type { AccessOptions, HttpInstance } from "@vitrine/http-server";
+import { type KafkaAddress, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
+import type { AccessOptions, HttpInstance, HttpSecurity } from "@vitrine/http-server";
 
 export interface ConnectStart {
   readonly bootstrap: readonly KafkaAddress[];
-  readonly client: ClientProperties;
+  readonly client: Pick<KafkaEngineOptions, "auth" | "tls">;
   /** The REST API's port. With the host name, it forms the worker id. */
   readonly port: number;
   readonly access: AccessOptions;
+  /** With it, connector secrets are masked too. */
+  readonly security?: HttpSecurity | undefined;
   /** Worker settings, under Kafka's names. */
   readonly settings: ReadonlyMap<string, string>;
   readonly onWork?: (hasWork: boolean) => void;
@@ -34,13 +36,15 @@ export async function openConnect(start: ConnectStart): Promise<HttpInstance> {
     settings: start.settings,
     modules: [CONNECTORS_MODULE.href, CONVERTERS_MODULE.href],
     log,
+    masksSecrets: start.security !== undefined,
     ...(start.onWork === undefined ? {} : { onWork: start.onWork }),
   });
   const server = createConnectServer({
     worker,
     levels,
     access: start.access,
-    onError: (error) => log("error", error instanceof Error ? (error.stack ?? error.message) : String(error)),
+    security: start.security,
+    onError: (error) => worker.log("error", error instanceof Error ? (error.stack ?? error.message) : String(error)),
   });
   return server.addHook("onClose", async () => {
     await worker.close();

@@ -1,8 +1,10 @@
 /** `vitrine connect`: runs a worker in its own process, alongside any existing workers. */
 import { once } from "node:events";
-import { createServer, type RequestListener } from "node:http";
+import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
+import type { TlsSource } from "@vitrine/certificates";
 import { clientPropertiesOf } from "@vitrine/engine-kafka";
+import { CONNECTIONS_MAX } from "@vitrine/http-server";
 import { parseServers } from "../attach/attached-specs.ts";
 import { endWith } from "../up/end-with.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
@@ -11,6 +13,7 @@ import { parsePort, portSentence } from "../layout/ports.ts";
 import { acceptedHosts, isLoopback, parseHttpAccessOptions, type RawHttpAccessOptions } from "../up/up-options.ts";
 import { openConnect } from "./open-connect.ts";
 import { readWorkerProperties } from "./worker-properties.ts";
+import { AUTHENTICATION_SETTING, KEYSTORE_SETTING, openWorkerSecurity } from "./worker-security.ts";
 
 /** The default of `task.shutdown.graceful.timeout.ms`. */
 const GRACE_MS = 5_000;
@@ -28,15 +31,19 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
   const { host } = raw;
   const port = parsePort(raw.port, 0);
   if (!port.ok) return failCommand(port.sentence);
-  if (!isLoopback(host) && raw.insecure !== true)
-    return failCommand(
-      `--host ${host} would accept connections from other hosts without encryption or authentication; ` +
-        "pass --insecure to allow this.",
-    );
   const httpAccess = parseHttpAccessOptions(raw);
   if (!httpAccess.ok) return failCommand(httpAccess.sentence);
   const settings = readWorkerProperties(raw.config ?? null);
   if (!settings.ok) return failCommand(settings.sentence);
+  const security = await openWorkerSecurity(settings.value);
+  if (!security.ok) return failCommand(security.sentence);
+  const { tls, authenticate } = security.value;
+  const lacking = [...(tls ? [] : ["encryption"]), ...(authenticate ? [] : ["authentication"])];
+  if (!isLoopback(host) && lacking.length > 0 && raw.insecure !== true)
+    return failCommand(
+      `--host ${host} would accept connections from other hosts without ${lacking.join(" or ")}; ` +
+        `pass --insecure to allow this, or set ${KEYSTORE_SETTING} and ${AUTHENTICATION_SETTING} in the --config file.`,
+    );
   const named = servers ?? settings.value.get("bootstrap.servers");
   if (named === undefined)
     return failCommand(
@@ -49,7 +56,7 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
 
   // The worker id contains the port, so the port is bound before the worker and its routes exist.
   let handle: RequestListener = (_request, response) => void response.writeHead(503, { "retry-after": "1" }).end();
-  const server = createServer((request, response) => handle(request, response));
+  const server = await createRestServer(tls, (request, response) => handle(request, response));
   try {
     server.listen(port.value, host);
     await once(server, "listening");
@@ -63,6 +70,7 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
       client: client.value,
       port: boundPort,
       settings: settings.value,
+      security: authenticate && { authenticate },
       access: {
         allowedHosts: acceptedHosts({ host, httpAccess: httpAccess.value }),
         allowedOrigins: httpAccess.value.allowedOrigins,
@@ -78,10 +86,21 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
       server.closeAllConnections();
       await connect.close();
     });
-    process.stdout.write(`Kafka Connect worker listening at http://${hostPort(reachable(host), boundPort)}\n`);
+    process.stdout.write(
+      `Kafka Connect worker listening at ${tls ? "https" : "http"}://${hostPort(reachable(host), boundPort)}\n`,
+    );
   } catch (error) {
     server.close();
     failCommand(`The worker cannot start: ${(error as Error).message}`);
     process.exit(1);
   }
+}
+
+async function createRestServer(tls: TlsSource | undefined, listener: RequestListener): Promise<Server> {
+  if (tls === undefined) return createServer(listener);
+  const https = await import("node:https");
+  const server = https.createServer({ ...tls.options, handshakeTimeout: 10_000 }, listener);
+  tls.onChange(() => server.setSecureContext(tls.options));
+  server.maxConnections = CONNECTIONS_MAX;
+  return server;
 }

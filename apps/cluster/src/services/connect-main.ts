@@ -1,21 +1,24 @@
 /** Entry point of the Kafka Connect service process. The parent process specifies the cluster. */
-import { readProperties } from "../attach/attached-specs.ts";
+import { shareOwnRegistry } from "@vitrine/connectors/module";
 import { openConnect } from "../connect/open-connect.ts";
 import { readWorkerProperties } from "../connect/worker-properties.ts";
 import { runService } from "./run-service.ts";
+import { openServiceAccess } from "./service-access.ts";
 
-runService(async ({ bootstrap, commandConfig, connectConfig, schemaRegistry, port, access }, onWork) => {
-  const client = readProperties(commandConfig);
-  if (!client.ok) throw new Error(client.sentence);
+runService(async (start, onWork) => {
+  const { bootstrap, connectConfig, schemaRegistry, port, access } = start;
+  const { client, security, node } = await openServiceAccess("Kafka Connect", start);
   const settings = readWorkerProperties(connectConfig);
   if (!settings.ok) throw new Error(settings.sentence);
+  if (node !== undefined && schemaRegistry !== null) shareOwnRegistry({ url: schemaRegistry, ...node });
   const own = schemaRegistry === null ? [] : [["schema.registry.url", schemaRegistry] as const];
   return openConnect({
     bootstrap,
-    client: client.value,
+    client,
     port,
     settings: new Map([...own, ...settings.value]),
     access,
+    security,
     onWork,
   });
 });

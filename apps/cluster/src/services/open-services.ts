@@ -90,6 +90,8 @@ export async function openServices(request: ServicesRequest): Promise<OpenServic
     ...(request.apiUrls && { apiUrls: request.apiUrls }),
     access: { allowedHosts: acceptedHosts({ host, httpAccess }), allowedOrigins: httpAccess.allowedOrigins },
   };
+  const certificates = request.security && (await openCertificates(request.security));
+  const [tls, nodeTls] = [certificates?.tlsOf("HTTP"), certificates?.tlsOf("PEER")];
   const ports = new Map<Service, ServicePort>();
   const addresses: Partial<Record<ServiceName, string | null>> = {};
   const open = async (service: Service): Promise<string | null> => {
@@ -102,6 +104,8 @@ export async function openServices(request: ServicesRequest): Promise<OpenServic
       start: { ...start, schemaRegistry: addresses.schema_registry ?? null },
       env: childEnv(),
       outputFile,
+      tls,
+      nodeTls,
       ...(halfOfYoungMib === undefined ? {} : { halfOfYoungMib }),
     });
     const wanted = request.port === 0 ? 0 : request.port + portAt;
@@ -112,7 +116,7 @@ export async function openServices(request: ServicesRequest): Promise<OpenServic
       return null;
     }
     ports.set(service, port);
-    return `http://${hostPort(reachable(host), opened.port)}`;
+    return `${tls === undefined ? "http" : "https"}://${hostPort(reachable(host), opened.port)}`;
   };
   for (const service of SERVICES)
     if (!readOnly || service.supportsReadOnly) addresses[service.name] = await open(service);
@@ -129,6 +133,13 @@ export async function openServices(request: ServicesRequest): Promise<OpenServic
     },
     async close() {
       await Promise.all(Array.from(ports.values(), (port) => port.close()));
+      certificates?.close();
     },
   };
+}
+
+async function openCertificates(settings: Readonly<Record<string, string>>) {
+  const { openNodeSecurity } = await import("@vitrine/app-broker/security");
+  // The gateway watches the same files and logs their problems.
+  return openNodeSecurity(new Map(Object.entries(settings)), () => {});
 }

@@ -18,6 +18,7 @@ export function runService(
 ): void {
   const connections = new Set<Socket>();
   let app: HttpInstance | null = null;
+  let isTls = false;
 
   const send = (message: FromService) => void process.send?.(message, undefined, {}, () => {});
   const stop = () => {
@@ -29,6 +30,9 @@ export function runService(
     try {
       app = await open(options, (hasWork) => send({ type: "work", hasWork }));
       await app.ready();
+      isTls = "setSecureContext" in app.server;
+      // Node starts to enforce the header timeout at this event, which a server without its own port never gets.
+      if (options.security !== undefined) app.server.emit("listening");
       send({ type: "ready" });
     } catch (error) {
       // An error from the cluster is not a bug, so its stack trace is omitted.
@@ -47,8 +51,8 @@ export function runService(
     connections.add(socket);
     socket.once("close", () => connections.delete(socket));
     app.server.emit("connection", socket);
-    // The parent accepted it paused, so that no bytes are lost in the transfer.
-    socket.resume();
+    // The parent accepted it paused, so that no bytes are lost in the transfer. TLS reads from the handle itself.
+    if (!isTls) socket.resume();
   };
 
   // The socket is undefined if its client has already disconnected.

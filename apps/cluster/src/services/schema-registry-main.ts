@@ -6,22 +6,26 @@ import { VERSION } from "@vitrine/core";
 import { openKafkaEngine } from "@vitrine/engine-kafka";
 import { SchemaRegistry } from "@vitrine/schema-registry";
 import { createRegistryServer } from "@vitrine/schema-registry/rest";
-import { readProperties } from "../attach/attached-specs.ts";
 import { runService } from "./run-service.ts";
+import { logProblems, openServiceAccess } from "./service-access.ts";
 
-runService(async ({ bootstrap, commandConfig, access, readOnly = false }) => {
-  const properties = readProperties(commandConfig ?? undefined);
-  if (!properties.ok) throw new Error(properties.sentence);
+runService(async (start) => {
+  const { bootstrap, access, readOnly = false } = start;
+  const { client, security } = await openServiceAccess("Schema Registry", start);
   const engine = await openKafkaEngine({
     bootstrap,
-    ...properties.value,
+    ...client,
     readOnly,
     software: { name: "vitrine-schema-registry", version: VERSION },
-    logger: (level, message) => {
-      if (level === "warn" || level === "error") process.stderr.write(`${message}\n`);
-    },
+    logger: logProblems,
   });
   const registry = new SchemaRegistry(engine);
-  const server = createRegistryServer({ registry, clusterId: engine.clusterId, access, isReadOnly: readOnly });
+  const server = createRegistryServer({
+    registry,
+    clusterId: engine.clusterId,
+    access,
+    security,
+    isReadOnly: readOnly,
+  });
   return server.addHook("onClose", async () => engine.close());
 });

@@ -1,4 +1,7 @@
 import { Agent, request } from "node:http";
+import { nodeFetch, tlsFetch } from "@vitrine/authentication";
+import { createAuthority, issueCertificate } from "@vitrine/certificates/issue";
+import { INTERNAL_SERVER_NAME } from "@vitrine/core";
 import { afterEach, expect, test } from "vitest";
 import { isAlive } from "../supervisor/process-identity.ts";
 import { ServicePort } from "./service-port.ts";
@@ -79,6 +82,30 @@ test("a service that cannot start says why to those who wait", async () => {
     error_code: 503,
     message: "Echo: failed to start: there is no cluster at nowhere",
   });
+});
+
+test("a secured service that cannot start responds over TLS, without the reason", async () => {
+  const authority = await createAuthority("Test CA");
+  const sourceFor = async (host: string) => {
+    const { key, certificate } = await issueCertificate(authority, { commonName: "test", hosts: [host] });
+    return { options: { key, cert: certificate }, onChange: () => () => {} };
+  };
+  const start = { commandConfig: null, connectConfig: null, schemaRegistry: null, access: {}, security: {} };
+  const port = new ServicePort({
+    title: "Echo",
+    entry: new URL("../../test/echo-service.ts", import.meta.url),
+    start: { ...start, bootstrap: [{ host: "nowhere", port: 1 }] },
+    outputFile: "/dev/null",
+    env: process.env,
+    tls: await sourceFor("127.0.0.1"),
+    nodeTls: await sourceFor(INTERNAL_SERVER_NAME),
+  });
+  ports.push(port);
+  const { port: number } = (await port.listen(0, "127.0.0.1")) as { port: number };
+  const ca = authority.certificate;
+  const clients = [tlsFetch({ ca }), nodeFetch({ ca, secret: "secret" })];
+  for (const response of await Promise.all(clients.map((send) => send(`https://127.0.0.1:${number}`))))
+    expect(await response.json()).toEqual({ error_code: 503, message: "Echo: failed to start: see its log" });
 });
 
 const pidIn = ({ text }: Echo) => (JSON.parse(text) as { pid: number }).pid;

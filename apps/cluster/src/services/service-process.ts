@@ -3,6 +3,9 @@ import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, mkdirSync, openSync } from "node:fs";
 import type { Socket } from "node:net";
 import { dirname } from "node:path";
+import type { SecureContextOptions } from "node:tls";
+import { INTERNAL_SERVER_NAME } from "@vitrine/core";
+import type { HttpSecurity } from "@vitrine/http-server";
 import { heapFlags } from "../supervisor/heap-flags.ts";
 import type { FromService, ServiceStart, ToService } from "./service-messages.ts";
 
@@ -84,7 +87,7 @@ export class ServiceProcess {
   take(socket: Socket): void {
     if (this.#waiting === null) this.#handOver(socket);
     else if (this.#waiting.length < WAITING_MAX) this.#waiting.push(socket);
-    else this.#refuse(socket, "too many connections are waiting for the service to start; retry shortly");
+    else void this.#refuse(socket, "too many connections are waiting for the service to start; retry shortly");
   }
 
   /** Resolves when it is gone; a process that does not go is killed. */
@@ -133,20 +136,38 @@ export class ServiceProcess {
     this.#ended = true;
     clearTimeout(this.#timer);
     const log = this.#plan.outputFile === null ? "" : `; see ${this.#plan.outputFile}`;
-    for (const socket of this.#waiting ?? [])
-      this.#refuse(socket, `failed to start: ${this.#failure ?? `the process exited${log}`}`);
+    // The caller is not authenticated, and the reason may name files and settings.
+    const isSecured = this.#plan.start.security !== undefined;
+    const reason = isSecured ? "see its log" : (this.#failure ?? `the process exited${log}`);
+    for (const socket of this.#waiting ?? []) void this.#refuse(socket, `failed to start: ${reason}`);
     this.#waiting = [];
   }
 
   /** In the form that clients of these services read errors in. */
-  #refuse(socket: Socket, why: string): void {
+  async #refuse(connection: Socket, why: string): Promise<void> {
+    const { tls, nodeTls } = this.#plan;
+    setTimeout(() => connection.destroy(), FINAL_OUTPUT_MS).unref();
+    const socket = tls === undefined ? connection : await acceptTls(connection, tls.options, nodeTls?.options);
     const body = `${JSON.stringify({ error_code: 503, message: `${this.#plan.title}: ${why}` })}\n`;
     const head = `HTTP/1.1 503 Service Unavailable\r\ncontent-type: application/json\r\ncontent-length: ${Buffer.byteLength(body)}`;
     // What the caller sent has to be read, or the system throws the answer away with it.
     socket.resume();
     socket.end(`${head}\r\nretry-after: 1\r\nconnection: close\r\n\r\n${body}`);
-    setTimeout(() => socket.destroy(), FINAL_OUTPUT_MS).unref();
   }
+}
+
+/** Stays pending if the handshake fails. */
+async function acceptTls(
+  connection: Socket,
+  options: SecureContextOptions,
+  ofNode?: SecureContextOptions,
+): Promise<Socket> {
+  const { createServer } = await import("node:tls");
+  return new Promise((resolve) => {
+    const server = createServer(options, (socket) => resolve(socket.on("error", () => socket.destroy())));
+    if (ofNode !== undefined) server.addContext(INTERNAL_SERVER_NAME, ofNode);
+    if (!connection.destroyed) server.emit("connection", connection);
+  });
 }
 
 function openOutput(file: string | null): number | null {
@@ -160,7 +181,8 @@ function openOutput(file: string | null): number | null {
   }
 }
 
-export interface ServicePlan {
+/** The certificates are for the response to callers of a service that cannot start. */
+export interface ServicePlan extends Pick<HttpSecurity, "tls" | "nodeTls"> {
   /** For people: "Schema Registry". */
   readonly title: string;
   /** The module that calls `runService`. */

@@ -1,0 +1,47 @@
+/** How a service reaches the brokers and authenticates its callers. The two are independent. */
+import type { KafkaEngineOptions } from "@vitrine/engine-kafka";
+import type { HttpSecurity } from "@vitrine/http-server";
+import type { Logger } from "@vitrine/kafka-connections";
+import { readProperties } from "../attach/attached-specs.ts";
+import type { ServiceStart } from "./service-messages.ts";
+
+export interface ServiceAccess {
+  readonly client: Pick<KafkaEngineOptions, "auth" | "tls">;
+  /** Absent on an unsecured cluster. */
+  readonly security?: HttpSecurity;
+  /** For requests to the cluster's other services. `ca` is null without node certificates. */
+  readonly node?: { readonly secret: string; readonly ca: string | null };
+}
+
+export const logProblems: Logger = (level, message) => {
+  if (level === "warn" || level === "error") process.stderr.write(`${message}\n`);
+};
+
+/** Throws if a setting or file is invalid. */
+export async function openServiceAccess(service: string, start: ServiceStart): Promise<ServiceAccess> {
+  const { commandConfig, security: settings, secret, apiUrls } = start;
+  const properties = readProperties(commandConfig);
+  if (!properties.ok) throw new Error(properties.sentence);
+  if (settings === undefined) return { client: properties.value };
+  if (secret === undefined || apiUrls === undefined)
+    throw new TypeError("a secured service needs the cluster secret and the addresses of the HTTP API");
+  const [{ openNodeSecurity }, { nodeTlsOptions, tlsFetch }, { delegatedAuthentication }] = await Promise.all([
+    import("@vitrine/app-broker/security"),
+    import("@vitrine/authentication"),
+    import("@vitrine/http-server/delegated"),
+  ]);
+  const { tlsOf, peerTls } = openNodeSecurity(new Map(Object.entries(settings)), logProblems);
+  const [tls, nodeTls] = [tlsOf("HTTP"), tlsOf("PEER")];
+  const currentCa = () => nodeTls && [nodeTls.options.ca].flat().join("\n");
+  const fetchApi: typeof fetch = (url, init) => {
+    const ca = currentCa();
+    if (tls === undefined) return fetch(url, init);
+    return tlsFetch(ca === undefined ? { ca: tls.options.ca } : nodeTlsOptions({ ca }))(url, init);
+  };
+  const authenticate = delegatedAuthentication({ service, apiUrls, secret, fetch: fetchApi });
+  return {
+    client: commandConfig === null ? { auth: { user: "gateway", secret }, tls: peerTls } : properties.value,
+    security: { tls, nodeTls, authenticate },
+    node: { secret, ca: (tls && currentCa()) ?? null },
+  };
+}
