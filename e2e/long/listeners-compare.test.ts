@@ -73,6 +73,8 @@ const SAME: readonly Settings[] = [
   { ...TWO, [L]: `IN://127.0.0.1:9092,OUT://127.0.0.2:9092,${CONTROLLER}` },
   { ...TWO, [L]: `IN://:19092,${CONTROLLER}` },
   { ...TWO, [A]: "OUT://localhost:9092" },
+  { ...TWO, [MAP]: "IN:PLAINTEXT,OUT:SSL,CONTROLLER:PLAINTEXT" },
+  { [L]: `SSL://:9092,${CONTROLLER}`, "security.inter.broker.protocol": "SSL" },
   { ...TWO, [INTER]: "CONTROLLER" },
   { ...TWO, [INTER]: "MISSING" },
   { ...TWO, "security.inter.broker.protocol": "PLAINTEXT" },
@@ -82,7 +84,6 @@ const SAME: readonly Settings[] = [
 const DIFFERENT: readonly (readonly [Settings, string])[] = [
   [{ ...TWO, [INTER]: undefined }, "IN://kafka:19092,OUT://localhost:9092"],
   [{ ...TWO, [A]: "IN://kafka:19092" }, "IN://kafka:19092,OUT://:9092"],
-  [{ ...TWO, [MAP]: "IN:PLAINTEXT,OUT:SSL,CONTROLLER:PLAINTEXT" }, "rejected"],
   // Kafka fails later, when it binds the port.
   [{ [L]: `PLAINTEXT://:70000,${CONTROLLER}` }, "rejected"],
   [{ [L]: `PLAINTEXT://:0,${CONTROLLER}` }, "rejected"],

@@ -112,7 +112,10 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     asyncapi: () => asyncApiDocument(VERSION, config.pathPrefix),
     ...(config.roles.broker ? { followRecords: broker.observer } : {}),
     health: () => healthOf(broker, store),
-    brokerMetrics: () => brokerReading({ broker, engine, store, connections, stats: () => store.stats() }),
+    brokerMetrics: () => ({
+      ...brokerReading({ broker, engine, store, connections, stats: () => store.stats() }),
+      certificates: parts.nodeSecurity.certificates(),
+    }),
   });
   await app.listen(address);
   return async () => {

@@ -127,10 +127,12 @@ function checkAdvertised(
 }
 
 function readInterBrokerName(properties: Properties, settings: Omit<ListenerSettings, "interBrokerName">) {
-  const name = upperCase(properties.get("inter.broker.listener.name")?.trim() ?? "");
+  const given = upperCase(properties.get("inter.broker.listener.name")?.trim() ?? "");
   const protocol = properties.get("security.inter.broker.protocol")?.trim();
-  if (name !== "" && protocol !== undefined)
+  if (given !== "" && protocol !== undefined)
     throw new ListenerSettingError("set only one of inter.broker.listener.name and security.inter.broker.protocol");
+  // As in Kafka, a protocol selects the listener of that name.
+  const name = given || (upperCase(protocol ?? "PLAINTEXT") === "PLAINTEXT" ? "" : upperCase(protocol!));
   if (name === "") return null;
   if (settings.controllerNames.includes(name))
     throw new ListenerSettingError(`inter.broker.listener.name is ${name}, which is a controller listener`);
@@ -141,7 +143,8 @@ function readInterBrokerName(properties: Properties, settings: Omit<ListenerSett
   if (hasClients && !endpoints.some((endpoint) => endpoint.name === name)) {
     const names = endpoints.map((endpoint) => endpoint.name).join(", ");
     throw new ListenerSettingError(
-      `inter.broker.listener.name is ${name}, which is not an advertised listener (${names})`,
+      `${given ? "inter.broker.listener.name" : "security.inter.broker.protocol"} is ${name}, which is not an ` +
+        `advertised listener (${names})`,
     );
   }
   return name;

@@ -7,7 +7,7 @@ import { openNodeSecurity } from "@vitrine/app-broker/security";
 import { Broker, type Logger } from "@vitrine/broker";
 import { sharedCluster } from "@vitrine/engine";
 import { openNodeLine } from "@vitrine/live-client";
-import { type ContainedErrors, VERSION } from "@vitrine/core";
+import { type ContainedErrors, GATEWAY_NODE_ID, VERSION } from "@vitrine/core";
 import { awaitKafkaEngine } from "@vitrine/engine-kafka";
 import { embeddedEngine } from "@vitrine/engine-embedded";
 import { GatewayMerge, KeptMinutes, LiveCluster } from "@vitrine/live";
@@ -40,8 +40,6 @@ export interface RunningGateway {
   close(): Promise<void>;
 }
 
-/** An observer takes an id that no node has. */
-const OBSERVER_ID = 2_000_000_000;
 const AUTHORIZER_SETTINGS = new Set(["authorizer.class.name", "super.users", "allow.everyone.if.no.acl.found"]);
 
 export interface GatewayParts {
@@ -74,7 +72,7 @@ export async function openGateway({
   const nobody = { host: spec.host, port: 0 };
   const broker = new Broker({
     config: {
-      nodeId: OBSERVER_ID,
+      nodeId: GATEWAY_NODE_ID,
       clusterId: spec.clusterId,
       roles: { broker: false, controller: false },
       voters: spec.voters,

@@ -2,8 +2,8 @@
  * A listener's certificates, reloaded when their files or settings change. The files are polled and compared by
  * content, because watching misses replaced symbolic links, which is how Kubernetes and certbot renew them.
  */
-import { readFileSync } from "node:fs";
-import { readFile } from "node:fs/promises";
+import { readFileSync, type Stats, statSync } from "node:fs";
+import { readFile, stat } from "node:fs/promises";
 import type { SecureContextOptions } from "node:tls";
 import { type LoadedTls, loadTls, type StoreFiles } from "./stores.ts";
 import { TlsSettingError, type TlsSettings } from "./tls-settings.ts";
@@ -21,6 +21,7 @@ export interface ReloadingTlsOptions {
 
 const POLL_MS = 1_000;
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
+const FILE_BYTES_MAX = 4 * 1024 * 1024;
 const STORES = ["keystore", "truststore"] as const;
 
 export class ReloadingTls implements TlsSource {
@@ -117,16 +118,27 @@ function readFiles(settings: TlsSettings): StoreFiles {
   const read = (setting: string) => {
     const path = settings(setting);
     try {
-      return path ? readFileSync(path) : null;
+      if (!path) return null;
+      if (isStoreFile(statSync(path))) return readFileSync(path);
     } catch (error) {
       throw new TlsSettingError(`${setting} ${path} cannot be read (${(error as NodeJS.ErrnoException).code})`);
     }
+    throw new TlsSettingError(`${setting} ${path} must be a regular file of at most ${FILE_BYTES_MAX} bytes`);
   };
   return { keystore: read("ssl.keystore.location"), truststore: read("ssl.truststore.location") };
 }
 
-function tryRead(path: string): Promise<Buffer | null> {
-  return readFile(path).catch(() => null);
+async function tryRead(path: string): Promise<Buffer | null> {
+  try {
+    return isStoreFile(await stat(path)) ? await readFile(path) : null;
+  } catch {
+    return null;
+  }
+}
+
+/** Reading a pipe or a device might never end. */
+function isStoreFile(stats: Stats): boolean {
+  return stats.isFile() && stats.size <= FILE_BYTES_MAX;
 }
 
 function contentOf(files: readonly (Buffer | null)[]): string {

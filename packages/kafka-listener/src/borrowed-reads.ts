@@ -11,7 +11,7 @@ import { TLSSocket } from "node:tls";
 const BUFFER_BYTES = 256 * 1024;
 
 interface Inside {
-  _handle?: { useUserBuffer?: unknown } | null;
+  _handle?: { useUserBuffer?: (buffer: Uint8Array) => void } | null;
   _server?: unknown;
   server?: unknown;
 }
@@ -21,21 +21,14 @@ export class BorrowedReads {
 
   /**
    * Reads from a socket that was accepted with `pauseOnConnect`. `take` receives each chunk and must not retain it.
-   * Returns the socket to use from now on, still paused.
+   * Returns the socket to use from now on; the caller resumes it.
    */
   attach(accepted: Socket, take: (chunk: Uint8Array) => void): Socket {
+    if (accepted instanceof TLSSocket) return this.#attachTls(accepted, take);
     const inside = accepted as unknown as Inside;
     const handle = inside._handle;
-    if (
-      accepted instanceof TLSSocket ||
-      !handle ||
-      typeof handle.useUserBuffer !== "function" ||
-      !("_server" in inside)
-    ) {
-      accepted.on("data", take);
-      accepted.pause();
-      return accepted;
-    }
+    if (!handle || typeof handle.useUserBuffer !== "function" || !("_server" in inside))
+      return accepted.on("data", take).pause();
     inside._handle = null;
     const buffer = this.#buffer;
     const options: Record<string, unknown> = {
@@ -57,6 +50,25 @@ export class BorrowedReads {
     ours.server = inside.server;
     inside._server = null;
     inside.server = null;
+    return socket;
+  }
+
+  /**
+   * A TLS socket cannot be moved, so this sets the two private fields that `onread` would have set. Otherwise every
+   * record of 16 KiB allocates a buffer.
+   */
+  #attachTls(socket: TLSSocket, take: (chunk: Uint8Array) => void): Socket {
+    const symbols = Object.getOwnPropertySymbols(socket);
+    const [bufferKey, callbackKey] = ["kBuffer", "kBufferCb"].map((name) =>
+      symbols.find((key) => key.description === name),
+    );
+    const handle = (socket as unknown as Inside)._handle;
+    if (!bufferKey || !callbackKey || typeof handle?.useUserBuffer !== "function" || socket.readableLength > 0)
+      return socket.on("data", take).pause();
+    const buffer = this.#buffer;
+    Reflect.set(socket, bufferKey, buffer);
+    Reflect.set(socket, callbackKey, (sizeBytes: number) => take(buffer.subarray(0, sizeBytes)));
+    handle.useUserBuffer(buffer);
     return socket;
   }
 }

@@ -9,7 +9,7 @@ import type { NodeConfig } from "../config.ts";
 import { readJwtSettings } from "./jwt-settings.ts";
 import type { NodeSecurity } from "./node-security.ts";
 import { hasAuthorizer, isSecured, itemsOf, ListenerSettingError, listenerSettings } from "./protocols.ts";
-import { overrideOf, protocolOf, usesSasl } from "./protocols.ts";
+import { configuredName, overrideOf, protocolOf, usesSasl } from "./protocols.ts";
 
 export interface SecurityParts {
   readonly config: NodeConfig;
@@ -43,6 +43,10 @@ export function secureListeners(parts: SecurityParts): SecuredListeners {
       `Kafka clients must authenticate, but HTTP port ${listen.http.port} serves the same topics without ` +
         "authentication; set vitrine.http.authentication.enable=true",
     );
+  }
+  if (tls === undefined && !isLoopback(listen.peer.host) && clients.some(({ security }) => security.tls !== null)) {
+    const name = configuredName(properties, PEER_LISTENER);
+    logger("warn", `clients use TLS, but replication uses the plaintext listener ${name}; map it to SSL`);
   }
   return { peer, clients };
 }

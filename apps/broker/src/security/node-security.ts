@@ -31,7 +31,7 @@ export interface NodeSecurity {
 }
 
 /** As in Kafka, only the stores can change at run time. */
-const DYNAMIC_SETTING = /^ssl\.(?:keystore|truststore|key)\./;
+const DYNAMIC_SETTING = /(?:^|\.)ssl\.(?:keystore|truststore|key)\./;
 
 /** Throws ListenerSettingError, whose message names the setting and the fix. */
 export function openNodeSecurity(properties: Properties, logger: Logger): NodeSecurity {
@@ -60,6 +60,10 @@ export function openNodeSecurity(properties: Properties, logger: Logger): NodeSe
     limiter: new LoginLimiter(),
     certificates: () => [...sources].map(([listener, { expiresMs }]) => ({ listener, expiresMs })),
     reconfigure(dynamic) {
+      for (const name of dynamic.keys()) {
+        if (/(?:^|\.)(?:ssl|sasl)\./.test(name) && !(name.startsWith("listener.name.") && DYNAMIC_SETTING.test(name)))
+          logger("warn", `the dynamic setting ${name} has no effect; set it in the broker's file and restart`);
+      }
       for (const [name, source] of sources) {
         if (name === peerName || isReservedListener(name)) continue;
         const initial = listenerSettings(properties, name);

@@ -37,7 +37,6 @@ export function openSecurity(parts: {
 
 /** As in Kafka, every change of this broker's dynamic settings reloads the stores of its client listeners. */
 export function followDynamicStores(broker: Broker, nodeSecurity: NodeSecurity): void {
-  if (nodeSecurity.certificates().length === 0) return;
   const dynamicOf = (image: MetadataImage) => configOf(image, "broker", String(broker.config.nodeId));
   let applied = dynamicOf(broker.image);
   broker.onDelta(({ after }) => {

@@ -3,7 +3,7 @@
  * parse them directly.
  */
 import { type ConfigDef, parseConfigValue } from "@vitrine/core";
-import { brokerConfigDef } from "@vitrine/metadata";
+import { brokerConfigDef, overriddenConfigDef } from "@vitrine/metadata";
 import { authorizerSettingsError } from "../authorization/authorizer-settings.ts";
 
 export type StaticProperties =
@@ -23,14 +23,14 @@ export type StaticProperties =
 export function parseStaticProperties(given: ReadonlyMap<string, string>): StaticProperties {
   const properties = new Map<string, string>();
   for (const [name, text] of given) {
-    const type = brokerConfigDef(name)?.type;
+    const type = definitionOf(name)?.type;
     const parsed = type && parseConfigValue({ name, type, default: null, doc: "" }, text);
     if (parsed && !parsed.ok && !isReadable(type, text)) return parsed;
     properties.set(name, parsed?.ok ? parsed.value : text);
   }
   const message = authorizerSettingsError(properties);
   if (message !== null) return { ok: false, message };
-  return { ok: true, properties, unknown: [...given.keys()].filter((name) => brokerConfigDef(name) === undefined) };
+  return { ok: true, properties, unknown: [...given.keys()].filter((name) => definitionOf(name) === undefined) };
 }
 
 /** Numbers in any notation of JavaScript and of any size, nothing for 0, and lists with nothing between two commas. */
@@ -40,5 +40,9 @@ function isReadable(type: ConfigDef["type"], text: string): boolean {
 
 /** Whether this is a Kafka setting that Vitrine accepts and reports, but does not act on. */
 export function hasNoEffect(name: string): boolean {
-  return brokerConfigDef(name)?.idle === true;
+  return definitionOf(name)?.idle === true;
+}
+
+function definitionOf(name: string): ConfigDef | undefined {
+  return brokerConfigDef(name) ?? overriddenConfigDef(name);
 }

@@ -34,6 +34,8 @@ export interface BrokerReading {
   /** Requests by name of the API. */
   readonly requests: ReadonlyMap<string, number>;
   readonly connections: number;
+  /** Of the listeners that use TLS. */
+  readonly certificates?: readonly { readonly listener: string; readonly expiresMs: number }[];
   readonly disk: {
     readonly online: boolean;
     readonly usedBytes: number;
@@ -105,7 +107,16 @@ export function brokerMetrics(registry: Metrics, read: () => BrokerReading, erro
     clientFamilies(registry),
     cleanerFamilies(registry),
     quorumFamilies(registry),
+    certificateFamily(registry),
   );
+}
+
+function certificateFamily(registry: Metrics): Show {
+  const help = "When a listener's TLS certificate expires, in seconds since 1970";
+  const expiry = gauge(registry, "vitrine_certificate_expiry_timestamp_seconds", help, ["listener"]);
+  return ({ certificates = [] }) => {
+    for (const { listener, expiresMs } of certificates) expiry.set({ listener }, expiresMs / 1000);
+  };
 }
 
 function trafficFamilies(registry: Metrics): Show {

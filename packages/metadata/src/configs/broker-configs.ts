@@ -42,6 +42,12 @@ export function brokerConfigDef(name: string): ConfigDef | undefined {
   return byName.get(name);
 }
 
+/** The definition of the security setting that `listener.name.NAME[.MECHANISM].SETTING` overrides, if it is one. */
+export function overriddenConfigDef(name: string): ConfigDef | undefined {
+  const setting = /^listener\.name\..+\.((?:ssl|sasl|connections?)\..+)$/.exec(name)?.[1] ?? "";
+  return /^(?:ssl|sasl)\.|\.(?:reauth|authentication\.delay)\.ms$/.test(setting) ? byName.get(setting) : undefined;
+}
+
 /** Whether a setting applies only to the whole cluster, not to a single broker. */
 export function isOfCluster(name: string): boolean {
   return VITRINE.some((def) => def.name === name);

@@ -80,13 +80,12 @@ export const CONNECTIONS: readonly ConfigDef[] = [
     "connections.max.reauth.ms",
     0,
     "Time after which a client must re-authenticate, in milliseconds; 0 means never.",
-    { idle: true },
   ),
   int(
     "connection.failed.authentication.delay.ms",
     100,
     "Delay before responding to a failed authentication, in milliseconds.",
-    { min: 0, idle: true },
+    { min: 0 },
   ),
   int("request.timeout.ms", 30_000, "Timeout of requests between nodes, in milliseconds.", { min: 1 }),
   int("queued.max.requests", 500, "Number of queued requests at which the broker stops reading from sockets.", {

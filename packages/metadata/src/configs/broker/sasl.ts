@@ -1,4 +1,4 @@
-/** Authentication, delegation token and authorization settings. Client listeners do not support SASL. */
+/** Authentication, delegation token and authorization settings. */
 import type { ConfigDef } from "@vitrine/core";
 import { className, double, flag, int, list, long, password, short, text } from "./notation.ts";
 
@@ -15,7 +15,6 @@ export const SASL: readonly ConfigDef[] = [
   text("security.providers", null, "JVM security provider classes.", { idle: true }),
   list("sasl.enabled.mechanisms", "GSSAPI", "SASL mechanisms enabled for client authentication.", {
     dynamic: true,
-    idle: true,
   }),
   text("sasl.mechanism.inter.broker.protocol", "GSSAPI", "SASL mechanism between brokers.", {
     dynamic: true,
@@ -24,7 +23,12 @@ export const SASL: readonly ConfigDef[] = [
   text("sasl.mechanism.controller.protocol", "GSSAPI", "SASL mechanism for connections to controllers.", {
     idle: true,
   }),
-  password("sasl.jaas.config", null, "JAAS login configuration.", { dynamic: true, idle: true }),
+  password(
+    "sasl.jaas.config",
+    null,
+    "JAAS login configuration. With the prefix listener.name.NAME.plain., its user_NAME options are PLAIN users.",
+    { dynamic: true },
+  ),
   className("sasl.server.callback.handler.class", null, "SASL server callback handler class.", {
     idle: true,
   }),
@@ -64,9 +68,7 @@ export const SASL: readonly ConfigDef[] = [
     "Minimum time before its expiry at which a credential is refreshed, in seconds.",
     { dynamic: true, idle: true },
   ),
-  int("sasl.server.max.receive.size", 524_288, "Maximum message size before a client is authenticated, in bytes.", {
-    idle: true,
-  }),
+  int("sasl.server.max.receive.size", 524_288, "Maximum message size before a client is authenticated, in bytes."),
   text("sasl.kerberos.service.name", null, "Kerberos service name.", { dynamic: true, idle: true }),
   text("sasl.kerberos.kinit.cmd", "/usr/bin/kinit", "Path of kinit.", { dynamic: true, idle: true }),
   double(
@@ -104,12 +106,10 @@ export const SASL: readonly ConfigDef[] = [
   ),
   text("sasl.oauthbearer.scope", null, "OAuth scope to request.", { idle: true }),
   text("sasl.oauthbearer.scope.claim.name", "scope", "Claim that holds the scope.", { idle: true }),
-  text("sasl.oauthbearer.sub.claim.name", "sub", "Claim that holds the subject.", { idle: true }),
+  text("sasl.oauthbearer.sub.claim.name", "sub", "Claim that holds the subject."),
   text("sasl.oauthbearer.token.endpoint.url", null, "URL of the OAuth token endpoint.", { idle: true }),
-  text("sasl.oauthbearer.jwks.endpoint.url", null, "URL of the issuer's JWKS endpoint.", { idle: true }),
-  long("sasl.oauthbearer.jwks.endpoint.refresh.ms", 3_600_000, "Interval between JWKS refreshes, in milliseconds.", {
-    idle: true,
-  }),
+  text("sasl.oauthbearer.jwks.endpoint.url", null, "URL of the issuer's JWKS endpoint."),
+  long("sasl.oauthbearer.jwks.endpoint.refresh.ms", 3_600_000, "Interval between JWKS refreshes, in milliseconds."),
   long(
     "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms",
     100,
@@ -124,11 +124,9 @@ export const SASL: readonly ConfigDef[] = [
     "Maximum backoff between JWKS retrieval attempts, in milliseconds.",
     { idle: true },
   ),
-  int("sasl.oauthbearer.clock.skew.seconds", 30, "Allowed clock skew, in seconds.", {
-    idle: true,
-  }),
-  list("sasl.oauthbearer.expected.audience", "", "Accepted token audiences.", { idle: true }),
-  text("sasl.oauthbearer.expected.issuer", null, "Required token issuer.", { idle: true }),
+  int("sasl.oauthbearer.clock.skew.seconds", 30, "Allowed clock skew, in seconds."),
+  list("sasl.oauthbearer.expected.audience", "", "Accepted token audiences."),
+  text("sasl.oauthbearer.expected.issuer", null, "Required token issuer."),
   text("sasl.oauthbearer.client.credentials.client.id", null, "Client id of the client credentials grant.", {
     idle: true,
   }),
