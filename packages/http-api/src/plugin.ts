@@ -29,6 +29,7 @@ import { acceptWebSockets, misplacedWebSocket, offersWebSocket } from "./http/up
 import { bindCallers } from "./access/caller.ts";
 import { lagGauges } from "./metrics/lag-metrics.ts";
 import { PrincipalServices } from "./access/principal-services.ts";
+import { describeAuthentication } from "./security/describe-authentication.ts";
 import { TailGate } from "./read/tail-gate.ts";
 
 const EMPTY_QUERY = { type: "object", properties: {}, additionalProperties: false };
@@ -102,6 +103,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   lingerBeforeClose(app);
   instrument(app, context);
   if (options.brokerMetrics !== undefined) brokerMetrics(context.registry, options.brokerMetrics, context.errors);
+  if (options.security?.authenticator !== undefined) describeAuthentication(app);
   await addOpenApi(app, context);
 
   const gate = new TailGate(context.limits.tailsMax, context.closing);

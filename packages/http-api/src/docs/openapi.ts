@@ -17,7 +17,6 @@ export async function addOpenApi(app: FastifyInstance, context: HttpContext): Pr
         license: { name: "Apache-2.0", identifier: "Apache-2.0" },
       },
       servers: [{ url: context.pathPrefix || "/" }],
-      ...(context.security?.authenticator && { security: [{ password: [] }, { bearer: [] }] }),
       tags: [
         { name: "records", description: "Produce and consume records" },
         { name: "transactions", description: "Atomic writes and open transactions" },

@@ -118,7 +118,7 @@ export function sessionRoutes(app: FastifyInstance, context: HttpContext): void 
     tags: ["security"],
     operationId: "createTicket",
     summary: "Create a single-use ticket for a browser session",
-    security: [{ token: [] }, { password: [] }],
+    security: [{ token: [] }],
     response: replies({ 201: TicketReply }, [401, 403, 501]),
     options: READ_ONLY,
     handler: (request, reply) =>
