@@ -1,13 +1,24 @@
 /** The unscoped handle on a cluster. Only wiring code holds it; everything else gets an engine bound to one caller. */
-import type { Action, ActionChange, ActionType, Actor, NodeId, Principal, Uuid } from "@vitrine/core";
+import {
+  type Action,
+  type ActionChange,
+  type ActionType,
+  type Actor,
+  type NodeId,
+  type Principal,
+  principalText,
+  type Uuid,
+} from "@vitrine/core";
 import type { CallOptions, CallResult, ClusterHistory, Engine, PastCluster } from "./engine.ts";
 import type { TopicInfo } from "./metadata.ts";
-import type { Visibility, VisibilityPolicy } from "./visibility.ts";
+import { type Visibility, type VisibilitySource, visibleActions } from "./visibility.ts";
 
 export interface Caller {
   readonly principal: Principal;
   /** Recorded in the audit log. Without an actor, the caller's changes are not recorded. */
   readonly actor?: Actor;
+  /** Filters cached state. Without it, the caller sees everything. */
+  readonly visibility?: VisibilitySource | undefined;
 }
 
 export interface Cluster {
@@ -24,9 +35,9 @@ export interface SharedEngine extends Engine {
   quota(of: "produce" | "fetch", caller?: Caller): ReturnType<Engine["quota"]>;
 }
 
-/** A cluster in which all callers share one engine. By default, every principal sees everything. */
-export function sharedCluster(engine: SharedEngine, policy?: VisibilityPolicy): Cluster {
-  return { internal: engine, engineFor: (caller) => new BoundEngine(engine, caller, policy?.(caller.principal)) };
+/** A cluster in which all callers share one engine. */
+export function sharedCluster(engine: SharedEngine): Cluster {
+  return { internal: engine, engineFor: (caller) => new BoundEngine(engine, caller) };
 }
 
 /** `Required` makes it a compile error to leave out a new optional member. The omitted ones serve only live feeds. */
@@ -34,17 +45,19 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "wasHidden" | 
   readonly selfId: NodeId | null;
   readonly isAttached?: true;
   readonly isReadOnly: boolean;
-  readonly visibility: Visibility | undefined;
   readonly #shared: SharedEngine;
   readonly #caller: Caller;
 
-  constructor(shared: SharedEngine, caller: Caller, visibility: Visibility | undefined) {
+  constructor(shared: SharedEngine, caller: Caller) {
     this.#shared = shared;
     this.#caller = caller;
-    this.visibility = visibility;
     this.selfId = shared.selfId;
     this.isReadOnly = shared.isReadOnly === true;
     if (shared.isAttached) this.isAttached = true;
+  }
+
+  get visibility(): Visibility | undefined {
+    return this.#caller.visibility?.();
   }
 
   call<Body>(apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<Body>> {
@@ -71,18 +84,13 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "wasHidden" | 
   actions(): readonly Action[] {
     const { visibility } = this;
     const all = this.#shared.actions();
-    if (visibility === undefined) return all;
-    return all.flatMap((action) => {
-      const changes = action.changes.filter((change) => isChangeVisible(visibility, change));
-      return changes.length === 0 ? [] : [{ ...action, changes }];
-    });
+    return visibility === undefined ? all : visibleActions(visibility, principalText(this.#caller.principal), all);
   }
 
   get history(): ClusterHistory | undefined {
     const { history } = this.#shared;
     if (history === undefined || this.visibility === undefined) return history;
-    const bound = (past: PastCluster | null) =>
-      past && { ...past, engine: new BoundEngine(past.engine, this.#caller, this.visibility) };
+    const bound = (past: PastCluster | null) => past && { ...past, engine: new BoundEngine(past.engine, this.#caller) };
     return {
       first: () => history.first(),
       last: () => history.last(),
@@ -158,11 +166,4 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "wasHidden" | 
   ages() {
     return this.#shared.ages();
   }
-}
-
-function isChangeVisible(visibility: Visibility, { of, name, field }: ActionChange): boolean {
-  // The change of a committed offset names its topic only in the field.
-  const topic = /^offset of (.+)-\d+$/.exec(field)?.[1];
-  if (topic !== undefined && !visibility.canSee("topic", topic)) return false;
-  return (of !== "topic" && of !== "group" && of !== "transaction") || visibility.canSee(of, name);
 }

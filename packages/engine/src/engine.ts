@@ -63,7 +63,7 @@ export interface Engine {
   readonly isReadOnly?: boolean;
   /**
    * What the caller may see; undefined if it sees everything. The engine's own members already apply it. Code that
-   * serves cached state from another source must apply it too.
+   * serves cached state from another source must apply it too. It changes with the caller's permissions.
    */
   readonly visibility?: Visibility | undefined;
   topic(name: string): TopicInfo | undefined;

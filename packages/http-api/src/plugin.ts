@@ -7,6 +7,7 @@ import { guardRequests, lingerBeforeClose } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
 import { Registry } from "prom-client";
 import type { OpenMetricsContentType } from "prom-client";
+import { watchUploads } from "./access/revocation.ts";
 import { breakFailedStreams, RouteTable, sendProblem, setErrorReplies } from "./errors/error-reply.ts";
 import { createControlGuard } from "./access/control-guard.ts";
 import { clusterGauges, instrument } from "./metrics/metrics.ts";
@@ -21,6 +22,7 @@ import { passOnToClusters } from "./clusters/pass-on.ts";
 import { addPrefix } from "./http/path-prefix.ts";
 import { parameterParser, type ParameterPlace } from "./http/query.ts";
 import { rejectWrite } from "./access/read-only.ts";
+import { preventSharedCaching } from "./read/caching.ts";
 import { clientFileRoute } from "./routes/client-file.ts";
 import { consoleRoutes } from "./routes/console.ts";
 import { documentRoutes } from "./routes/documents.ts";
@@ -96,6 +98,10 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     if (problem === null) done();
     else void sendProblem(reply, problem);
   });
+  if (options.security !== undefined) {
+    watchUploads(app);
+    preventSharedCaching(app);
+  }
   app.addHook("preClose", (done) => {
     closing.abort();
     done();

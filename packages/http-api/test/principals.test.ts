@@ -1,10 +1,12 @@
-/** Two principals on a real broker. Alice sees everything; Bob may not see the topic and the group named "secret". */
-import { type HttpSecurity, UNSECURED } from "@vitrine/http-server";
+/**
+ * Principals on a real broker. Alice sees everything, and Bob everything whose name does not begin with "secret". Carol
+ * may only describe one topic and one group.
+ */
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { inspect } from "node:util";
-import { sharedCluster, type Visibility } from "@vitrine/engine";
+import { sharedCluster } from "@vitrine/engine";
 import { BrokerPositionFeed, KeptMinutes, LiveCluster } from "@vitrine/live";
 import { ApiKey, type ProduceRequest } from "@vitrine/protocol/types";
 import type { FastifyInstance } from "fastify";
@@ -14,21 +16,23 @@ import { nodeReport } from "../../live/test/view-engine.ts";
 import { createHttpServer, liveEndpoints, type NodeCalls } from "../src/index.ts";
 import { serve, TOKEN } from "./harness.ts";
 import { Line } from "./live-server.ts";
+import { Users } from "./users.ts";
 
 const USERS = ["alice", "bob"] as const;
-type User = (typeof USERS)[number];
+type User = (typeof USERS)[number] | "carol";
 
 const VIEWS = [
   ..."clusters cluster metrics events topics topic:* quorum groups clients transactions node".split(" "),
   ..."topic:orders partition:orders/0 group:billing client-metrics:vitrine-http".split(" "),
 ];
-const bobSees: Visibility = { canSee: (_type, name) => !name.startsWith("secret") };
-const security: HttpSecurity = {
-  authenticate: ({ headers }) => ({
-    ...UNSECURED,
-    principal: { type: "User", name: /^User (.+)/.exec(headers.authorization ?? "")?.[1] ?? "ANONYMOUS" },
-  }),
-};
+const users = new Users();
+const { security } = users;
+const ALL_BUT_SECRETS = ["TOPIC", "GROUP", "TRANSACTIONAL_ID"].flatMap((type) => [
+  `ALL ${type} *`,
+  `DENY ALL ${type} secret*`,
+]);
+users.set("bob", ...ALL_BUT_SECRETS, "DESCRIBE CLUSTER");
+users.set("carol", "DESCRIBE TOPIC orders", "DESCRIBE GROUP billing");
 
 const node = await startBroker();
 const { broker, engine } = node;
@@ -76,7 +80,7 @@ const collectRoutes = (message: unknown) =>
   });
 subscribe("fastify.initialization", collectRoutes);
 const app = await createHttpServer({
-  cluster: sharedCluster(engine, ({ name }) => (name === "bob" ? bobSees : undefined)),
+  cluster: sharedCluster(engine),
   security,
   role: "gateway",
   guard: { clusterId: engine.clusterId, token: null },
@@ -152,15 +156,15 @@ test("the broker sees the caller's principal on every request", async () => {
 
 test("a batch never contains records of two principals", async () => {
   const from = requests.length;
-  const users = Array.from({ length: 20 }, (_, index): User => (index % 2 === 0 ? "alice" : "bob"));
-  await Promise.all(users.map((user) => ok(user, "POST", "/topics/orders/partitions/0/values", `from-${user}`)));
+  const senders = Array.from({ length: 20 }, (_, index): User => (index % 2 === 0 ? "alice" : "bob"));
+  await Promise.all(senders.map((user) => ok(user, "POST", "/topics/orders/partitions/0/values", `from-${user}`)));
   const written = requests.slice(from).flatMap(({ user, apiKey, body }) => {
     if (apiKey !== ApiKey.Produce) return [];
     const batches = (body as ProduceRequest).topicData.flatMap(({ partitionData }) => partitionData);
     const text = batches.map(({ records }) => Buffer.from(records as Uint8Array).toString("latin1")).join("");
     return (text.match(/from-(?:alice|bob)/g) ?? []).map((value) => `${user} ${value}`);
   });
-  expect(written.toSorted()).toEqual(users.map((user) => `${user} from-${user}`).toSorted());
+  expect(written.toSorted()).toEqual(senders.map((user) => `${user} from-${user}`).toSorted());
 });
 
 test("a principal cannot use another principal's group member", async () => {
@@ -222,31 +226,76 @@ test("no GET route or view shows a hidden name", async () => {
   expect(await showing("bob")).toEqual([]);
 });
 
-test("a hidden topic or group looks like one that does not exist", async () => {
-  const since = vi.spyOn(minutes, "since").mockImplementation(function* () {
-    yield { ts: Date.now(), cluster: [], topics: { "secret-topic": [1, 2] }, groups: { "secret-group": [3, 4] } };
-  });
+test("a denied topic or group gives the same 403 whether or not it exists", async () => {
   const paths = [
     ...["", "/config", "/records", "/metrics"].map((rest) => `/topics/secret-topic${rest}`),
     ...["topic:secret-topic", "partition:secret-topic/0", "group:secret-group"].map((view) => `/live?view=${view}`),
     "/groups/secret-group/metrics",
   ];
-  const texts = (user: User, name: string) =>
-    Promise.all(
-      paths.map(async (path) =>
-        (await read(user, path.replace("secret", name)))
-          .replaceAll(name, "")
-          .replaceAll(/"(?:ts|next|instance|request_id)":[^,]*/g, ""),
+  for (const path of paths) {
+    const [hidden, missing] = await Promise.all(
+      ["secret", "secret-absent"].map(async (name) =>
+        (await read("bob", path.replace("secret", name)))
+          .replaceAll(name, "secret")
+          .replace(/"instance":"[^"]*"/, '"instance":""'),
       ),
     );
-  const [visible, hidden, missing] = await Promise.all([
-    texts("alice", "secret"),
-    texts("bob", "secret"),
-    texts("bob", "absent"),
+    expect(JSON.parse(hidden!), path).toMatchObject({ status: 403, required: { operation: expect.any(String) } });
+    expect(hidden).toBe(missing);
+  }
+  const named = { topics: ["secret-topic"] };
+  const inBodies = await Promise.all([
+    send("bob", "POST", "/groups/g/members", named),
+    send("bob", "POST", "/groups/g/offsets/reset", { ...named, to: "earliest" }),
+    send("bob", "PUT", "/groups/g/offsets", { "secret-topic": { 0: 1 } }),
+    send("bob", "POST", "/transactions:run", { records: [{ topic: "secret-topic", value: 1 }] }),
   ]);
-  since.mockRestore();
-  expect(hidden).toEqual(missing);
-  expect(paths.filter((_, index) => visible[index] === missing[index])).toEqual([]);
+  expect(inBodies.map(({ status }) => status)).toEqual([403, 403, 403, 403]);
+});
+
+test("a caller who may only describe a topic and a group learns no configs, totals, record times or users", async () => {
+  await ok("alice", "PATCH", "/topics/orders/config", { "retention.ms": "987654321" });
+  await ok("alice", "PATCH", "/cluster", { name: "Named" });
+  live.second();
+  const paths = ["/topics/orders", "/actions", "/cluster/events", "/cluster/history", "/live?view=topics"];
+  const showing = async (user: User, pattern: RegExp) => {
+    const texts = await Promise.all(paths.map((path) => ok(user, "GET", path)));
+    return paths.filter((_, index) => pattern.test(texts[index]!));
+  };
+  expect(await showing("alice", /987654321/)).toEqual(paths);
+  expect(await showing("carol", /987654321|Named|User:|127\.0\.0\.1/)).toEqual([]);
+
+  const view = async (user: User, name: string) => {
+    const snap = JSON.parse(await ok(user, "GET", `/live?view=${name}`)) as {
+      cols: string[];
+      rows: unknown[][];
+      info: object;
+    };
+    return {
+      info: snap.info,
+      rows: snap.rows.map((row) => Object.fromEntries(snap.cols.map((col, at) => [col, row[at]]))),
+    };
+  };
+  const partitions = engine.topic("orders")!.partitions.length;
+  expect(await view("carol", "cluster")).toMatchObject({
+    info: { counts: { topics: 1, partitions } },
+    rows: [{ leaders: partitions, pid: null, disk_used: null }],
+  });
+  expect((await view("carol", "clusters")).rows).toMatchObject([{ topics: 1, partitions }]);
+  expect((await view("carol", "groups")).rows).toMatchObject([{ id: "billing", topics_count: 1, lag: null }]);
+  expect((await view("bob", "groups")).rows[0]).toMatchObject({ lag: expect.any(Number) });
+  const { rows } = await view("carol", "group:billing");
+  expect(new Set(rows.map((row) => `${String(row["topic"])} ${String(row["lag_s"])}`))).toEqual(
+    new Set(["orders null"]),
+  );
+  expect((await view("alice", "partition:orders/0")).info).not.toMatchObject({ producers: [] });
+  expect((await view("carol", "partition:orders/0")).info).toMatchObject({ producers: [] });
+});
+
+test("shared caches may not store a caller's responses", async () => {
+  const paths = ["/topics/orders", "/groups/billing/offsets", "/topics/orders/records"];
+  const headers = await Promise.all(paths.map(async (path) => (await send("alice", "GET", path)).headers));
+  expect(headers.map((one) => one.get("cache-control"))).toEqual(["no-store", "private, no-cache", "no-store"]);
 });
 
 test("WebSocket and SSE streams show no hidden name in snapshots, deltas or events", async () => {

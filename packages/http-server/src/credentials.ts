@@ -1,6 +1,7 @@
 /** Reads the credentials in a request's headers. Never in its URL, because URLs end up in logs and browser history. */
 import { isUtf8 } from "node:buffer";
 import type { IncomingHttpHeaders } from "node:http";
+import { WS_BEARER_PREFIX } from "@vitrine/api";
 
 export type Credentials =
   | { readonly kind: "basic"; readonly user: string; readonly password: string }
@@ -9,8 +10,6 @@ export type Credentials =
   | { readonly kind: "node"; readonly authorization: string }
   | { readonly kind: "malformed" };
 
-/** Browsers cannot set headers on a WebSocket, so they offer the token as a second subprotocol. */
-const BEARER_SUBPROTOCOL = "vitrine.bearer.";
 const MALFORMED: Credentials = { kind: "malformed" };
 
 /** null if there are none. Cookies are not considered. */
@@ -43,9 +42,9 @@ function subprotocolToken({ upgrade, "sec-websocket-protocol": offered }: Incomi
   const [first, second] = offered
     .split(",")
     .map((name) => name.trim())
-    .filter((name) => name.startsWith(BEARER_SUBPROTOCOL));
+    .filter((name) => name.startsWith(WS_BEARER_PREFIX));
   if (first === undefined) return null;
-  return second === undefined ? { kind: "bearer", token: first.slice(BEARER_SUBPROTOCOL.length) } : MALFORMED;
+  return second === undefined ? { kind: "bearer", token: first.slice(WS_BEARER_PREFIX.length) } : MALFORMED;
 }
 
 /** The value of the first cookie with this name. */

@@ -1,6 +1,6 @@
 /** What all HTTP servers share: limits, the guard and authentication. */
 export type { FastifyInstance as HttpInstance } from "fastify";
-export { denialOf } from "./authorize-route.ts";
+export { denialOf, firstDenial } from "./authorize-route.ts";
 export { challengeFor, cookieValue, type Credentials, credentialsIn } from "./credentials.ts";
 export { guardRequests, SIGNED_OUT } from "./guard.ts";
 export * from "./security.ts";

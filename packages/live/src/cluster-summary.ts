@@ -124,7 +124,7 @@ export class ClusterSummary {
   }
 }
 
-function countsOf(nodes: readonly Row[], health: ClusterHealth, topics: number): ClusterInfo["counts"] {
+export function countsOf(nodes: readonly Row[], health: ClusterHealth, topics: number): ClusterInfo["counts"] {
   const brokers = nodes.filter((row) => nodeColumns.get(row, "roles").includes("broker"));
   return {
     brokers: brokers.length,

@@ -52,13 +52,18 @@ export interface ValueWriter {
   withHeader(bytes: Uint8Array): { readonly header: Uint8Array; readonly bytes: Uint8Array };
 }
 
-export interface WriterOptions {
+interface SubjectAccess {
+  /** Schemas of other subjects are treated as unknown. By default, all may be used. */
+  readonly mayUse?: (subject: string) => boolean;
+}
+
+export interface WriterOptions extends SubjectAccess {
   readonly part?: RecordPart;
   /** Protobuf: the message's full name; null: the first of the file. Other formats have only one type. */
   readonly message?: string | null;
 }
 
-export interface DecodeOptions {
+export interface DecodeOptions extends SubjectAccess {
   readonly part?: RecordPart;
   /** For each key or value, its record's schema id header. */
   readonly headers?: readonly (Uint8Array | null)[];
@@ -87,6 +92,7 @@ export class SchemaValues {
     const found = await this.#registry.read((registry) => {
       const row = chooseVersion(registry, subject, selector);
       if (row instanceof Refusal) return row;
+      if (options.mayUse?.(row.subject) === false) return refusals.unknownSchema(`with the id ${selector}`);
       const content = registry.contentOf(row);
       const schema = registry.sourceOf(contextOf(row.subject), content);
       if (typeof schema === "string") return refusals.invalidSchema(schema);
@@ -169,6 +175,7 @@ export class SchemaValues {
       values,
       part,
       headers = [],
+      mayUse = () => true,
     }: DecodeOptions & { readonly topic: string; readonly values: readonly Uint8Array[] },
     toRead: (decoded: Decoded<Task>, schema: SchemaOfValue) => Read,
   ): Promise<(Read | Unreadable | null)[]> {
@@ -181,7 +188,7 @@ export class SchemaValues {
       frames[at] === null && headers[at] ? { fault: "its schema id header holds neither an id nor a GUID" } : null,
     );
     const decodeGroup = async (id: number | string) => {
-      const found = candidates.get(id) ?? [];
+      const found = (candidates.get(id) ?? []).filter(({ row }) => mayUse(row.subject));
       // Many binary values begin with a 1, and a long key with zeros. Without further evidence they are just that.
       const isChance = (at: number) =>
         !headers[at] &&

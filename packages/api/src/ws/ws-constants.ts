@@ -4,6 +4,9 @@
 
 export const WS_SUBPROTOCOL = "vitrine.v1+json";
 
+/** Followed by a token. Browsers cannot set headers on a WebSocket, so it is offered as a second subprotocol. */
+export const WS_BEARER_PREFIX = "vitrine.bearer.";
+
 /** Limits that `welcome` states, and those behind the close codes. */
 export const WS_LIMITS = {
   /** Bytes of one frame from a client; beyond it close 4413. */
@@ -23,6 +26,7 @@ export const CLOSE = {
   idle: 4001,
   pongMissed: 4008,
   metadataChange: 4010,
+  identityChange: 4011,
   malformed: 4400,
   unauthenticated: 4401,
   forbidden: 4403,

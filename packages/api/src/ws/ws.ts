@@ -29,6 +29,16 @@ export const HelloFrame = Type.Object(
   { ...strict, description: "Must be the first frame, sent within 10 s. No other frame is allowed before welcome." },
 );
 
+export const AuthFrame = Type.Object(
+  { t: Type.Literal("auth"), token: Type.String({ minLength: 1, maxLength: 16_384 }) },
+  {
+    ...strict,
+    description:
+      "Replaces the connection's token before it expires; subscriptions continue. A token with another user or " +
+      "scope closes the connection with 4011, and an invalid one with 4401.",
+  },
+);
+
 export const SubRecordsFrame = Type.Object(
   {
     t: Type.Literal("sub"),
@@ -92,6 +102,7 @@ type StaticOf<Table extends Record<string, TSchema>> = { [Name in keyof Table]: 
 /** Client frames by `t`; `sub` is two. */
 export const CLIENT_FRAMES = {
   hello: HelloFrame,
+  auth: AuthFrame,
   sub_records: SubRecordsFrame,
   sub_group: SubGroupFrame,
   sub_view: SubViewFrame,
@@ -111,6 +122,12 @@ export type SeekFrame = Static<typeof SeekFrame>;
 
 export type ClientFrame = StaticOf<typeof CLIENT_FRAMES>;
 
+const ExpiresInMs = Type.Optional(
+  Type.Integer({ description: "remaining lifetime of the credentials, if they expire" }),
+);
+
+export const AuthedFrame = Type.Object({ t: Type.Literal("authed"), expires_in_ms: ExpiresInMs });
+
 export const WelcomeFrame = Type.Object({
   t: Type.Literal("welcome"),
   session: Type.String(),
@@ -125,6 +142,7 @@ export const WelcomeFrame = Type.Object({
     messages_per_second: Type.Integer(),
   }),
   features: Type.Array(Type.String()),
+  expires_in_ms: ExpiresInMs,
 });
 
 export const SubbedFrame = Type.Object({
@@ -265,6 +283,7 @@ export const GoodbyeFrame = Type.Object({
 /** Server frames by `t`. */
 export const SERVER_FRAMES = {
   welcome: WelcomeFrame,
+  authed: AuthedFrame,
   subbed: SubbedFrame,
   records: RecordsFrame,
   caught_up: CaughtUpFrame,

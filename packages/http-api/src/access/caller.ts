@@ -1,10 +1,12 @@
 /** Gives each request the handles that are bound to its principal. Routes reach the cluster only through these. */
-import { type Actor, principalText } from "@vitrine/core";
-import type { Cluster, Engine } from "@vitrine/engine";
+import { type Actor, NODE_PRINCIPAL, principalText } from "@vitrine/core";
+import type { Caller, Cluster, Engine } from "@vitrine/engine";
 import { isFromOwnPage } from "@vitrine/http-server";
 import { Admin } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { HttpContext, RequestContext } from "../options.ts";
+import { authorizedSchemas } from "../schemas/authorized-schemas.ts";
+import { aclVisibility, type VisibilityCache } from "./acl-visibility.ts";
 import type { PrincipalServices, Services } from "./principal-services.ts";
 
 declare module "fastify" {
@@ -16,6 +18,14 @@ declare module "fastify" {
     /** For helpers that need both the server's context and the caller's handles. */
     readonly context: RequestContext;
   }
+
+  interface FastifyContextConfig {
+    /**
+     * Only for administrators' routes that would go wrong on a partial view of the cluster. On a cluster with ACLs,
+     * their requests are sent as the node. The audit log still names the caller.
+     */
+    readonly actsAsNode?: true;
+  }
 }
 
 const SOFTWARE_CHARACTERS_MAX = 200;
@@ -26,6 +36,8 @@ export function bindCallers(
   context: HttpContext,
   services: PrincipalServices,
 ): void {
+  const hasAcls = context.security?.local?.isEnabled === true;
+  const cache: VisibilityCache = new WeakMap();
   /** Defines a request property that is created on first use. */
   const lazy = (name: string, create: (request: FastifyRequest) => object) => {
     const slot = Symbol(name);
@@ -36,13 +48,17 @@ export function bindCallers(
       },
     });
   };
-  lazy("engine", (request) => cluster.engineFor({ principal: request.principal, actor: actorOf(request) }));
+  const callerOf = (request: FastifyRequest): Caller =>
+    hasAcls && request.routeOptions.config.actsAsNode
+      ? { principal: NODE_PRINCIPAL }
+      : { principal: request.principal, visibility: aclVisibility(request.identity, cache) };
+  lazy("engine", (request) => cluster.engineFor({ ...callerOf(request), actor: actorOf(request) }));
   lazy("admin", ({ engine }) => new Admin(engine));
-  lazy("services", ({ principal }) => services.of(principal));
-  lazy("context", (request): RequestContext => ({
+  lazy("services", (request) => services.of(callerOf(request)));
+  lazy("context", ({ engine, identity, services: { schemas } }): RequestContext => ({
     ...context,
-    engine: request.engine,
-    schemas: request.services.schemas,
+    engine,
+    schemas: schemas && (async () => authorizedSchemas(await schemas(), identity)),
   }));
 }
 

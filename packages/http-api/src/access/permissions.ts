@@ -1,11 +1,13 @@
 /** The permissions that routes declare, and the checks for resources that a request names outside its path. */
+import type { Problem } from "@vitrine/api";
 import { type AclOperation, type AclResourceType, CLUSTER_RESOURCE } from "@vitrine/core";
 import { denialOf, type Identity, type RequiredOperation, type RoutePermission } from "@vitrine/http-server";
 import { refuse } from "@vitrine/operations";
 
-/** The operations on the topic that the path names. */
-export function onTopic(...operations: AclOperation[]): RequiredOperation[] {
-  return operations.map((operation) => ({ operation, on: "TOPIC", param: "topic" }));
+/** On the topic that the path names. Like a Kafka client, every route also needs the topic's metadata. */
+export function onTopic(operation: AclOperation): RequiredOperation[] {
+  const operations = new Set<AclOperation>([operation, "DESCRIBE"]);
+  return Array.from(operations, (one) => ({ operation: one, on: "TOPIC", param: "topic" }));
 }
 
 export function onGroup(operation: AclOperation): RequiredOperation[] {
@@ -37,6 +39,21 @@ export function authorize(
     const problem = denialOf(identity, operation, type, name);
     if (problem !== null) refuse(problem);
   }
+}
+
+/** The first denial of the operation, or of DESCRIBE, on one of the topics. */
+export function topicsDenial(identity: Identity, operation: AclOperation, topics: Iterable<string>): Problem | null {
+  for (const topic of topics) {
+    const problem = denialOf(identity, operation, "TOPIC", topic) ?? denialOf(identity, "DESCRIBE", "TOPIC", topic);
+    if (problem !== null) return problem;
+  }
+  return null;
+}
+
+/** For topics that a body names. Call it before looking them up, because a hidden topic would give 404. */
+export function authorizeTopics(identity: Identity, operation: AclOperation, topics: Iterable<string>): void {
+  const problem = topicsDenial(identity, operation, topics);
+  if (problem !== null) refuse(problem);
 }
 
 /** As in Kafka, CREATE and DELETE on the cluster apply to every topic. */

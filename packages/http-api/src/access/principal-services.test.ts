@@ -6,7 +6,7 @@ import { DEFAULT_LIMITS } from "../options.ts";
 import { PrincipalServices } from "./principal-services.ts";
 
 const HOUR_MS = 3_600_000;
-const user = (name: string | number) => ({ type: "User", name: String(name) });
+const user = (name: string | number) => ({ principal: { type: "User", name: String(name) } });
 
 function create(): PrincipalServices {
   const context = { limits: DEFAULT_LIMITS, members: new MemberRoom(), closing: new AbortController().signal };

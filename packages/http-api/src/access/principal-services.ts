@@ -1,6 +1,6 @@
 /** The stateful services that a principal's requests share. Different principals share none of them. */
-import { type Principal, principalKey } from "@vitrine/core";
-import type { Cluster, Engine } from "@vitrine/engine";
+import { principalKey } from "@vitrine/core";
+import type { Caller, Cluster, Engine } from "@vitrine/engine";
 import { Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
 import { CommittedTimes, Reassignments } from "@vitrine/operations";
 import { MemberSessions } from "../groups/member-sessions.ts";
@@ -17,6 +17,7 @@ export interface Services {
   readonly times: CommittedTimes;
   readonly sessions: MemberSessions;
   readonly reassignments: Reassignments;
+  /** Without the check of subjects; routes use `request.context.schemas`. */
   readonly schemas: RequestContext["schemas"];
 }
 
@@ -46,9 +47,9 @@ export class PrincipalServices {
     this.#schemas = schemas;
   }
 
-  of(principal: Principal, nowMs = performance.now()): Services {
-    const key = principalKey(principal);
-    const services = this.#held.get(key)?.services ?? this.#create(principal);
+  of(caller: Caller, nowMs = performance.now()): Services {
+    const key = principalKey(caller.principal);
+    const services = this.#held.get(key)?.services ?? this.#create(caller);
     this.#held.delete(key);
     this.#evict(nowMs);
     this.#held.set(key, { services, usedMs: nowMs });
@@ -66,10 +67,10 @@ export class PrincipalServices {
     }
   }
 
-  #create(principal: Principal): Services {
+  #create({ principal, visibility }: Caller): Services {
     const { members, closing } = this.#context;
     const schemas = this.#schemas;
-    const engine = this.#cluster.engineFor({ principal });
+    const engine = this.#cluster.engineFor({ principal, visibility });
     // A transient rejection is reported, because the HTTP client decides whether to retry.
     const producerOptions = { budget: this.produceBudget, shouldRetry: () => false };
     return {
@@ -77,8 +78,9 @@ export class PrincipalServices {
       producer: new Producer(engine, producerOptions),
       transactionalProducers: new ProducerPool(
         (transactionalId) => new Producer(engine, { ...producerOptions, transactionalId }),
+        principal,
       ),
-      topics: new TopicMaker(engine),
+      topics: new TopicMaker(engine, engine.isAttached ? engine : this.#cluster.internal),
       times: new CommittedTimes(engine),
       sessions: new MemberSessions(engine, members),
       reassignments: new Reassignments(new Admin(engine), closing),

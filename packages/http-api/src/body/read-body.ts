@@ -5,7 +5,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Readable, Transform } from "node:stream";
 import { createBrotliDecompress, createGunzip, createInflate, createZstdDecompress } from "node:zlib";
-import { httpProblem } from "@vitrine/api";
+import { httpProblem, type Problem } from "@vitrine/api";
 import { ProblemError, refuse } from "@vitrine/operations";
 import { ChunkReader } from "./chunk-reader.ts";
 
@@ -38,6 +38,14 @@ export function cutBody(socket: object, why: string): boolean {
   return cut !== undefined;
 }
 
+const rejectedBodies = new WeakMap<IncomingMessage, ProblemError>();
+
+/** Fails the current or future reading of the body with this problem. */
+export function rejectBody(request: IncomingMessage, problem: Problem): void {
+  rejectedBodies.set(request, new ProblemError(problem, { connection: "close" }));
+  if (!request.complete) cutBody(request.socket, problem.detail);
+}
+
 /** Chunks of the body as they come, content codings removed. Leaving the loop early stops reading. Throws ProblemError, or BodyCut. */
 export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits): AsyncGenerator<Buffer> {
   const declared = declaredBytes(request);
@@ -52,6 +60,7 @@ export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits):
   try {
     for (;;) {
       const chunk = reader.take() ?? (await reader.next());
+      if (rejectedBodies.has(request)) throw new BodyCut("the body was rejected");
       if (chunk === null) return;
       total += chunk.length;
       if (limits.bytesMax !== null && total > limits.bytesMax) tooLarge(limits.bytesMax);
@@ -60,7 +69,7 @@ export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits):
       if (source === request && total === declared) return;
     }
   } catch (error) {
-    if (error instanceof ProblemError || error instanceof BodyCut) throw error;
+    if (error instanceof ProblemError || error instanceof BodyCut) throw rejectedBodies.get(request) ?? error;
     if (isZlibError(error)) throw new BodyCut(`the body is not valid ${codings.join(", ")} data`, false);
     throw new BodyCut("the connection closed before the body was complete");
   } finally {
@@ -81,7 +90,7 @@ function declaredBytes({ headers }: IncomingMessage): number {
 function bodyAtHand(request: IncomingMessage, bytesMax: number): Buffer | null {
   const declared = declaredBytes(request);
   if (declared === 0 || declared > bytesMax || request.headers["content-encoding"] !== undefined) return null;
-  if (request.destroyed || request.readableLength !== declared) return null;
+  if (request.destroyed || request.readableLength !== declared || rejectedBodies.has(request)) return null;
   const body = request.read() as Buffer;
   letEnd(request);
   return body;

@@ -1,11 +1,16 @@
 import { CLIENT_FRAMES, SERVER_FRAMES, WS_SUBPROTOCOL } from "@vitrine/api";
+import { FRAME_PERMISSIONS } from "../subscriptions/frame-permissions.ts";
 
 /** The AsyncAPI 3 document of `/v1/ws`, made from the schemas by which frames are checked. */
 export function asyncApiDocument(version: string, pathPrefix = ""): Record<string, unknown> {
   const fromClient = Object.entries(CLIENT_FRAMES);
   const fromServer = Object.entries(SERVER_FRAMES);
+  const permissions = new Map(Object.entries(FRAME_PERMISSIONS));
   const messages = Object.fromEntries([
-    ...fromClient.map(([name, schema]) => [`client_${name}`, message(name, schema)]),
+    ...fromClient.map(([name, schema]) => [
+      `client_${name}`,
+      { ...message(name, schema), "x-permission": permissions.get(name)?.text },
+    ]),
     ...fromServer.map(([name, schema]) => [`server_${name}`, message(name, schema)]),
   ]);
   const channelMessages = Object.fromEntries(

@@ -7,6 +7,7 @@ import type { Problem } from "@vitrine/api";
 import { closest, type ContainedErrors } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { foreseenProblem, ProblemError } from "@vitrine/operations";
+import { revocationProblem } from "../access/revocation.ts";
 import { pathHint } from "./path-hint.ts";
 import { toProblem } from "./to-problem.ts";
 
@@ -48,7 +49,10 @@ export function setErrorReplies(app: FastifyInstance, routes: RouteTable, errors
       void sendProblem(reply, ...routes.missing(request));
       return;
     }
-    const problem = toProblem(error);
+    const failure = toProblem(error);
+    // A revocation interrupts the handler, which then fails for some other reason.
+    const revoked = revocationProblem(reply);
+    const problem = revoked === null ? failure : { ...revoked, side_effects: failure.side_effects };
     if (problem.status >= 500 && foreseenProblem(error) === null) {
       const route = `${request.method} ${request.routeOptions.url ?? "an unknown path"}`;
       errors.take("answer", `the response to ${route}`, error, { request: request.id });

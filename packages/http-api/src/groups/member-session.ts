@@ -4,10 +4,11 @@
  * processed.
  */
 import { setImmediate } from "node:timers/promises";
-import type { JoinGroupBody, MemberReply, OffsetsByTopic } from "@vitrine/api";
+import type { JoinGroupBody, MemberReply, OffsetsByTopic, Problem } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
+import { denialOf, type Identity } from "@vitrine/http-server";
 import {
   byTopic,
   Consumer,
@@ -21,6 +22,8 @@ import {
   type TopicPosition,
 } from "@vitrine/kafka-client";
 import { asOffsets } from "@vitrine/operations";
+import { hasExpired, watchAccess } from "../access/access-watch.ts";
+import { topicsDenial } from "../access/permissions.ts";
 import { type MemberIdentity, notCommitted } from "./member-identity.ts";
 
 interface SessionNames {
@@ -71,6 +74,7 @@ export class MemberSession {
   #reportedAssignment = "";
   #ended: { readonly error: ErrorName | null; readonly reason: string } | null = null;
   #polls = 0;
+  #stopWatching = () => {};
 
   constructor(
     engine: Engine,
@@ -104,6 +108,7 @@ export class MemberSession {
       onLost: (partitions) => this.#drop(partitions),
       onEnded: (error, reason) => {
         this.#ended = { error, reason };
+        this.#stopWatching();
         this.#wake();
         onEnded(this, reason);
       },
@@ -144,6 +149,21 @@ export class MemberSession {
     }
     this.#checkNotEnded();
     this.#report();
+  }
+
+  /**
+   * The member leaves if the credentials of its latest request are revoked, or its permissions. Expired credentials
+   * do not end it, because the client may poll again with new ones.
+   */
+  usedBy(identity: Identity): void {
+    this.#stopWatching();
+    if (this.#ended !== null) return;
+    const leaveFor = (problem: Problem | null) => problem && void this.leave(problem.detail);
+    this.#stopWatching = watchAccess(identity, {
+      onInvalid: (problem) => leaveFor(hasExpired(identity) ? null : problem),
+      onPermissionsChanged: () =>
+        leaveFor(denialOf(identity, "READ", "GROUP", this.names.group) ?? topicsDenial(identity, "READ", this.#topics)),
+    });
   }
 
   keepAlive(): void {

@@ -2,7 +2,9 @@
  * A streamed response (receipts, SSE, NDJSON) that sends its headers immediately and exposes the socket's backpressure.
  * It takes the reply over from Fastify, keeping the headers already set (security, ids).
  */
+import type { Problem } from "@vitrine/api";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { revocationOf, revocationProblem } from "../access/revocation.ts";
 import { Latch } from "../latch.ts";
 
 export class StreamReply {
@@ -13,6 +15,8 @@ export class StreamReply {
   /** Pieces of `writeAhead` that the socket has not taken. */
   #onTheirWay = 0;
   readonly #taken = new Latch();
+  /** Called if the caller loses access. By default the connection is closed, because bare data has no error format. */
+  onRevoked: (problem: Problem) => void = () => this.breakOff();
 
   constructor(
     request: FastifyRequest,
@@ -38,6 +42,10 @@ export class StreamReply {
     // Who left while the reply was being prepared does not leave again; whoever waits for it begins to in this turn.
     if (raw.destroyed) queueMicrotask(onGone);
     else raw.on("close", onGone);
+    const revocation = revocationOf(reply);
+    const onRevoked = () => this.onRevoked(revocationProblem(reply)!);
+    if (revocation?.aborted === true) queueMicrotask(onRevoked);
+    else revocation?.addEventListener("abort", onRevoked);
     raw.writeHead(reply.statusCode, reply.getHeaders() as Record<string, string>);
     raw.flushHeaders();
     request.raw.socket.setNoDelay(true);
@@ -93,8 +101,23 @@ export class StreamReply {
     if (!this.ended) this.#reply.raw.end();
   }
 
+  /** If the caller loses access, the response ends with this text. */
+  endIfRevoked(format: (problem: Problem) => string): void {
+    this.onRevoked = (problem) => {
+      this.write(format(problem));
+      this.end();
+    };
+  }
+
   /** Closes the connection behind what was written and without the end of the reply, so that nobody takes it for whole. */
   breakOff(): void {
     this.#reply.raw.socket?.end();
+    this.#gone.abort();
+    this.#taken.open();
   }
+}
+
+/** The last line of an NDJSON stream that fails. */
+export function errorLine(problem: Problem): string {
+  return `${JSON.stringify({ error: problem })}\n`;
 }

@@ -19,7 +19,8 @@ export function liveEndpoints(source: LiveSource, options: LiveEndpointsOptions 
     const hub = new ViewHub(source, { errors: context.errors });
     app.decorateRequest("live", {
       getter(this: FastifyRequest) {
-        return new LiveViews(source, hub, this.engine.visibility);
+        const { engine } = this;
+        return new LiveViews(source, hub, () => engine.visibility);
       },
     });
     registerLiveRoutes(app, context, new PastViews(source));

@@ -3,15 +3,16 @@
  * `/v1`. Event bodies are the WebSocket frames without `t` and `id`. With a JSON Accept header, `/live` returns one
  * snapshot and `/cluster/events` a list.
  */
-import { describeEvent, parseView, type ViewSpec } from "@vitrine/api";
+import { describeEvent, parseView, type Problem, type ViewSpec } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { PastCluster } from "@vitrine/engine";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
+import { watchAccess } from "../access/access-watch.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { LiveViews, RingEntry } from "@vitrine/live";
 import { snapBody, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/live";
-import { refuse, rejectRequest } from "@vitrine/operations";
+import { ProblemError, refuse, rejectRequest } from "@vitrine/operations";
 import { afterCatchingUp, needsMetadata } from "../access/catching-up.ts";
 import { negotiate } from "../http/negotiation.ts";
 import { RETRY_MS } from "../errors/error-reply.ts";
@@ -22,8 +23,9 @@ import { parameterProblem, rejectParameter } from "../http/query.ts";
 import { addRoute } from "../routes/add-route.ts";
 import { chartRoutes } from "../routes/charts.ts";
 import { InTypes, replies } from "../routes/schemas.ts";
-import { StreamReply } from "../http/stream-reply.ts";
+import { errorLine, StreamReply } from "../http/stream-reply.ts";
 import { badEventCursor, unknownView } from "../subscriptions/subscription-problems.ts";
+import { viewDenial } from "./view-permissions.ts";
 
 const VIEWS_MAX = 16;
 /** Bytes that may wait in a stream before ticks are skipped, as for the socket. */
@@ -126,6 +128,9 @@ function live(request: FastifyRequest, reply: FastifyReply, parts: Parts): Fasti
   const hz = query.number("hz", 0.1, 60);
   const type = negotiate(request.headers.accept, query.one("accept"), [JSON_TYPE, SSE]);
   const at = query.one("at");
+  // A stream reports a denied view with an error event, as long as there is another view to send.
+  const denials = views.flatMap((view) => viewDenial(request.identity, view) ?? []);
+  if (denials.length === views.length || (denials.length > 0 && type === JSON_TYPE)) refuse(denials[0]!);
   if (type === JSON_TYPE)
     return sendSnaps(
       reply,
@@ -136,19 +141,35 @@ function live(request: FastifyRequest, reply: FastifyReply, parts: Parts): Fasti
     rejectParameter("?at", "applies only to snapshots, not to streams", "add accept=application/json");
   const from = cursorOf(request, query);
   const stream = openStream(request, reply, parts);
-  const subscriptions = views.map((view, index) => {
-    const name = names.length > 1 ? `"view":${JSON.stringify(names[index])},` : "";
-    return request.live.subscribe({ view, hz, from, sink: sseSink(stream, name) });
-  });
+  const subscriptions = new Set(
+    views.map((view, index) => {
+      const sink = sseSink(stream, names.length > 1 ? `"view":${JSON.stringify(names[index])},` : "");
+      return { view, sink, subscription: request.live.subscribe({ view, hz, from, sink }) };
+    }),
+  );
+  const endDenied = () => {
+    for (const open of subscriptions) {
+      const problem = viewDenial(request.identity, open.view);
+      if (problem === null) continue;
+      subscriptions.delete(open);
+      open.subscription.close();
+      open.sink.failed?.(new ProblemError(problem));
+    }
+    if (subscriptions.size === 0) stream.end();
+  };
+  if (denials.length > 0) endDenied();
+  // The stream itself ends when the credentials become invalid.
+  const stopWatching = watchAccess(request.identity, { onInvalid() {}, onPermissionsChanged: endDenied });
   const clock = setInterval(() => {
     if (stream.bufferedBytes < BUFFER_MAX)
       stream.write(`event: clock\ndata: ${JSON.stringify({ ts: Date.now(), ages: request.live.ages() })}\n\n`);
   }, 1_000);
   stream.gone.addEventListener("abort", () => {
     clearInterval(clock);
-    for (const subscription of subscriptions) subscription.close();
+    stopWatching();
+    for (const { subscription } of subscriptions) subscription.close();
   });
-  for (const subscription of subscriptions) subscription.begin();
+  for (const { subscription } of subscriptions) subscription.begin();
   return reply;
 }
 
@@ -168,7 +189,7 @@ function pastSnaps(past: PastViews, moment: PastCluster, views: readonly ViewSpe
   const source = past.at(moment);
   source.refresh();
   return views.map((view) => {
-    const { rows, info } = viewQuery(source.tables, view, null).snapshot();
+    const { rows, info } = viewQuery(source.tables, view, null, moment.engine.visibility).snapshot();
     const { timestampMs: nowMs, offset } = moment;
     return `"at":${offset},${snapBody({ view, nowMs, next: source.events.cursor, rows: pastRows(view, rows), info })}`;
   });
@@ -226,6 +247,7 @@ function openStream(request: FastifyRequest, reply: FastifyReply, parts: Parts, 
     rejectRequest({ status: 503, slug: "too-many-streams", title: "Too many streams", detail, retriable: true });
   }
   const stream = new StreamReply(request, reply, type);
+  stream.endIfRevoked(type === SSE ? (problem) => sseError("", problem) : errorLine);
   streams.open++;
   if (type === SSE) stream.write(`: connected\nretry: ${RETRY_MS}\n\n`);
   const comment = setInterval(() => type === SSE && stream.write(": \n\n"), COMMENT_MS);
@@ -245,9 +267,12 @@ function sseSink(stream: StreamReply, name: string): ViewSink {
       stream.write(messages.map((message) => sseText(message, name)).join(""));
     },
     blocked: () => stream.bufferedBytes > BUFFER_MAX,
-    failed: (error) =>
-      void stream.write(`event: error\ndata: {${name}"problem":${JSON.stringify(toProblem(error))}}\n\n`),
+    failed: (error) => void stream.write(sseError(name, toProblem(error))),
   };
+}
+
+function sseError(name: string, problem: Problem): string {
+  return `event: error\ndata: {${name}"problem":${JSON.stringify(problem)}}\n\n`;
 }
 
 function sseText(message: ViewMessage, name: string): string {

@@ -75,9 +75,11 @@ export function serveWebSocket(app: FastifyInstance, context: HttpContext, optio
       },
       handler: (_request, reply) =>
         sendProblem(reply, upgradeNeeded(), { upgrade: "websocket", connection: "Upgrade" }),
-      wsHandler(socket, { engine, principal, live, context: caller }) {
+      wsHandler(socket, request) {
+        const { engine, identity, live, context: caller } = request;
+        const authenticateToken = (token: string) => context.security?.authenticateToken?.(token, request) ?? identity;
         sayTooLarge(socket);
-        sessions.add(new Session(socket, { ...host, engine, principal, live, context: caller }));
+        sessions.add(new Session(socket, { ...host, engine, identity, authenticateToken, live, context: caller }));
       },
     });
 }

@@ -1,5 +1,6 @@
 /** HTTP API metrics for /metrics (OpenMetrics): requests by route and status, durations and bytes in flight. */
 import type { Engine } from "@vitrine/engine";
+import { areAttributesVisible } from "@vitrine/live";
 import type { FastifyInstance } from "fastify";
 import { Counter, Gauge, Histogram } from "prom-client";
 import { isCatchingUp } from "../access/catching-up.ts";
@@ -101,15 +102,19 @@ export function clusterGauges(context: HttpContext, engine: Engine, gauges: Http
   processMetrics(gauge, registry);
 }
 
-/** Removes the series whose `topic` or `group` label names something that the caller may not see. */
+/** Removes the series whose labels name something that the caller may not see. */
 export function visibleSeries(exposition: string, { visibility }: Engine): string {
   if (visibility === undefined) return exposition;
   const isVisible = (line: string) =>
-    // Clients label their own metrics freely, usually with topics and groups.
-    !line.startsWith("vitrine_client_metric{") &&
-    line.matchAll(/[{,](topic|group)="((?:[^"\\]|\\.)*)"/gs).every(([, type, escaped = ""]) => {
-      const name = escaped.replaceAll(/\\(.)/g, (_escape, character: string) => (character === "n" ? "\n" : character));
-      return visibility.canSee(type === "topic" ? "topic" : "group", name);
+    line.matchAll(/[{,](\w+)="((?:[^"\\]|\\.)*)"/gs).every(([, label, escaped = ""]) => {
+      const value = escaped.replaceAll(/\\(.)/g, (_escape, character: string) =>
+        character === "n" ? "\n" : character,
+      );
+      if (label === "attributes") return areAttributesVisible(visibility, value);
+      if (label === "group") return visibility.canSee("group", value);
+      // Lag in seconds reveals the timestamp of a record.
+      const type = line.startsWith("vitrine_consumer_lag_seconds") ? "records" : "topic";
+      return label !== "topic" || (visibility.canSee("topic", value) && visibility.canSee(type, value));
     });
   return exposition.split("\n").filter(isVisible).join("\n");
 }

@@ -16,11 +16,14 @@ const PAUSE_MS = 100;
 
 export class TopicMaker {
   readonly #engine: Engine;
+  readonly #settings: Engine;
   /** Creations in progress, bounded by the requests in flight. */
   readonly #asking = new Map<string, Promise<boolean>>();
 
-  constructor(engine: Engine) {
+  /** `settings` reads the broker config, which a producer is usually not authorized to describe. */
+  constructor(engine: Engine, settings = engine) {
     this.#engine = engine;
+    this.#settings = settings;
   }
 
   /**
@@ -59,7 +62,7 @@ export class TopicMaker {
     const hidden = await hiddenTopic(engine, name);
     if (hidden !== null) refuse(problemOf(hidden));
     const setting = "auto.create.topics.enable";
-    if ((await new Admin(engine).brokerConfigs([setting])).get(setting)?.value === "false") {
+    if ((await new Admin(this.#settings).brokerConfigs([setting])).get(setting)?.value === "false") {
       // Another client may have just created it.
       if (await untilMetadata(engine, () => engine.topic(name) !== undefined, performance.now() + FRESHNESS_MS, [name]))
         return true;
@@ -70,7 +73,10 @@ export class TopicMaker {
       );
     }
     return new Admin(caller).autoCreateTopic(name, timeoutMs).catch((error: unknown) => {
-      if (!(error instanceof KafkaError) || error.failure.error !== "INVALID_REPLICATION_FACTOR") throw error;
+      if (!(error instanceof KafkaError)) throw error;
+      const required = { operation: "CREATE", resource_type: "TOPIC", resource_name: name };
+      if (error.failure.error === "TOPIC_AUTHORIZATION_FAILED") refuse({ ...problemOf(error.failure), required });
+      if (error.failure.error !== "INVALID_REPLICATION_FACTOR") throw error;
       // The producer chose no replication factor, so the cause is that brokers are missing, which may be temporary.
       return refuse({ ...problemOf(error.failure), status: 503, retriable: true });
     });

@@ -31,6 +31,8 @@ export async function produceStream<Piece>(
     return sendTotals(reply, { topic: write.topic.name, hint: hintOf(write) }, run, totals);
   }
   const out = new StreamReply(request, reply, "application/x-ndjson");
+  // Reading the body fails too, and the last line then reports the problem after the outstanding receipts.
+  out.onRevoked = () => {};
   const receipts = new ReceiptLines(out, context.limits.streamUnreadBytes);
   const run = new StreamRun(context, producer, write, receipts);
   await run.read(request);

@@ -3,7 +3,7 @@
  * be recreated under the same URL, compacted or truncated. Other responses are not cached.
  */
 import { createHash } from "node:crypto";
-import type { FastifyReply } from "fastify";
+import type { FastifyInstance, FastifyReply } from "fastify";
 import type { TopicInfo } from "@vitrine/engine";
 import type { DecodedRecord } from "../schemas/decoded-records.ts";
 import type { ReadOptions } from "./read-options.ts";
@@ -70,5 +70,15 @@ export function recordCacheHeaders(
   reply.headers({
     etag: `"${topic.topicId}-${at.partition}-${at.offset}-${at.epoch}-${format}"`,
     "cache-control": ASK_AGAIN,
+  });
+}
+
+/** On a secured server, a response is for its caller alone. A proxy cannot know that of one that a cookie authorized. */
+export function preventSharedCaching(app: FastifyInstance): void {
+  app.addHook("onSend", (request, reply, payload, done) => {
+    const current = reply.getHeader("cache-control");
+    if (request.routeOptions.config.permission !== "public" && current !== "no-store")
+      reply.header("cache-control", current === ASK_AGAIN ? `private, ${ASK_AGAIN}` : "no-store");
+    done(null, payload);
   });
 }

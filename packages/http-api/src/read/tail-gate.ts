@@ -3,6 +3,7 @@
  */
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyReply } from "fastify";
+import { revocationOf } from "../access/revocation.ts";
 
 export class TailGate {
   readonly #max: number;
@@ -18,11 +19,13 @@ export class TailGate {
     return this.#open;
   }
 
-  /** Aborted when the caller went away or the server closes. */
+  /** Aborted when the caller went away or lost access, or the server closes. */
   signalOf(reply: FastifyReply): AbortSignal {
     const gone = new AbortController();
     if (reply.raw.destroyed) gone.abort();
     else reply.raw.once("close", () => gone.abort());
+    const revocation = revocationOf(reply);
+    if (revocation !== null) return AbortSignal.any([gone.signal, this.#closing, revocation]);
     return AbortSignal.any([gone.signal, this.#closing]);
   }
 

@@ -18,7 +18,7 @@ import { encodeCompactCursor } from "./compact-cursor.ts";
 import { type ReadOptions, TOO_LONG_ID } from "./read-options.ts";
 import type { RecordTail, TailEvent } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
-import { StreamReply } from "../http/stream-reply.ts";
+import { errorLine, StreamReply } from "../http/stream-reply.ts";
 
 interface Exchange {
   readonly request: FastifyRequest;
@@ -49,6 +49,7 @@ export async function followSse(
 ): Promise<void> {
   const tail = await open(context, topic, options);
   const out = new StreamReply(exchange.request, exchange.reply, "text/event-stream");
+  out.endIfRevoked((problem) => `event: error\ndata: ${problemText(problem)}\n`);
   out.write(`: connected\nretry: ${RETRY_MS}\n\n`);
   if (withIds) {
     const start = formatCursor(tail.positions());
@@ -122,6 +123,7 @@ export async function followNdjson(
 ): Promise<void> {
   const tail = await open(context, topic, options);
   const out = new StreamReply(exchange.request, exchange.reply, "application/x-ndjson");
+  out.endIfRevoked(errorLine);
   await pump(context, tail, out, { topic: topic.name, format: options.format }, (event) => {
     switch (event.type) {
       case "records":
@@ -131,7 +133,7 @@ export async function followNdjson(
       case "caught-up":
         return "";
       case "error":
-        return `${JSON.stringify({ error: problemOf(event.failure) })}\n`;
+        return errorLine(problemOf(event.failure));
     }
   });
   out.end();

@@ -98,7 +98,7 @@ function brokerRows(context: RequestContext): BrokerSummary[] {
   const ages = engine.ages();
   const scheme = context.security?.nodeCalls?.isHttps === true ? "https" : "http";
   const processes = new Map<number, ProcessRow>();
-  for (const row of context.processControl?.rows() ?? []) if (row.kind === "broker") processes.set(row.id, row);
+  for (const row of processRows(context)) if (row.kind === "broker") processes.set(row.id, row);
   return engine.brokers().map((broker) => ({
     id: broker.id,
     state: stateOf(broker),
@@ -114,6 +114,10 @@ function brokerRows(context: RequestContext): BrokerSummary[] {
     heard_ms_ago: ages.has(broker.id) ? Math.round(ages.get(broker.id)!) : null,
     process: processes.get(broker.id) ?? null,
   }));
+}
+
+function processRows({ engine, processControl }: RequestContext): readonly ProcessRow[] {
+  return engine.visibility?.seesCluster === false ? [] : (processControl?.rows() ?? []);
 }
 
 function stateOf(broker: BrokerInfo): BrokerSummary["state"] {
@@ -146,7 +150,7 @@ export function clusterReply(context: RequestContext): ClusterReply {
     partitions: count.partitions,
     under_replicated: count.under,
     leaderless: count.leaderless,
-    processes: [...(context.processControl?.rows() ?? [])],
+    processes: [...processRows(context)],
   };
 }
 

@@ -35,7 +35,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "GET", "/topics/:topic/config", {
     tags: ["topics"],
     operationId: "describeTopicConfig",
-    permission: onTopic("DESCRIBE", "DESCRIBE_CONFIGS"),
+    permission: onTopic("DESCRIBE_CONFIGS"),
     summary: "List a topic's settings with value, source and description",
     params: TopicParams,
     querystring: TopicConfigQuery,
@@ -66,7 +66,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
   addRoute(app, "PATCH", "/topics/:topic/config", {
     tags: ["topics"],
     operationId: "alterTopicConfig",
-    permission: onTopic("ALTER_CONFIGS", "DESCRIBE"),
+    permission: onTopic("ALTER_CONFIGS"),
     summary: "Change settings; null restores a setting's default",
     description: "Send the ETag from GET .../config as If-Match to apply only if the topic's overrides are unchanged.",
     params: TopicParams,

@@ -11,7 +11,8 @@ import {
 } from "@vitrine/api";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { authorize, onGroup } from "../access/permissions.ts";
+import { authorizeTopics, onGroup } from "../access/permissions.ts";
+import { throwIfRevoked } from "../access/revocation.ts";
 import { readJson } from "../body/read-json.ts";
 import { findTopic } from "@vitrine/kafka-client";
 import { asOffsets, groupDetail } from "@vitrine/operations";
@@ -68,12 +69,14 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
     response: replies({ 200: MemberReply, 201: MemberReply, 202: MemberReply }, [400, 404, 409, 415, 422, 503]),
     async handler(request, reply) {
       const body = await readJson(request.raw, JoinGroupBody, { idleMs });
-      authorize(request.identity, "READ", "TOPIC", body.topics);
+      authorizeTopics(request.identity, "READ", body.topics);
       for (const topic of body.topics) await findTopic(request.engine, topic);
       const { session, created } = request.services.sessions.join(request.params.group, body);
+      session.usedBy(request.identity);
       const waitMs = request.query.wait === undefined ? JOIN_WAIT_MS : (durationMs(request.query.wait) ?? 0);
       const signal = gate.signalOf(reply);
       await gate.count(() => session.untilStable(Math.min(WAIT_MS_MAX, waitMs), signal));
+      throwIfRevoked(reply);
       const answer = session.reply();
       return reply
         .code(session.isReady ? (created ? 201 : 200) : 202)
@@ -111,6 +114,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
       const type = negotiate(request.headers.accept, query.accept, RecordTypes);
       const format = (query.value_format ?? "auto") as ValueFormat;
       const waitMs = query.wait === undefined ? 0 : (durationMs(query.wait) ?? 0);
+      session.usedBy(request.identity);
       session.keepAlive();
       checkQuota(request.engine, reply, "fetch");
       const polled = await gate.count(() =>
@@ -122,6 +126,8 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
           signal: gate.signalOf(reply),
         }),
       );
+      // Records that the member has taken must be delivered, or a later commit would skip them.
+      if (polled.batches.length === 0) throwIfRevoked(reply);
       const batches = [];
       for (const batch of polled.batches)
         batches.push({ ...batch, records: await inFormat(request.context, batch.topic, format, batch.records) });
@@ -146,8 +152,9 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
       async handler(request) {
         const { group, member } = request.params;
         const session = await request.services.sessions.find(group, member);
+        session.usedBy(request.identity);
         const body = await readJson(request.raw, CommitOffsetsBody, { idleMs, empty: {} });
-        const named = Object.keys(body).length === 0 ? null : await offsetsOf(request.engine, body);
+        const named = Object.keys(body).length === 0 ? null : await offsetsOf(request, body);
         return { group, committed: await session.commit(named) };
       },
     });

@@ -13,10 +13,9 @@ import {
   ResetOffsetsBody,
   ResetOffsetsReply,
 } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { onGroup } from "../access/permissions.ts";
+import { authorizeTopics, onGroup } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import { type Admin, type Committed, fail, findTopic, type OffsetToCommit, unknownGroup } from "@vitrine/kafka-client";
 import {
@@ -159,7 +158,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
     async handler(request) {
       const { admin } = request;
       const { group } = request.params;
-      const offsets = await offsetsOf(request.engine, await readJson(request.raw, CommitOffsetsBody, { idleMs }));
+      const offsets = await offsetsOf(request, await readJson(request.raw, CommitOffsetsBody, { idleMs }));
       await checkOffsets(request);
       return { group, committed: await commitOffsets(admin, group, offsets, request.services.sessions) };
     },
@@ -179,6 +178,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
     async handler(request, reply) {
       const body = await readJson(request.raw, ResetOffsetsBody, { idleMs });
       const { group } = request.params;
+      authorizeTopics(request.identity, "READ", [...(body.topics ?? []), ...Object.keys(body.partitions ?? {})]);
       const dryRun = request.query.dry_run === true;
       const { partitions, committed } = await resetOffsets(request.admin, group, body, {
         target: resetTarget(body, Date.now()),
@@ -202,6 +202,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
     response: replies({ 200: DeleteOffsetsReply }, [400, 404, 409, 412, 415, 422, 503]),
     async handler(request) {
       const body = await readJson(request.raw, PartitionsByTopic, { idleMs, empty: {} });
+      authorizeTopics(request.identity, "READ", Object.keys(body));
       const { group } = request.params;
       await checkOffsets(request);
       return { group, deleted: await deleteOffsets(request.admin, group, body) };
@@ -228,7 +229,11 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
 }
 
 /** Checks a commit body against the topics there are. */
-export async function offsetsOf(engine: Engine, body: CommitOffsetsBody): Promise<OffsetToCommit[]> {
+export async function offsetsOf(
+  { engine, identity }: FastifyRequest,
+  body: CommitOffsetsBody,
+): Promise<OffsetToCommit[]> {
+  authorizeTopics(identity, "READ", Object.keys(body));
   const offsets: OffsetToCommit[] = [];
   for (const [name, partitions] of Object.entries(body)) {
     const topic = await findTopic(engine, name);

@@ -1,6 +1,7 @@
 /** Cluster history step by step: the points in time that `?at=` accepts. */
 import { describeEvent, HistoryReply, type HistoryStep } from "@vitrine/api";
 import type { ClusterMoment } from "@vitrine/engine";
+import { isEventVisible } from "@vitrine/live";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { stepEvents } from "../past/step-events.ts";
@@ -31,13 +32,13 @@ export function historyRoutes(app: FastifyInstance): void {
     response: replies({ 200: HistoryReply }, [422]),
     handler(request, reply) {
       const { before = Number.MAX_SAFE_INTEGER, limit = STEPS_DEFAULT } = request.query;
-      const { history } = request.engine;
+      const { history, visibility } = request.engine;
       const steps = history?.steps(before, limit) ?? [];
       const body: HistoryReply = {
         first: momentOf(history?.first() ?? null),
         last: momentOf(history?.last() ?? null),
         data: steps.flatMap((step): HistoryStep[] => {
-          const events = stepEvents(step);
+          const events = stepEvents(step).filter((event) => isEventVisible(visibility, event));
           if (events.length === 0) return [];
           const named = events.slice(0, EVENTS_NAMED).map((e) => ({ text: describeEvent(e), e }));
           return [{ at: step.offset, ts: step.timestampMs, changes: events.length, events: named }];

@@ -20,7 +20,7 @@ import { type Lab, refuse, rejectRequest } from "@vitrine/operations";
 import { onCluster } from "../access/permissions.ts";
 import type { HttpContext, RequestContext, RouteOptions } from "../options.ts";
 import { querySchema } from "../http/query.ts";
-import { StreamReply } from "../http/stream-reply.ts";
+import { errorLine, StreamReply } from "../http/stream-reply.ts";
 import { addRoute } from "./add-route.ts";
 import { preflightOf, requireStartupToken, topicDefaults } from "./process-control.ts";
 import { InTypes, NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
@@ -70,6 +70,7 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
       "Each line has a `lab` field: begins, step, counts or ends. Disconnecting stops the scenario. The cluster " +
       "is always restored afterwards.",
     security: [{ token: [] }],
+    options: { config: { actsAsNode: true } },
     params: LabParams,
     querystring: LabQuery,
     response: replies({ 200: LINES }, [401, 404, 409, 422, 501]),
@@ -109,6 +110,7 @@ async function play(
   reply: FastifyReply,
 ): Promise<FastifyReply> {
   const out = new StreamReply(request, reply, "application/x-ndjson");
+  out.endIfRevoked(errorLine);
   // Lines are few and short, and a run is: what nobody reads needs no bound of its own.
   await lab.run(name, {
     // A scenario's own topics and groups stay out of the audit log.

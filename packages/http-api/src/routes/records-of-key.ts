@@ -6,6 +6,7 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable } from "@vitrine/kafka-client";
 import { type FoundRecord, TopicSearch } from "@vitrine/operations";
+import { throwIfRevoked } from "../access/revocation.ts";
 import type { RequestContext } from "../options.ts";
 import { querySchema, rejectParameter } from "../http/query.ts";
 import type { ValueFormat } from "../read/format.ts";
@@ -62,6 +63,7 @@ export async function recordsOfKey(
     found.push(...step.records);
     for (const { record } of step.records) bytes += record.value?.length ?? 0;
   }
+  throwIfRevoked(reply);
   const format = (query.value_format ?? "auto") as ValueFormat;
   const shown = await inFormatEach(context, topic.name, format, found);
   const next = formatCursor(search.positions(), topic.topicId);

@@ -4,6 +4,7 @@ import { formatCursor, ReadReply, strictObject } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { onTopic } from "../access/permissions.ts";
+import { throwIfRevoked } from "../access/revocation.ts";
 import { readJson } from "../body/read-json.ts";
 import { earlierPositions, findTopic, refreshTopic } from "@vitrine/kafka-client";
 import { isNotModified } from "../http/etag.ts";
@@ -249,6 +250,7 @@ async function closedRead(
 ): Promise<ReadResult> {
   const read = () => readRecords(context.engine, topic, options, gate.signalOf(reply));
   const result = await (options.waitMs > 0 ? gate.count(read) : read());
+  throwIfRevoked(reply);
   if (options.format !== "schema") return result;
   const decode = async (part: ReadResult["parts"][number]) => ({
     ...part,

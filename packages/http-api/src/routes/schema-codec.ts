@@ -28,7 +28,7 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
       const { items, part = "value", schema_headers: given = [] } = await readJson(request.raw, DecodeBody, limits);
       const values = items.map((base64) => Buffer.from(base64, "base64"));
       const headers = given.map((base64) => (base64 === null ? null : Buffer.from(base64, "base64")));
-      const registry = await registryOf(request.services.schemas);
+      const registry = await registryOf(request.context.schemas);
       return { items: await registry.decodeForEdit(request.params.topic, values, { part, headers }) };
     },
   });
@@ -45,7 +45,7 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
       const { items, part = "value" } = await readJson(request.raw, EncodeBody, limits);
       const results: EncodeReply["items"] = [];
       for (const [schema, group] of Map.groupBy(items.entries(), ([, item]) => item.schema)) {
-        const writer = await writerOf(request.services.schemas, request.params.topic, schema, `schema ${schema}`, {
+        const writer = await writerOf(request.context.schemas, request.params.topic, schema, `schema ${schema}`, {
           part,
           message: null,
         });

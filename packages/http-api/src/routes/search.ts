@@ -151,6 +151,7 @@ async function stream(
     const next = formatCursor(search.positions(), topic.topicId);
     return `${JSON.stringify({ search: { state, ...search.progress, next, end, ...more } })}\n`;
   };
+  out.endIfRevoked((problem) => say("failed", { problem }));
   let saidMs = performance.now();
   while (!signal.aborted && !search.isDone && !search.isFull) {
     const step = await search.step(signal);

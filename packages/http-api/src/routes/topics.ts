@@ -203,7 +203,7 @@ async function describe({ engine, compactionOf }: RequestContext, topic: TopicIn
       log_start: bounds.get(row.partition)?.logStart ?? null,
       high_watermark: bounds.get(row.partition)?.end ?? null,
     })),
-    config: Object.fromEntries(topic.config),
+    config: engine.visibility?.canSee("topic-config", topic.name) === false ? {} : Object.fromEntries(topic.config),
     compaction: compactionOf(topic.name),
   };
 }

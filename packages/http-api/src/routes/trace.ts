@@ -11,7 +11,7 @@ import { HOP, passToBroker } from "../groups/member-forward.ts";
 import type { RouteOptions, RequestContext } from "../options.ts";
 import { requestAsCaller } from "../http/pass-on.ts";
 import { DURATION, durationMs, querySchema } from "../http/query.ts";
-import { StreamReply } from "../http/stream-reply.ts";
+import { errorLine, StreamReply } from "../http/stream-reply.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import type { CommitLine } from "../trace/commit-lines.ts";
 import type { RecordFollower } from "../trace/record-follower.ts";
@@ -91,6 +91,7 @@ async function trace(
   const begun = beginTrace(follower, at) ?? tooMany();
   try {
     const out = new StreamReply(request, reply, NDJSON);
+    out.endIfRevoked(errorLine);
     const times = { waitMs: timeOf(request.query.wait, WAIT_MS), quietMs: timeOf(request.query.quiet, QUIET_MS) };
     const signal = AbortSignal.any([out.gone, closing]);
     await tellTrace(

@@ -1,6 +1,9 @@
 /** POST /transactions:run: atomically writes records to several topics and commits group offsets. */
+import { denialOf, type Identity } from "@vitrine/http-server";
+import { refuse } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import { RunTransactionReply } from "@vitrine/api";
+import { authorize, authorizeTopics } from "../access/permissions.ts";
 import { mediaType } from "../body/media-type.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
 import type { MemberIdentity } from "../groups/member-identity.ts";
@@ -9,6 +12,7 @@ import type { MemberSessions } from "../groups/member-sessions.ts";
 import { WriteQuery, writeOptions } from "../produce/write-options.ts";
 import { querySchema } from "../http/query.ts";
 import { checkQuota } from "../access/quota.ts";
+import type { ProducerPool } from "../transactions/producer-pool.ts";
 import { refuseIdempotencyKey, runTransaction } from "../transactions/run-transaction.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { offsetsByGroup, parseTransactionBody, type TransactionBody } from "../transactions/transaction-body.ts";
@@ -48,6 +52,7 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
       const body = await readWholeBody(request);
       const { charset } = mediaType(request.headers["content-type"]);
       const transaction = parseTransactionBody(toUtf8(body, charset), Date.now());
+      authorizeTransaction(request.identity, producers, transaction);
       // Who holds the member knows its generation. Of members in several places, those that are not there are refused there.
       const names = [...transaction.members.values()].filter((member) => typeof member === "string");
       const broker = names.map((name) => holderOf(engine, name, request)).find((holder) => holder !== null);
@@ -60,6 +65,23 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
       return { committed: true, records, offsets: offsetsByGroup(transaction.offsets) };
     },
   });
+}
+
+/** The brokers check the same, but only after other parts of the transaction were written. */
+function authorizeTransaction(
+  identity: Identity,
+  producers: ProducerPool,
+  { records, offsets }: TransactionBody,
+): void {
+  authorizeTopics(identity, "WRITE", new Set(records.map(({ topic }) => topic)));
+  authorize(identity, "READ", "GROUP", new Set(offsets.map(({ group }) => group)));
+  authorizeTopics(identity, "READ", new Set(offsets.map(({ topic }) => topic)));
+  const problem = denialOf(identity, "WRITE", "TRANSACTIONAL_ID", producers.transactionalId(0));
+  if (problem !== null)
+    refuse({
+      ...problem,
+      hint: `this route needs WRITE on the transactional ids with the prefix ${producers.idPrefix}`,
+    });
 }
 
 /** Fails with a problem where a member is no more, or has not got the partitions. */

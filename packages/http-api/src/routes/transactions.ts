@@ -127,7 +127,14 @@ export function transactionRoutes(app: FastifyInstance): void {
       const topic = await findTopic(engine, request.params.topic);
       const producers = await partitionProducers(admin, { topic, partition: request.params.partition });
       const keyOf = (row: { producer_id: number }) => String(row.producer_id).padStart(16, "0");
-      return page(request, reply, producers, keyOf);
+      // The owner of an open transaction may be hidden from the caller.
+      const seesOwners = request.identity.permissions.allowsAll("DESCRIBE", "TRANSACTIONAL_ID");
+      return page(
+        request,
+        reply,
+        producers.map((row) => ({ ...row, hanging: row.hanging && seesOwners })),
+        keyOf,
+      );
     },
   });
 
@@ -139,6 +146,8 @@ export function transactionRoutes(app: FastifyInstance): void {
     description:
       "Writes the marker that the coordinator would have written. Returns 409 if a coordinator knows the " +
       "transaction; abort it by its transactional id instead.",
+    // A transaction whose id is hidden from the caller would look like a hanging one.
+    options: { config: { actsAsNode: true } },
     params: ProducerParams,
     querystring: DryRunQuery,
     response: replies({ 200: AbortHangingReply }, [404, 409, 422, 503]),

@@ -41,13 +41,18 @@ export interface ValueWriter {
 
 export type RecordPart = "key" | "value";
 
-export interface WriterOptions {
+interface SubjectAccess {
+  /** Schemas of other subjects are treated as unknown. By default, all may be used. */
+  readonly mayUse?: (subject: string) => boolean;
+}
+
+export interface WriterOptions extends SubjectAccess {
   readonly part: RecordPart;
   /** Protobuf: the message's full name; null: the first of the file. */
   readonly message: string | null;
 }
 
-interface DecodeOptions {
+interface DecodeOptions extends SubjectAccess {
   readonly part: RecordPart;
   /** For each key or value, its record's schema id header. */
   readonly headers: readonly (Uint8Array | null)[];

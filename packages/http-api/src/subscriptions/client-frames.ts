@@ -2,6 +2,7 @@ import { CLIENT_FRAMES, type ClientFrame, type FieldError, httpProblem, type Pro
 import { Compile, type Validator } from "typebox/compile";
 import { closest } from "@vitrine/core";
 import { nameChoices } from "../errors/schema-faults.ts";
+import { subSchemaName } from "./frame-permissions.ts";
 
 /** A frame as it came in, or why it is none. */
 export type ReadFrame =
@@ -18,7 +19,7 @@ function validatorOf(name: string): Validator | undefined {
   return validators.get(name);
 }
 
-const NAMES = ["hello", "sub", "credit", "seek", "pause", "resume", "unsub", "ack", "pong"];
+const NAMES = ["hello", "auth", "sub", "credit", "seek", "pause", "resume", "unsub", "ack", "pong"];
 
 /** Parses a text message: one object or an array of them; null when it is not JSON of that shape. */
 export function parseMessage(text: string): readonly Record<string, unknown>[] | null {
@@ -97,8 +98,7 @@ function undecidedSub(both: boolean): Problem {
 
 function schemaName(name: string, value: Record<string, unknown>): string {
   if (name !== "sub") return name.startsWith("sub_") ? "" : name;
-  if ("view" in value) return "sub_view";
-  return "group" in value ? "sub_group" : "sub_records";
+  return subSchemaName(value);
 }
 
 function unknownFrame(name: unknown): Problem {

@@ -15,12 +15,13 @@ import {
   type SubViewFrame,
   WS_LIMITS,
 } from "@vitrine/api";
-import type { Principal } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
+import type { Identity } from "@vitrine/http-server";
 import { toProblem } from "../errors/to-problem.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
 import type { LiveViews, ViewMessage, ViewSubscription } from "@vitrine/live";
 import type { RequestContext } from "../options.ts";
+import { frameDenial } from "./frame-permissions.ts";
 import type { GroupMemberships } from "./group-memberships.ts";
 import { GroupSubscription } from "./group-subscription.ts";
 import type { RecordSocket } from "./record-flow.ts";
@@ -29,7 +30,6 @@ import { badEventCursor, tooManySubs, unknownView, invalidFrame } from "./subscr
 
 /** A connection's caller, and what all connections of the process share. */
 export interface SubscriptionHost {
-  readonly principal: Principal;
   readonly engine: Engine;
   readonly live: LiveViews;
   readonly context: RequestContext;
@@ -44,6 +44,8 @@ export interface SubscriptionLine {
   readonly id: string;
   /** Session of an earlier connection that this one goes on with. */
   readonly resumed: string | undefined;
+  /** Replaced when the client renews its token. */
+  readonly identity: Identity;
   readonly bufferedAmount: number;
   send(text: string): void;
   sendJson(frame: unknown): void;
@@ -52,7 +54,7 @@ export interface SubscriptionLine {
 }
 
 type Subscription =
-  | { readonly kind: "view"; readonly view: ViewSubscription; readonly name: string }
+  | { readonly kind: "view"; readonly view: ViewSubscription; readonly frame: SubViewFrame }
   | { readonly kind: "records"; readonly records: RecordSubscription | GroupSubscription };
 
 /** Bytes that may wait in a socket before record subscriptions stop reading the log, and before ticks of views are skipped. */
@@ -72,8 +74,10 @@ export class SessionSubscriptions {
       send: (text) => line.send(text),
       blocked: () => line.bufferedAmount > RECORDS_BUFFER || host.overfull(),
       ended: (id, problem) => {
+        // A revoked topic may look deleted to its tail before the next check of the permissions.
+        const denial = this.#denialOf(id);
         this.#subs.delete(id);
-        line.error(id, problem);
+        line.error(id, denial ?? problem);
       },
     };
   }
@@ -123,7 +127,7 @@ export class SessionSubscriptions {
         },
       },
     });
-    this.#subs.set(frame.id, { kind: "view", view: subscription, name: frame.view });
+    this.#subs.set(frame.id, { kind: "view", view: subscription, frame });
     this.#line.sendJson({ t: "subbed", id: frame.id, hz: subscription.hz });
     subscription.begin();
   }
@@ -131,7 +135,7 @@ export class SessionSubscriptions {
   /** One `partition:` view a connection may have 10 Hz. */
   #hasFastPartition(): boolean {
     for (const sub of this.#subs.values())
-      if (sub.kind === "view" && sub.name.startsWith("partition:") && sub.view.hz > 4) return true;
+      if (sub.kind === "view" && sub.frame.view.startsWith("partition:") && sub.view.hz > 4) return true;
     return false;
   }
 
@@ -146,7 +150,8 @@ export class SessionSubscriptions {
       this.#line.error(frame.id, readOnlyProblem("joining a consumer group", "subscribe without a group"));
       return;
     }
-    const membership = this.#host.groups.take(this.#host, frame, this.#line.id, this.#line.resumed);
+    const caller = { principal: this.#line.identity.principal, engine: this.#host.engine };
+    const membership = this.#host.groups.take(caller, frame, this.#line.id, this.#line.resumed);
     const records = new GroupSubscription(frame, this.#recordSocket, this.#host.context, membership);
     this.#subs.set(frame.id, { kind: "records", records });
     records.open();
@@ -209,9 +214,24 @@ export class SessionSubscriptions {
     for (const sub of this.#subs.values()) if (sub.kind === "records") sub.records.wake();
   }
 
-  /** The connection is gone. */
-  end(): void {
-    for (const id of this.#subs.keys()) this.drop(id, true);
+  /** Ends the subscriptions that the caller is no longer authorized for. */
+  reauthorize(): void {
+    for (const id of this.#subs.keys()) {
+      const denial = this.#denialOf(id);
+      if (denial === null) continue;
+      this.drop(id);
+      this.#line.error(id, denial);
+    }
+  }
+
+  #denialOf(id: SubId): Problem | null {
+    const sub = this.#subs.get(id);
+    return sub ? frameDenial(this.#line.identity, sub.kind === "view" ? sub.frame : sub.records.frame) : null;
+  }
+
+  /** Ends all subscriptions. With `grace`, group members wait a while for the client to reconnect. */
+  end({ grace }: { readonly grace: boolean }): void {
+    for (const id of this.#subs.keys()) this.drop(id, grace);
   }
 
   #records(id: SubId): RecordSubscription | GroupSubscription | undefined {

@@ -5,10 +5,14 @@
 import { randomBytes } from "node:crypto";
 import { type ClientFrame, CLOSE, type Problem, type SubId, WS_LIMITS } from "@vitrine/api";
 import { unreachable } from "@vitrine/core";
+import type { Identity } from "@vitrine/http-server";
+import { refuse } from "@vitrine/operations";
 import type { WebSocket } from "ws";
 import { toProblem } from "../errors/to-problem.ts";
 import { parseMessage, readFrame } from "./client-frames.ts";
 import { DEFERRED_FRAMES_MAX, DeferredFrames } from "./deferred-frames.ts";
+import { frameDenial } from "./frame-permissions.ts";
+import { type AccessHost, SessionAccess } from "./session-access.ts";
 import {
   RECORDS_BUFFER,
   SessionSubscriptions,
@@ -17,7 +21,7 @@ import {
   VIEWS_BUFFER,
 } from "./session-subscriptions.ts";
 
-export interface SessionHost extends SubscriptionHost {
+export interface SessionHost extends SubscriptionHost, AccessHost {
   readonly timing: SessionTiming;
   closed(session: Session): void;
 }
@@ -48,6 +52,7 @@ export class Session implements SubscriptionLine {
   readonly #socket: WebSocket;
   readonly #host: SessionHost;
   readonly #subs: SessionSubscriptions;
+  readonly #access: SessionAccess;
   readonly #deferred: DeferredFrames;
   readonly #helloTimer: ReturnType<typeof setTimeout>;
   readonly #pingTimer: ReturnType<typeof setInterval>;
@@ -65,6 +70,7 @@ export class Session implements SubscriptionLine {
     this.#socket = socket;
     this.#host = host;
     this.#subs = new SessionSubscriptions(this, host);
+    this.#access = new SessionAccess(this, host, this.#subs);
     this.#deferred = new DeferredFrames(host.engine, (frame) => this.#tryFrame(frame));
     this.#helloTimer = setTimeout(
       () => this.close(CLOSE.helloTimeout, "timed out waiting for hello"),
@@ -80,6 +86,10 @@ export class Session implements SubscriptionLine {
   /** Session of an earlier connection that this one goes on with. */
   get resumed(): string | undefined {
     return this.#resumed;
+  }
+
+  get identity(): Identity {
+    return this.#access.identity;
   }
 
   get bufferedAmount(): number {
@@ -163,6 +173,8 @@ export class Session implements SubscriptionLine {
 
   #tryFrame(frame: ClientFrame): void {
     try {
+      const denial = frameDenial(this.identity, frame);
+      if (denial !== null) refuse(denial);
       this.#carryOut(frame);
     } catch (error) {
       this.error("id" in frame ? frame.id : undefined, toProblem(error));
@@ -183,6 +195,7 @@ export class Session implements SubscriptionLine {
       ping_ms: this.#host.timing.pingMs,
       limits: { frame, subs, partitions, messages_per_second },
       features: ["views", "records", "credits", "seek", "sample", "filter", "preview", "groups"],
+      ...this.#access.expiry,
     });
   }
 
@@ -190,6 +203,9 @@ export class Session implements SubscriptionLine {
     switch (frame.t) {
       case "hello":
         this.close(CLOSE.malformed, "hello was already sent");
+        return;
+      case "auth":
+        void this.#access.renew(frame.token);
         return;
       case "sub":
         this.#subs.subscribe(frame);
@@ -260,7 +276,8 @@ export class Session implements SubscriptionLine {
     clearTimeout(this.#helloTimer);
     clearInterval(this.#pingTimer);
     this.#deferred.clear();
-    this.#subs.end();
+    this.#access.end();
+    this.#subs.end({ grace: true });
     this.#host.closed(this);
   }
 }

@@ -67,11 +67,14 @@ export async function tellTrace(
   const last = setTimeout(() => end("done"), WHOLE_MS);
   const tell = (mark: RecordMark) => {
     if (mark.stage === "lost") return end("moved");
-    if (mark.group !== undefined && caller.engine.visibility?.canSee("group", mark.group) === false) return;
+    const { visibility } = caller.engine;
+    if (mark.group !== undefined && visibility?.canSee("group", mark.group) === false) return;
     // Commits can only be behind a record that came, but a group may jump ahead.
     if (mark.stage === "received") receivedMs = mark.atMs;
     if (receivedMs === null) return;
-    write(stageLine(mark, receivedMs));
+    // A group's description names its clients. Other clients are visible only with the cluster's.
+    const { clientId: _clientId, remote: _remote, ...anonymous } = mark;
+    write(stageLine(visibility?.seesCluster === false && mark.group === undefined ? anonymous : mark, receivedMs));
     clearTimeout(timer);
     timer = setTimeout(() => end("done"), quietMs);
   };

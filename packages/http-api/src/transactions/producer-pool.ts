@@ -4,6 +4,7 @@
  * transactional id for days.
  */
 import { randomUUID } from "node:crypto";
+import { ANONYMOUS, type Principal } from "@vitrine/core";
 import { fail, failureOf, type Producer } from "@vitrine/kafka-client";
 
 /** Concurrent transactions; each takes a few milliseconds. */
@@ -19,14 +20,21 @@ interface Pooled {
 }
 
 export class ProducerPool {
+  /** Of the transactional ids. It names the user, so that an ACL for it gives no access to other users' producers. */
+  readonly idPrefix: string;
   readonly #newProducer: (transactionalId: string) => Producer;
-  readonly #prefix = `vitrine-http-${randomUUID()}`;
+  readonly #poolId = randomUUID();
   readonly #idle: Pooled[] = [];
   readonly #waiting: ((pooled: Pooled) => void)[] = [];
   #count = 0;
 
-  constructor(newProducer: (transactionalId: string) => Producer) {
+  constructor(newProducer: (transactionalId: string) => Producer, { name }: Principal) {
     this.#newProducer = newProducer;
+    this.idPrefix = name === ANONYMOUS.name ? "vitrine-http-" : `vitrine-http-${encodeURIComponent(name)}:`;
+  }
+
+  transactionalId(index: number): string {
+    return `${this.idPrefix}${this.#poolId}-${index}`;
   }
 
   /** Lends a producer with an open transaction, which `work` must commit or abort. */
@@ -50,7 +58,7 @@ export class ProducerPool {
     const idle = this.#idle.pop();
     if (idle) return idle;
     if (this.#count < PRODUCERS_MAX)
-      return { producer: this.#newProducer(`${this.#prefix}-${this.#count++}`), usedMs: 0 };
+      return { producer: this.#newProducer(this.transactionalId(this.#count++)), usedMs: 0 };
     if (this.#waiting.length >= WAITING_MAX)
       fail(
         failureOf("COORDINATOR_NOT_AVAILABLE", `${WAITING_MAX} transactions are already queued; retry later`, {

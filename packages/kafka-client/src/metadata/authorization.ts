@@ -33,3 +33,8 @@ export async function hiddenTopic(engine: Engine, name: string): Promise<Failure
 export function informativeMessage(error: ErrorName, words: string | null): string | null {
   return error.endsWith("_AUTHORIZATION_FAILED") ? null : words;
 }
+
+/** The subject of an authorization error's message. */
+export function userOf({ isAttached }: Pick<Engine, "isAttached">): string {
+  return isAttached ? "this server's Kafka user" : "this user";
+}

@@ -2,6 +2,7 @@
 import type { ErrorName } from "@vitrine/core";
 import type { PartitionInfo } from "@vitrine/engine";
 import { type Failure, type FailureDetails, type FailureFacts, failureOf } from "../failure.ts";
+import { userOf } from "../metadata/authorization.ts";
 import type { ClusterMetadata, Delivery } from "./delivery.ts";
 
 /** Brokers contact the gateway every second. One that has not for this long is reported as not responding. */
@@ -151,7 +152,7 @@ export function rejectedByLeader(
       return about(cluster, delivery, error, detail, minIsr === undefined ? {} : { minInsyncReplicas: minIsr });
     }
     case "TOPIC_AUTHORIZATION_FAILED":
-      return about(cluster, delivery, error, `this server's Kafka user is not authorized to write to ${topic.name}`);
+      return about(cluster, delivery, error, `${userOf(cluster)} is not authorized to write to ${topic.name}`);
     case "KAFKA_STORAGE_ERROR": {
       // Kafka has one error for a broken disk and a full one. Only the message distinguishes them.
       const isFull = message?.includes("full") === true;

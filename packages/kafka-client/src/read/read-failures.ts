@@ -3,6 +3,7 @@ import { errorInfo, type ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine } from "@vitrine/engine";
 import { MAX_DECOMPRESSED_BYTES } from "@vitrine/protocol";
 import { type Failure, failureOf } from "../failure.ts";
+import { userOf } from "../metadata/authorization.ts";
 import { partitionFacts, partitionState } from "../produce/write-failures.ts";
 
 /** Why an undamaged batch cannot be decoded. Each text completes a sentence about the batch. */
@@ -48,7 +49,7 @@ export function unreadable(
   const isStarting = info !== undefined && (error === "UNKNOWN_TOPIC_OR_PARTITION" || error === "UNKNOWN_TOPIC_ID");
   const name = isStarting ? "LEADER_NOT_AVAILABLE" : kafkaName(error);
   if (name === "TOPIC_AUTHORIZATION_FAILED")
-    return failureOf(name, `this server's Kafka user is not authorized to read ${topic}`, { topic, partition });
+    return failureOf(name, `${userOf(engine)} is not authorized to read ${topic}`, { topic, partition });
   const facts = partitionFacts(engine, topic, partition);
   if (!isBatchError(name)) {
     const message = `${topic}-${partition} cannot be read now: ${partitionState(engine, topic, partition)}`;

@@ -1,23 +1,22 @@
 /** The live state as one viewer may see it. Request handlers get this handle, never the source or the hub. */
-import { metricsColumns, type ViewSpec } from "@vitrine/api";
+import { groupColumns, metricsColumns, type ViewSpec } from "@vitrine/api";
 import { type NodeId, ownValue } from "@vitrine/core";
-import type { Visibility } from "@vitrine/engine";
+import type { Visibility, VisibilitySource } from "@vitrine/engine";
 import { CLUSTER_SERIES, type Figures } from "../charts/minute.ts";
 import type { RingEntry } from "../events/event-ring.ts";
 import type { LiveSource } from "../source.ts";
 import { snapBody, type ViewHub, type ViewRequest, type ViewSubscription } from "./view-hub.ts";
 import { viewQuery } from "./view-query.ts";
-import { isEventVisible } from "./visible.ts";
+import { visibleEntry, visibleLag } from "./visible.ts";
 
 export type ChartRow = readonly [ts: number, figures: Figures];
 
 export class LiveViews {
   readonly #source: LiveSource;
   readonly #hub: ViewHub;
-  readonly #visibility: Visibility | undefined;
+  readonly #visibility: VisibilitySource;
 
-  /** `visibility` is undefined for a viewer that sees everything. */
-  constructor(source: LiveSource, hub: ViewHub, visibility: Visibility | undefined) {
+  constructor(source: LiveSource, hub: ViewHub, visibility: VisibilitySource) {
     this.#source = source;
     this.#hub = hub;
     this.#visibility = visibility;
@@ -44,7 +43,7 @@ export class LiveViews {
       await Promise.all(views.map(async (view) => source.gathered?.(view)));
       source.refresh();
       return views.map((view) => {
-        const { rows, info } = viewQuery(source.tables, view, source.selfId, this.#visibility).snapshot();
+        const { rows, info } = viewQuery(source.tables, view, source.selfId, this.#visibility()).snapshot();
         return snapBody({ view, nowMs: Date.now(), next: source.events.cursor, rows, info });
       });
     } finally {
@@ -56,7 +55,8 @@ export class LiveViews {
   events(from: string | undefined, limit: number): { readonly entries: RingEntry[]; readonly next: string } {
     const { events } = this.#source;
     const start = from === undefined ? events.begin : (events.resume(from)?.index ?? events.end);
-    const visible = [...events.from(start)].filter(({ e }) => isEventVisible(this.#visibility, e));
+    const visibility = this.#visibility();
+    const visible = [...events.from(start)].flatMap((entry) => visibleEntry(visibility, entry) ?? []);
     const entries = from === undefined ? visible.slice(-limit) : visible.slice(0, limit);
     return { entries, next: entries.at(-1)?.next ?? events.cursor };
   }
@@ -78,10 +78,22 @@ export class LiveViews {
   minutes(fromMs: number, of?: { readonly type: "topic" | "group"; readonly name: string }): ChartRow[] | null {
     const { minutes } = this.#source;
     if (!minutes) return null;
-    if (of !== undefined && this.#visibility?.canSee(of.type, of.name) === false) return [];
-    return [...minutes.since(fromMs)].flatMap((minute): ChartRow[] => {
+    const visibility = this.#visibility();
+    if (visibility !== undefined && !(of ? visibility.canSee(of.type, of.name) : visibility.seesCluster)) return [];
+    const rows = [...minutes.since(fromMs)].flatMap((minute): ChartRow[] => {
       const figures = of === undefined ? minute.cluster : ownValue(minute[`${of.type}s`], of.name);
       return figures === undefined ? [] : [[minute.ts, figures]];
     });
+    return visibility !== undefined && of?.type === "group" ? this.#visibleLag(visibility, of.name, rows) : rows;
+  }
+
+  /** A group's past topics are not stored, so its current ones decide. */
+  #visibleLag(visibility: Visibility, group: string, rows: ChartRow[]): ChartRow[] {
+    const row = this.#source.tables.get("groups", group);
+    const lag = row
+      ? visibleLag(visibility, groupColumns.fields(row))
+      : { records: visibility.seesCluster, seconds: false };
+    if (!lag.records) return [];
+    return lag.seconds ? rows : rows.map(([ts, [records = null]]) => [ts, [records, null]]);
   }
 }

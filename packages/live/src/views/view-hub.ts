@@ -1,9 +1,9 @@
 import { defaultHz, eventConcerns, maxHz, type Row, viewCols, viewName, type ViewSpec } from "@vitrine/api";
 import { ContainedErrors } from "@vitrine/core";
-import type { Visibility } from "@vitrine/engine";
+import type { Visibility, VisibilitySource } from "@vitrine/engine";
 import type { LiveSource } from "../source.ts";
 import { type ViewQuery, viewQuery } from "./view-query.ts";
-import { isEventVisible } from "./visible.ts";
+import { visibleEntry } from "./visible.ts";
 
 /** A message of a view without its envelope: `body` is the JSON of its members but `t`, `id` and `seq`. */
 export interface ViewMessage {
@@ -45,8 +45,10 @@ export interface ViewSubscription {
 interface Sub {
   readonly view: ViewSpec;
   readonly name: string;
-  readonly query: ViewQuery;
-  readonly visibility: Visibility | undefined;
+  readonly currentVisibility: VisibilitySource;
+  /** The query applies `visibility`. Both are replaced when the viewer's permissions change. */
+  query: ViewQuery;
+  visibility: Visibility | undefined;
   readonly intervalMs: number;
   readonly sink: ViewSink;
   seq: number;
@@ -98,13 +100,15 @@ export class ViewHub {
   }
 
   /** `from` must be a cursor that the ring can read; see `EventRing.resume`. */
-  subscribe(options: ViewRequest, visibility?: Visibility): ViewSubscription {
+  subscribe(options: ViewRequest, currentVisibility: VisibilitySource = () => undefined): ViewSubscription {
+    const visibility = currentVisibility();
     const { view, sink } = options;
     const hz = Math.min(options.hz ?? defaultHz(view), maxHz(view));
     const sub: Sub = {
       view,
       name: viewName(view),
       query: viewQuery(this.#source.tables, view, this.#source.selfId, visibility),
+      currentVisibility,
       visibility,
       intervalMs: hz === 0 ? 0 : Math.max(TICK_MS, Math.round(1000 / hz / TICK_MS) * TICK_MS),
       sink,
@@ -141,6 +145,7 @@ export class ViewHub {
   /** One round of the ticker; tests call it with their own time. */
   tick(nowMs: number): void {
     this.#quietTicks++;
+    for (const sub of this.#subs) this.#followVisibility(sub);
     const due = [...this.#subs].filter(
       (sub) => sub.intervalMs > 0 && sub.dueMs <= nowMs && !sub.paused && !sub.sink.blocked(),
     );
@@ -171,12 +176,23 @@ export class ViewHub {
   /** A view that cannot be drawn ends for whoever looks at it, and they are told; nobody else notices. */
   #draw(sub: Sub, draw: () => void): void {
     try {
+      this.#followVisibility(sub);
       draw();
     } catch (error) {
       this.#errors.take("view", `the view ${sub.name}`, error);
       this.#remove(sub);
       this.#errors.run("view", `the view ${sub.name}`, () => sub.sink.failed?.(error));
     }
+  }
+
+  /** After a change, the next tick sends a snapshot, which drops the rows that became hidden and adds the others. */
+  #followVisibility(sub: Sub): void {
+    const visibility = sub.currentVisibility();
+    if (visibility === sub.visibility) return;
+    sub.visibility = visibility;
+    sub.query = viewQuery(this.#source.tables, sub.view, this.#source.selfId, visibility);
+    sub.needsSnap = true;
+    sub.dueMs = 0;
   }
 
   #begin(sub: Sub, from: string | undefined): void {
@@ -211,8 +227,8 @@ export class ViewHub {
     }
     const messages: ViewMessage[] = [];
     for (const entry of events.from(sub.eventIndex)) {
-      if (eventConcerns(sub.view, entry.e) && isEventVisible(sub.visibility, entry.e))
-        messages.push({ t: "event", seq: ++sub.seq, body: entry.body, next: entry.next });
+      const visible = eventConcerns(sub.view, entry.e) ? visibleEntry(sub.visibility, entry) : null;
+      if (visible !== null) messages.push({ t: "event", seq: ++sub.seq, body: visible.body, next: visible.next });
     }
     sub.eventIndex = events.end;
     if (messages.length > 0) sub.sink.write(messages);

@@ -50,8 +50,8 @@ export function viewQuery(
   selfId: NodeId | null,
   visibility?: Visibility,
 ): ViewQuery {
-  const sources = sourcesOf(view, selfId).map((source) => restrictSource(source, visibility));
-  const info = restrictInfo(infoQuery(tables, view), view, visibility);
+  const sources = sourcesOf(view, selfId).map((source) => restrictSource(tables, source, visibility));
+  const info = restrictInfo(tables, infoQuery(tables, view), view, visibility);
   return {
     snapshot: () => ({ rows: sources.flatMap((source) => snapshotOf(tables, source)), info: info.read() }),
     changesSince(version) {
@@ -70,21 +70,26 @@ export function viewQuery(
   };
 }
 
-function restrictSource(source: Source, visibility: Visibility | undefined): Source {
+function restrictSource(tables: LiveTables, source: Source, visibility: Visibility | undefined): Source {
   if (visibility === undefined) return source;
   const { table, show = (row) => row } = source;
   return {
     ...source,
     row: (row, key) => source.row?.(row, key) !== false && isKeyVisible(visibility, table, key),
     gone: (key) => source.gone?.(key) !== false && isKeyVisible(visibility, table, key),
-    show: (row) => show(visibleRow(visibility, table, row)),
+    show: (row) => show(visibleRow(visibility, tables, table, row)),
   };
 }
 
-function restrictInfo(info: InfoQuery, view: ViewSpec, visibility: Visibility | undefined): InfoQuery {
+function restrictInfo(
+  tables: LiveTables,
+  info: InfoQuery,
+  view: ViewSpec,
+  visibility: Visibility | undefined,
+): InfoQuery {
   if (visibility === undefined) return info;
   return {
-    read: () => visibleInfo(visibility, view, info.read()),
+    read: () => visibleInfo(visibility, tables, view, info.read()),
     // Even an empty delta would reveal that a hidden topic or group is active.
     changedSince: (version) => isViewVisible(visibility, view) && info.changedSince(version),
   };

@@ -6,7 +6,11 @@ import { LiveCluster } from "../live-cluster.ts";
 import { ViewHub, type ViewMessage, type ViewSink } from "./view-hub.ts";
 import { viewQuery } from "./view-query.ts";
 
-const restricted: Visibility = { canSee: (_type, name) => !name.startsWith("secret") };
+const restricted: Visibility = {
+  canSee: (_type, name) => !name.startsWith("secret"),
+  seesCluster: true,
+  seesClusterConfig: true,
+};
 
 test("a transaction lists only visible partitions, and a hidden transactional id is not reported as gone", () => {
   const tables = new LiveTables();
@@ -52,7 +56,7 @@ test("a delta is built once per visibility, and has only that visibility's rows 
   const received = [undefined, restricted, undefined, restricted].map((visibility) => {
     const messages: string[] = [];
     const sink: ViewSink = { blocked: () => false, write: (all) => void messages.push(...all.map(summary)) };
-    hub.subscribe({ view, sink }, visibility).begin();
+    hub.subscribe({ view, sink }, () => visibility).begin();
     return messages;
   });
   engine.create("orders", 1);

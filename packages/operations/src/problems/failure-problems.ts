@@ -14,10 +14,9 @@ export function problemOf(failure: Failure): Problem {
   return kafkaProblem(error, message, hint === undefined ? extra : { ...extra, hint });
 }
 
-/** Only attached clusters have users. */
 const AUTHORIZATION_HINT =
-  "all requests run as the user in --command-config; a cluster administrator can grant it access with " +
-  "kafka-acls.sh --add";
+  "an administrator can allow it with vitrine acls add; on an attached cluster, grant access to the signed-in user " +
+  "or the user in --command-config with kafka-acls.sh --add";
 
 /** Hints for errors that have the same meaning on every route. */
 const HINTS: Partial<Record<ErrorName, string>> = {

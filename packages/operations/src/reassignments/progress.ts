@@ -12,7 +12,10 @@ const SHOWN_MAX = 1_000;
 /** The bytes, rates and remaining times of all reassignments. `nowMs` must be monotonic. */
 export async function progressOf(admin: Admin, rates: CopyRates, nowMs: () => number): Promise<ReassignmentsUnderWay> {
   const { engine } = admin;
-  const moves = await admin.listReassignments();
+  // Kafka lists the reassignments of all topics to a caller that may describe the cluster.
+  const moves = (await admin.listReassignments()).filter(
+    ({ topic }) => engine.visibility?.canSee("topic", topic) !== false,
+  );
   const brokers = new Set(moves.flatMap((move) => [...move.adding, leaderOf(engine, move)]));
   const sizes = await replicaSizes(admin, brokers, moves);
   const measured = moves.map((move) => measure(engine, move, sizes));

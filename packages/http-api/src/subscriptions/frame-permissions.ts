@@ -1,0 +1,58 @@
+/** The permission of each client frame. A new frame type does not compile without an entry. */
+import { type CLIENT_FRAMES, type ClientFrame, parseView, type Problem } from "@vitrine/api";
+import { denialOf, type Identity } from "@vitrine/http-server";
+import type { Static } from "typebox";
+import { topicsDenial } from "../access/permissions.ts";
+import { viewDenial } from "../live/view-permissions.ts";
+
+type FrameName = keyof typeof CLIENT_FRAMES;
+
+interface FramePermission<Frame> {
+  /** For the API description. */
+  readonly text: string;
+  /** For a `sub` frame, this is checked again whenever the permissions change. */
+  denial(identity: Identity, frame: Frame): Problem | null;
+}
+
+const CONNECTION = { text: "any authenticated caller", denial: () => null };
+const SUBSCRIPTION = { text: "that of the subscription on this connection that it refers to", denial: () => null };
+
+export const FRAME_PERMISSIONS: {
+  readonly [Name in FrameName]: FramePermission<Static<(typeof CLIENT_FRAMES)[Name]>>;
+} = {
+  hello: CONNECTION,
+  auth: { text: "a valid token with the user and scope of the connection", denial: () => null },
+  pong: CONNECTION,
+  sub_records: { text: "READ on each topic", denial: (identity, { topics }) => topicsDenial(identity, "READ", topics) },
+  sub_group: {
+    text: "READ on the group and on each topic",
+    denial: (identity, { group, topics }) =>
+      denialOf(identity, "READ", "GROUP", group) ?? topicsDenial(identity, "READ", topics),
+  },
+  sub_view: {
+    text:
+      "DESCRIBE on the view's topic or group, or on the cluster for metrics, quorum, clients and client-metrics; " +
+      "the other views include only what the caller may DESCRIBE",
+    denial(identity, frame) {
+      const view = parseView(frame.view);
+      return view && viewDenial(identity, view);
+    },
+  },
+  credit: SUBSCRIPTION,
+  seek: SUBSCRIPTION,
+  pause: SUBSCRIPTION,
+  resume: SUBSCRIPTION,
+  unsub: SUBSCRIPTION,
+  ack: SUBSCRIPTION,
+};
+
+/** null if the caller may send the frame. */
+export function frameDenial(identity: Identity, frame: ClientFrame): Problem | null {
+  const name = frame.t === "sub" ? subSchemaName(frame) : frame.t;
+  return (FRAME_PERMISSIONS[name] as FramePermission<ClientFrame>).denial(identity, frame);
+}
+
+export function subSchemaName(frame: object): Extract<FrameName, `sub_${string}`> {
+  if ("view" in frame) return "sub_view";
+  return "group" in frame ? "sub_group" : "sub_records";
+}

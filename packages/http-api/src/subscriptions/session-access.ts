@@ -1,0 +1,92 @@
+/** The credentials of one WebSocket connection: closes it when they become invalid, and accepts a renewed token. */
+import { CLOSE, type Problem } from "@vitrine/api";
+import { principalKey } from "@vitrine/core";
+import { type Authentication, type Identity } from "@vitrine/http-server";
+import { hasExpired, watchAccess } from "../access/access-watch.ts";
+import { toProblem } from "../errors/to-problem.ts";
+import type { SessionSubscriptions, SubscriptionLine } from "./session-subscriptions.ts";
+
+export interface AccessHost {
+  /** The caller of the upgrade request. */
+  readonly identity: Identity;
+  /** Returns `identity` if the server does not authenticate, so that a page works with and without security. */
+  authenticateToken(token: string): Authentication | Promise<Authentication>;
+}
+
+export class SessionAccess {
+  readonly #line: SubscriptionLine;
+  readonly #host: AccessHost;
+  readonly #subs: SessionSubscriptions;
+  #identity: Identity;
+  #stopWatching: () => void;
+  #isRenewing = false;
+  #nextToken: string | null = null;
+  #hasEnded = false;
+
+  constructor(line: SubscriptionLine, host: AccessHost, subs: SessionSubscriptions) {
+    this.#line = line;
+    this.#host = host;
+    this.#subs = subs;
+    this.#identity = host.identity;
+    this.#stopWatching = this.#watch();
+  }
+
+  get identity(): Identity {
+    return this.#identity;
+  }
+
+  /** For `welcome` and `authed`. It is a duration because the client's clock may be wrong. */
+  get expiry(): { readonly expires_in_ms?: number } {
+    const { expiresMs } = this.#identity;
+    return expiresMs === null ? {} : { expires_in_ms: Math.max(0, Math.floor(expiresMs - Date.now())) };
+  }
+
+  /** Tokens are verified one at a time; of those that arrive meanwhile, only the last is used. Never rejects. */
+  async renew(token: string): Promise<void> {
+    this.#nextToken = token;
+    if (this.#isRenewing) return;
+    this.#isRenewing = true;
+    for (let next: string | null = token; next !== null && !this.#hasEnded; next = this.#nextToken) {
+      this.#nextToken = null;
+      const result = await this.#authenticate(next).catch((error: unknown) => ({ problem: toProblem(error) }));
+      if (!this.#hasEnded) this.#accept(result);
+    }
+    this.#isRenewing = false;
+  }
+
+  end(): void {
+    this.#hasEnded = true;
+    this.#stopWatching();
+  }
+
+  async #authenticate(token: string): Promise<Authentication> {
+    return this.#host.authenticateToken(token);
+  }
+
+  #accept(result: Authentication): void {
+    if ("problem" in result) return this.#close(result.problem);
+    // The subscriptions send their requests as the principal that opened the connection.
+    if (principalKey(result.principal) !== principalKey(this.#identity.principal))
+      return this.#line.close(CLOSE.identityChange, "the token has another user or scope; reconnect with it");
+    this.#stopWatching();
+    this.#identity = result;
+    this.#stopWatching = this.#watch();
+    this.#line.sendJson({ t: "authed", ...this.expiry });
+  }
+
+  #watch(): () => void {
+    return watchAccess(this.#identity, {
+      onInvalid: (problem) => {
+        // After an expiry, group members wait for the client to return with a new token.
+        if (!hasExpired(this.#identity)) this.#subs.end({ grace: false });
+        this.#close(problem);
+      },
+      onPermissionsChanged: () => this.#subs.reauthorize(),
+    });
+  }
+
+  #close(problem: Problem): void {
+    this.#line.error(undefined, problem);
+    this.#line.close(problem.status === 401 ? CLOSE.unauthenticated : CLOSE.identityChange, problem.detail);
+  }
+}
