@@ -1,6 +1,7 @@
 import type {
   Cluster,
   ConnectionStatus,
+  ConnectOptions,
   ConsumerRecord,
   GroupState,
   OnRecords,
@@ -14,15 +15,17 @@ import { HttpClient } from "./http.ts";
 import { LiveSocket } from "./live-socket.ts";
 import type { LiveStatus, RecordsEvent } from "./live-types.ts";
 import type { TailRecord } from "./tail-record.ts";
+import { TokenSource } from "./token-source.ts";
 import { subscribeWaiting } from "./waiting-subscription.ts";
 import { watchRows } from "./watch-rows.ts";
 
 /** Creates the browser client for a cluster URL. Throws a TypeError if the URL is invalid. */
-export function openCluster(address: string | undefined): Cluster {
+export function openCluster(address: string | undefined, { token }: ConnectOptions = {}): Cluster {
   const page = (globalThis as { location?: { readonly href: string; readonly origin: string } }).location;
   const url = baseOf(address ?? page?.origin, page?.href);
-  const socket = new LiveSocket({ gateways: [url], client: "vitrine-browser" });
-  const http = new HttpClient({ baseUrl: url });
+  const tokens = token === undefined ? undefined : new TokenSource(token);
+  const socket = new LiveSocket({ gateways: [url], client: "vitrine-browser", tokens });
+  const http = new HttpClient({ baseUrl: url, tokens });
   explainSilence(socket, url, page?.origin);
   socket.start();
   return {
@@ -84,9 +87,9 @@ function baseOf(address: string | undefined, page: string | undefined): string {
 
 /** Browsers do not tell a page why a connection failed, so this logs the likely causes once. */
 function explainSilence(socket: LiveSocket, url: string, origin: string | undefined): void {
-  const stop = socket.onStatus(({ state, attempt }) => {
+  const stop = socket.onStatus(({ state, attempt, isUnauthorized }) => {
     if (state === "live") stop();
-    if (state !== "waiting" || attempt < 2) return;
+    if (state !== "waiting" || isUnauthorized || attempt < 2) return;
     stop();
     const allow =
       origin === undefined || url.startsWith(origin) ? "" : `, and was it started with --allow-origin ${origin}`;
@@ -137,7 +140,8 @@ function tellConsole({ detail }: Problem): void {
   console.error(`Vitrine: ${detail}`);
 }
 
-function statusOf({ state, reason }: LiveStatus): ConnectionStatus {
+function statusOf({ state, reason, isUnauthorized }: LiveStatus): ConnectionStatus {
+  if (isUnauthorized && (state === "waiting" || state === "connecting")) return { state: "unauthorized", reason };
   return { state: state === "idle" ? "connecting" : state === "stopped" ? "closed" : state, reason };
 }
 

@@ -146,12 +146,31 @@ export interface GroupState {
   readonly verdict: string;
 }
 
+/** The body of a `POST /page-tokens` response. */
+export interface PageToken {
+  readonly token: string;
+  readonly expires_in_s?: number;
+}
+
+/**
+ * A bearer token, or a callback that gets one from your backend. The callback may return the token, the body of a
+ * `POST /page-tokens` response, or a `fetch` response with that body. It is called again before the token expires and
+ * if the server rejects it, and is retried with backoff if it fails.
+ */
+export type Token = string | (() => string | PageToken | Response | Promise<string | PageToken | Response>);
+
+export interface ConnectOptions {
+  /** For a secured cluster. */
+  readonly token?: Token;
+}
+
 export interface ConnectionStatus {
   /**
    * `waiting`: the connection was lost and is retried automatically. `refused`: the server rejected this page, and the
-   * connection is not retried.
+   * connection is not retried. `unauthorized`: the token callback failed, or the server rejected its token; both are
+   * retried automatically.
    */
-  readonly state: "connecting" | "live" | "waiting" | "refused" | "closed";
+  readonly state: "connecting" | "live" | "waiting" | "refused" | "unauthorized" | "closed";
   /** Why the last connection ended, or null if none has ended. */
   readonly reason: string | null;
 }

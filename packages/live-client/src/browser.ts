@@ -1,6 +1,6 @@
 /** `import { connect } from "vitrine/browser"`: the client for web pages. */
 import { openCluster } from "./browser-cluster.ts";
-import type { Cluster } from "./browser-types.ts";
+import type { Cluster, ConnectOptions } from "./browser-types.ts";
 
 export type * from "./browser-types.ts";
 
@@ -8,6 +8,6 @@ export type * from "./browser-types.ts";
  * Connects to a gateway or broker, such as `http://localhost:8080`. The URL defaults to the page's origin. Returns
  * immediately; the connection is opened and maintained in the background. Throws a TypeError if the URL is invalid.
  */
-export function connect(url?: string): Cluster {
-  return openCluster(url);
+export function connect(url?: string, options?: ConnectOptions): Cluster {
+  return openCluster(url, options);
 }

@@ -28,12 +28,15 @@ import type {
 } from "@vitrine/api";
 import { definedFields } from "./defined-fields.ts";
 import { noAnswer, ProblemError, problemOf } from "./problem-error.ts";
+import type { TokenSource } from "./token-source.ts";
 
 export interface HttpClientOptions {
   /** `http://127.0.0.1:8080`; empty in a page: its own origin. */
   readonly baseUrl: string;
   /** Start-up token, for process control without a session. */
   readonly token?: string;
+  /** Replaces `token`. A request that gets 401 is retried once with a new token. */
+  readonly tokens?: TokenSource | undefined;
   readonly timeoutMs?: number;
   /** Instead of the global one. */
   readonly fetch?: typeof globalThis.fetch;
@@ -67,6 +70,20 @@ export class HttpClient {
 
   /** One request below `/v1`; gives the text, so that payload digits survive. */
   async text(method: string, path: string, options: CallOptions = {}): Promise<string> {
+    const { tokens, token: fixed } = this.#options;
+    if (tokens === undefined) return this.#send(method, path, options, fixed);
+    const token = await tokens.get();
+    try {
+      return await this.#send(method, path, options, token);
+    } catch (error) {
+      const { problem } = error as Partial<ProblemError>;
+      if (problem?.status !== 401 || problem.side_effects !== "none" || !tokens.isRenewable) throw error;
+      tokens.rejected(token);
+      return this.#send(method, path, options, await tokens.get());
+    }
+  }
+
+  async #send(method: string, path: string, options: CallOptions, token: string | undefined): Promise<string> {
     const body = options.json === undefined ? options.body : JSON.stringify(options.json);
     const timeout = AbortSignal.timeout(this.#options.timeoutMs ?? TIMEOUT_MS);
     const signal = options.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout]);
@@ -77,7 +94,7 @@ export class HttpClient {
       const url = `${this.#options.baseUrl}/v1${path}${queryText(options.query)}`;
       response = await send(url, {
         method,
-        headers: this.#headers(options),
+        headers: this.#headers(options, token),
         ...(body === undefined ? {} : { body }),
         signal,
       });
@@ -236,7 +253,7 @@ export class HttpClient {
     return this.json("POST", `/${kind}s/${id}/${verb}`);
   }
 
-  #headers(options: CallOptions): Record<string, string> {
+  #headers(options: CallOptions, token: string | undefined): Record<string, string> {
     const type = options.contentType ?? (options.json === undefined ? undefined : "application/json");
     return {
       accept: options.accept ?? "application/json",
@@ -244,8 +261,8 @@ export class HttpClient {
         "content-type": type,
         "idempotency-key": options.idempotencyKey,
         "if-match": options.ifMatch,
+        authorization: token && `Bearer ${token}`,
       }),
-      ...(this.#options.token === undefined ? {} : { authorization: `Bearer ${this.#options.token}` }),
     };
   }
 }

@@ -20,10 +20,12 @@ const SILENT_WATCHED_MS = 10_000;
 const SILENT_IDLE_MS = 60_000;
 /** A gateway that has not said welcome by then is given up. */
 const WELCOME_MS = 8_000;
+/** How often a connection with a token checks for a newer one. */
+const TOKEN_CHECK_MS = 200;
 /** Gateways remembered: those that goodbyes name push the oldest out. */
 const GATEWAYS_MAX = 16;
 
-export type SubscriptionFrame = Exclude<ServerFrame, { t: "welcome" | "ping" | "goodbye" | "records" }>;
+export type SubscriptionFrame = Exclude<ServerFrame, { t: "welcome" | "authed" | "ping" | "goodbye" | "records" }>;
 
 /** What rides on the connection. */
 export interface LiveTraffic {
@@ -52,6 +54,9 @@ export class LiveConnection {
   #watchdog: ReturnType<typeof setInterval> | null = null;
   #heardAt: number | null = null;
   #goodbyeMs: number | null = null;
+  #token: string | undefined;
+  /** Counts dropped connections, so that a token that arrives too late opens nothing. */
+  #drops = 0;
 
   constructor(options: LiveSocketOptions, traffic: LiveTraffic) {
     this.#options = options;
@@ -122,23 +127,38 @@ export class LiveConnection {
     const gateway = this.#gateways[this.#status.attempt % this.#gateways.length] ?? "";
     const kind = this.#kind();
     this.#set({ state: "connecting", gateway, transport: kind, retryInMs: null, broker: null });
+    const drops = this.#drops;
+    const { tokens } = this.#options;
+    if (tokens === undefined) return this.#open(gateway, kind);
+    tokens.get().then(
+      (token) => drops === this.#drops && this.#open(gateway, kind, token),
+      (error: Error) => drops === this.#drops && this.#lost(CLOSE.unauthenticated, error.message),
+    );
+  }
+
+  #open(gateway: string, kind: "websocket" | "sse", token?: string): void {
+    this.#token = token;
     const open =
       kind === "websocket" ? (this.#options.open?.websocket ?? openWebSocket) : (this.#options.open?.sse ?? openSse);
     const startedAt = performance.now();
-    const transport: Transport = open(gateway, {
-      open: () => {
-        const resume = this.#session === undefined ? {} : { resume: this.#session };
-        transport.send({ t: "hello", client: this.#options.client ?? "vitrine-client", ...resume });
+    const transport: Transport = open(
+      gateway,
+      {
+        open: () => {
+          const resume = this.#session === undefined ? {} : { resume: this.#session };
+          transport.send({ t: "hello", client: this.#options.client ?? "vitrine-client", ...resume });
+        },
+        frame: (text, chars) => {
+          if (this.#transport === transport) this.#onText(text, chars);
+        },
+        closed: (code, reason) => {
+          if (this.#transport === transport) this.#lost(code, reason);
+        },
       },
-      frame: (text, chars) => {
-        if (this.#transport === transport) this.#onText(text, chars);
-      },
-      closed: (code, reason) => {
-        if (this.#transport === transport) this.#lost(code, reason);
-      },
-    });
+      token,
+    );
     this.#transport = transport;
-    this.#watchdog = setInterval(() => this.#watch(startedAt), 1_000);
+    this.#watchdog = setInterval(() => this.#watch(startedAt), token === undefined ? 1_000 : TOKEN_CHECK_MS);
   }
 
   #kind(): "websocket" | "sse" {
@@ -157,9 +177,14 @@ export class LiveConnection {
     const { transport } = this.#status;
     // Our servers have codes of their own; with all others somebody on the way ended it, or nobody is there.
     if (!this.#welcomed && transport !== null && code < CLOSE.shutdown) this.#choice.failed(transport);
+    const { tokens } = this.#options;
+    const needsToken = code === CLOSE.unauthenticated && tokens?.isRenewable === true;
+    if (needsToken) tokens.rejected(this.#token);
+    // A token that expires on an open connection is routine, unless it cannot be replaced.
+    const unauthorized = needsToken && !this.#welcomed && { isUnauthorized: true };
     this.#drop();
     const attempt = this.#status.attempt + 1;
-    if (!isReconnectable(code)) {
+    if (!needsToken && !isReconnectable(code)) {
       this.#set({ state: "refused", attempt, reason, retryInMs: null, transport: null });
       return;
     }
@@ -170,6 +195,7 @@ export class LiveConnection {
       reason: reason === "" ? "the connection was lost" : reason,
       retryInMs,
       transport: null,
+      ...unauthorized,
     });
     this.#timer = setTimeout(() => this.#connect(), retryInMs);
   }
@@ -182,6 +208,19 @@ export class LiveConnection {
     }
     const limit = this.#traffic.isWatching() ? SILENT_WATCHED_MS : SILENT_IDLE_MS;
     if (now - (this.#heardAt ?? startedAt) > limit) this.#lost(LOST, "the gateway stopped responding");
+    // If there is no new token in time, the server closes the connection.
+    this.#options.tokens?.get().then(
+      (token) => this.#useToken(token),
+      () => {},
+    );
+  }
+
+  #useToken(token: string): void {
+    if (token === this.#token || !this.#welcomed) return;
+    this.#token = token;
+    this.send({ t: "auth", token });
+    // A stream's token cannot be replaced, so the transport has closed its streams.
+    if (this.#transport?.kind === "sse") this.#traffic.welcomed();
   }
 
   #onText(text: string, chars: number): void {
@@ -200,8 +239,19 @@ export class LiveConnection {
         this.#session = frame.session;
         this.#welcomed = true;
         this.#backoff.reset();
-        this.#set({ state: "live", attempt: 0, retryInMs: null, reason: null, broker: frame.broker });
+        this.#set({
+          state: "live",
+          attempt: 0,
+          retryInMs: null,
+          reason: null,
+          broker: frame.broker,
+          ...(this.#status.isUnauthorized && { isUnauthorized: false }),
+        });
+        this.#options.tokens?.expiresIn(this.#token, frame.expires_in_ms);
         this.#traffic.welcomed();
+        return;
+      case "authed":
+        this.#options.tokens?.expiresIn(this.#token, frame.expires_in_ms);
         return;
       case "ping":
         this.send({ t: "pong", ts: frame.ts });
@@ -223,6 +273,8 @@ export class LiveConnection {
   #drop(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     if (this.#watchdog !== null) clearInterval(this.#watchdog);
+    this.#drops++;
+    this.#token = undefined;
     this.#timer = null;
     this.#watchdog = null;
     this.#transport?.close();

@@ -32,11 +32,14 @@ export class LiveSocket {
   readonly #readers = new Set<ReaderSubscription>();
   readonly #byId = new Map<SubId, ViewSubscription | ReaderSubscription>();
   readonly #clockListeners = new Set<(serverTs: number) => void>();
+  /** Renewing a token can replace the connection at any time, which must not repeat the batch being processed. */
+  readonly #finishesBatches: boolean;
   #lastId = 0;
   #ages: Readonly<Record<string, number>> = {};
   #agesAt = 0;
 
   constructor(options: LiveSocketOptions) {
+    this.#finishesBatches = options.tokens !== undefined;
     this.#connection = new LiveConnection(options, {
       welcomed: () => this.#onWelcome(),
       records: (text, chars) => this.#onRecords(text, chars),
@@ -108,7 +111,11 @@ export class LiveSocket {
     this.#subscribe(subscription);
     return {
       credit: (records, bytes) => subscription.credit(records, bytes),
-      seek: (from) => subscription.seek(from),
+      seek: (from) => {
+        subscription.seek(from);
+        // That cleared the queue, where the subscription may have been waiting to resume.
+        if (this.#readers.has(subscription) && !this.#byId.has(subscription.id)) this.#subscribe(subscription);
+      },
       pause: () => subscription.pause(),
       resume: () => subscription.resume(),
       cursors: () => subscription.cursors(),
@@ -204,7 +211,10 @@ export class LiveSocket {
   #onWelcome(): void {
     this.#byId.clear();
     for (const view of this.#views.values()) this.#subscribe(view);
-    for (const reader of this.#readers) this.#subscribe(reader);
+    for (const reader of this.#readers)
+      if (this.#finishesBatches && reader instanceof RecordSubscription)
+        reader.queue.add(() => this.#subscribe(reader));
+      else this.#subscribe(reader);
     if (this.status.paused) this.#connection.send({ t: "pause" });
   }
 

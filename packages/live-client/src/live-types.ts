@@ -1,5 +1,6 @@
 import type { DeltaFrame, EventFrame, GapFrame, Problem, SnapFrame } from "@vitrine/api";
 import type { TailRecord } from "./tail-record.ts";
+import type { TokenSource } from "./token-source.ts";
 import type { OpenTransport } from "./transport.ts";
 
 export interface LiveSocketOptions {
@@ -9,6 +10,8 @@ export interface LiveSocketOptions {
   readonly client?: string;
   /** "auto" (default): WebSocket, and SSE over fetch where that is blocked. */
   readonly transport?: "auto" | "websocket" | "sse";
+  /** Without it, the connection has only the browser's cookie. */
+  readonly tokens?: TokenSource | undefined;
   /** Numbers in [0, 1) for jitter. */
   readonly random?: () => number;
   /** How to open connections; tests pass their own. */
@@ -26,6 +29,8 @@ export interface LiveStatus {
   readonly retryInMs: number | null;
   /** Why the last connection ended, in words; null before the first. */
   readonly reason: string | null;
+  /** Since the last welcome, the token callback has failed or a new token was rejected. */
+  readonly isUnauthorized?: boolean;
   readonly paused: boolean;
   /** Broker that serves; null: a gateway, or not connected yet. */
   readonly broker: number | null;

@@ -2,7 +2,7 @@
  * `vitrine/react`: hooks that expose a cluster's records, topics and groups as component state. Each takes the result
  * of `connect()`; call that once, outside the component.
  */
-import { useEffect, useState } from "react";
+import { useEffect, useRef, useState } from "react";
 import type {
   Cluster,
   ConnectionStatus,
@@ -12,7 +12,7 @@ import type {
   TopicState,
 } from "./browser-types.ts";
 
-export interface UseRecordsOptions extends Pick<SubscribeOptions, "from" | "partitions" | "filter"> {
+export interface UseRecordsOptions extends Pick<SubscribeOptions, "from" | "partitions" | "filter" | "onError"> {
   /** How many of the most recent records to keep. Default 100. */
   readonly keep?: number;
 }
@@ -26,6 +26,10 @@ export function useRecords<Value = unknown>(
   const [records, setRecords] = useState<readonly ConsumerRecord<Value>[]>([]);
   // Compared by value, because components create new argument objects on every render.
   const request = JSON.stringify([topics, options]);
+  const onError = useRef(options.onError);
+  useEffect(() => {
+    onError.current = options.onError;
+  });
   useEffect(() => {
     const [names, { keep = 100, ...requested }] = JSON.parse(request) as [string | string[], UseRecordsOptions];
     const subscription = cluster.subscribe<Value>(
@@ -33,6 +37,7 @@ export function useRecords<Value = unknown>(
       (batch) => setRecords((held) => [...held, ...batch].slice(-keep)),
       {
         ...requested,
+        ...(onError.current && { onError: (problem) => onError.current?.(problem) }),
         onGap({ topic, partition, to, reason }) {
           if (reason !== "truncated" && reason !== "topic_recreated") return;
           const stays = (record: ConsumerRecord) =>

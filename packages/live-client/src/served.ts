@@ -3,9 +3,9 @@
  * that served the file.
  */
 import { openCluster } from "./browser-cluster.ts";
-import type { Cluster } from "./browser-types.ts";
+import type { Cluster, ConnectOptions } from "./browser-types.ts";
 
 /** Connects to a gateway or broker. The URL defaults to the server that served this file. */
-export function connect(url: string = new URL(".", import.meta.url).href): Cluster {
-  return openCluster(url);
+export function connect(url: string = new URL(".", import.meta.url).href, options?: ConnectOptions): Cluster {
+  return openCluster(url, options);
 }

@@ -5,13 +5,14 @@
  */
 import {
   type ClientFrame,
+  CLOSE,
   httpProblem,
   type Problem,
   type SubId,
   type SubRecordsFrame,
   type SubViewFrame,
 } from "@vitrine/api";
-import { problemOf } from "./problem-error.ts";
+import { ProblemError, problemOf } from "./problem-error.ts";
 import { withoutOthers } from "./record-filter.ts";
 import { sseEvents } from "./sse-events.ts";
 import type { Transport, TransportEvents } from "./transport.ts";
@@ -19,8 +20,16 @@ import type { Transport, TransportEvents } from "./transport.ts";
 /** Views that come within this time are asked for in one stream. */
 const GATHER_MS = 30;
 
-export function openSse(baseUrl: string, events: TransportEvents): Transport {
-  return new SseTransport(baseUrl, events);
+interface StreamOptions {
+  readonly body?: string;
+  /** The subscriptions that the stream serves. */
+  readonly ids: readonly SubId[];
+  /** Whether a response with this status ends those subscriptions, and not the connection. */
+  readonly isFinal: (status: number) => boolean;
+}
+
+export function openSse(baseUrl: string, events: TransportEvents, token?: string): Transport {
+  return new SseTransport(baseUrl, events, token);
 }
 
 class SseTransport implements Transport {
@@ -33,10 +42,12 @@ class SseTransport implements Transport {
   readonly #sent = new Map<SubId, number>();
   #viewStream: AbortController | null = null;
   #timer: ReturnType<typeof setTimeout> | null = null;
+  #token: string | undefined;
   #paused = false;
   #closed = false;
 
-  constructor(baseUrl: string, events: TransportEvents) {
+  constructor(baseUrl: string, events: TransportEvents, token: string | undefined) {
+    this.#token = token;
     this.#baseUrl = baseUrl;
     this.#events = events;
     queueMicrotask(() => {
@@ -48,6 +59,11 @@ class SseTransport implements Transport {
     switch (frame.t) {
       case "hello":
         void this.#hello();
+        return;
+      case "auth":
+        // The owner subscribes again, from its cursors.
+        this.#token = frame.token;
+        this.#endStreams();
         return;
       case "sub":
         if ("view" in frame) this.#changeViews(() => this.#views.set(frame.id, frame));
@@ -77,17 +93,26 @@ class SseTransport implements Transport {
   close(): void {
     this.#closed = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#endStreams();
+  }
+
+  #endStreams(): void {
     this.#viewStream?.abort();
     for (const stream of this.#records.values()) stream.abort();
+    for (const subscriptions of [this.#views, this.#records, this.#sent]) subscriptions.clear();
+  }
+
+  #headers(accept: string): Record<string, string> {
+    return this.#token === undefined ? { accept } : { accept, authorization: `Bearer ${this.#token}` };
   }
 
   /** Asks for something small, so that a gateway that is away shows at once. */
   async #hello(): Promise<void> {
     try {
       const response = await fetch(`${this.#baseUrl}/v1/live?view=clusters`, {
-        headers: { accept: "application/json" },
+        headers: this.#headers("application/json"),
       });
-      if (!response.ok) throw new Error(problemOf(response.status, await response.text()).detail);
+      if (!response.ok) throw new ProblemError(problemOf(response.status, await response.text()));
       await response.arrayBuffer();
       this.#emit({ t: "welcome", session: "sse", broker: null });
     } catch (error) {
@@ -115,19 +140,25 @@ class SseTransport implements Transport {
     if (requested.length > 0) params.set("hz", String(Math.max(...requested)));
     const from = subs.find((sub) => sub.from !== undefined)?.from;
     if (from !== undefined) params.set("from", from);
-    await this.#read(`/v1/live?${params.toString()}`, stream, (type, data) => {
-      if (type === "clock") {
-        this.#events.frame(`{"t":"clock",${data.slice(1)}`, 0);
-        return;
-      }
-      const body = JSON.parse(data) as { view?: string; seq: number };
-      for (const sub of subs) {
-        if (subs.length > 1 && body.view !== sub.view) continue;
-        const seq = (this.#sent.get(sub.id) ?? 0) + 1;
-        this.#sent.set(sub.id, seq);
-        this.#emit({ ...body, t: type, id: sub.id, seq });
-      }
-    });
+    await this.#read(
+      `/v1/live?${params.toString()}`,
+      stream,
+      (type, data) => {
+        if (type === "clock") {
+          this.#events.frame(`{"t":"clock",${data.slice(1)}`, 0);
+          return;
+        }
+        const body = JSON.parse(data) as { view?: string; seq: number };
+        for (const sub of subs) {
+          if (subs.length > 1 && body.view !== sub.view) continue;
+          const seq = (this.#sent.get(sub.id) ?? 0) + 1;
+          this.#sent.set(sub.id, seq);
+          this.#emit({ ...body, t: type, id: sub.id, seq });
+        }
+      },
+      // The server responds with 403 only if all of the views are denied.
+      { ids: subs.map(({ id }) => id), isFinal: (status) => status === 403 },
+    );
   }
 
   async #openRecords(frame: SubRecordsFrame): Promise<void> {
@@ -159,7 +190,8 @@ class SseTransport implements Transport {
       },
       {
         ...(inBody ? { body: JSON.stringify({ cursor: from }) } : {}),
-        refused: (problem) => this.#emit({ t: "error", id: frame.id, problem }),
+        ids: [frame.id],
+        isFinal: isForGood,
       },
     );
   }
@@ -168,23 +200,32 @@ class SseTransport implements Transport {
     path: string,
     stream: AbortController,
     onEvent: (type: string, data: string, id: string | null) => void,
-    { body, refused }: { readonly body?: string; readonly refused?: (problem: Problem) => void } = {},
+    { body, ids, isFinal }: StreamOptions,
   ): Promise<void> {
     try {
       const response = await fetch(this.#baseUrl + path, {
-        headers: { accept: "text/event-stream", ...(body === undefined ? {} : { "content-type": "application/json" }) },
+        headers: {
+          ...this.#headers("text/event-stream"),
+          ...(body === undefined ? {} : { "content-type": "application/json" }),
+        },
         ...(body === undefined ? {} : { method: "POST", body }),
         signal: stream.signal,
       });
       if (!response.ok || response.body === null) {
         const problem = problemOf(response.status, await response.text());
         // Only this subscription is wrong: the others on the connection need not start again.
-        if (refused === undefined || !isForGood(response.status)) throw new Error(problem.detail);
-        refused(problem);
+        if (!isFinal(response.status)) throw new ProblemError(problem);
+        for (const id of ids) this.#emit({ t: "error", id, problem });
         return;
       }
       for await (const { type, data, id } of sseEvents(response.body)) {
         if (stream.signal.aborted) break;
+        if (type === "error") {
+          // The problem of a view is wrapped, together with the view's name.
+          const event = JSON.parse(data) as Problem & { problem?: Problem };
+          const problem = event.problem ?? event;
+          if (problem.status === 401) throw new ProblemError(problem);
+        }
         onEvent(type, data, id);
       }
       if (!stream.signal.aborted) this.#fail(new Error("the stream ended"));
@@ -200,13 +241,17 @@ class SseTransport implements Transport {
   #fail(error: unknown): void {
     if (this.#closed) return;
     this.close();
-    this.#events.closed(1006, error instanceof Error ? error.message : String(error));
+    const isRejected = this.#token !== undefined && (error as Partial<ProblemError>).problem?.status === 401;
+    this.#events.closed(
+      isRejected ? CLOSE.unauthenticated : 1006,
+      error instanceof Error ? error.message : String(error),
+    );
   }
 }
 
-/** Whether the same request would be refused again: nothing but too many of them passes by itself. */
+/** Whether a retry would fail too, even later and with a new token. */
 function isForGood(status: number): boolean {
-  return status >= 400 && status < 500 && status !== 429;
+  return status >= 400 && status < 500 && status !== 429 && status !== 401;
 }
 
 /** Characters; servers and proxies take some thousand of an address. */

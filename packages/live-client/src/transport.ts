@@ -16,4 +16,4 @@ export interface Transport {
 }
 
 /** Opens a connection to a gateway by its base URL (`http://host:port`). */
-export type OpenTransport = (baseUrl: string, events: TransportEvents) => Transport;
+export type OpenTransport = (baseUrl: string, events: TransportEvents, token?: string) => Transport;

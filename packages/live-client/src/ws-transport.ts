@@ -1,10 +1,11 @@
-import { type ClientFrame, WS_SUBPROTOCOL } from "@vitrine/api";
+import { type ClientFrame, WS_BEARER_PREFIX, WS_SUBPROTOCOL } from "@vitrine/api";
 import { itemSlices } from "./json-slices.ts";
 import type { Transport, TransportEvents } from "./transport.ts";
 
 /** A WebSocket of the platform, browser or Node. */
-export function openWebSocket(baseUrl: string, events: TransportEvents): Transport {
-  return socketTransport(new WebSocket(webSocketUrl(baseUrl), [WS_SUBPROTOCOL]), events);
+export function openWebSocket(baseUrl: string, events: TransportEvents, token?: string): Transport {
+  const protocols = token === undefined ? [WS_SUBPROTOCOL] : [WS_SUBPROTOCOL, WS_BEARER_PREFIX + token];
+  return socketTransport(new WebSocket(webSocketUrl(baseUrl), protocols), events);
 }
 
 export function webSocketUrl(baseUrl: string): string {

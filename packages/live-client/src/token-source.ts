@@ -1,0 +1,79 @@
+/** Supplies the bearer token of a client's requests and connections, and renews it halfway through its lifetime. */
+import { httpProblem } from "@vitrine/api";
+import { Backoff } from "./backoff.ts";
+import type { Token } from "./browser-types.ts";
+import { ProblemError } from "./problem-error.ts";
+
+const CALLBACK_TIMEOUT_MS = 10_000;
+
+export class TokenSource {
+  readonly #source: Token;
+  readonly #backoff = new Backoff(Math.random);
+  /** The latest token, until the server rejects it. */
+  #token: string | undefined;
+  #result: Promise<string> | undefined;
+  /** Wall clock, because `performance.now()` may stop while the computer sleeps. */
+  #renewAtMs = Infinity;
+
+  constructor(source: Token) {
+    this.#source = source;
+  }
+
+  get isRenewable(): boolean {
+    return typeof this.#source !== "string";
+  }
+
+  /** Concurrent calls share one call of the callback. Rejects with a ProblemError if there is no usable token. */
+  get(): Promise<string> {
+    if (this.#result === undefined || Date.now() >= this.#renewAtMs) {
+      this.#renewAtMs = Infinity;
+      this.#result = this.#renew();
+    }
+    return this.#result;
+  }
+
+  /** Takes the remaining lifetime that the server reports, which a bare string does not reveal. */
+  expiresIn(token: string | undefined, ms = Infinity): void {
+    if (token === this.#token) this.#renewAtMs = Math.min(this.#renewAtMs, Date.now() + ms / 2);
+  }
+
+  rejected(token: string | undefined): void {
+    this.expiresIn(token, 0);
+    if (token === this.#token) this.#token = undefined;
+  }
+
+  async #renew(): Promise<string> {
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const timeout = new Promise<never>((_resolve, reject) => {
+      timer = setTimeout(() => reject(new Error("it timed out")), CALLBACK_TIMEOUT_MS);
+    });
+    try {
+      const { token, expires_in_s: lifetimeS = Infinity } = await Promise.race([readToken(this.#source), timeout]);
+      this.#backoff.reset();
+      this.#token = token;
+      this.#renewAtMs = Date.now() + lifetimeS * 500;
+      return token;
+    } catch (error) {
+      this.#renewAtMs = Date.now() + this.#backoff.nextMs();
+      if (this.#token !== undefined) return this.#token;
+      const detail = `the token callback failed: ${error instanceof Error ? error.message : String(error)}`;
+      throw new ProblemError(
+        httpProblem({ status: 401, slug: "no-token", title: "No token", detail, retriable: true }),
+      );
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}
+
+async function readToken(source: Token): Promise<{ token: string; expires_in_s?: number }> {
+  let value: unknown = typeof source === "string" ? source : await source();
+  if (value instanceof Response) {
+    if (!value.ok) throw new Error(`its request got status ${value.status}`);
+    value = await value.json();
+  }
+  const result = (typeof value === "string" ? { token: value } : value) as { token: string } | undefined;
+  // Other characters would make the WebSocket constructor throw an error that quotes the token.
+  if (!/^[\w.~+-]+$/.test(result?.token ?? "")) throw new Error("it returned no valid token");
+  return result!;
+}
