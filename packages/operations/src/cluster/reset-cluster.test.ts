@@ -6,7 +6,7 @@ import { resetCluster } from "./reset-cluster.ts";
 
 test("a reset fails, and changes no config, if no broker reports the initial min.insync.replicas", async () => {
   const sent: number[] = [];
-  const body = { configResources: [], entries: [], results: [], responses: [] };
+  const body = { errorCode: 0, configResources: [], entries: [], results: [], responses: [] };
   const engine = {
     selfId: 1,
     topics: () => [],
