@@ -70,7 +70,7 @@ export async function startKafkaPeer(
 
 /** Through an ordinary admin client, so that both kinds are asked alike. Resolves when every partition has its leader. */
 export async function createTopic(
-  target: Target,
+  target: Pick<Target, "bootstrapServers" | "topicConfig">,
   topic: string,
   settings: { readonly partitions: number; readonly replication: number },
 ): Promise<void> {
@@ -89,7 +89,7 @@ export async function createTopic(
   }
 }
 
-export async function deleteTopic(target: Target, topic: string): Promise<void> {
+export async function deleteTopic(target: Pick<Target, "bootstrapServers">, topic: string): Promise<void> {
   const brokers = target.bootstrapServers.split(",");
   const admin = new Kafka({ clientId: "bench", brokers, logLevel: logLevel.NOTHING }).admin();
   await admin.connect();

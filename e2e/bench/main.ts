@@ -21,6 +21,7 @@ import { partitions } from "./partitions.ts";
 import { produceHttp } from "./produce-http.ts";
 import { type Bench, type BenchResult, PEERS } from "./result.ts";
 import { schemaRegistry } from "./schema-registry.ts";
+import { security } from "./security.ts";
 import { startUp } from "./start-up.ts";
 import { storedData } from "./stored-data.ts";
 import { subscribers } from "./subscribers.ts";
@@ -30,6 +31,7 @@ const BENCHES: readonly Bench[] = [
   kafka,
   kafkaCompressed,
   kafkaTransactions,
+  security,
   nodeClients,
   append,
   failover,
@@ -46,7 +48,7 @@ const BENCHES: readonly Bench[] = [
   consoleCost,
   consoleMemory,
 ];
-const SHAPES = BENCHES.flatMap((bench) => bench.shapes ?? []);
+const SHAPES = [...new Set(BENCHES.flatMap((bench) => bench.shapes ?? []))];
 const USAGE = `pnpm bench [name ...] [--json] [--write] [--repeat N] [--only SHAPE,...] [--peer ${PEERS.join("|")}]
 names: ${BENCHES.map((bench) => bench.name).join(", ")}
 shapes: ${SHAPES.join(", ")}`;

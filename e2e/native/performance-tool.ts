@@ -14,14 +14,14 @@ export type NativeTool =
 
 const PROGRAMS = ["cc", "c++", "make", "bash", "ar", "ld"];
 const BUILD_TIMEOUT_MS = 10 * 60_000;
-/** What a plaintext load generator does not need: so that no header beyond libc and zlib is looked for. */
-const WITHOUT = ["gssapi", "ssl", "curl", "zstd", "lz4-ext", "syslog"].map((feature) => `--disable-${feature}`);
+/** What a load generator does not need: so that no header beyond libc and zlib is looked for. */
+const WITHOUT = ["gssapi", "curl", "zstd", "lz4-ext", "syslog"].map((feature) => `--disable-${feature}`);
 
-/** Where the tool is, built now if it was not yet. `say` hears of the build, which takes about a minute. */
-export async function performanceTool(say: (line: string) => void): Promise<NativeTool> {
+/** Builds the tool if necessary, which takes about a minute. `withTls` is a second build that needs OpenSSL's headers. */
+export async function performanceTool(say: (line: string) => void, { withTls = false } = {}): Promise<NativeTool> {
   const packageFile = createRequire(import.meta.url).resolve("node-rdkafka/package.json");
   const { librdkafka: version } = JSON.parse(readFileSync(packageFile, "utf8")) as { librdkafka: string };
-  const dir = join(ROOT, ".cache", `librdkafka-${version}`);
+  const dir = join(ROOT, ".cache", `librdkafka-${version}${withTls ? "-tls" : ""}`);
   const path = join(dir, "rdkafka_performance");
   if (existsSync(path)) return { ok: true, path, version };
   for (const program of PROGRAMS) {
@@ -29,16 +29,17 @@ export async function performanceTool(say: (line: string) => void): Promise<Nati
       return { ok: false, reason: `${program} is not installed, so librdkafka ${version} cannot be built` };
   }
   say(`  building librdkafka ${version} and its rdkafka_performance into ${dir}, once`);
-  return build(join(dirname(packageFile), "deps", "librdkafka"), dir, path, version);
+  return build(join(dirname(packageFile), "deps", "librdkafka"), path, version, withTls);
 }
 
-async function build(sources: string, dir: string, path: string, version: string): Promise<NativeTool> {
+async function build(sources: string, path: string, version: string, withTls: boolean): Promise<NativeTool> {
+  const dir = dirname(path);
   const work = join(dir, `build-${process.pid}`);
   mkdirSync(dir, { recursive: true });
   cpSync(sources, work, { recursive: true });
   const built = join(work, "rdkafka_performance");
   const steps: readonly (readonly string[])[] = [
-    ["bash", "./configure", ...WITHOUT],
+    ["bash", "./configure", ...WITHOUT, withTls ? "--enable-ssl" : "--disable-ssl"],
     ["make", "-C", "src", `-j${availableParallelism()}`, "librdkafka.a"],
     // The libraries that configure found; -lz where it found one.
     [
