@@ -26,7 +26,7 @@ export interface TestValue {
   readonly value: unknown;
 }
 
-export async function startBroker(): Promise<OneBroker> {
+export async function startBroker(settings: Readonly<Record<string, string>> = {}): Promise<OneBroker> {
   const random = seededRandom(5);
   const nowMs = () => performance.now();
   const at = { host: "127.0.0.1", port: 1 };
@@ -44,6 +44,7 @@ export async function startBroker(): Promise<OneBroker> {
         ["group.initial.rebalance.delay.ms", "0"],
         ["group.min.session.timeout.ms", "1000"],
         ["min.insync.replicas", "1"],
+        ...Object.entries(settings),
       ]),
     },
     clock: { nowMs, wallMs: () => Date.now() },

@@ -249,7 +249,7 @@ class EmbeddedEngine implements SharedEngine {
     const isRecords = QUOTA_KINDS.has(apiKey) || clients === undefined;
     const lane: Lane = options.longPoll ? "poll" : isRecords ? "data" : "control";
     // The peer listener's newest versions include some that only brokers may send.
-    const isGatewayAsPeer = this.#options.clients !== undefined && clients === undefined;
+    const isGatewayAsPeer = this.selfId === null && clients === undefined;
     const apiVersion = isGatewayAsPeer ? (newestVersion(GATEWAY_SPEAKS, apiKey) ?? -1) : -1;
     const forwarded = onBehalf({ ...request, apiVersion }, principal, hasAuthorizer);
     network.request(node, lane, forwarded, timeoutMs, (result) => settle(callResult(result, node)));

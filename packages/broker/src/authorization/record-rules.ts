@@ -7,8 +7,8 @@ import {
   newOffsetForLeaderEpochResponseEpochEndOffset,
   newProduceResponsePartitionProduceResponse,
 } from "@vitrine/protocol/types";
-import { isTransactional } from "../handlers/00-produce.ts";
 import { changesAsked } from "../log/retention-preview.ts";
+import { isTransactional } from "../transactions/transactional-batch.ts";
 import {
   checkTopic,
   type ErrorFields,

@@ -23,6 +23,7 @@ export class RequestAccess {
   readonly #principal: Principal;
   readonly #apiKey: number;
   #recordedCount = 0;
+  #readable: { readonly authorizer: Authorizer; readonly byTopic: Map<string, boolean> } | null = null;
 
   constructor(source: AccessSource, principal: Principal, apiKey: number) {
     this.#source = source;
@@ -44,6 +45,16 @@ export class RequestAccess {
     const decision = this.#source.authorizer.decide(this.#principal, operation, type, name);
     if (!decision.isAllowed) this.#record(operation, type, name, decision);
     return decision.isAllowed;
+  }
+
+  /** A fetch checks each of its partitions each time it wakes, so the result is kept until the ACLs change. */
+  checkTopicRead(name: string): boolean {
+    const { authorizer } = this.#source;
+    if (this.#readable?.authorizer !== authorizer) this.#readable = { authorizer, byTopic: new Map() };
+    const { byTopic } = this.#readable;
+    let isAllowed = byTopic.get(name);
+    if (isAllowed === undefined) byTopic.set(name, (isAllowed = this.check("READ", "TOPIC", name)));
+    return isAllowed;
   }
 
   /** Only a super user may change the password of a super user, and not with a limited token (BA9). */

@@ -26,11 +26,12 @@ import {
   type ProduceRequest,
   type ProduceResponsePartitionProduceResponse,
 } from "@vitrine/protocol/types";
-import { ATTRIBUTE, BATCH_AT, BATCH_HEADER_BYTES, isBatchError, readBatchFacts } from "@vitrine/protocol/batch";
+import { isBatchError, readBatchFacts } from "@vitrine/protocol/batch";
 import type { Acks, Partition } from "@vitrine/replication";
 import type { ArrivingBatch } from "../log/arriving-batches.ts";
 import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
 import type { BrokerParts, Handler } from "../requests/request.ts";
+import { isTransactional } from "../transactions/transactional-batch.ts";
 import { writeErrorOf } from "../transactions/write-errors.ts";
 import type { FollowedWrite } from "../write-stages/write-stages.ts";
 import { nodeEndpointsOf } from "./leader-hint.ts";
@@ -192,15 +193,6 @@ function addsPartitions(request: ApiRequest): boolean {
 /** Whether the coordinator is asked before a transaction's records are taken; of older clients an operator may leave that out. */
 function isGated(parts: BrokerParts, request: ApiRequest): boolean {
   return addsPartitions(request) || parts.partitions.brokerFlag("transaction.partition.verification.enable");
-}
-
-/** Read off the header, before anything is checked: what is no batch is refused by its check. */
-export function isTransactional(records: Uint8Array | null): records is Uint8Array {
-  return (
-    records !== null &&
-    records.length >= BATCH_HEADER_BYTES &&
-    (records[BATCH_AT.attributes + 1]! & ATTRIBUTE.transactional) !== 0
-  );
 }
 
 /** Has the batch wait until its partition takes part in the transaction. */

@@ -18,8 +18,7 @@ export function recheckFetches({ access, purgatory, sessions }: BrokerParts): vo
 /** Replaces a slot's result with an error if its topic may not be read. An unknown topic id keeps its own error. */
 export function authorizeSlot(access: RequestAccess, slot: Slot): void {
   const isUnknownId = slot.topicName === "" && slot.spec.topicId !== ZERO_UUID;
-  if (isUnknownId || slot.error === "TOPIC_AUTHORIZATION_FAILED" || access.check("READ", "TOPIC", slot.topicName))
-    return;
+  if (isUnknownId || access.checkTopicRead(slot.topicName)) return;
   slot.error = "TOPIC_AUTHORIZATION_FAILED";
   slot.diverging = null;
   slot.redirect = null;
