@@ -72,10 +72,10 @@ export async function setAcls(server: Server, acls: readonly Acl[]): Promise<voi
   await waitForAclCount(server, acls.length);
 }
 
-function waitForAclCount({ admin }: Server, count: number): Promise<void> {
+async function waitForAclCount({ admin }: Server, count: number): Promise<void> {
   const hasCount = async () => {
     const { resources } = await admin.send("DescribeAcls", 3, newDescribeAclsRequest(ANY_ACL));
     return resources.flatMap(({ acls }) => acls).length === count;
   };
-  return waitFor(hasCount, { timeoutMs: 60_000, everyMs: 5, what: () => `${count} ACLs` });
+  await waitFor(hasCount, { timeoutMs: 60_000, everyMs: 5, what: () => `${count} ACLs` });
 }
