@@ -89,7 +89,7 @@ function readClient(get: GetSetting): ClientProperties {
 
 function trusted(get: GetSetting): { readonly ca?: string } {
   const certificates = get("ssl.truststore.certificates");
-  if (certificates !== "") return { ca: certificates };
+  if (certificates !== "") return { ca: withLineBreaks(certificates) };
   const file = get("ssl.truststore.location");
   if (file === "") return get("ssl.ca.location") === "" ? {} : { ca: readFileSync(get("ssl.ca.location"), "utf8") };
   if (get("ssl.truststore.type") !== "PEM")
@@ -98,6 +98,15 @@ function trusted(get: GetSetting): { readonly ca?: string } {
         `keystore, run: keytool -exportcert -rfc -alias ALIAS -keystore ${file}`,
     );
   return { ca: readFileSync(file, "utf8") };
+}
+
+/** In a properties file, PEM is continued with backslashes and so becomes one line, which OpenSSL cannot read. */
+function withLineBreaks(pem: string): string {
+  return pem.replaceAll(
+    /(-----BEGIN [A-Z0-9 ]+-----)([^-]*)(-----END [A-Z0-9 ]+-----)\s*/g,
+    (_block, begin: string, body: string, end: string) =>
+      `${[begin, ...(body.replaceAll(/\s/g, "").match(/.{1,64}/g) ?? []), end].join("\n")}\n`,
+  );
 }
 
 function identity(get: GetSetting): {
@@ -109,7 +118,7 @@ function identity(get: GetSetting): {
   const passphrase = get("ssl.key.password") || get("ssl.keystore.password");
   const secret = passphrase === "" ? {} : { passphrase };
   const chain = get("ssl.keystore.certificate.chain");
-  if (chain !== "") return { cert: chain, key: get("ssl.keystore.key"), ...secret };
+  if (chain !== "") return { cert: withLineBreaks(chain), key: withLineBreaks(get("ssl.keystore.key")), ...secret };
   const file = get("ssl.keystore.location");
   if (file === "") return {};
   const type = get("ssl.keystore.type");
