@@ -15,7 +15,7 @@ JSON = '{"title": "Order", "type": "object", "properties": {"id": {"type": "inte
 
 
 def client():
-    return SchemaRegistryClient({"url": sys.argv[1]})
+    return SchemaRegistryClient({"url": sys.argv[1], **json.loads(sys.argv[2])})
 
 
 def there_and_back(topic, serializer, deserializer, value):
