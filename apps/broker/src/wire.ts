@@ -17,6 +17,7 @@ import { realClock, realRandom, realScheduler, uniqueUuid } from "./real-time.ts
 import type { SecuredListeners } from "./security/listener-security.ts";
 import type { NodeSecurity } from "./security/node-security.ts";
 import { followDynamicStores, openSecurity } from "./security/open-security.ts";
+import { ListenerSettingError } from "./security/protocols.ts";
 import { compileTopicRegex } from "./topic-regex.ts";
 
 export interface NodeOptions {
@@ -262,8 +263,10 @@ async function openListeners(
 /** Logs the error and returns its message. */
 function reportListenError(config: NodeConfig, logger: NodeLogger, error: unknown): string {
   const message =
-    `Node ${config.nodeId} cannot listen: ${messageOf(error)}; stop the process that uses the port, ` +
-    "or choose another port with --port P or the listeners setting.";
+    error instanceof ListenerSettingError
+      ? `Node ${config.nodeId} cannot start: ${error.message}.`
+      : `Node ${config.nodeId} cannot listen: ${messageOf(error)}; stop the process that uses the port, ` +
+        "or choose another port with --port P or the listeners setting.";
   logger.write("error", message);
   logger.flush();
   return message;

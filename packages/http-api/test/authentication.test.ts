@@ -294,7 +294,9 @@ test("fuzzing: damaged credentials never throw, and never give another identity"
   ];
   const inserted = fc.oneof(
     fc.string({ unit: "binary-ascii", maxLength: 4 }),
-    fc.constantFrom(..."=;,. \u00ff").chain((character) => fc.constantFrom(character, character.repeat(16_000))),
+    fc
+      .constantFrom("=", ";", ",", ".", " ", "\u00ff")
+      .chain((character) => fc.constantFrom(character, character.repeat(16_000))),
   );
   await fc.assert(
     fc.asyncProperty(

@@ -24,10 +24,10 @@ export interface HttpSecurityParts {
 
 const ENABLE = "vitrine.http.authentication.enable";
 
-/** undefined without TLS, authentication and ACLs. Throws if the settings are invalid. */
+/** undefined without TLS, authentication and ACLs. Throws ListenerSettingError. */
 export async function openHttpSecurity(parts: HttpSecurityParts): Promise<ApiSecurity | undefined> {
   const { properties, nodeSecurity, broker, cluster, host, ticket, logger } = parts;
-  const enable = properties.get(ENABLE)?.trim().toLowerCase() ?? "false";
+  const enable = properties.get(ENABLE) ?? "false";
   if (enable !== "true" && enable !== "false")
     throw new ListenerSettingError(`${ENABLE} must be true or false, not ${enable}`);
   const requiresAuthentication = enable === "true";
@@ -52,13 +52,21 @@ export async function openHttpSecurity(parts: HttpSecurityParts): Promise<ApiSec
     nodeTls: nodeSecurity.tlsOf(PEER_LISTENER),
     limiter: nodeSecurity.limiter,
     jwt: nodeSecurity.jwt,
-    oidc: oidcSettingsOf(properties),
+    oidc: asSettingError(() => oidcSettingsOf(properties)),
     startupTicket: ticket === null || user === null ? undefined : { ticket, user },
     clusterId: parts.clusterId,
     secret: parts.secret,
     pathPrefix: parts.pathPrefix,
     logger,
   });
+}
+
+function asSettingError<Value>(read: () => Value): Value {
+  try {
+    return read();
+  } catch (error) {
+    throw new ListenerSettingError((error as Error).message, { cause: error });
+  }
 }
 
 /** null if the file is missing or invalid. The start-up ticket then signs no one in. */

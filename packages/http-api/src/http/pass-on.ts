@@ -63,7 +63,7 @@ export async function passOn(request: FastifyRequest, reply: FastifyReply, onwar
  */
 export function requestAsCaller(
   { identity, context }: FastifyRequest,
-  options: RequestOptions & { readonly headers: Readonly<Record<string, string>> },
+  options: Omit<RequestOptions, "headers"> & { readonly headers: Readonly<Record<string, string>> },
   isHttps = context.security?.nodeCalls?.isHttps === true,
 ): ClientRequest {
   const calls = context.security?.nodeCalls;

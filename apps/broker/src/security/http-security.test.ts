@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import { type HttpSecurityParts, openHttpSecurity } from "./http-security.ts";
+import { openNodeSecurity } from "./node-security.ts";
+
+const ENABLE = "vitrine.http.authentication.enable";
+
+function open(host: string, settings: Record<string, string>) {
+  const properties = new Map(Object.entries(settings));
+  const nodeSecurity = openNodeSecurity(properties, () => {});
+  const broker = { access: { isEnabled: false } };
+  return openHttpSecurity({ properties, nodeSecurity, broker, host, ticket: null } as unknown as HttpSecurityParts);
+}
+
+test("a port without security settings has no security", async () => {
+  expect(await open("0.0.0.0", {})).toBeUndefined();
+});
+
+test("authentication without TLS is allowed only on loopback", async () => {
+  expect((await open("127.0.0.1", { [ENABLE]: "true" }))?.authenticator).toBeDefined();
+  for (const host of ["", "0.0.0.0", "::", "10.0.0.1"])
+    await expect(open(host, { [ENABLE]: "true" })).rejects.toThrow("would send passwords unencrypted");
+});
+
+test("a misspelled value does not leave the port open", async () => {
+  await expect(open("127.0.0.1", { [ENABLE]: "yes" })).rejects.toThrow("must be true or false, not yes");
+});
