@@ -1,4 +1,5 @@
 /** Validates the JWTs of an identity provider against its key set, for OAUTHBEARER and for HTTP. */
+import { ownValue } from "@vitrine/core";
 import type { JWTVerifyGetKey } from "jose";
 
 export interface JwtSettings {
@@ -39,7 +40,7 @@ export function jwtValidator(settings: JwtSettings): JwtValidator {
         clockTolerance: settings.clockSkewSeconds,
         requiredClaims: ["exp", "iat"],
       });
-      const subject = Object.hasOwn(payload, settings.subjectClaim) ? payload[settings.subjectClaim] : undefined;
+      const subject = ownValue<unknown>(payload, settings.subjectClaim);
       if (typeof subject !== "string" || subject.trim() === "")
         return { ok: false, reason: `the token has no "${settings.subjectClaim}" claim` };
       return { ok: true, subject, expiresMs: payload.exp! * 1_000 };
